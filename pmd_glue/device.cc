@@ -200,11 +200,12 @@ Status Device::make_pools(const DeviceOptions& options) {
                               : ::rte_pktmbuf_pool_create(
                                     name.c_str(), count, kPoolCacheBuffers, 0, room_bytes, memory_node());
         if (pool == nullptr) {
-            return fail(ErrorCode::kGeneric,
-                fmt::format("{}: no memory for {} packet buffers of {} bytes ({}): {}", info_.name, count,
-                    room_total, ::rte_strerror(rte_errno),
-                    is_plain ? "free some memory, or lower the port's mtu"
-                             : "reserve more hugepages: sudo " + script_path("hugepages") + " 1g --apply"));
+            return fail(
+                ErrorCode::kGeneric, fmt::format("{}: no memory for {} packet buffers of {} bytes ({}): {}",
+                                         info_.name, count, room_total, ::rte_strerror(rte_errno),
+                                         is_plain ? "free some memory, or lower the port's mtu"
+                                                  : "use hugepages, and reserve more of them: sudo " +
+                                                        script_path("hugepages") + " 1g --apply"));
         }
         if (spare != 0) {
             align_payloads(*pool);

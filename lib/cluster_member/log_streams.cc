@@ -90,7 +90,10 @@ void LogStreams::watch_disk() {
     // The image holds what is not committed yet, so a slow sync closes the window too.
     const bool awaits_sync =
         log_.options().durability != raft::Durability::kMemory && log_.durable() < log_.end();
-    if (awaits_sync || log_.is_busy()) {
+    // So do the other members' syncs. Within the leader's term, the commit reaches this end without more log.
+    const bool awaits_quorum = log_.end() - node_.commit() >= log_.shape().term_length / 16 &&
+                               node_.terms().last_term() == node_.term() && !follower_.is_catching_up();
+    if (awaits_sync || awaits_quorum || log_.is_busy()) {
         follower_.on_disk_busy();
     }
 }

@@ -14,6 +14,10 @@ int ReplicaStart::poll(Instant now) {
     if (error_) {
         return 0;
     }
+    // The log drops that snapshot again when a quicker replica completes the hand-over.
+    if (begun_.unlisted && parts_.registration.lists(*begun_.unlisted)) {
+        begun_.unlisted.reset();
+    }
     switch (stage_) {
         case Stage::kList: list_folder(); break;
         case Stage::kChoose:

@@ -190,6 +190,10 @@ void SwitchDesk::on_offered(const KeptSnapshot& snapshot) {
     if (open == nullptr || snapshot.version != open->to || !open->hands_over_at(snapshot.place)) {
         return;
     }
+    // The replica may have loaded a snapshot that the log will not list. It offers its own again.
+    if (!has_handed_in(*application, open->from)) {
+        return;
+    }
     Memory& memory = memories_[application->id];
     if (std::exchange(memory.incoming_hash, snapshot.state_hash).value_or(snapshot.state_hash) !=
         snapshot.state_hash) {

@@ -230,7 +230,9 @@ KeptFiles::Holding KeptFiles::use(const SnapshotKey& key, Instant now) {
     if (file.content->length == 0 || *file.content != file.wanted.value_or(*file.content)) {
         return Holding::kMissing;
     }
-    file.used_until = file.check_at = now + kUseLasts;
+    file.used_until = now + kUseLasts;
+    const bool is_new = file.check_at > file.used_until && file.check_at <= now + kReadBackAfter;
+    file.check_at = is_new ? file.check_at : file.used_until;
     return Holding::kHeld;
 }
 

@@ -54,7 +54,8 @@ class ClusterScene {
 
     MemberOptions options;
     agent::DriverOptions driver_options = agent::small_options("");
-    Duration sync_time{};  ///< of a file; 0 while a member starts
+    Duration sync_time{};   ///< of a file; 0 while a member starts
+    int quick_member = -1;  ///< Its syncs take no time all the same.
     /// Everybody has one turn in this time, so a packet takes about as long.
     Duration turn_time = kTurn;
     bool may_end = false;  ///< A member with an error ends, and the test goes on.
@@ -203,13 +204,16 @@ class ClusterScene {
         void run(std::function<void()> job) override { job(); }
     };
     struct Process {
-        Process(ClusterScene& scene, int id)
-            : storage(std::make_unique<drivers::MemoryStorage>(
+        Process(ClusterScene& scene, int member_id)
+            : id(member_id),
+              storage(std::make_unique<drivers::MemoryStorage>(
                   scene.host(id).disk, drivers::MemoryStorage::Options{.seed = ++scene.lives_})),
-              slow(*storage, scene.world_.clock, scene.sync_time) {}
+              slow(*storage, scene.world_.clock, sync_time) {}
         /// The requests that are under way end before the memory that they use.
         ~Process() { storage.reset(); }
 
+        const int id;
+        Duration sync_time{};
         std::unique_ptr<agent::DriverCore> driver;
         std::unique_ptr<Client> client;
         std::unique_ptr<drivers::MemoryStorage> storage;
@@ -259,6 +263,7 @@ class ClusterScene {
         return driver.poll_inline(now(), !is_apart);
     }
     void poll(Process& process) {
+        process.sync_time = process.id == quick_member ? Duration{} : sync_time;
         const int work = poll_driver(*process.driver);
         Member& polled = *process.member;
         if (process.is_hung) {

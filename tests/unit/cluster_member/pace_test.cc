@@ -89,6 +89,10 @@ TEST_CASE("pace: while no sync ends, the live log stops an eighth of a term ahea
     PacedSequencer site(kLargeSocketBuffer);
     (void)site.flood(milliseconds(5));
     site.scene.sync_time = milliseconds(200);
+    SUBCASE("on any member") {}
+    SUBCASE("except on this follower") {
+        site.scene.quick_member = (site.leader + 1) % 3;
+    }
     (void)site.flood(milliseconds(100));
     const std::int64_t eighth = site.scene.options.log_term_length / 8;
     const std::int64_t taken = site.scene.member((site.leader + 1) % 3).consensus().log_end() - site.commit();

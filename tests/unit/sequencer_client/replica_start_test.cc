@@ -140,6 +140,14 @@ TEST_CASE(
     CHECK(taking.start.begun().unlisted == taking.arriving);
 }
 
+TEST_CASE("replica start: it remembers that the log has listed its snapshot during the load") {
+    TakingOver taking;
+    taking.run_until([&] { return taking.start.follows_sender(); });
+    taking.registration.kept.push_back(taking.arriving);
+    taking.run_until([&] { return taking.start.is_done(); });
+    CHECK_FALSE(taking.start.begun().unlisted);
+}
+
 TEST_CASE("replica start: it leaves an unlisted snapshot when the log lists another one") {
     TakingOver taking;
     taking.arriving.state_hash ^= 1;

@@ -81,14 +81,15 @@ class FlowScene : public cluster::test::ClusterScene {
         CHECK(sbe::Decoder<SnapshotProgress>::decode(answer.bytes)->get<"isKept">() == 1);
     }
 
-    /// Returns how much the follower that has least has of this file.
-    std::uint64_t at_followers(const std::string& name = unfinished_file_name("fetched")) {
+    /// Returns how much both followers have of this file, or nothing if they differ.
+    std::optional<std::uint64_t> at_followers(const std::string& name = unfinished_file_name("fetched")) {
         const auto length_at = [&](int id) {
             const auto entries = disk(id % 3).list();
             const auto found = std::ranges::find(entries, name, &port::DirectoryEntry::name);
             return found == entries.end() ? 0 : found->length;
         };
-        return std::min(length_at(leader + 1), length_at(leader + 2));
+        const std::uint64_t length = length_at(leader + 1);
+        return length == length_at(leader + 2) ? std::optional(length) : std::nullopt;
     }
 
     int leader = 0;
@@ -121,8 +122,8 @@ TEST_CASE("snapshot flow: followers have half of a file before the leader has al
     SUBCASE("they drop a file that turns out to be damaged") {
         one.bytes.back() ^= std::byte{1};
         CHECK_FALSE(scene.send(one, kFlowLength / 2, kFlowLength));
-        scene.await([&] { return scene.at_followers() == 0; });
-        CHECK(scene.at_followers(one.snapshot.file_name()) == 0);
+        scene.await([&] { return scene.at_followers() == 0U; });
+        CHECK(scene.at_followers(one.snapshot.file_name()) == 0U);
     }
     SUBCASE("they leave it for another application's whole file, and fetch it later") {
         const Sample other = scene.offer("audit", 1'000);
