@@ -51,9 +51,14 @@ class Findings {
     Health worst_ = Health::kOk;
 };
 
-void check_shared_memory(Findings& findings) {
+void check_shared_memory(Findings& findings, const std::string& driver_dir) {
+    const std::string parent = std::filesystem::path(driver_dir).parent_path();
+    std::string place = driver_dir;
     struct statvfs info {};
-    if (statvfs("/dev/shm", &info) != 0) {
+    if (parent == "/dev/shm" || statvfs(place.c_str(), &info) != 0) {
+        place = statvfs(parent.c_str(), &info) == 0 ? parent : "/dev/shm";
+    }
+    if (statvfs(place.c_str(), &info) != 0) {
         findings.add(
             Health::kBad, "shared memory", "/dev/shm is missing; mount it: mount -t tmpfs tmpfs /dev/shm");
         return;
@@ -62,10 +67,11 @@ void check_shared_memory(Findings& findings) {
         static_cast<double>(info.f_bavail) * static_cast<double>(info.f_frsize) / (1 << 20);
     const bool enough = free_mib >= 512;
     findings.add(enough ? Health::kOk : Health::kNote, "shared memory",
-        fmt::format("{:.0f} MiB free in /dev/shm{}", free_mib,
-            enough ? ""
-                   : "; enough for small terms, --term-buffer-length 1m; for more: mount -o remount,size=2g "
-                     "/dev/shm"));
+        fmt::format("{:.0f} MiB free in {}{}", free_mib, place,
+            enough
+                ? ""
+                : "; enough for small terms, --term-buffer-length 1m; for more: mount -o remount,size=2g " +
+                      place));
 }
 
 void check_locked_memory(Findings& findings) {
@@ -181,8 +187,12 @@ void check_host(
     for (const std::string& name : named) {
         std::error_code failed;
         const std::filesystem::path directory = std::filesystem::canonical(name, failed);
+        if (!failed && access((directory / "").c_str(), W_OK) != 0) {
+            failed.assign(errno, std::generic_category());
+        }
         findings.add("file system",
-            failed ? HostFinding{false, name + ": " + failed.message() + "; name a directory that exists"}
+            failed ? HostFinding{false, name + ": " + failed.message() +
+                                            "; name a directory that exists, and that this user may write to"}
                    : HostCheck(std::nullopt).file_system(directory));
     }
 }
@@ -194,7 +204,7 @@ int examine(const Common& common, const std::vector<std::string>& data_directori
     const pmd_glue::HugepageStatus hugepages = pmd_glue::hugepage_status();
     findings.add(hugepages.usable ? Health::kOk : Health::kNote, "hugepages", hugepages.reason);
     check_nics(findings, hugepages.usable);
-    check_shared_memory(findings);
+    check_shared_memory(findings, common.dir);
     check_locked_memory(findings);
     findings.add(geteuid() == 0 ? Health::kOk : Health::kNote, "privileges",
         geteuid() == 0

@@ -149,6 +149,10 @@ std::optional<HostFinding> HostCheck::file_system(const std::filesystem::path& d
         return std::nullopt;
     }
     const std::string text = directory.string() + " is on " + type;
+    if (type == "tmpfs" || type == "ramfs") {
+        return HostFinding{
+            false, text + ", which a power cut or a reboot empties: move the directory to a disk"};
+    }
     if (type != "btrfs") {
         return HostFinding{true, text};
     }

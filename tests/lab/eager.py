@@ -1,7 +1,7 @@
 """An eager replica beside each member of a lab's sequencer."""
 from typing import Any, Callable
 
-from harness import await_that
+from harness import FULMAR, await_that, run
 
 REPLICAS_EAGER = 7498  # the type of the leader's counter
 
@@ -29,7 +29,9 @@ class EagerReplicas:
                 replica.finish()
             self.running[member.id] = (member.process, self.start('--eager', '--replica', f'eager-{member.id}', '--dir',
                                                                   member.driver_dir, '--members', self.cluster.ingress()))
-        return bool(self.cluster.leader().counter(REPLICAS_EAGER) == 1)
+        leader = self.cluster.leader()
+        return bool(leader.counter(REPLICAS_EAGER) == 1) and ', eager' in run([FULMAR, 'sequencer', 'status', '--dir',
+                                                                              leader.driver_dir]).stdout
 
     def close(self) -> None:
         for _, replica in self.running.values():

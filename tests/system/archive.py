@@ -111,12 +111,14 @@ class Threads(ArchiveTest):
 class Directory(ArchiveTest):
     def test_doctor_finds_the_directory_of_a_running_archive_and_takes_others_by_name(self):
         self.archive()
-        doctor = run([FULMAR, 'doctor', '--json', '--dir', self.dir, '--data-dir', '/dev/shm', '--data-dir', '/nowhere'])
+        doctor = run([FULMAR, 'doctor', '--json', '--dir', self.dir, '--data-dir', '/dev/shm', '--data-dir', '/nowhere',
+                      '--data-dir', FULMAR])
         findings = json_lines(doctor.stdout)
         self.assertLessEqual({'stolen time', 'throttling'}, {each['check'] for each in findings})
-        found, named, missing = (each['text'] for each in findings if each['check'] == 'file system')
+        found, named, missing, file = (each['text'] for each in findings if each['check'] == 'file system')
         self.assertIn(f'{os.path.realpath(self.archive_dir)} is on ', found)
-        self.assertIn('is on tmpfs', named)
+        self.assertIn('is on tmpfs, which a power cut', named)
+        self.assertIn('Not a directory', file)
         self.assertIn('name a directory that exists', missing)
 
     def mark(self, directory, pid):

@@ -70,6 +70,9 @@ nlohmann::ordered_json replicas_json(const std::vector<ReplicaStatus>& replicas,
             {"applied", is_known ? nlohmann::ordered_json(replica.applied) : nullptr},
             {"behind", is_known ? nlohmann::ordered_json(status.behind(replica.applied)) : nullptr},
             {"version", or_null(replica.version)}};
+        if (replica.is_eager) {
+            told["eager"] = true;
+        }
         if (replica.differs_at != 0) {
             told["differs"] = {{"at", replica.differs_at}, {"own", fmt::format("{:016x}", replica.own)},
                 {"order", fmt::format("{:016x}", replica.logged)}};
@@ -158,7 +161,8 @@ void print_replica(
         text = fmt::format("differs: {:016x} at index {}, where the order has {:016x}", replica.own,
             replica.differs_at, replica.logged);
     } else if (replica.applied != 0) {
-        text = fmt::format("at index {}, {} behind", replica.applied, status.behind(replica.applied));
+        text = fmt::format("at index {}, {} behind{}", replica.applied, status.behind(replica.applied),
+            replica.is_eager ? ", eager" : "");
     } else if (source.versions && std::ranges::any_of(source.versions->inactive, is_it_differing)) {
         text = "differs from the active version";
     } else if (source.counts && source.counts->state == ApplicationState::kAway && !is_standby) {

@@ -34,7 +34,8 @@ void take_application(const Entry& entry, bool has_counts, SourceStatus& applica
             .applied = told.template get<"applied">(),
             .differs_at = told.template get<"differsAt">().value_or(0),
             .own = told.template get<"own">().value_or(0),
-            .logged = told.template get<"logged">().value_or(0)};
+            .logged = told.template get<"logged">().value_or(0),
+            .is_eager = told.template get<"isEager">() == 1};
         if (const auto version = if_told(told.template get<"version">())) {
             replica.version = static_cast<std::uint32_t>(*version);
         }

@@ -21,6 +21,7 @@ struct ReplicaStatus {
     std::uint64_t differs_at = 0;  ///< 0: it agrees with the order
     std::uint64_t own = 0;         ///< digests of what it computed there, and of what the order has
     std::uint64_t logged = 0;
+    bool is_eager = false;  ///< It reads the leader's log before the commit.
 };
 
 /// Only a leader knows this about an application.

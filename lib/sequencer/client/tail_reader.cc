@@ -37,17 +37,25 @@ void TailReader::subscribe(Instant now) {
     }
 }
 
+void TailReader::watch_tail(Instant now) {
+    const bool had_tail = std::exchange(has_tail_, subscription_->is_connected());
+    if (had_tail == has_tail_ && now < tell_at_) {
+        return;
+    }
+    tell_at_ = Instant::never();
+    if (shared_.options.on_progress) {
+        shared_.options.on_progress(
+            has_tail_ ? "this replica uses the leader's driver, and answers before the commit"
+                      : "this replica waits for the commit, because the leader does not use its driver");
+    }
+}
+
 int TailReader::poll(Instant now, std::int64_t term, bool may_apply) {
     if (subscription_ == nullptr) [[unlikely]] {
         subscribe(now);
         return 0;
     }
-    const bool had_tail = std::exchange(has_tail_, subscription_->is_connected());
-    if (had_tail != has_tail_ && shared_.options.on_progress) {
-        shared_.options.on_progress(
-            has_tail_ ? "this replica is beside the leader, and answers before the commit"
-                      : "this replica is no longer beside the leader, and waits for the commit");
-    }
+    watch_tail(now);
     if (std::exchange(may_apply_, may_apply) != may_apply && has_tail_) {
         report_at_ = {};
     }
@@ -114,6 +122,7 @@ void TailReader::report(Instant now, ReplicaWriter& writer) {
     const bool is_due = now >= report_at_ || term != reported_term_;
     const std::uint64_t handled = may_apply_ ? shared_.host.index() : 0;
     if (is_due && term >= 0 && subscription_ != nullptr && writer.report_ahead(id_, handled)) {
+        tell_at_ = reported_term_ == 0 && !has_tail_ ? now + kTailRetry : tell_at_;
         reported_term_ = term;
         report_at_ = now + kTailRequestInterval;
     }

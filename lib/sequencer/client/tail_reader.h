@@ -30,6 +30,8 @@ class TailReader {
 
   private:
     void subscribe(Instant now);
+    /// Tells the user whether the option has an effect.
+    void watch_tail(Instant now);
     [[nodiscard]] bool apply(std::span<const std::byte> entry, std::int64_t position);
 
     FollowerServices& shared_;
@@ -37,6 +39,7 @@ class TailReader {
     client::Requested<Subscription> subscription_;
     Instant subscribe_at_{};
     bool has_tail_ = false;
+    Instant tell_at_ = Instant::never();  ///< when it says that it has got no tail after its start
     bool may_apply_ = false;
     std::int64_t term_ = 0;           ///< of the entries that are not confirmed yet
     std::int64_t reported_term_ = 0;  ///< of the leader that it has last sent a request to

@@ -83,6 +83,7 @@ class Leader {
         cluster::SessionId session, std::uint64_t open_id, const SourceState* source, std::int64_t position);
 
     [[nodiscard]] EagerReplicas& eager() { return eager_; }
+    [[nodiscard]] const EagerReplicas& eager() const { return eager_; }
 
     /// Gateways are told this history when they open.
     void set_history(const cluster::History& history) { history_ = &history; }

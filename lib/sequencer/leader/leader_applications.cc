@@ -33,7 +33,9 @@ std::int64_t Leader::eager_replicas(const SourceState& source) const {
 bool Leader::is_only_eager(const SourceState& source) const {
     const auto could_serve = [&](const Writer& each) {
         const ReplicaReport* report = reports_.find(each.session);
-        return !eager_.reads_ahead(each.session) && (report == nullptr || report->applied != 0);
+        // A replica that has diverged has a trouble of its own, with another remedy.
+        return !eager_.reads_ahead(each.session) &&
+               (report == nullptr || report->applied != 0 || source.dispute.find(each.session) != nullptr);
     };
     return eager_replicas(source) > 0 && std::ranges::none_of(source.writers, could_serve);
 }

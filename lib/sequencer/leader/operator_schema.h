@@ -21,7 +21,8 @@ using ReplicaGroup = sbe::Group<"replicas", 17, sbe::Field<"applied", 18, std::u
     sbe::Field<"differsAt", 23, std::uint64_t, sbe::Since<4>>,
     sbe::Field<"own", 24, std::uint64_t, sbe::Since<4>>,
     sbe::Field<"logged", 25, std::uint64_t, sbe::Since<4>>,
-    sbe::Field<"version", 27, std::int64_t, sbe::Since<5>>, sbe::Data<"name", 19, sbe::VarAscii>>;
+    sbe::Field<"version", 27, std::int64_t, sbe::Since<5>>,
+    sbe::Field<"isEager", 52, std::uint8_t, sbe::Since<8>>, sbe::Data<"name", 19, sbe::VarAscii>>;
 /// sequence, index: the number and the index of the source's last applied message.
 /// taken: the number of its last message in the log, as far as this member knows.
 /// isHeld: its batches wait for an operator, because its replicas differ.

@@ -96,7 +96,8 @@ void add_sources(
             auto replica = replicas.add();
             const auto version = leader.roster().version(source.writers[i].session);
             replica.set<"applied">(report == nullptr ? 0 : report->applied)
-                .set<"version">(version ? std::int64_t{*version} : -1);
+                .set<"version">(version ? std::int64_t{*version} : -1)
+                .set<"isEager">(leader.eager().reads_ahead(source.writers[i].session) ? 1 : 0);
             if (const Witness* witness = source.dispute.find(source.writers[i].session)) {
                 replica.set<"differsAt">(witness->at_index)
                     .set<"own">(witness->own_digest)

@@ -243,9 +243,10 @@ TEST_CASE("gateway shares: an eager answer counts although its cause is not appl
         const SourceState& source = *at.applied.find(flood.source);
         return admission.is_within_share(source, kEverybody, at.leader.last_taken(source), at.now());
     };
-    for (std::uint64_t next = 1; has_room(); ++next) {
-        REQUIRE(at.write(flood, next, {"x"}) == ControlledAction::kContinue);
-    }
+    REQUIRE(has_room());
+    REQUIRE(at.write(flood, 1, std::vector<std::string>(GatewayShares::kFirst, "x")) ==
+            ControlledAction::kContinue);
+    REQUIRE_FALSE(has_room());
     admission.on_output(engine.source, at.leader.last_index());
     at.run(milliseconds(5));
     CHECK(has_room());
