@@ -43,7 +43,7 @@ std::string Divergence::summary() const {
     if (sequence == 0) {
         return "this replica of '" + group + "' has a different state from its group after index " +
                std::to_string(index) + ": " + hex(own_digest) + " instead of " + hex(logged_digest) +
-               (is_running ? " by running_hash" : "");
+               (is_running ? " by running_hash, which load_snapshot must rebuild too" : "");
     }
     const std::string message =
         "message " + std::to_string(sequence) + " of '" + group + "' at index " + std::to_string(index);

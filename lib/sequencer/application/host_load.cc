@@ -201,8 +201,8 @@ Status HostLoad::end_group() {
             "has a different state after loading than when the snapshot was taken: "
             "what it writes in take_snapshot, or reads in load_snapshot, is not all of its state");
     }
-    if (running_) {
-        replica_->continue_running(*running_);
+    if (running_ && !replica_->continue_running(*running_)) {
+        has_other_running_hash_ = true;
     }
     return Done{};
 }

@@ -31,6 +31,8 @@ class HostLoad {
     [[nodiscard]] Status end() const { return frames_.end(); }
     /// Whether the load has failed because the state's hash is not the stored one.
     [[nodiscard]] bool has_other_state() const { return has_other_state_; }
+    /// Whether the load has rebuilt another running hash than the stored one. That does not fail it.
+    [[nodiscard]] bool has_other_running_hash() const { return has_other_running_hash_; }
 
   private:
     [[nodiscard]] Status take_record(std::uint16_t kind, std::span<const std::byte> record);
@@ -64,6 +66,7 @@ class HostLoad {
     std::uint64_t hash_ = 0;
     std::optional<StoredRunningHash> running_;
     bool has_other_state_ = false;
+    bool has_other_running_hash_ = false;
     std::vector<std::byte> output_;  // a message that spans several records, as far as it is read
 };
 

@@ -279,7 +279,8 @@ class Replica final : private Turn {
     /// Returns what Application::running_hash() does.
     [[nodiscard]] Result<std::optional<std::uint64_t>> sample_running(std::uint64_t index);
     /// The application has loaded a snapshot of its version, whose writer had this running hash.
-    void continue_running(const StoredRunningHash& stored);
+    /// Returns false if the load has rebuilt another one.
+    [[nodiscard]] bool continue_running(const StoredRunningHash& stored);
     /// These two record one kind of hash, and return it. They return null if there is none.
     const StateAt* record_running(std::uint64_t index);
     const StateAt* record_full_cheaply(std::uint64_t period, std::uint64_t index);

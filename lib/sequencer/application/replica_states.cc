@@ -98,10 +98,10 @@ Result<std::optional<std::uint64_t>> Replica::sample_running(std::uint64_t index
     return value;
 }
 
-void Replica::continue_running(const StoredRunningHash& stored) {
+bool Replica::continue_running(const StoredRunningHash& stored) {
     const auto rebuilt = sample_running(0);
     if (!rebuilt || !*rebuilt) {
-        return;
+        return true;
     }
     // state_hash has shown that the state is right. So the replica goes on from the value that the others
     // have.
@@ -111,6 +111,7 @@ void Replica::continue_running(const StoredRunningHash& stored) {
             "has another running_hash after loading than when the snapshot was taken, so comparisons may miss "
             "a difference: update it with every change of the state, also in load_snapshot");
     }
+    return **rebuilt == stored.value;
 }
 
 const StateAt* Replica::record_running(std::uint64_t index) {

@@ -98,7 +98,7 @@ void HostedReplica::await_switch() {
 void HostedReplica::fail_load(const Ending& why) {
     if (state_ != State::kFailed) {
         transit({State::kRegistering, State::kQueued, State::kLoading, State::kAwaiting}, State::kFailed);
-        if (replica_.is_taking_over()) {
+        if (replica_.is_taking_over() || (switches_.is_incoming() && why.reason != EndReason::kMustRestart)) {
             switches_.on_failed(why);
         }
     }
@@ -455,7 +455,7 @@ void HostedReplica::on_refusal(const Ending& refusal) {
 }
 
 bool HostedReplica::has_last_words() const {
-    const bool has_failed_hand_over = state_ == State::kFailed && replica_.is_taking_over();
+    const bool has_failed_hand_over = state_ == State::kFailed && switches_.has_failed();
     const bool has_fault = parking_.has_failed() && state_ >= State::kFailed;
     return attendant_ && registration_.active && (has_fault || has_failed_hand_over);
 }

@@ -107,7 +107,7 @@ int ReplicaSwitches::poll_upload(Instant now) {
 void ReplicaSwitches::on_failed(const Error& why) {
     // The leader's line names the place, and has little room. The cause stands at the end.
     const std::size_t cut = why.message.size() - std::min(why.message.size(), kSnapshotReasonMax);
-    failed_in_ = replica_.hand_over()->logged_at;
+    failed_in_ = (replica_.hand_over() ? *replica_.hand_over() : *registration_.rules.hand_over()).logged_at;
     failure_ = why.message.substr(cut);
     on_news_();
 }

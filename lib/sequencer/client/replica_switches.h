@@ -40,6 +40,11 @@ class ReplicaSwitches {
     int poll_upload(Instant now);
     /// The replica could not take, send or load the snapshot of its open hand-over.
     void on_failed(const Error& why);
+    [[nodiscard]] bool has_failed() const { return failed_in_ != 0; }
+    /// Whether a hand-over to this replica is open. It may not have fetched the snapshot yet.
+    [[nodiscard]] bool is_incoming() const {
+        return !shared_.options.canary && registration_.rules.hands_over_to(replica_.versions());
+    }
 
   private:
     void review_unlisted();

@@ -47,6 +47,11 @@ Status load_and_compare(const SnapshotChecker::Request& request, std::uint32_t v
             return fail(ErrorCode::kGeneric,
                 "loading the older version's snapshot gives another state than replaying the log; correct load_snapshot for that layout");
         }
+        if (count == 0 && load.has_other_running_hash()) {
+            // No comparison has seen the change that the hash has missed, so the state may be wrong.
+            return fail(ErrorCode::kGeneric,
+                "running_hash differs after loading, so a change of the state or load_snapshot does not update it; start a corrected build");
+        }
         if (count == 0) {
             return Done{};
         }

@@ -11,6 +11,7 @@
 #include "raft/types.h"
 #include "sequencer/leader/application_health.h"
 #include "sequencer/leader/canary_roster.h"
+#include "sequencer/leader/operator_schema.h"
 #include "sequencer/order/claims.h"
 #include "sequencer/order/order_state.h"
 

@@ -15,6 +15,7 @@
 //     forgets  Its snapshots lack the position.
 //     hides    Its snapshots and its hash lack the position.
 //     migrates It loses the position when it loads a snapshot of version 1.
+//     stale    Its running hash has another value after the load that checks a snapshot.
 //     clock    It answers "odd" with the wall clock.
 //     drifts   At "odd" it adds its process id to a field that only "state" shows.
 //     unswitchable  It throws at "odd", and in on_version for version 2.
@@ -147,6 +148,9 @@ class Book final : public Application {
     [[nodiscard]] std::optional<std::uint64_t> running_hash() const override {
         RunningHash hash;
         hash.add(state_.position, state_.timers, state_.drift);
+        if (bug_ == "stale" && is_snapshot_check()) {
+            hash.add(1);
+        }
         return is_running_ ? std::optional(hash.value()) : std::nullopt;
     }
     [[nodiscard]] std::optional<std::uint64_t> hash_interval() const override {

@@ -26,9 +26,10 @@ News = collections.namedtuple('News', 'kind sequence index text')
 class Replica(Process):
     """`place` holds --dir and --members. The signal that its bug raises does not fail a test."""
 
-    def __init__(self, place, name, *args, bug='', version=1, oldest=0, app='book', running='', program=BOOK):
+    def __init__(self, place, name, *args, bug='', version=1, oldest=0, app='book', running='', program=BOOK, env=None):
         super().__init__([program, *place, '--replica', name, *args],
-                         env={'APP': app, 'BUG': bug, 'VERSION': str(version), 'OLDEST': str(oldest), 'RUNNING': running})
+                         env={'APP': app, 'BUG': bug, 'VERSION': str(version), 'OLDEST': str(oldest), 'RUNNING': running,
+                              **(env or {})})
         self.child.signals.update(number for how, number in SIGNALS.items() if bug.startswith(how))
 
 

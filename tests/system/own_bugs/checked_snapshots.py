@@ -4,6 +4,7 @@ import os
 import pathlib
 import shutil
 import signal
+import tempfile
 
 from book_rig import BOOK, BookTest
 from harness import FULMAR, await_that, main, run
@@ -80,6 +81,16 @@ class CheckedSnapshots(BookTest):
         self.short(bug='forgets')
         self.waiting('new', version=2)
         self.refused(FORGETS, 'switch', 'book', '--to', 2)
+
+    def test_a_running_hash_that_a_load_does_not_rebuild_fails_the_snapshot(self):
+        self.short(bug='stale', running='1')
+        self.refused('running_hash differs after loading', 'snapshot', 'book')
+
+    def test_a_version_that_cannot_store_the_state_cancels_the_hand_over(self):
+        self.short()
+        with tempfile.TemporaryDirectory() as folder:
+            self.waiting('new', version=2, env={'TMPDIR': folder})
+        self.refused('No such file', 'switch', 'book', '--to', 2)
 
     def test_a_forgetful_version_cannot_take_over(self):
         self.short()

@@ -159,7 +159,7 @@ TEST_CASE("running hash: replicas compare it by index and by time, and never cal
         each->hear(first.told());
         CHECK(each->replica.may_write() == (each != &other));
     }
-    CHECK(other.replica.divergence()->summary().ends_with("by running_hash"));
+    CHECK(other.replica.divergence()->summary().find("by running_hash") != std::string::npos);
     for (int period = 0; period < 3; ++period) {
         first.pass_a_period();
     }
