@@ -3,6 +3,7 @@
 #include <bit>
 
 #include "base/digest.h"
+#include "base/plant.h"
 #include "sequencer/application/application_host.h"
 #include "sequencer/application/comparison.h"
 
