@@ -1,5 +1,7 @@
+#include <array>
 #include <cerrno>
 #include <chrono>
+#include <condition_variable>
 #include <mutex>
 #include <pthread.h>
 #include <semaphore>
@@ -42,24 +44,33 @@ class JobList {
     IoJob* last_ = nullptr;
 };
 
-/// Syncs one after the other, on a thread that is asleep between them. A lock and a wake a sync are nothing
-/// beside what it waits for.
-class SyncThread {
+/// Syncs on threads that sleep in between. A lock and a wake-up are nothing beside what a sync waits for.
+class SyncThreads {
   public:
-    SyncThread() : thread_([this] { run(); }) {}
-    ~SyncThread() {
-        begun_.release();  // with nothing to take
-        thread_.join();
+    SyncThreads() {
+        for (std::thread& thread : threads_) {
+            thread = std::thread([this] { run(); });
+        }
     }
-    SyncThread(const SyncThread&) = delete;
-    SyncThread& operator=(const SyncThread&) = delete;
+    ~SyncThreads() {
+        {
+            const std::lock_guard lock(mutex_);
+            is_closing_ = true;
+        }
+        begun_.notify_all();
+        for (std::thread& thread : threads_) {
+            thread.join();
+        }
+    }
+    SyncThreads(const SyncThreads&) = delete;
+    SyncThreads& operator=(const SyncThreads&) = delete;
 
     void begin(IoJob& job) {
         {
             const std::lock_guard lock(mutex_);
             waiting_.push(job);
         }
-        begun_.release();
+        begun_.notify_one();
     }
 
     int poll(IoSink& sink) {
@@ -81,6 +92,17 @@ class SyncThread {
     void wake_on_sync(Waker waker) { waker_ = std::move(waker); }
 
   private:
+    /// A commit's sync must not wait behind those of a segment, its checksums and a large file.
+    static constexpr std::size_t kThreads = 4;
+
+    /// Returns null when it closes and no job is left.
+    [[nodiscard]] IoJob* await_job() {
+        std::unique_lock lock(mutex_);
+        IoJob* job = nullptr;
+        begun_.wait(lock, [&] { return (job = waiting_.pop()) != nullptr || is_closing_; });
+        return job;
+    }
+
     [[nodiscard]] IoJob* take(JobList& list) {
         const std::lock_guard lock(mutex_);
         return list.pop();
@@ -88,12 +110,7 @@ class SyncThread {
 
     void run() {
         (void)::pthread_setname_np(::pthread_self(), "storage-sync");
-        for (;;) {
-            begun_.acquire();
-            IoJob* const job = take(waiting_);
-            if (job == nullptr) {
-                return;
-            }
+        while (IoJob* const job = await_job()) {
             job->result = call(*job);
             {
                 const std::lock_guard lock(mutex_);
@@ -107,10 +124,11 @@ class SyncThread {
     std::mutex mutex_;
     JobList waiting_;
     JobList done_;
-    std::counting_semaphore<> begun_{0};
+    bool is_closing_ = false;
+    std::condition_variable begun_;
     std::counting_semaphore<> finished_{0};  ///< of those done
     Waker waker_;
-    std::thread thread_;
+    std::array<std::thread, kThreads> threads_;
 };
 
 class CallEngine final : public IoEngine {
@@ -128,7 +146,7 @@ class CallEngine final : public IoEngine {
     void wake_on_sync(Waiter& sleeper) override { syncs_.wake_on_sync(sleeper.waker()); }
 
   private:
-    SyncThread syncs_;
+    SyncThreads syncs_;
 };
 
 }  // namespace

@@ -64,7 +64,7 @@ class IoEngine {
     virtual void wake_on_sync(Waiter& /*sleeper*/) {}
 };
 
-/// preadv, pwritev, and a thread for fdatasync.
+/// preadv, pwritev, and threads for fdatasync.
 [[nodiscard]] std::unique_ptr<IoEngine> make_call_engine();
 /// Reads side by side, and syncs, through a ring of the kernel.
 /// errors: kNotSupported with the kernel's reason.

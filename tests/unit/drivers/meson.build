@@ -12,5 +12,6 @@ unit_groups += {
     'drivers processes': {'files': files('sleep_test.cc'), 'deps': [driver_runtime_dep]},
     'drivers threads': {'files': files('packet_relay_test.cc'), 'deps': [port_dep, ring_dep], 'suites': ['threads']},
     'drivers output': {'files': files('line_writer_test.cc'), 'deps': [output_dep], 'suites': ['threads']},
+    'drivers call engine': {'files': files('call_engine_test.cc'), 'deps': [storage_file_dep]},
     'drivers workers': {'files': files('workers_test.cc'), 'deps': [port_dep, storage_file_dep], 'suites': ['threads']},
 }
