@@ -26,7 +26,7 @@ class StandInHost {
 
   private:
     [[nodiscard]] std::filesystem::path place(const std::string& name) const {
-        const std::filesystem::path path = root_ + "/" + name;
+        std::filesystem::path path = root_ + "/" + name;
         std::filesystem::create_directories(path.parent_path());
         return path;
     }
