@@ -33,7 +33,8 @@ class Exchange:
         self.processes = {}
         self.gateways = 0
         self.files = {}  # of each gateway's name, what the newest was told
-        self.eager = EagerReplicas(cluster, lambda *flags: Process([f'{PROGRAMS}/exchange_engine', *flags])) if has_eager else None
+        engine = f'{PROGRAMS}/exchange_engine'
+        self.eager = EagerReplicas(cluster, lambda *flags: Process([engine, *flags])) if has_eager else None
         self.driver = Process([FULMARD, '--dir', f'{directory}/driver'])
         self.driver.await_line('ready')
 
@@ -227,7 +228,8 @@ def play(run_):
         with Cluster(Loopback(), run_.out, settings=settings) as cluster:
             cluster.start_all()
             cluster.leader()
-            exchange = Exchange(cluster, directory, run_.out or directory, run_.options.rate, run_.options.seed, run_.options.eager)
+            exchange = Exchange(cluster, directory, run_.out or directory, run_.options.rate, run_.options.seed,
+                                run_.options.eager)
             try:
                 return judge(run_, exchange, cluster)
             finally:
