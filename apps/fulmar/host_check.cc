@@ -1,10 +1,13 @@
 #include "apps/fulmar/host_check.h"
 
 #include <algorithm>
+#include <array>
+#include <climits>
 #include <fmt/format.h>
 #include <fstream>
 #include <map>
-#include <sstream>
+#include <memory>
+#include <mntent.h>
 #include <system_error>
 
 #include "drivers/archive_runtime/directory_lock.h"
@@ -68,16 +71,6 @@ std::optional<HostFinding> quota_of(const std::filesystem::path& folder, const s
             has, counts["nr_throttled"], counts["nr_periods"])};
 }
 
-/// The table of mounts writes a space, a tab, a newline and a backslash in octal.
-std::string as_in_mount_table(const std::filesystem::path& path) {
-    std::string text;
-    for (const char each : path.string()) {
-        const bool is_escaped = each == ' ' || each == '\t' || each == '\n' || each == '\\';
-        text += is_escaped ? fmt::format("\\{:03o}", int{each}) : std::string(1, each);
-    }
-    return text;
-}
-
 }  // namespace
 
 std::optional<HostFinding> HostCheck::stolen_time() const {
@@ -129,20 +122,19 @@ std::optional<HostFinding> HostCheck::throttling() const {
 }
 
 std::optional<HostFinding> HostCheck::file_system(const std::filesystem::path& directory) const {
-    const std::string path = as_in_mount_table(directory / "");
+    const std::string path = directory / "";
+    const std::unique_ptr<FILE, int (*)(FILE*)> table(
+        ::setmntent((process_ / "mounts").c_str(), "re"), ::endmntent);
     std::string type;
     std::size_t longest = 0;
-    std::ifstream table(process_ / "mounts");
-    for (std::string line; std::getline(table, line);) {
-        std::string device;
-        std::string place;
-        std::string kind;
-        std::istringstream(line) >> device >> place >> kind;
-        place += place.ends_with('/') ? "" : "/";
-        // Of two mounts in one place, the later one hides the other.
-        if (!kind.empty() && path.starts_with(place) && place.size() >= longest) {
+    mntent mount{};
+    std::array<char, std::size_t{4} * PATH_MAX> line{};
+    while (table != nullptr && ::getmntent_r(table.get(), &mount, line.data(), line.size()) != nullptr) {
+        const std::string place = std::filesystem::path(mount.mnt_dir) / "";
+        // A later mount hides an earlier one in the same place.
+        if (*mount.mnt_type != 0 && path.starts_with(place) && place.size() >= longest) {
             longest = place.size();
-            type = kind;
+            type = mount.mnt_type;
         }
     }
     if (type.empty()) {
