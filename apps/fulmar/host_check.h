@@ -1,5 +1,5 @@
-/// What makes a host's longest delays long, for `fulmar doctor`: a hypervisor that takes the processors away,
-/// a quota that stops a process, and a file system whose syncs are costly.
+/// Checks a host for causes of tail latency, for `fulmar doctor`: stolen time, cgroup throttling, and a file
+/// system whose syncs are costly.
 /// threads: any; it reads procfs and sysfs.
 #pragma once
 

@@ -23,7 +23,7 @@ class LogPages {
     /// of the conductor, and little enough that an idle stream stays small.
     static constexpr std::int64_t kAheadMax = 1024 * 1024;
 
-    /// What the owner shares with the thread that takes pages ahead. Pages that both take are taken once.
+    /// The owner shares this with the thread that takes pages ahead. Both may ask for the same page.
     class Supply {
       public:
         Supply(std::span<std::byte> file, std::int32_t term_length, std::int64_t start, base::TakePages take);
@@ -41,7 +41,7 @@ class LogPages {
         const std::span<std::byte> file_;
         const std::int32_t term_length_;
         const std::int64_t begin_;  ///< position of the page in which the log begins
-        const std::int64_t end_;    ///< position at which the log begins anew in that page
+        const std::int64_t end_;    ///< position at which the log wraps around to that page
         const base::TakePages take_;
         std::atomic<std::int64_t> taken_;  ///< position in front of which all pages are there
         std::atomic<std::int64_t> wanted_{0};

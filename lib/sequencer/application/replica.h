@@ -281,7 +281,7 @@ class Replica final : private Turn {
     /// The application has loaded a snapshot of its version, whose writer had this running hash.
     /// Returns false if the load has rebuilt another one.
     [[nodiscard]] bool continue_running(const StoredRunningHash& stored);
-    /// These two record one kind of hash, and return it. They return null if there is none.
+    /// Each records a hash and returns it, or returns null if it has recorded none.
     const StateAt* record_running(std::uint64_t index);
     const StateAt* record_full_cheaply(std::uint64_t period, std::uint64_t index);
     /// Records the hashes that are cheap enough. Returns the one that it would tell, or null.

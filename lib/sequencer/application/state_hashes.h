@@ -1,4 +1,4 @@
-/// What a replica keeps to compare its state with those of the others.
+/// A replica keeps these records to compare its state with other replicas.
 ///
 /// Replicas record a hash at each multiple of their interval, and after the first log entry in each period of
 /// the order's time (lib/decisions/0088). A hash is running if it comes from Application::running_hash(), and

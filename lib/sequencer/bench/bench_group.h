@@ -66,7 +66,7 @@ class BenchGroup {
         SequencerBench::Factory factory;
         VersionRange versions;
     };
-    /// What an application's two functions have returned after an index.
+    /// The results of state_hash() and running_hash() after an index.
     struct Hashes {
         std::uint64_t index = 0;
         std::uint32_t version = 0;

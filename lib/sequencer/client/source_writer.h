@@ -54,7 +54,7 @@ class SourceWriter final : private cluster_client::Companion {
         std::int64_t term = 0;         ///< Only a gateway is told, and not by a leader of an older version.
     };
 
-    /// What an eager replica has read. No other term's leader may take its answers to that.
+    /// An eager replica has read uncommitted entries of this term. Only its leader may take the answers.
     struct Uncommitted {
         std::int64_t term;  ///< 0: nothing
         std::uint64_t after_index;

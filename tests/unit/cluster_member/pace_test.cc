@@ -6,7 +6,7 @@
 namespace fulmar::cluster::test {
 namespace {
 
-/// What the kernel reports with Linux's usual net.core.rmem_max, and with the one that the manual asks for.
+/// The kernel grants these receive buffers with the default net.core.rmem_max, and with the manual's.
 constexpr std::int32_t kUsualSocketBuffer = 2 * 208 * 1024;
 constexpr std::int32_t kLargeSocketBuffer = 2 * 4 * 1024 * 1024;
 
