@@ -20,6 +20,15 @@ WRONG = {
     r'(?<!\bis\s)(?<!\bare\s)(?<!\blag\s)(?<!\blags\s)(?<!\bfalls\s)(?<!\bfar\s)behind\s+(?:it|its\s+own|index|position|term)':
         '"after"',
 }
+# What the README and the manual's written pages avoid (lib/decisions/0107).
+MANUAL = {
+    r'(?=[0-9a-f]*[a-f])(?=[0-9a-f]*\d)[0-9a-f]{7,40}': 'what the user sees, and no commit,',
+    r'the\s+tests\s+(?:run|check|try)|run\s+by\s+the\s+tests': 'an HTML comment',
+    r'alarms?': '"trouble" or "alert"',
+}
+ONLY_IN_UPGRADING = {
+    r'levels?|(?:older|earlier)\s+(?:releases?|members?|programs?|tools?|Fulmar)': 'a step in guide/upgrading.md',
+}
 PRODUCT = ('lib', 'drivers', 'pmd_glue', 'apps', 'perf', 'scripts')
 LITERAL = r'"(?:[^"\\\n]|\\.)*"'
 # Adjacent literals are one text.
@@ -62,10 +71,17 @@ def files_of(root: pathlib.Path) -> list[pathlib.Path]:
     return sorted(path for path in files if path != pathlib.Path(__file__).resolve())
 
 
+def rules_for(root: pathlib.Path, path: pathlib.Path) -> dict[str, str]:
+    is_manual = path == root / 'README.md' or (path.suffix == '.md' and root / 'apps/manual' in path.parents)
+    if not is_manual or path.read_text().startswith('<!-- scripts/packaging/reference.py'):
+        return WRONG
+    return WRONG | MANUAL | ({} if path.name == 'upgrading.md' else ONLY_IN_UPGRADING)
+
+
 def findings(root: pathlib.Path) -> Iterator[str]:
     for path in files_of(root):
         for first_line, text in texts_of(path):
-            for pattern, better in WRONG.items():
+            for pattern, better in rules_for(root, path).items():
                 for word in re.finditer(rf'\b{pattern}\b', text, re.I):
                     line = first_line + text.count('\n', 0, word.start())
                     yield f'{path.relative_to(root)}:{line}: write {better} instead of "{" ".join(word[0].split())}"'
@@ -78,15 +94,18 @@ def self_test() -> bool:
         'scripts/b': '#!/usr/bin/env python3\n# mend\nprint(f"{1} begins anew")\n',
         'scripts/c.yml': '# mend\nsummary: Nothing vouches for it.\n',
         'tests/d.cc': 'check("mend");\n',
-        'tests/e.md': 'Mended.\n',
+        'tests/e.md': 'Mended at level 2 by 579fdcf.\n',
+        'apps/manual/f.md': 'It defaced 1000000 bytes.\nSince 579fdcf,\nthe tests run it\nat level 2.\n',
+        'apps/manual/upgrading.md': 'At level 2,\nan alarm comes.\n',
     }
     with tempfile.TemporaryDirectory() as directory:
         root = pathlib.Path(directory)
         for name, text in samples.items():
-            (root / name).parent.mkdir(exist_ok=True)
+            (root / name).parent.mkdir(parents=True, exist_ok=True)
             (root / name).write_text(text)
         found = [finding.split(': ')[0] for finding in findings(root)]
-    return found == ['README.md:2', 'lib/a.cc:4', 'scripts/b:3', 'scripts/c.yml:2', 'tests/e.md:1']
+    return found == ['README.md:2', 'apps/manual/f.md:2', 'apps/manual/f.md:3', 'apps/manual/f.md:4',
+                     'apps/manual/upgrading.md:2', 'lib/a.cc:4', 'scripts/b:3', 'scripts/c.yml:2', 'tests/e.md:1']
 
 
 def main() -> int:

@@ -8,7 +8,7 @@ import subprocess
 from dataclasses import dataclass, field
 
 SECTION = re.compile(r'^(\w[\w ]*):$')
-ENTRY = re.compile(r'^  (\S.*?)(?:\s{2,}(.*))?$')
+ENTRY = re.compile(r'^  (\S.*?)(?:(?:\s{2,}|(?<= VALUE) )(.*))?$')
 
 
 @dataclass

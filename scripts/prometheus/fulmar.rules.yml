@@ -1,4 +1,4 @@
-# Alerts on the metrics of Fulmar's daemons and of `fulmar metrics --http`. apps/manual/monitoring.md says what to do about each.
+# Alerts on the metrics of Fulmar's daemons and of `fulmar metrics --http`. apps/manual/reference/alerts.md is made from this file.
 #
 # Two clusters may have the same id, so a healthy member never cancels the alert of another one with that id.
 groups:

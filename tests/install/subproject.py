@@ -43,7 +43,7 @@ class Subproject(SystemTest):
         self.repository(repository)
         shutil.copytree(os.path.join(HERE, 'user'), project)
         os.mkdir(f'{project}/subprojects')
-        with open(f'{ROOT}/apps/manual/building.md', encoding='utf-8') as page:
+        with open(f'{ROOT}/apps/manual/reference/building.md', encoding='utf-8') as page:
             wrap = re.search(r'^```ini\n(\[wrap-git\]\n.*?)^```$', page.read(), re.M | re.S)[1]
         with open(f'{project}/subprojects/fulmar.wrap', 'w', encoding='utf-8') as file:
             file.write(wrap.replace('/path/to/fulmar', repository))

@@ -94,7 +94,7 @@ def try_sources(debian, step):
     """A project of Meson's takes a git URL, and builds what it uses."""
     debian.install('git', 'meson', 'libcli11-dev', 'libtomlplusplus-dev')
     command('git', 'clone', '--quiet', '--bare', ROOT, f'{debian.root}/fulmar.git')
-    with open(f'{ROOT}/apps/manual/building.md', encoding='utf-8') as page:
+    with open(f'{ROOT}/apps/manual/reference/building.md', encoding='utf-8') as page:
         wrap = re.search(r'^```ini\n(\[wrap-git\]\n.*?)^```$', page.read(), re.M | re.S)[1]
     os.mkdir(f'{debian.root}/user/subprojects')
     with open(f'{debian.root}/user/subprojects/fulmar.wrap', 'w', encoding='utf-8') as file:

@@ -1,4 +1,4 @@
-"""Runs apps/manual/deployment.md on three hosts, with the programs of apps/manual/writing.md.
+"""Runs apps/manual/guide/deploying.md on three hosts, with the programs of apps/manual/guide/writing.md.
 
 A host is a root shell with its own network, processes, /etc, /var/lib and /dev/shm. A bridge joins the hosts."""
 import pathlib
@@ -10,7 +10,7 @@ import unittest
 from pages import ALONE, BUILD, INSTALL, PREPARE, ROOT, TRAP, PageTest, blocks, table
 from harness import IS_ROOT, main
 
-PAGE = 'apps/manual/deployment.md'
+PAGE = 'apps/manual/guide/deploying.md'
 # What `apt install` of the package does. The programs are mounted, because the user fulmar may not reach the build.
 PACKAGE = f'''overlay /etc
 overlay /usr/bin
@@ -77,7 +77,8 @@ class Deployment(PageTest):
         return hosts
 
     def test_three_hosts(self):
-        programs = [block for block in blocks('apps/manual/writing.md') if re.search(r'^g\+\+ (bank|teller)\.cc', block, re.M)]
+        programs = [block for block in blocks('apps/manual/guide/writing.md')
+                    if re.search(r'^g\+\+ (bank|teller)\.cc', block, re.M)]
         first, *others = blocks(PAGE)
         self.assertTrue(first.startswith('# On the build machine\n'), first)
         self.run_script(f'{TRAP}{INSTALL}{"".join(programs)}{first}')

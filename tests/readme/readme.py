@@ -3,10 +3,15 @@ the errors that they quote. deployment.py runs the page that needs three hosts."
 import os
 import pathlib
 import re
+import sys
 import unittest
 
 from pages import BUILD, INSTALL, ROOT, PageTest, all_pages, blocks, fenced, table, text_of
 from harness import main
+
+sys.path.insert(0, str(ROOT / 'scripts/packaging'))
+
+import reference  # noqa: E402
 
 # The pages leave the election timeout at its default, which is too short beside other tests.
 PROGRAMS = f'PATH={BUILD}/bin:$PATH\nexport FULMAR_NODE_ELECTION_TIMEOUT=1s\n'
@@ -25,7 +30,7 @@ SERVER = {
     'bus/pci/devices/0000:03:00.0/class': '0x020000',
     'bus/pci/devices/0000:03:00.0/driver_override': '(null)',
 }
-# The commands that cause the errors of troubleshooting.md. `driver` is a running driver.
+# The commands that cause the errors of errors.md. `driver` is a running driver.
 TROUBLES = {
     'no driver in': 'fulmar sub --dir /dev/shm/nobody',
     'a driver is active in': 'fulmard',
@@ -65,8 +70,8 @@ def links(page):
 
 def unexplained_blocks(text):
     """Returns the blocks that may be commands, are not run, and do not say why."""
-    return [content for language, content in fenced(text)
-            if language and language not in NOT_COMMANDS and not re.match(r'# Not run by the tests: \w', content)
+    return [content for language, content in fenced(re.sub(r'(?<=<!-- not run: )\w.* -->\n```\w+', '\n```text', text))
+            if language and language not in NOT_COMMANDS
             and not {line.partition('#')[0].strip() for line in content.splitlines()} <= RUN_ELSEWHERE]
 
 
@@ -81,14 +86,26 @@ class Text(unittest.TestCase):
             self.assertTrue(not anchor or anchor in anchors(target), f'{page}: {link}')
 
     def test_the_index_has_every_page(self):
-        pages = {page.name for page in (ROOT / 'apps/manual').glob('*.md')} - {'README.md'}
+        pages = {f'{page.parent.name}/{page.name}' for page in (ROOT / 'apps/manual').glob('*/*.md')}
         self.assertEqual(pages - set(links('apps/manual/README.md')), set())
 
+    def test_generated_pages_are_current(self):
+        for page, text in reference.pages(pathlib.Path(BUILD, 'bin')).items():
+            self.assertTrue(text == text_of(page), f'{page} is out of date: run scripts/packaging/reference.py')
+
+    def test_generated_pages_lack_no_row(self):
+        metrics = [*ROOT.glob('lib/metrics/*.cc'), *ROOT.glob('apps/watch/*.cc')]
+        for page, head, pattern, sources in (('troubles', 'name', r'\{Kind::k\w+,\s+"(\w+)"', ['lib/health/table.cc']),
+                                             ('alerts', 'alert', r'alert: (\w+)', ['scripts/prometheus/fulmar.rules.yml']),
+                                             ('metrics', 'metric', r'"(fulmar_\w+)"', metrics)):
+            self.assertEqual(set(quoted(f'{reference.FOLDER}/{page}.md', head)),
+                             {name for source in sources for name in re.findall(pattern, text_of(source))})
+
     def test_a_block_that_is_not_run_says_why(self):
-        self.assertEqual(unexplained_blocks('```bash\nls\n```\n```sh\n# Not run by the tests: a reason\nls\n```\n'), ['ls\n'])
+        self.assertEqual(unexplained_blocks('```bash\nls\n```\n<!-- not run: a reason -->\n```sh\nls\n```\n'), ['ls\n'])
         for page in all_pages():
             self.assertEqual(unexplained_blocks(text_of(page)), [],
-                             f'{page}: remove the block\'s language, or begin it with "# Not run by the tests: REASON"')
+                             f'{page}: remove the block\'s language, or put "<!-- not run: REASON -->" before it')
 
     def test_every_page_with_commands_has_a_test(self):
         tests = text_of('tests/readme/readme.py') + text_of('tests/readme/deployment.py')
@@ -112,51 +129,50 @@ class Programs(PageTest):
     """These pages compile programs against an installation."""
 
     def test_a_gateway_and_an_application_of_ones_own(self):
-        page = 'apps/manual/writing.md'
-        self.run_page('apps/manual/writing.md', {
+        page = 'apps/manual/guide/writing.md'
+        self.run_page('apps/manual/guide/writing.md', {
             'alice has 75\n': 1, 'alice has 80\n': 1, 'all replicas computed the same': 1,
             **dict.fromkeys(blocks(page, 'text')[0].splitlines(keepends=True), 1)}, prepare=INSTALL)
 
     def test_building(self):
         self.link_checkout()
-        self.run_page('apps/manual/building.md', {'hello\n': 1, '"message":': 1}, prepare=INSTALL)
+        self.run_page('apps/manual/reference/building.md', {'hello\n': 1, '"message":': 1}, prepare=INSTALL)
 
 
 class Commands(PageTest):
     def test_streams(self):
-        self.run_page('apps/manual/streams.md', {'hello\n': 3, 'recording 0': 1, 'p50': 1}, prepare=PROGRAMS)
+        self.run_page('apps/manual/reference/streams.md', {'hello\n': 2, 'recording 0': 1}, prepare=PROGRAMS)
+
+    def test_networks(self):
+        self.run_page('apps/manual/reference/networks.md', {'hello\n': 1, 'p50': 1}, prepare=PROGRAMS)
 
     def test_services(self):
-        self.run_page('apps/manual/services.md', {'blue\n': 1, 'leader is member': 1}, prepare=PROGRAMS)
+        self.run_page('apps/manual/reference/services.md', {'blue\n': 1, 'leader is member': 1}, prepare=PROGRAMS)
 
     def test_backup(self):
-        self.run_page('apps/manual/backup.md', {'restorable ': 1, 'is confirmed up to': 1, '  manifest-0': 1,
-                                                'nothing to remove': 2}, prepare=PROGRAMS)
+        self.run_page('apps/manual/reference/backup.md', {
+            'restorable ': 1, 'is confirmed up to': 1, '  manifest-0': 1, 'nothing to remove': 1}, prepare=PROGRAMS)
 
     def test_changing_the_members(self):
-        self.run_page('apps/manual/members.md', {' is added, ': 2, ' is a voter': 2, 'member 0 is removed': 1,
-                                                 '2 voters bear no more': 1, 'blue\n': 1}, prepare=PROGRAMS)
+        self.run_page('apps/manual/reference/cluster.md', {
+            ' is added, ': 2, ' is a voter': 2, 'member 0 is removed': 1, '2 voters bear no more': 1, 'blue\n': 1},
+            prepare=PROGRAMS)
 
     def test_monitoring(self):
-        self.run_page('apps/manual/monitoring.md', {'No problems': 1, 'fulmar_up 1\n': 1}, prepare=PROGRAMS)
+        self.run_page('apps/manual/reference/monitoring.md', {'No problems': 1, 'fulmar_up 1\n': 1}, prepare=PROGRAMS)
 
     def test_settings(self):
-        self.run_page('apps/manual/settings.md', {'mtu-length = 8k': 1}, prepare=PROGRAMS)
+        self.run_page('apps/manual/reference/configuration.md', {'mtu-length = 8k': 1}, prepare=PROGRAMS)
 
     def test_moving_from_aeron(self):
-        self.run_page('apps/manual/from-aeron.md', {'mtu-length = 8k': 1}, prepare=PROGRAMS)
+        self.run_page('apps/manual/reference/from-aeron.md', {'mtu-length = 8k': 1}, prepare=PROGRAMS)
 
-    def test_answering_an_auditor(self):
+    def test_auditing_and_upgrading_the_exchange(self):
         self.link_checkout()
-        self.run_page('apps/manual/audit.md', {'message from bob': 1, 'message from engine': 1, '"NewOrder",,1015,100,2\n': 1,
-                                               'Done. History': 1, '"live":true': 1}, prepare=PROGRAMS)
-
-    def test_rehearsing_a_new_build(self):
-        self.link_checkout()
-        self.run_page('apps/manual/rehearsal.md', {'"verdict":"equal"': 1, 'exit status 1\n': 1, '"message": "Rejected"': 1,
-                                                   '"quantity": 5000': 1, 'first at index': 1, 'outputs compared': 1,
-                                                   'version 2 by hand-over': 1, 'has ended with 75': 1, 'version 1 in place': 1},
-                      prepare=PROGRAMS)
+        self.run_page('apps/examples/exchange/upgrade.md', {
+            'message from engine': 1, '"NewOrder",,1015,6000,2,': 1, 'Done. History': 1, '"live":true': 1, '"verdict":"equal"': 1,
+            'exit status 1\n': 1, '"message": "Rejected"': 1, '"quantity": 5000': 1, 'first at index': 1, 'outputs compared': 1,
+            'version 2 by hand-over': 1, 'has ended with 75': 1, 'version 1 in place': 1}, prepare=PROGRAMS)
 
     def test_an_exchange(self):
         self.link_checkout()
@@ -178,14 +194,14 @@ class Commands(PageTest):
 
     def test_troubles(self):
         """The page quotes what programs really say."""
-        page = 'apps/manual/troubleshooting.md'
+        page = 'apps/manual/reference/errors.md'
         shell = self.run_script(f'{PROGRAMS}export FULMAR_DIR=/dev/shm/one\nfulmard & driver=$!\n'
                                 'until fulmar stat >/dev/null 2>&1; do sleep 0.1; done\n' +
                                 ''.join(f'{command}\n' for command in TROUBLES.values()) + 'true')
         for text in TROUBLES:
             self.assertIn(text, shell.stdout + shell.stderr)
         folders = ('apps/watch', 'lib/agent', 'lib/cluster', 'lib/cluster_client', 'lib/cluster_member', 'lib/metrics',
-                   'lib/health', 'lib/sequencer/client', 'pmd_glue')
+                   'lib/health', 'lib/sequencer', 'pmd_glue')
         sources = ''.join(file.read_text(encoding='utf-8') for folder in folders for file in (ROOT / folder).rglob('*.[ch]*'))
         sources = re.sub(r'\{(its?)\}', r'\1', sources)  # as `top` fills in the table of troubles
         for text in {*quoted(page, 'what a program says'), *quoted(page, '`fulmar top` says')} - TROUBLES.keys():
