@@ -53,6 +53,7 @@ endif
 threads_dep = dependency('threads')
 pugixml_dep = dependency('pugixml', required: true)
 cli11_dep = dependency('CLI11', required: with_apps)
+tomlpp_dep = dependency('tomlplusplus', required: false)
 with_drivers = false
 if drivers_option.allowed()
     # DPDK, hwloc and libnuma reach pmd_glue and its users only.

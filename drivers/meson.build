@@ -4,6 +4,7 @@ subdir('secret_file')
 subdir('output')
 if cli11_dep.found()
     subdir('flags')
+    subdir('cluster_file')
     subdir('sequencer_runtime')
 endif
 if with_drivers

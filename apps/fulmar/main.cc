@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "apps/fulmar/backup/verbs.h"
+#include "apps/fulmar/cluster_option.h"
 #include "apps/fulmar/command.h"
 #include "config/text.h"
 #include "drivers/flags/number_flags.h"
@@ -15,6 +16,28 @@
 namespace fulmar::cli {
 
 namespace {
+
+using Verbs = std::vector<std::pair<const CLI::App*, Run>>;
+
+/// --help lists the verbs in this order, under these tasks.
+Verbs add_verbs(CLI::App& app) {
+    Verbs verbs;
+    const auto add = [&](const char* task, std::initializer_list<Run (*)(CLI::App&)> adders) {
+        for (const auto adder : adders) {
+            Run run = adder(app);
+            CLI::App* const added = app.get_subcommands([](CLI::App*) { return true; }).back();
+            verbs.emplace_back(added->group(task), std::move(run));
+        }
+    };
+    add("See whether it works", {add_top, add_doctor});
+    add("Operate a cluster", {add_sequencer, add_cluster, add_backup});
+    add("Work with streams, recordings and schemas",
+        {add_pub, add_sub, add_ping, add_pong, add_archive, add_sbe});
+    add("Look into a media driver, Fulmar's or Aeron's",
+        {add_stat, add_metrics, add_errors, add_loss, add_streams, add_channels, add_log, add_history,
+            add_fault});
+    return verbs;
+}
 
 /// The innermost verb that was given, and the words that lead to it.
 struct Level {
@@ -102,21 +125,11 @@ int usage(const CLI::App& app, const CLI::ParseError& error) {
 
 int main(int argc, char** argv) {
     using namespace fulmar::cli;
-    CLI::App app{
-        "Inspects a running media driver, Fulmar's or a stock one, and tries streams by hand.", "fulmar"};
+    CLI::App app{"Starts, runs and inspects Fulmar's clusters, applications and streams.", "fulmar"};
     app.require_subcommand(1);
     app.set_version_flag("--version", "fulmar " FULMAR_VERSION);
-    app.footer(
-        "A first look: `fulmard --port udp` in one terminal, `fulmar sub` in a second and\n"
-        "`fulmar pub --message hello` in a third; `fulmar stat` shows what the driver counts.");
-
-    std::vector<std::pair<const char*, Run>> verbs{{"stat", add_stat(app)}, {"top", add_top(app)},
-        {"metrics", add_metrics(app)}, {"errors", add_errors(app)}, {"loss", add_loss(app)},
-        {"streams", add_streams(app)}, {"channels", add_channels(app)}, {"log", add_log(app)},
-        {"history", add_history(app)}, {"doctor", add_doctor(app)}, {"fault", add_fault(app)},
-        {"pub", add_pub(app)}, {"sub", add_sub(app)}, {"ping", add_ping(app)}, {"pong", add_pong(app)},
-        {"sbe", add_sbe(app)}, {"archive", add_archive(app)}, {"cluster", add_cluster(app)},
-        {"sequencer", add_sequencer(app)}, {"backup", add_backup(app)}};
+    const Verbs verbs = add_verbs(app);
+    add_cluster_options(app);
     expand_home_in_paths(app);
     fulmar::drivers::read_counts_alike(app);
     try {
@@ -124,9 +137,10 @@ int main(int argc, char** argv) {
     } catch (const CLI::ParseError& error) {
         return error.get_exit_code() == 0 ? app.exit(error) : usage(app, error);
     }
-    for (const auto& [name, run] : verbs) {
-        if (app.got_subcommand(name)) {
+    for (const auto& [added, run] : verbs) {
+        if (added->parsed()) {
             const std::string verb = level_of(app).command.substr(std::string_view("fulmar ").size());
+            announce_cluster(verb);
             // A running backup outlasts the reader of its lines.
             return verb == "backup run" ? run() : run_and_check_output(verb, run);
         }

@@ -159,6 +159,7 @@ template Flag* Flag::in_range(std::int32_t, std::int32_t);
 template Flag* Flag::in_range(std::int64_t, std::int64_t);
 template Flag* Flag::in_range(double, double);
 template Flag* Flags::add_option(const std::string&, std::string&, const std::string&);
+template Flag* Flags::add_option(const std::string&, std::optional<std::string>&, const std::string&);
 template Flag* Flags::add_option(const std::string&, std::vector<std::string>&, const std::string&);
 template Flag* Flags::add_option(const std::string&, std::int32_t&, const std::string&);
 template Flag* Flags::add_option(const std::string&, std::int64_t&, const std::string&);

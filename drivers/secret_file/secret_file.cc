@@ -66,7 +66,7 @@ Status check_readers(const File& file, const std::string& path, Readers readers)
                         ? "mount the file with mode 0440 and this program's group (Kubernetes: defaultMode and fsGroup)"
                         : "chmod " + change + " " + path));
     };
-    if ((facts.st_mode & S_IROTH) != 0) {
+    if (readers != Readers::kEverybody && (facts.st_mode & S_IROTH) != 0) {
         return refuse("everybody", readers == Readers::kOwner ? "go-r" : "o-r");
     }
     if (readers == Readers::kOwner && (facts.st_mode & S_IRGRP) != 0 && !is_handed_over(file, facts)) {
@@ -87,8 +87,8 @@ Result<std::string> read_to_end(const File& file, const std::string& path) {
         }
         text.append(part.data(), static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
         if (text.size() > kLengthMax) {
-            return fail(ErrorCode::kGeneric, path + " has more than " + std::to_string(kLengthMax) +
-                                                 " bytes, too many for a file of secrets");
+            return fail(ErrorCode::kGeneric,
+                path + " has more than " + std::to_string(kLengthMax) + " bytes, too many for such a file");
         }
     }
 }

@@ -11,7 +11,7 @@
 #include "drivers/driver_runtime/idle.h"
 #include "drivers/flags/flags.h"
 #include "drivers/output/output.h"
-#include "drivers/secret_file/credentials.h"
+#include "drivers/sequencer_runtime/connection_flags.h"
 #include "drivers/sequencer_runtime/process_checker.h"
 #include "drivers/sequencer_runtime/rehearsal_flags.h"
 #include "drivers/sequencer_runtime/start.h"
@@ -116,12 +116,8 @@ int run_program(std::string_view group, std::uint32_t version, Application& appl
         "Runs '" + std::string(group) +
         "' on a sequencer's order. Start several: they compute the same, and the order has each "
         "message once.");
-    command.add_option("--members", options.sequencer.members,
-        "The sequencer's members: 0=host:port,1=host:port,... (required without --replay)");
-    command.add_option(
-        "--dir", driver.dir, "The driver's directory (default: FULMAR_DIR, AERON_DIR, or the user's)");
-    command.add_option("--channel", options.sequencer.channel,
-        "Where members can reach this program (default: aeron:udp?endpoint=ADDRESS:0 with the address that reaches them)");
+    drivers::ConnectionFlags connection;
+    connection.add_to(command);
     std::int64_t timeout_s = 0;
     command
         .add_time("--connect-timeout", timeout_s,
@@ -139,9 +135,6 @@ int run_program(std::string_view group, std::uint32_t version, Application& appl
             "Where the application begins if the cluster does not know it yet: at the oldest index that is kept, or now")
         ->capture_default_str()
         ->one_of({"oldest", "now"});
-    std::string credentials_file;
-    command.add_option("--credentials-file", credentials_file,
-        "The login for the members: one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]");
     std::int64_t interval_s = 60;
     command
         .add_time("--snapshot-interval", interval_s,
@@ -175,7 +168,7 @@ int run_program(std::string_view group, std::uint32_t version, Application& appl
         ->capture_default_str()
         ->one_of({"backoff", "spin", "wake", "yield"});
     command.add_flag("--json", is_json, "Print index and state once a second, as JSON lines");
-    drivers::RehearsalFlags rehearsal(command);
+    drivers::RehearsalFlags rehearsal(command, connection);
     if (const auto status = command.parse(argc, argv)) {
         return *status;
     }
@@ -186,12 +179,8 @@ int run_program(std::string_view group, std::uint32_t version, Application& appl
     if (rehearsal.is_replay()) {
         return rehearsal.run_replay(group, version, application, checks.checker().get());
     }
-    if (!credentials_file.empty()) {
-        auto credentials = drivers::read_credentials(credentials_file);
-        if (!credentials) {
-            return print_error(credentials.error());
-        }
-        options.sequencer.credentials = *std::move(credentials);
+    if (const Status applied = connection.apply(driver, options.sequencer); !applied) {
+        return print_error(applied.error());
     }
     if (const Status can_decode = rehearsal.decoding().check(); !can_decode) {
         return print_error(can_decode.error());

@@ -6,14 +6,14 @@
 
 namespace fulmar::drivers {
 
-RehearsalFlags::RehearsalFlags(Flags& command) {
+RehearsalFlags::RehearsalFlags(Flags& command, ConnectionFlags& connection) {
     command.group("Rehearsal, which writes nothing and compares this build's outputs with the log's");
     command
         .add_option("--replay", replay_.dir,
             "Replay a member's directory or a backup, and print JSON. The exit status is 0 if all is equal, 1 if not, and 2 if "
             "nothing was compared or the log cannot be read")
         ->type_name("DIR")
-        ->excludes({"--members", "--standby", "--snapshots", "--from-start"});
+        ->excludes({"--cluster", "--members", "--standby", "--snapshots", "--from-start"});
     const auto add_index = [&](const std::string& name, std::uint64_t& index, const std::string& help) {
         command.add_option(name, index, help)->type_name("INDEX")->positive()->needs("--replay");
     };
@@ -31,20 +31,17 @@ RehearsalFlags::RehearsalFlags(Flags& command) {
     command.add_option("--schema", schema_, "Decode the messages of differences by this SBE schema's XML");
     command.add_option(
         "--tool", replay_.tool, "The `fulmar` that reads the files and the schema (default: that in PATH)");
-    command.callback([this, &command]() -> Status {
+    command.callback([this, &command, &connection]() -> Status {
         is_replay_ = command.count("--replay") > 0;
         if (command.count("--as") > 0) {
             replay_.act_as = act_as_;
-        }
-        if (!is_replay() && command.count("--members") == 0) {
-            return fail(ErrorCode::kGeneric, "--members is required");
         }
         // Somebody who has forgotten --canary must not start a replica that writes.
         if (!is_replay() && !is_canary_ && command.count("--schema") + command.count("--tool") > 0) {
             return fail(
                 ErrorCode::kGeneric, "--schema and --tool are for a rehearsal: add --canary or --replay");
         }
-        return Done{};
+        return is_replay() ? Done{} : connection.find();
     });
 }
 

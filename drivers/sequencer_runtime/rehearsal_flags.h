@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "drivers/flags/flags.h"
+#include "drivers/sequencer_runtime/connection_flags.h"
 #include "drivers/sequencer_runtime/findings_json.h"
 #include "drivers/sequencer_runtime/process_checker.h"
 
@@ -14,8 +15,9 @@ namespace fulmar::drivers {
 
 class RehearsalFlags {
   public:
-    /// `command` has a replica's flags already. It is parsed while this object lives.
-    explicit RehearsalFlags(Flags& command);
+    /// `command` has a replica's flags already. It is parsed while this object lives, and then
+    /// `connection` looks for its cluster unless this is a replay.
+    RehearsalFlags(Flags& command, ConnectionFlags& connection);
     RehearsalFlags(const RehearsalFlags&) = delete;
     RehearsalFlags& operator=(const RehearsalFlags&) = delete;
 

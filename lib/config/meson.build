@@ -8,10 +8,16 @@ config_dep = declare_dependency(
     include_directories: lib_inc,
     dependencies: [base_dep, port_dep])
 # Reads settings from files. A client has none, and so needs no parser.
+toml_keys_lib = static_library('fulmar_toml_keys', 'toml_keys.cc',
+    include_directories: lib_inc,
+    dependencies: [config_dep, tomlpp_dep.partial_dependency(includes: true)],
+    override_options: lightly_optimized,
+    build_by_default: not is_part)
+toml_keys_dep = declare_dependency(link_with: toml_keys_lib, dependencies: config_dep)
 if with_drivers
-    settings_lib = static_library('fulmar_settings', 'property_lines.cc', 'settings_loader.cc', 'toml_keys.cc',
+    settings_lib = static_library('fulmar_settings', 'property_lines.cc', 'settings_loader.cc',
         include_directories: lib_inc,
-        dependencies: [config_dep, tomlpp_dep.partial_dependency(includes: true)],
+        dependencies: toml_keys_dep,
         build_by_default: not is_part)
-    settings_dep = declare_dependency(link_with: settings_lib, dependencies: config_dep)
+    settings_dep = declare_dependency(link_with: settings_lib, dependencies: toml_keys_dep)
 endif

@@ -5,6 +5,18 @@
 
 #include "config/toml_keys.h"
 
+// A project that builds Fulmar as a part of itself may have no toml++, and then reads no such files.
+#if !__has_include(<toml++/toml.h>)
+
+fulmar::Result<std::vector<fulmar::config::TomlKey>> fulmar::config::read_toml_keys(
+    std::string_view /*text*/, std::string_view file, std::string_view /*section*/) {
+    return fail(ErrorCode::kNotSupported,
+        "file " + std::string(file) +
+            ": this program was built without toml++; install that, and build it again");
+}
+
+#else
+
 #include <algorithm>
 #include <toml++/toml.h>
 
@@ -103,3 +115,5 @@ Result<std::vector<TomlKey>> read_toml_keys(
 }
 
 }  // namespace fulmar::config
+
+#endif

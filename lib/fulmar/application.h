@@ -19,6 +19,7 @@
 /// take_snapshot and the two hashes, which change no state: only that snapshot or that comparison fails.
 #pragma once
 
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -46,6 +47,11 @@ struct Sequenced {
     std::uint64_t answers = 0;   ///< the cause's sequence number if the reader wrote it; else 0
     bool is_refused = false;     ///< the reader's own message was refused; `bytes` say why
     std::span<const std::byte> bytes{};
+
+    /// The same bytes as text. Nothing is copied or checked.
+    [[nodiscard]] std::string_view text() const {
+        return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+    }
 };
 
 /// A source, and the name under which it opened.
@@ -71,6 +77,16 @@ class Turn {
     virtual void send(SourceId to, std::span<const std::byte> bytes) = 0;
     /// Sends to everybody.
     virtual void publish(std::span<const std::byte> bytes) = 0;
+    /// The same three for text.
+    void reply(const std::convertible_to<std::string_view> auto& text) {
+        reply(std::as_bytes(std::span(std::string_view(text))));
+    }
+    void send(SourceId to, const std::convertible_to<std::string_view> auto& text) {
+        send(to, std::as_bytes(std::span(std::string_view(text))));
+    }
+    void publish(const std::convertible_to<std::string_view> auto& text) {
+        publish(std::as_bytes(std::span(std::string_view(text))));
+    }
     /// Calls on_timer when the order's time reaches `at_ns`. Scheduling a timer again moves its deadline.
     virtual void schedule(std::uint64_t timer, std::int64_t at_ns) = 0;
     virtual void cancel(std::uint64_t timer) = 0;

@@ -7,7 +7,7 @@ import re
 import subprocess
 from dataclasses import dataclass, field
 
-SECTION = re.compile(r'^(\w[\w ]*):$')
+SECTION = re.compile(r"^(\w[\w ,']*):$")
 ENTRY = re.compile(r'^  (\S.*?)(?:(?:\s{2,}|(?<= VALUE) )(.*))?$')
 
 
@@ -52,7 +52,9 @@ def read(name: str, program: pathlib.Path) -> Page:
             entries.append([entry[1], entry[2] or ''])
         elif entries and line:
             entries[-1][1] += ' ' + line.strip()
-    page.verbs = [read(f'{name} {entry}', program) for entry, _ in page.sections.get('Subcommands', [])]
+    # Verbs stand under headings of any name.
+    names = [entry for title, listed in page.sections.items() if title != 'Positionals' for entry, _ in listed]
+    page.verbs = [read(f'{name} {entry}', program) for entry in names if 'SUBCOMMAND' in page.usage and entry[0] != '-']
     return page
 
 

@@ -17,7 +17,7 @@ pkgconfig.generate(fulmar_lib,
 
 if cli11_dep.found()
     fulmar_sequencer_lib = static_library('fulmar_sequencer',
-        link_whole: [sequencer_runtime_lib, flags_lib, output_lib, secret_file_lib, sequencer_client_lib, sequencer_bench_lib,
+        link_whole: [sequencer_runtime_lib, flags_lib, output_lib, secret_file_lib, cluster_file_lib, toml_keys_lib, sequencer_client_lib, sequencer_bench_lib,
             sequencer_application_lib, sequencer_order_lib],
         build_by_default: not is_part, install: not is_part)
     meson.override_dependency('fulmar-sequencer', declare_dependency(link_with: fulmar_sequencer_lib, dependencies: fulmar_part))
@@ -32,7 +32,7 @@ endif
 driver_links = []
 if with_drivers
     fulmar_driver_lib = static_library('fulmar_driver',
-        link_whole: [driver_runtime_lib, settings_lib, agent_lib, transport_lib, net_lib, packet_dpdk_lib, packet_fault_lib, packet_udp_lib, port_owner_lib, pmd_glue_lib,
+        link_whole: [driver_runtime_lib, settings_lib, toml_keys_lib, agent_lib, transport_lib, net_lib, packet_dpdk_lib, packet_fault_lib, packet_udp_lib, port_owner_lib, pmd_glue_lib,
             workers_lib],
         build_by_default: not is_part, install: not is_part)
     driver_links = run_command(find_program('pkg-config'), '--libs', 'libdpdk', 'hwloc', 'numa', 'fmt', check: true).stdout().strip().split(' ') + ['-lrte_bus_vdev']

@@ -26,8 +26,7 @@ def flags_of(name, command):
     found = {name}
     for option in re.findall(r'^  (-\S+)', text, re.M):
         found.update(f'{name} {flag}' for flag in option.split(','))
-    verbs = re.search(r'^Subcommands:\n((?:  .*\n)+)', text, re.M)
-    for verb in re.findall(r'^  (\S+)', verbs[1], re.M) if verbs else []:
+    for verb in re.findall(r'^  ([a-z]\S*)  ', text, re.M) if 'SUBCOMMAND' in text else []:
         found |= flags_of(f'{name} {verb}', [*command, verb])
     return found
 

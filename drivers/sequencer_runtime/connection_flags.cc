@@ -1,0 +1,85 @@
+#include "drivers/sequencer_runtime/connection_flags.h"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <utility>
+
+#include "drivers/secret_file/credentials.h"
+
+namespace fulmar::drivers {
+namespace {
+
+struct ConnectionFlag {
+    std::string_view name;
+    std::optional<std::string> ConnectionFlags::*value;
+    const char* help;
+};
+constexpr std::array kConnectionFlags{
+    ConnectionFlag{"--cluster", &ConnectionFlags::cluster,
+        "The cluster file, which has the members, the login and the driver (default: FULMAR_CLUSTER, or that of `fulmar dev`)"},
+    ConnectionFlag{"--members", &ConnectionFlags::members,
+        "The sequencer's members, in place of a cluster file: 0=host:port,1=host:port,..."},
+    ConnectionFlag{"--dir", &ConnectionFlags::dir,
+        "The driver's directory (default: the cluster file's, FULMAR_DIR, AERON_DIR, or the user's)"},
+    ConnectionFlag{"--channel", &ConnectionFlags::channel,
+        "Where members can reach this program (default: aeron:udp?endpoint=ADDRESS:0 with the address that reaches them)"},
+    ConnectionFlag{"--credentials-file", &ConnectionFlags::credentials_file,
+        "The login for the members: one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]"},
+};
+
+}  // namespace
+
+void ConnectionFlags::add_to(Flags& command) {
+    for (const ConnectionFlag& flag : kConnectionFlags) {
+        command.add_option(std::string(flag.name), this->*flag.value, flag.help);
+    }
+}
+
+Status ConnectionFlags::take_from(int& argc, char** argv) {
+    int kept = std::min(argc, 1);
+    bool are_flags_over = false;
+    for (int at = kept; at < argc; ++at) {
+        const std::string_view word = argv[at];
+        const std::string_view name = word.substr(0, word.find('='));
+        are_flags_over = are_flags_over || word == "--";
+        const auto* flag = std::ranges::find(kConnectionFlags, name, &ConnectionFlag::name);
+        if (are_flags_over || flag == kConnectionFlags.end()) {
+            argv[kept++] = argv[at];
+        } else if (name != word) {
+            this->*flag->value = word.substr(name.size() + 1);
+        } else if (++at < argc) {
+            this->*flag->value = argv[at];
+        } else {
+            return fail(ErrorCode::kGeneric, std::string(name) + " has no value: give one after it");
+        }
+    }
+    if (kept < argc) {
+        argv[kept] = nullptr;
+    }
+    argc = kept;
+    return Done{};
+}
+
+Status ConnectionFlags::find() {
+    FULMAR_TRY(found, find_cluster_file({cluster, members.has_value(), dir.has_value()}));
+    file = std::move(found);
+    if (!file && !members) {
+        return fail(ErrorCode::kGeneric, std::string(kNoCluster));
+    }
+    return Done{};
+}
+
+Status ConnectionFlags::apply(ClientOptions& driver, SequencerOptions& sequencer) const {
+    const ClusterFile named = file.value_or(ClusterFile{});
+    sequencer.members = members.value_or(named.members);
+    sequencer.channel = channel.value_or(sequencer.channel);
+    driver.dir = dir.value_or(named.driver_dir);
+    if (const std::string login = credentials_file.value_or(named.credentials_file); !login.empty()) {
+        FULMAR_TRY(credentials, read_credentials(login));
+        sequencer.credentials = std::move(credentials);
+    }
+    return Done{};
+}
+
+}  // namespace fulmar::drivers

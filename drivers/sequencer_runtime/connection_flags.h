@@ -1,0 +1,33 @@
+/// The flags by which a replica or a gateway finds its cluster, its driver and its login.
+/// threads: one.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "drivers/cluster_file/cluster_file.h"
+#include "drivers/flags/flags.h"
+#include "fulmar/sequencer.h"
+
+namespace fulmar::drivers {
+
+struct ConnectionFlags {
+    std::optional<std::string> cluster{};
+    std::optional<std::string> members{};
+    std::optional<std::string> dir{};
+    std::optional<std::string> channel{};
+    std::optional<std::string> credentials_file{};
+    /// The file that find() has used.
+    std::optional<ClusterFile> file{};
+
+    void add_to(Flags& command);
+    /// Removes these flags from a command line, and leaves the program's own.  errors: a flag has no value.
+    [[nodiscard]] Status take_from(int& argc, char** argv);
+
+    /// Looks for the cluster file.  errors: it is faulty, or nothing names the members.
+    [[nodiscard]] Status find();
+    /// Sets what the flags say, and else what the file says.  errors: the login cannot be read.
+    [[nodiscard]] Status apply(ClientOptions& driver, SequencerOptions& sequencer) const;
+};
+
+}  // namespace fulmar::drivers
