@@ -62,5 +62,6 @@ foreach group, what : unit_groups
 endforeach
 # What the compiler does not say of sources that are compiled as one.
 test('machine scripts', find_program('python3'), args: files('machine_scripts_test.py'), suite: 'unit')
+test('setup without apt', find_program('python3'), args: files('setup_test.py'), suite: 'unit')
 test('bench', find_program('python3'), args: files('bench_test.py'), suite: 'unit')
 test('hidden names', find_program('python3'), args: [files('../../scripts/checks/unity.py'), meson.project_build_root()], suite: 'unit')
