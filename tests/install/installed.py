@@ -52,6 +52,25 @@ class Installed(SystemTest):
         self.output_of(['cmake', '--build', build, '--target', 'driver'])
         self.assertEqual(self.output_of([os.path.join(build, 'driver')]), 'hello\n')
 
+    def test_lines_that_ask_for_the_first_releases_find_this_one(self):
+        def has(*words):
+            return run(['pkg-config', *words], env={'PKG_CONFIG_PATH': self.packages}).returncode == 0
+
+        for package in ('fulmar', 'fulmar-sequencer', 'fulmar-driver'):
+            self.assertEqual([has(f'{package} >= {version}') for version in ('0.1', '0.1.0', '0.2', '99')],
+                             [True, True, True, False])
+
+    @unittest.skipUnless(shutil.which('cmake'), 'cmake is missing; run scripts/setup --checks')
+    def test_cmake_takes_earlier_versions_and_no_later_one(self):
+        found = {'0.1': 1, '0.1.0 EXACT': 1, '0.1 EXACT': 1, '0.1...<0.2': 1, '0.2': 1, '0.1.1 EXACT': 0, '99': 0}
+        with open(os.path.join(self.scratch, 'CMakeLists.txt'), 'w', encoding='ascii') as file:
+            file.write('cmake_minimum_required(VERSION 3.25)\nproject(user CXX)\n')
+            file.writelines(f'find_package(fulmar {line} CONFIG QUIET)\nmessage(STATUS "{line}: ${{fulmar_FOUND}}")\n'
+                            for line in found)
+        told = self.output_of(['cmake', '-S', self.scratch, '-B', f'{self.scratch}/build', f'-DCMAKE_PREFIX_PATH={self.prefix}'])
+        for line, is_found in found.items():
+            self.assertIn(f'-- {line}: {is_found}\n', told)
+
     def test_headers(self):
         """All public ones, and every path that a release had."""
         source = os.path.join(self.scratch, 'all.cc')
