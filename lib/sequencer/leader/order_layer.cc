@@ -33,9 +33,10 @@ class DisabledLayer final : public OrderLayer {
     }
 
     [[nodiscard]] health::Troubles troubles() const override {
-        return applied().index() == 0
-                   ? health::Troubles()
-                   : health::Troubles{{health::Kind::kSequencerDisabled, std::to_string(options_.id)}};
+        if (applied().index() == 0) {
+            return {};
+        }
+        return {{health::Kind::kSequencerDisabled, std::to_string(options_.id)}};
     }
     void update_counters(Instant /*now*/) override {
         if (applied().index() == 0) {
