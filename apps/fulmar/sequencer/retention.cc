@@ -36,6 +36,29 @@ std::string_view word_among(std::span<const std::string_view> words, Enum value)
     return number < words.size() ? words[number] : "unknown";
 }
 
+struct HolderWords {
+    std::string_view key;
+    std::string_view text;
+};
+
+/// The members call each claim optional that is not required. Users know that word from --optional alone.
+HolderWords words_of_holder(const sequencer::LogHolder& holder, const OrderStatus& status) {
+    if (holder.kind != sequencer::HolderKind::kOptional) {
+        return {word_among(kHolderWords, holder.kind), word_among(kHolderTexts, holder.kind)};
+    }
+    const auto source = std::ranges::find(status.sources, holder.name, &SourceStatus::name);
+    const VersionStatus* versions =
+        source != status.sources.end() && source->versions ? &*source->versions : nullptr;
+    const sequencer::ApplicationRetention* application = status.retention.find(holder.name);
+    if ((application != nullptr && application->is_required) || holder.detail.starts_with("former") ||
+        (versions != nullptr && holder.detail != fmt::format("version {}", versions->active))) {
+        return {"inactive_version", "inactive version"};
+    }
+    return versions != nullptr && versions->is_optional
+               ? HolderWords{word_among(kHolderWords, holder.kind), word_among(kHolderTexts, holder.kind)}
+               : HolderWords{"not_yet_written", "has not written yet"};
+}
+
 void take_items(const sbe::Decoder<RetentionAnswer>& answer, RetentionView& view) {
     for (const auto alarm : answer.group<"alarms">()) {
         view.alarms.push_back({static_cast<sequencer::RetentionAlarmKind>(alarm.get<"kind">()),
@@ -98,16 +121,17 @@ Result<RetentionView> view_retention(MemberLine& line) {
     }
 }
 
-nlohmann::ordered_json retention_json(const RetentionView& view, std::int64_t now_ns) {
+nlohmann::ordered_json retention_json(const OrderStatus& status) {
+    const RetentionView& view = status.retention;
     Json holders = Json::array();
     for (const sequencer::LogHolder& holder : view.holders) {
         holders.push_back({{"name", holder.name}, {"kind", word_among(kHolderWords, holder.kind)},
-            {"detail", holder.detail}, {"position", holder.position}, {"bytes", holder.bytes},
-            {"lost", holder.is_lost}});
+            {"holder", words_of_holder(holder, status).key}, {"detail", holder.detail},
+            {"position", holder.position}, {"bytes", holder.bytes}, {"lost", holder.is_lost}});
     }
     Json applications = Json::array();
     for (const sequencer::ApplicationRetention& application : view.applications) {
-        applications.push_back(kept_application_json(application, now_ns));
+        applications.push_back(kept_application_json(application, status.time_ns));
     }
     Json alarms = Json::array();
     for (const sequencer::RetentionAlarm& alarm : view.alarms) {
@@ -122,7 +146,8 @@ nlohmann::ordered_json retention_json(const RetentionView& view, std::int64_t no
         {"alarms", std::move(alarms)}};
 }
 
-void print_retention(const RetentionView& view, std::int64_t now_ns) {
+void print_retention(const OrderStatus& status) {
+    const RetentionView& view = status.retention;
     fmt::print("the oldest index is {}{}; {} of log cover {}{}; the limit is {}{}\n", view.oldest.index + 1,
         view.oldest.time_ns == 0 ? "" : ", from " + backup::utc_text(view.oldest.time_ns),
         base::size_text(view.log_bytes),
@@ -131,7 +156,7 @@ void print_retention(const RetentionView& view, std::int64_t now_ns) {
         base::size_text(view.limit),
         view.limited_by ? fmt::format(", by the disk of member {}", *view.limited_by) : "");
     for (const sequencer::LogHolder& holder : view.holders) {
-        const std::string who = fmt::format("{}{}{}", word_among(kHolderTexts, holder.kind),
+        const std::string who = fmt::format("{}{}{}", words_of_holder(holder, status).text,
             holder.detail.empty() ? "" : ", ", base::printable(holder.detail));
         if (holder.is_lost) {
             fmt::print("{} needs the log from position {} on, which is removed ({})\n",
@@ -147,7 +172,8 @@ void print_retention(const RetentionView& view, std::int64_t now_ns) {
         for (const sequencer::KeptSnapshot& snapshot : application.snapshots) {
             fmt::print("  at index {}: version {}, {}, {} old\n", snapshot.place.index, snapshot.version,
                 base::size_text(snapshot.length),
-                base::duration_text(nanoseconds(std::max(now_ns - snapshot.place.time_ns, std::int64_t{0}))));
+                base::duration_text(
+                    nanoseconds(std::max(status.time_ns - snapshot.place.time_ns, std::int64_t{0}))));
         }
     }
 }

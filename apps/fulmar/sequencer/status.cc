@@ -97,8 +97,9 @@ nlohmann::ordered_json canaries_json(const SourceStatus& application, const Orde
 
 nlohmann::ordered_json source_json(const SourceStatus& source, const OrderStatus& status) {
     nlohmann::ordered_json entry{{"name", source.name}, {"kind", source.is_group ? "group" : "gateway"},
-        {"gone", source.is_gone}, {"epoch", source.epoch}, {"sequence", source.sequence},
-        {"index", source.index}, {"uncommitted", source.taken - source.sequence}};
+        {"role", source.is_group ? "application" : "gateway"}, {"gone", source.is_gone},
+        {"epoch", source.epoch}, {"sequence", source.sequence}, {"index", source.index},
+        {"uncommitted", source.taken - source.sequence}};
     if (source.is_group) {
         entry["held"] = source.is_held;
         entry["replicas"] = replicas_json(source.replicas, status);
@@ -128,17 +129,21 @@ nlohmann::ordered_json source_json(const SourceStatus& source, const OrderStatus
 
 nlohmann::ordered_json json_of(const OrderStatus& status, const MemberStatus& member) {
     nlohmann::ordered_json sources = nlohmann::ordered_json::array();
+    nlohmann::ordered_json applications = sources;
+    nlohmann::ordered_json gateways = sources;
     for (const SourceStatus& source : status.sources) {
         sources.push_back(source_json(source, status));
         if (source.recipient != 0) {
             sources.back()["application"] = recipient_name(source, status);
             sources.back()["inputs"] = inputs_word(source.inputs, health_in(member));
         }
+        (source.is_group ? applications : gateways).push_back(sources.back());
     }
     nlohmann::ordered_json object{{"member", status.member}, {"leader", status.leader},
         {"serving", status.is_serving}, {"index", status.index}, {"time_ns", status.time_ns},
         {"rate", std::llround(status.rate)}, {"inputs", inputs_word(status.inputs, health_in(member))},
-        {"awaited", status.awaited}, {"sources", std::move(sources)}};
+        {"awaited", status.awaited}, {"sources", std::move(sources)},
+        {"applications", std::move(applications)}, {"gateways", std::move(gateways)}};
     if (!status.is_older) {
         const SourceStatus* holder = status.log_holder();
         object.update({{"suspended", status.is_suspended}, {"refused", status.refused},
@@ -146,7 +151,7 @@ nlohmann::ordered_json json_of(const OrderStatus& status, const MemberStatus& me
             {"log_held_by", holder != nullptr ? nlohmann::ordered_json(holder->name) : nullptr}});
     }
     if (status.retention.is_active) {
-        object["retention"] = retention_json(status.retention, status.time_ns);
+        object["retention"] = retention_json(status);
     }
     return object;
 }
@@ -233,7 +238,7 @@ void print_order(const OrderStatus& status, const MemberStatus& member, const he
     }
     print_history(member, reader);
     if (status.retention.is_active) {
-        print_retention(status.retention, status.time_ns);
+        print_retention(status);
     } else if (const SourceStatus* holder = status.log_holder()) {
         const std::int64_t from = std::max(holder->kept_from.value_or(0), status.log_begin);
         fmt::print("{} holds the log from position {} on, which is {}\n", base::printable(holder->name), from,
