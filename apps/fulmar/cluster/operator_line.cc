@@ -11,7 +11,6 @@
 #include <unistd.h>
 #include <utility>
 
-#include "apps/fulmar/cluster/tool_client.h"
 #include "apps/fulmar/stream_options.h"
 #include "apps/watch/driver_view.h"
 #include "cluster/command_record.h"
@@ -62,7 +61,8 @@ Status await_member_driver(const std::string& dir) {
     const auto beats = [&] {
         const auto driver = watch::DriverView::open(dir);
         const std::int64_t before = std::exchange(age_ms, driver ? driver->heartbeat_age_ms() : -1);
-        return age_ms >= 0 && (age_ms <= watch::kDriverSilenceMax || age_ms < before);
+        return age_ms >= 0 && (age_ms <= watch::kDriverSilenceMax || age_ms < before) &&
+               !has_driver_ended(dir);
     };
     return wait_for(beats, kMemberStart_s) ? Status(Done{}) : no_member_in(dir);
 }
@@ -170,6 +170,7 @@ Status OperatorLine::send(std::int64_t correlation_id, std::span<const std::byte
     const Instant end = now() + timeout_;
     Waiter waiter(*client_);
     while (!answers_->is_connected() || !requests_->offer(request).is_ok()) {
+        FULMAR_TRY_VOID(driver_.poll(*client_));
         if (now() > end || !await_news(waiter)) {
             return no_member_in(dir());
         }
@@ -203,6 +204,7 @@ Result<std::vector<std::byte>> OperatorLine::ask_with(
         if (auto answer = take(correlation_id)) {
             return *std::move(answer);
         }
+        FULMAR_TRY_VOID(driver_.poll(*client_));
         if (now() > end || !await_news(waiter)) {
             return cluster::is_question(verb) ? no_member_in(dir()) : no_outcome();
         }

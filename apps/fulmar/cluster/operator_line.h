@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "apps/fulmar/cluster/member_line.h"
+#include "apps/fulmar/cluster/tool_client.h"
 #include "fulmar/client.h"
 #include "fulmar/fragment_assembler.h"
 #include "sequencer/order/schema.h"
@@ -66,6 +67,7 @@ class OperatorLine final : public MemberLine {
     std::unique_ptr<Subscription> answers_;
     std::unique_ptr<ExclusivePublication> requests_;
     const Duration timeout_;
+    DriverCheck driver_;
     FragmentAssembler<Keep> assembler_{Keep{this}};
     /// The requests that were sent, with their answers. Other tools' answers come on the same stream.
     std::map<std::int64_t, std::optional<std::vector<std::byte>>> asked_;

@@ -1,15 +1,40 @@
 #include "apps/fulmar/cluster/tool_client.h"
 
+#include <cerrno>
+#include <csignal>
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/file.h>
 #include <unistd.h>
 #include <utility>
 
 #include "apps/fulmar/stream_options.h"
 #include "apps/watch/driver_view.h"
+#include "layout/history.h"
 
 namespace fulmar::cli {
 
 namespace {
+
+constexpr Duration kDriverCheckInterval = milliseconds(100);
+constexpr std::string_view kDriverEnd = "this machine's member or driver has ended";
+
+/// A process of another container seems to be gone too, but it holds the lock on its directory. The drivers
+/// that take no lock are those without a history.
+bool was_killed(const watch::DriverView& driver) {
+    const std::string history = fmt::format("{}/{}", driver.dir(), layout::kHistoryFileName);
+    if (::kill(static_cast<pid_t>(driver.cnc().pid()), 0) == 0 || errno != ESRCH ||
+        ::access(history.c_str(), F_OK) != 0) {
+        return false;
+    }
+    const int directory = ::open(driver.dir().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (directory < 0) {
+        return false;
+    }
+    const bool is_free = ::flock(directory, LOCK_SH | LOCK_NB) == 0;
+    (void)::close(directory);
+    return is_free;
+}
 
 Result<std::unique_ptr<MediaDriver>> start_own_driver() {
     MediaDriverOptions options;
@@ -25,7 +50,29 @@ Result<std::unique_ptr<MediaDriver>> start_own_driver() {
 bool is_driver_running(const std::string& dir) {
     const auto driver = watch::DriverView::open(dir);
     const std::int64_t age_ms = driver ? driver->heartbeat_age_ms() : -1;
-    return age_ms >= 0 && age_ms <= watch::kDriverSilenceMax;
+    return age_ms >= 0 && age_ms <= watch::kDriverSilenceMax && !was_killed(*driver);
+}
+
+bool has_driver_ended(const std::string& dir) {
+    const auto driver = watch::DriverView::open(dir);
+    return !driver || driver->heartbeat_age_ms() < 0 || was_killed(*driver);
+}
+
+Status DriverCheck::poll(const Client& client) {
+    if (client.now() < due_) {
+        return Done{};
+    }
+    due_ = client.now() + kDriverCheckInterval;
+    if (!client.terminal_error() && !has_driver_ended(client.dir())) {
+        return Done{};
+    }
+    return fail(ErrorCode::kGeneric,
+        fmt::format("{} in {}: ask another member, and look at its status before you repeat a command",
+            kDriverEnd, client.dir()));
+}
+
+bool is_driver_end(const Error& error) {
+    return error.message.starts_with(kDriverEnd);
 }
 
 Result<ToolClient> ToolClient::open(const Common& common, std::string_view verb) {

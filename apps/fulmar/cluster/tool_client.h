@@ -13,6 +13,20 @@ namespace fulmar::cli {
 
 /// Whether a driver shows life in this directory now.
 [[nodiscard]] bool is_driver_running(const std::string& dir);
+/// Whether the driver has stopped or was killed. Its heartbeat would take ten seconds to show a kill.
+[[nodiscard]] bool has_driver_ended(const std::string& dir);
+
+/// Lets a verb that waits for an answer see the end of its driver, which may be a member's.
+class DriverCheck {
+  public:
+    /// Call it in each round.  errors: one for which is_driver_end() is true.
+    [[nodiscard]] Status poll(const Client& client);
+
+  private:
+    Instant due_;
+};
+
+[[nodiscard]] bool is_driver_end(const Error& error);
 
 class ToolClient {
   public:

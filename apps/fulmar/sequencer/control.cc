@@ -2,8 +2,10 @@
 // by way of the log.
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <fmt/format.h>
 #include <memory>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <utility>
@@ -38,8 +40,9 @@ struct ControlOptions {
     Common common;
     MemberLogin login;
     std::string name;
-    std::string replica;  ///< or an index, a version, or kGiveUp
+    std::string replica;  ///< or an index, a version, kGiveUp or kEarlier
     std::uint64_t drop = 0;
+    bool frees_log = false;
 };
 
 /// Sends one command to the leader, and again to the next leader, until it is answered.
@@ -104,7 +107,9 @@ Result<std::unique_ptr<cluster_client::Session>> open_session(Client& client, co
     FULMAR_TRY(session, options.login.session_options(client, "fulmar-sequencer"));
     FULMAR_TRY(connector, cluster_client::Connector::create(client, std::move(session)));
     Waiter waiter(client);
+    DriverCheck driver;
     for (;;) {
+        FULMAR_TRY_VOID(driver.poll(client));
         FULMAR_TRY(opened, connector->poll());
         if (opened != nullptr) {
             return opened;
@@ -122,7 +127,9 @@ Status command_as_admin(const ControlOptions& options, ControlVerb verb) {
     ControlCall call(*client, *session, verb, options);
     const Instant end = client->now() + options.login.timeout() + kAnswerPatience;
     Waiter waiter(*client);
+    DriverCheck driver;
     while (!call.refusal()) {
+        FULMAR_TRY_VOID(driver.poll(*client));
         call.poll(client->now());
         if (!session->is_open()) {
             return Unexpected{Error(*session->error())};
@@ -162,7 +169,7 @@ std::vector<std::string> directories_to_try(const ControlOptions& options) {
 }
 
 /// Uses a member's directory unless the operator logs in, or names a cluster that has no member here.
-Status give_command(const ControlOptions& options, ControlVerb verb) {
+Status give_command_once(const ControlOptions& options, ControlVerb verb) {
     const std::string& members = options.login.addresses.members;
     Common common = options.common;
     for (const std::string& dir : directories_to_try(options)) {
@@ -178,6 +185,25 @@ Status give_command(const ControlOptions& options, ControlVerb verb) {
         }
     }
     return command_as_admin(options, verb);
+}
+
+/// With --members the command outlasts this machine's member, as it outlasts a leader. `options` then name
+/// that member's directory no longer.
+Status give_command(ControlOptions& options, ControlVerb verb) {
+    const auto begin = std::chrono::steady_clock::now();
+    ControlOptions attempt = options;
+    for (;;) {
+        Status done = give_command_once(attempt, verb);
+        const std::chrono::duration<double> taken = std::chrono::steady_clock::now() - begin;
+        attempt.login.timeout_s = options.login.timeout_s - taken.count();
+        if (done || !is_driver_end(done.error()) || options.login.addresses.members.empty() ||
+            attempt.login.timeout_s <= 0) {
+            return done;
+        }
+        fmt::print(stderr,
+            "fulmar sequencer: this machine's member or driver has ended, so the command goes to the other members\n");
+        attempt.common.dir = options.common.dir = default_directory();
+    }
 }
 
 std::string outcome_text(const ControlOptions& options, ControlVerb verb) {
@@ -239,7 +265,7 @@ CLI::Option* add_name(CLI::App& verb, const char* what, std::string& name, const
 }
 
 /// Says what a hand-over would not check, and returns that for JSON. An older leader cannot tell.
-nlohmann::ordered_json warn_of_unchecked(const ControlOptions& options) {
+nlohmann::ordered_json warn_of_unchecked(ControlOptions& options) {
     const Status checked = give_command(options, ControlVerb::kPlanChecks);
     if (checked || !checked.error().message.starts_with(sequencer::switch_way::kUnchecked)) {
         return nullptr;
@@ -252,7 +278,7 @@ nlohmann::ordered_json warn_of_unchecked(const ControlOptions& options) {
 }
 
 /// Asks for the way first, so that the operator knows whether gateways are about to wait.
-Status switch_version(const ControlOptions& options, bool is_dry_run) {
+Status switch_version(ControlOptions& options, bool is_dry_run) {
     namespace ways = sequencer::switch_way;
     Status plan = give_command(options, ControlVerb::kPlanSwitch);
     const std::string way = plan ? "" : plan.error().message;
@@ -289,9 +315,30 @@ Status switch_version(const ControlOptions& options, bool is_dry_run) {
     return Done{};
 }
 
+/// An application claims the log from the older of its last two snapshots, so only the new one may stay.
+Status free_log(ControlOptions& options) {
+    FULMAR_TRY_VOID(give_command(options, ControlVerb::kSnapshot));
+    options.replica = sequencer::kEarlier;
+    Status done = give_command(options, ControlVerb::kDropSnapshot);
+    if (!done && done.error().message.starts_with("'" + options.replica + "' is no index")) {
+        return fail(ErrorCode::kNotSupported,
+            "the snapshots are stored, but the leader is of an older version, which cannot drop the earlier ones: upgrade it");
+    }
+    if (done) {
+        print_outcome(options.common,
+            (options.name.empty() ? "each application" : "'" + options.name + "'") +
+                " claims only the log after its new snapshot; the members remove the rest unless `retention` or another claim keeps it");
+    }
+    return done;
+}
+
 Run run_control(std::shared_ptr<ControlOptions> options, ControlVerb asked, std::string name) {
     return [options = std::move(options), asked, name = "sequencer " + std::move(name)] {
         watch_signals();
+        if (options->frees_log) {
+            const Status done = free_log(*options);
+            return done ? kExitPass : report(name, done.error());
+        }
         const ControlVerb verb = options->drop == 0 ? asked : ControlVerb::kDropSnapshot;
         if (options->drop != 0) {
             options->replica = std::to_string(options->drop);
@@ -376,6 +423,9 @@ Run add_sequencer_snapshot(CLI::App& sequencer) {
         ->check(check_index)
         ->needs(application)
         ->excludes(replica);
+    verb->add_flag("--free-log", options->frees_log,
+            "then drop the earlier snapshots and their claim on the log; you cannot go back to them")
+        ->excludes("--drop");
     verb->footer(
         "Replicas take them one after another, since a replica handles no messages while it takes one. The\n"
         "command ends when the members keep all of them. If a replica takes none, the command asks the others,\n"

@@ -143,11 +143,11 @@ std::optional<Status> OperatorCommands::retire(const std::string& name, bool giv
 
 std::optional<Status> OperatorCommands::drop_snapshot(const std::string& name, const std::string& index) {
     const auto number = decimal_in(index);
-    if (!number) {
+    if (!number && index != kEarlier) {
         return fail(ErrorCode::kGeneric,
             quote(index) + " is no index: `fulmar sequencer status` lists the snapshots");
     }
-    Status done = retention_.withdraw(name, *number);
+    Status done = number ? retention_.withdraw(name, *number) : retention_.drop_earlier(name);
     if (!done && done.error().code == ErrorCode::kResourceTemporarilyUnavailable) {
         return std::nullopt;
     }

@@ -82,6 +82,9 @@ struct SequencerCommand
 
 /// With ControlVerb::kRetire, a command has this in place of a replica if an application's state may go.
 inline constexpr std::string_view kGiveUp = "give-up";
+/// In place of the index of kDropSnapshot: all that the newest snapshot replaces. No name means each
+/// application.
+inline constexpr std::string_view kEarlier = "earlier";
 /// With ControlVerb::kContinue, a command may have this in place of a replica. The refusal of a command that
 /// has succeeded may then be kExplained, followed by a sentence for the operator.
 inline constexpr std::string_view kExplain = "explain";

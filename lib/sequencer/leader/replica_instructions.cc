@@ -82,7 +82,8 @@ std::string words_of_step(const ReplicaInstructions::Step& step) {
         case ControlVerb::kSnapshot: return "snapshot" + name + rest;
         case ControlVerb::kContinue: return "continue" + name;
         case ControlVerb::kRetire: return "retire" + name + (step.replica == kGiveUp ? " --give-up" : "");
-        case ControlVerb::kDropSnapshot: return "snapshot" + name + " --drop" + rest;
+        case ControlVerb::kDropSnapshot:
+            return "snapshot" + name + (step.replica == kEarlier ? " --free-log" : " --drop" + rest);
         case ControlVerb::kSwitch: return "switch" + name + " --to" + rest;
         case ControlVerb::kCancelSwitch: return "switch" + name + " --cancel";
         case ControlVerb::kSkip: return "skip" + name + rest;

@@ -181,6 +181,11 @@ Result<KeptSnapshot> check_withdrawal(const Situation& at, std::string_view name
                     (application->withdrawn_at >= index ? ", or it is withdrawn already" : "") +
                     ": `fulmar sequencer status` lists its snapshots");
     }
+    if (at.is_lost(*found)) {
+        return deny(
+            "that snapshot is lost, and withdrawing it would spoil the copies of replicas and backups: run a replica of " +
+            quote(name) + ", whose next snapshot replaces it");
+    }
     const auto agrees = [&at](const Attendee& each) { return each.is_sound(at.now); };
     if (at.is_disputed(*application) && std::ranges::any_of(at.attendees.of(application->id), agrees)) {
         return deny(why_disputed(*application));

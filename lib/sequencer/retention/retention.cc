@@ -460,6 +460,36 @@ Status Retention::withdraw(std::string_view name, std::uint64_t index) {
                : Unexpected{try_again("the log has no room")};
 }
 
+Status Retention::drop_earlier(std::string_view name) {
+    follow_leadership();
+    if (!is_settled() || !knows_replicas()) {
+        return Unexpected{try_again("the command waits for the log and the replicas")};
+    }
+    const Situation at = situation();
+    for (const ClaimedApplication& application : claims_.applications()) {
+        if (!name.empty() && application.name != name) {
+            continue;
+        }
+        if (application.rules.hand_over() != nullptr) {
+            return fail(
+                ErrorCode::kGeneric, quote(application.name) +
+                                         " keeps its snapshots during a hand-over: run the command after it");
+        }
+        if (at.is_disputed(application) ||
+            std::ranges::any_of(
+                application.snapshots, [this](const KeptSnapshot& each) { return is_suspect(each); })) {
+            return fail(ErrorCode::kGeneric,
+                quote(application.name) +
+                    " keeps its snapshots while its replicas differ: `fulmar sequencer status` says what helps");
+        }
+        if (const KeptSnapshot* earlier = next_replaced(at, application)) {
+            append(checked_drop(at, host_.stamp(), application, *earlier, DropCause::kThinned));
+            return Unexpected{try_again("the command waits for the log")};
+        }
+    }
+    return Done{};
+}
+
 std::optional<std::string> Retention::demand_snapshot(
     ApplicationId id, std::uint64_t instance, std::uint64_t after) {
     const ClaimedApplication* application = claims_.find(id);

@@ -108,6 +108,9 @@ class Retention {
     void want_snapshot(const ClaimedApplication& application);
     [[nodiscard]] Status withdraw(std::string_view name, std::uint64_t index);
     [[nodiscard]] bool may_withdraw(std::string_view name, std::uint64_t index) const;
+    /// Drops the snapshots that an application's newest one replaces. No name means each application.
+    /// errors: kResourceTemporarilyUnavailable until all are gone; a dispute or a hand-over forbids it.
+    [[nodiscard]] Status drop_earlier(std::string_view name);
 
     /// Whether it has the same state as the snapshot that an operator has last withdrawn here.
     [[nodiscard]] bool repeats_withdrawn(const KeptSnapshot& snapshot) const {

@@ -57,4 +57,14 @@ const KeptSnapshot* next_to_drop(const Situation& at, const ClaimedApplication& 
     return &all[*std::ranges::min_element(older.begin() + 1, older.end(), {}, loss)];
 }
 
+const KeptSnapshot* next_replaced(const Situation& at, const ClaimedApplication& application) {
+    const std::uint32_t version = required_version(at, application).value_or(application.active_version());
+    const std::int64_t start = start_of(at, application, version);
+    const auto found = std::ranges::find_if(application.snapshots, [&](const KeptSnapshot& each) {
+        return each.version == version && each.place.position < start &&
+               !is_accepted_start(at, application, each);
+    });
+    return found == application.snapshots.end() ? nullptr : &*found;
+}
+
 }  // namespace fulmar::sequencer

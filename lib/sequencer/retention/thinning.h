@@ -18,5 +18,8 @@ inline constexpr std::size_t kApplicationSnapshotsMax = 32;
 
 /// Returns the next snapshot to drop, or null.
 [[nodiscard]] const KeptSnapshot* next_to_drop(const Situation& at, const ClaimedApplication& application);
+/// For an operator who wants the log back: returns a snapshot of the version in use that lies before its
+/// start, or null. The start from before an accepted divergence stays.
+[[nodiscard]] const KeptSnapshot* next_replaced(const Situation& at, const ClaimedApplication& application);
 
 }  // namespace fulmar::sequencer

@@ -1,9 +1,10 @@
 """Whoever may use a member's directory may command a sequencer, and the status says which command helps."""
 import json
+import os
 
 from advice import follow
 from harness import FULMAR, await_that, main, run
-from sequencer_rig import SequencerTest
+from sequencer_rig import PEER, SequencerTest
 
 SETTINGS = {'idle': 'sleep', 'heartbeat-interval': '50ms', 'session-timeout': '2s',
             'sequencer': {'enabled': True, 'away-max': '200ms'}}
@@ -12,6 +13,9 @@ SETTINGS = {'idle': 'sleep', 'heartbeat-interval': '50ms', 'session-timeout': '2
 class SequencerCommands(SequencerTest):
     def at(self, member, *args):
         return run([FULMAR, 'sequencer', *args, '--dir', member.driver_dir, '--timeout', 30], 60)
+
+    def build(self, versions, *args):
+        return self.start([PEER, 'build', versions, '--dir', self.clients.dir, '--members', self.cluster.ingress(), *args])
 
     def follower(self):
         return next(member for member in self.cluster.members if member is not self.leader and member.is_up())
@@ -77,6 +81,67 @@ class SequencerCommands(SequencerTest):
         self.assertEqual(promotion.wait(60), 0, promotion.output())
         self.assertEqual(json.loads(promotion.stdout),
                          {'pass': True, 'finished': True, 'outcome': "replica 'b' of 'counter' writes now"})
+
+    def test_with_members_a_command_outlasts_the_member_that_it_went_through(self):
+        self.members_with_operator(3, **SETTINGS)
+        login = ['--credentials-file', self.login('operator')]
+        self.build('1,1', '--replica', 'a', *login).await_line('live at index', 30)
+        for member in self.cluster.members:
+            found_at = f'/dev/shm/fulmar-{os.getpid()}-member-{member.id}'
+            os.symlink(member.driver_dir, found_at)
+            self.addCleanup(os.unlink, found_at)
+        # Without a login the command goes through the member itself, and with one through its driver.
+        for way in ([], login):
+            with self.subTest(way=way):
+                self.leader = self.cluster.leader()
+                stuck = self.start([FULMAR, 'sequencer', 'promote', 'counter', f'standby{len(way)}', '--timeout', 600,
+                                    '--dir', self.leader.driver_dir, '--members', self.cluster.ingress(), *way])
+                order = self.start([FULMAR, 'sequencer', 'log', '--dir', self.clients.dir,
+                                    '--members', self.cluster.ingress(), *login])
+                order.await_line(f'promote of counter replica standby{len(way)}', 30)
+                self.leader.kill()
+                self.build('1,1', '--replica', f'standby{len(way)}', '--standby', *login)
+                self.assertEqual(stuck.wait(60), 0, stuck.output())
+                self.assertIn('goes to the other members', stuck.stderr)
+                self.cluster.start(self.leader)
+
+    def test_one_command_frees_the_log_although_nobody_writes(self):
+        def retention():
+            return json.loads(self.status(None, '--json'))['retention']
+
+        self.members(**SETTINGS)
+        self.peer('count', '--replica', 'a').await_line('live at index', 30)
+        for _ in range(2):
+            self.ask()
+            self.assert_done(self.at(self.leader, 'snapshot'))
+        self.assertEqual(len(retention()['applications'][0]['snapshots']), 2)
+        self.assert_says(self.at(self.leader, 'snapshot', '--free-log'), 'claims only the log after its new snapshot')
+        await_that(lambda: len(retention()['applications'][0]['snapshots']) == 1, 'one snapshot', 30)
+        self.assertEqual([holder['position'] for holder in retention()['holders']],
+                         [retention()['applications'][0]['snapshots'][0]['position']])
+        self.assert_refused(self.at(self.leader, 'snapshot', 'nobody', '--free-log'), 1, "nobody has written as")
+        later = self.peer('count', '--replica', 'b')
+        later.await_line('began with the snapshot', 30)
+
+    def test_each_word_of_the_status_means_one_thing(self):
+        def holders():
+            return sorted(each['holder'] for each in json.loads(self.status(None, '--json'))['retention']['holders'])
+
+        self.members(**SETTINGS)
+        first = self.build('1,1', '--replica', 'a')
+        await_that(lambda: holders() == ['not_yet_written'], 'an application that has not written', 30, first)
+        self.assertIn('(has not written yet, version 1)', self.status())
+        self.ask()
+        beside = self.build('2,2', '--replica', 'b')
+        await_that(lambda: holders() == ['inactive_version', 'required'], 'a second version', 30, beside)
+        self.assertNotIn('optional', self.status())
+        self.build('1,1', '--replica', 'c', '--optional').await_line('live at index', 30)
+        beside.stop()
+        first.stop()
+        await_that(lambda: holders() == ['inactive_version', 'optional'], 'an optional application', 30)
+        status = json.loads(self.status(None, '--json'))
+        self.assertEqual([(each['role'], each['kind']) for each in status['applications'] + status['gateways']],
+                         [('application', 'group'), ('gateway', 'gateway')])
 
     def test_a_directory_only_counts_for_its_own_cluster_and_names_stay_text(self):
         self.members(**SETTINGS)

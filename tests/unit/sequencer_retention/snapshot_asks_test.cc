@@ -216,6 +216,9 @@ TEST_CASE("asks: a snapshot that all members have lost is replaced at once, and 
     CHECK(has(at.alarm(RetentionAlarmKind::kSnapshotsLacking),
         "snapshot of 'engine' at index " + std::to_string(at.lost.back().place.index)));
     REQUIRE(at.answer(engine).ask != 0);
+    const Status withdrawn = at.retention.withdraw("engine", at.lost.back().place.index);
+    REQUIRE_FALSE(withdrawn);
+    CHECK(has(withdrawn.error().message, "is lost"));
 
     const KeptSnapshot next = at.keep(engine);
     at.step();
@@ -223,6 +226,37 @@ TEST_CASE("asks: a snapshot that all members have lost is replaced at once, and 
     CHECK(at.answer(engine).withdrawn_at == 0);
     CHECK(at.answer(engine).ask == 0);
     CHECK(at.retention.view().alarms.empty());
+}
+
+TEST_CASE("retention: an operator frees the log before an application's newest snapshot that is held") {
+    RetentionScene at(Duration{});
+    Attendance& engine = at.start("engine", "a");
+    Attendance& risk = at.start("risk", "a");
+    const auto drop_earlier = [&at](std::string_view name) {
+        for (int steps = 0; !at.retention.drop_earlier(name); at.step()) {
+            REQUIRE(++steps < 10);
+        }
+        at.run(seconds(2));
+    };
+    const KeptSnapshot first = at.keep(engine);
+    at.keep(risk);
+    at.grow(4);
+    const KeptSnapshot last = at.keep(engine);
+    at.keep(risk);
+
+    at.lost = {last};
+    drop_earlier("engine");
+    CHECK(at.kept("engine") == std::vector{first, last});
+    CHECK(at.released() <= first.place.position);
+
+    at.lost.clear();
+    drop_earlier("engine");
+    CHECK(at.kept("engine") == std::vector{last});
+    CHECK(at.kept("risk").size() == 2);
+    drop_earlier("");
+    CHECK(at.kept("risk").size() == 1);
+    CHECK(at.released() > first.place.position + 3 * kMiB);
+    CHECK(at.answer(engine).withdrawn_at == 0);
 }
 
 TEST_CASE("asks: an application whose snapshots are all lost is told that it cannot start again") {
