@@ -3,8 +3,10 @@
 #include <chrono>
 #include <csignal>
 #include <map>
+#include <optional>
 #include <stdexcept>
 #include <string>
+#include <thread>
 #include <unistd.h>
 #include <utility>
 
@@ -67,7 +69,7 @@ class Unconstructed final : public Application {
     const std::string why_;
 };
 
-int exit_status(EndReason reason, int halt_status) {
+std::optional<int> exit_status(EndReason reason, std::optional<int> halt_status) {
     if (reason == EndReason::kOtherHistory || reason == EndReason::kMustRestart) {
         return kRestartStatus;
     }
@@ -98,8 +100,9 @@ struct CheckFlags {
     }
 };
 
-int run_program(std::string_view group, std::uint32_t version, Application& application, int argc,
-    char** argv, CheckFlags checks, bool is_unconstructed = false) {
+/// Returns the exit status, or nothing if the process must outlive a halt.
+std::optional<int> run_replica(std::string_view group, std::uint32_t version, Application& application,
+    int argc, char** argv, CheckFlags checks, bool is_unconstructed) {
     if (is_snapshot_check()) {
         drivers::serve_check(group, version, application);
     }
@@ -142,16 +145,19 @@ int run_program(std::string_view group, std::uint32_t version, Application& appl
         ->capture_default_str()
         ->positive();
     checks.add_to(command);
-    int halt_status = 1;
+    constexpr int kNotGiven = -1;
+    int halt_status = kNotGiven;
     command
         .add_option("--halt-status", halt_status,
-            "Exit status after `fulmar sequencer halt` or `retire`. Choose one that your supervisor does not restart, such as 0")
-        ->capture_default_str()
+            "Exit status after `fulmar sequencer halt` or `retire` (default: 1; with a cluster file the process stays until it is stopped, so that no supervisor undoes the halt)")
         ->in_range(0, 255);
     command.add_flag(
         "--standby", is_standby, "Compute the same, and write nothing before `fulmar sequencer promote`");
     command.add_flag("--await-switch", options.awaits_switch,
-        "While another version is active, stay empty until `fulmar sequencer switch` hands over to this one");
+        "While another version is active, stay empty until `fulmar sequencer switch` hands over to this one (default with a cluster file)");
+    bool runs_beside = false;
+    command.add_flag("--no-await-switch", runs_beside,
+        "Before the application's first switch, run beside another version, and take over when that has ended");
     command.add_flag("--optional", options.is_optional,
         "Gateways neither wait for this application nor are refused because of it; give it to all replicas");
     command.add_flag("--eager", options.is_eager,
@@ -186,6 +192,12 @@ int run_program(std::string_view group, std::uint32_t version, Application& appl
         return print_error(can_decode.error());
     }
     options.canary = rehearsal.is_canary();
+    // Released command lines have no cluster file, and keep their meaning (lib/decisions/0105).
+    options.awaits_switch = options.awaits_switch || (connection.file && !runs_beside && !options.canary);
+    std::optional<int> after_halt = connection.file ? std::nullopt : std::optional(1);
+    if (halt_status != kNotGiven) {
+        after_halt = halt_status;
+    }
     options.writes = !is_standby;
     options.start = start == "now" ? FirstIndex::kNow : FirstIndex::kOldest;
     options.on_progress = drivers::print_error_line;
@@ -231,13 +243,27 @@ int run_program(std::string_view group, std::uint32_t version, Application& appl
             if (reason != EndReason::kDriverGone) {  // the client's on_error has printed that one
                 (void)print_error(*(*follower)->error());
             }
-            return exit_status(reason, halt_status);
+            return exit_status(reason, after_halt);
         }
         lines.update(now);
         idle.idle(work, waiter, work > 0 ? now : (*follower)->next_due(now));
     }
     lines.finish();
     (*follower)->close();
+    return 0;
+}
+
+/// A start ends a halt, and many supervisors restart a process after any exit status. So a halted one stays.
+/// It has left its driver by then, whose end must not end it either.
+int run_program(std::string_view group, std::uint32_t version, Application& application, int argc,
+    char** argv, CheckFlags checks, bool is_unconstructed = false) {
+    if (const auto status = run_replica(group, version, application, argc, argv, checks, is_unconstructed)) {
+        return *status;
+    }
+    drivers::print_error_line("this process does nothing until it is stopped or restarted");
+    while (!must_end.load(std::memory_order_relaxed)) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    }
     return 0;
 }
 

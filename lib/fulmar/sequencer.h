@@ -237,8 +237,8 @@ class Follower {
 inline constexpr int kRestartStatus = 75;
 
 /// The main() of a program that runs one application; `--help` lists its flags. It waits for the media driver
-/// and for the cluster. It returns 0 after SIGINT or SIGTERM, and 1 after a failure. After an operator has
-/// halted or retired the application it returns the value of `--halt-status`, which is 1 by default. It
+/// and for the cluster. It returns 0 after SIGINT or SIGTERM, and 1 after a failure. After a halt or a
+/// retirement it returns `--halt-status` or 1; with a cluster file and no such flag it waits for a signal. It
 /// returns kRestartStatus if the application's state must be discarded. With `--replay` it returns the
 /// verdict of replay() (fulmar/rehearsal.h). This form checks snapshots only with `--check-snapshots`.
 int follow(std::string_view group, std::uint32_t version, Application& application, int argc, char** argv);

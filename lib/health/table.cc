@@ -174,7 +174,7 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kHalted, "halted", kWarning, kApplication, "fulmar_sequencer_application_state",
         "FulmarApplicationHalted", "{it} is halted, so gateways' messages get no answer from it",
         "to go on, [[{?standby}let a standby write with <sequencer promote {subject}>|"
-        "start one of its replicas again with the same command line]]"
+        "restart its replicas]]"
         "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject}>]]"},
     {Kind::kStarting, "starting", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} has no replica that has caught up yet"},
@@ -281,7 +281,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{?index}only a replica that runs or has it in its folder can take a new one, so keep such a "
         "replica running|{?no_room}make room on its disk|"
         "{?file}start the members that are down, or remove those that are gone for good|"
-        "{?position}run <sequencer snapshot> twice, which moves the applications' claims|"
+        "{?position}run <sequencer snapshot --free-log>, which moves the applications' claims|"
         "{?member}that member's output says why|see <sequencer status>]]"
         "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject}>]]"},
 

@@ -601,7 +601,7 @@ tests:
           - exp_labels: {severity: warning, cluster: "0", name: engine}
             exp_annotations:
               summary: Application engine is halted, so gateways' messages get no answer from it.
-              description: Start one of its replicas again, or let a standby write with `fulmar sequencer promote engine --dir DRIVER-DIR`.
+              description: Restart its replicas, or let a standby write with `fulmar sequencer promote engine --dir DRIVER-DIR`.
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_replicas_diverged{instance="a",cluster="0",member="1",name="engine"}', values: '0x12 1x24'}

@@ -352,7 +352,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Application {{ $labels.name }} is halted, so gateways' messages get no answer from it.
-          description: Start one of its replicas again, or let a standby write with `fulmar sequencer promote {{ $labels.name }} --dir DRIVER-DIR`.
+          description: Restart its replicas, or let a standby write with `fulmar sequencer promote {{ $labels.name }} --dir DRIVER-DIR`.
       - alert: FulmarReplicaDiverged
         expr: fulmar_sequencer_replicas_diverged > 0
         labels: {severity: warning}

@@ -11,7 +11,7 @@ void ReplicaSwitches::check_rules(bool has_feed, const UnseenLog& unseen) {
         shared_.end({EndReason::kRefused,
             "'" + replica_.group() +
                 "' cannot await a switch, because the cluster is below level 3: raise it with " +
-                advise({"cluster upgrade"})});
+                advise({"cluster upgrade"}) + ", or use --no-await-switch"});
     } else if (!registration_.active && shared_.options.is_optional &&
                !std::exchange(has_told_level_, true)) {
         shared_.report({ErrorCode::kGeneric,

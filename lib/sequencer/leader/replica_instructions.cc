@@ -197,8 +197,8 @@ Result<std::vector<ReplicaInstructions::Step>> ReplicaInstructions::plan(const S
             "nobody has written as '" + wanted.application + "': `fulmar sequencer status` lists the names");
     }
     if (wanted.verb == ControlVerb::kContinue && named != nullptr && named->is_halted) {
-        return refuse("'" + wanted.application +
-                      "' is not held but halted: start a replica again, or promote a standby");
+        return refuse(
+            "'" + wanted.application + "' is not held but halted: restart a replica, or promote a standby");
     }
     if (wanted.verb == ControlVerb::kContinue) {
         return named != nullptr && is_undecided(*named)

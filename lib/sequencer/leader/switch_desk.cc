@@ -71,7 +71,7 @@ Result<AttendAnswer> SwitchDesk::answer(Attendance attendance, std::span<const s
             !retention_.claims().is_retired(attendance.name)) {
             return fail(ErrorCode::kResourceTemporarilyUnavailable,
                 "the earlier replicas of " + quote(attendance.name) +
-                    " have not told their version yet: start one that is linked with this release, or leave out --await-switch");
+                    " have not told their version yet: start one that is linked with this release, or leave out --await-switch; with a cluster file, add --no-await-switch");
         }
     }
     if (!has_rules || application == nullptr) {
