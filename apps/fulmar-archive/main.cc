@@ -5,11 +5,13 @@
 #include <utility>
 
 #include "apps/daemon/invocation.h"
+#include "apps/daemon/reload.h"
 #include "apps/daemon/supervisor.h"
 #include "apps/fulmar-archive/settings.h"
 #include "apps/watch/status_pages.h"
 #include "drivers/driver_runtime/signals.h"
 #include "drivers/driver_runtime/version.h"
+#include "drivers/memory_map/system_clock.h"
 #include "drivers/output/output.h"
 
 extern char** environ;
@@ -32,14 +34,67 @@ int report(const Error& error, int code) {
     return code;
 }
 
+/// The settings from all their sources, as they are read at the start and for each reload.
+struct Configuration {
+    Configuration() { watch::add_settings(table, http); }
+    Configuration(const Configuration&) = delete;  // The table refers to the options.
+    Configuration& operator=(const Configuration&) = delete;
+
+    [[nodiscard]] Result<daemon::Invocation> read(int argc, char** argv) {
+        return daemon::read_invocation(
+            {"fulmar-archive",
+                "Records, replays and replicates streams: an archive with its own media driver, or attached "
+                "to a running one.",
+                "Arguments without dashes are Java properties files. Command line > -D > file > environment "
+                "(FULMAR_ARCHIVE_..., AERON_ARCHIVE_...).\n"
+                "SIGHUP reads the credentials-file again.\n"
+                "An example: fulmar-archive --archive-dir /data/archive --control-channel "
+                "'aeron:udp?endpoint=localhost:8010'"},
+            argc, argv, environ, loader);
+    }
+
+    drivers::ArchiveOptions options = [] {
+        drivers::ArchiveOptions defaults;
+        defaults.archive_dir = "aeron-archive";
+        defaults.driver.threading = MediaDriverOptions::Threading::kAuto;
+        defaults.driver.use_environment = true;
+        return defaults;
+    }();
+    watch::HttpOptions http;
+    config::SettingTable table = setting_table(options);
+    config::SettingsLoader loader{table, setting_scope()};
+};
+
+struct Reloader {
+    void poll(drivers::Archive& archive) {
+        if (!hangups.take(drivers::SystemClock().now())) {
+            return;
+        }
+        Configuration fresh;
+        if (const auto invocation = fresh.read(argc, argv); !invocation) {
+            (void)archive.reload(Unexpected{invocation.error()});
+        } else if (archive.reload(fresh.options)) {
+            daemon::tell_restart_needs(at_start, daemon::values_of(fresh.table), {"credentials-file"});
+            drivers::print_line("reloaded the logins");
+        }
+    }
+
+    int argc;
+    char** argv;
+    daemon::Hangups hangups{};
+    daemon::SettingValues at_start{};
+};
+
 /// Polls on this thread; looks for signals between rounds, more rarely while there is work.
-void poll_until_signal(drivers::Archive& archive, int signal_fd, daemon::Supervisor& supervisor) {
+void poll_until_signal(
+    drivers::Archive& archive, int signal_fd, daemon::Supervisor& supervisor, Reloader& reloader) {
     int rounds = 0;
     while (!archive.error()) {
         const int work = archive.poll();
         archive.idle(work);
         if (work == 0 || ++rounds % 1024 == 0) {
             supervisor.tell_alive();
+            reloader.poll(archive);
             if (drivers::is_signalled(signal_fd, 0)) {
                 return;
             }
@@ -47,8 +102,8 @@ void poll_until_signal(drivers::Archive& archive, int signal_fd, daemon::Supervi
     }
 }
 
-int run(
-    drivers::ArchiveOptions options, const watch::HttpOptions& http, const std::vector<std::string>& unused) {
+int run(drivers::ArchiveOptions options, const watch::HttpOptions& http,
+    const std::vector<std::string>& unused, Reloader& reloader) {
     const int signal_fd = drivers::watch_signals();
     if (signal_fd < 0) {
         return report(
@@ -79,9 +134,10 @@ int run(
     daemon::Supervisor supervisor;
     supervisor.tell_ready();
     if (is_inline) {
-        poll_until_signal(**archive, signal_fd, supervisor);
+        poll_until_signal(**archive, signal_fd, supervisor, reloader);
     } else {
         while (!(*archive)->error() && !drivers::is_signalled(signal_fd, kErrorCheckMs)) {
+            reloader.poll(**archive);
             if ((*archive)->has_polled()) {
                 supervisor.tell_alive();
             }
@@ -98,30 +154,18 @@ int run(
 }
 
 int main_of(int argc, char** argv) {
+    Reloader reloader{argc, argv};
     drivers::start_output();
-    drivers::ArchiveOptions options;
-    options.archive_dir = "aeron-archive";
-    options.driver.threading = MediaDriverOptions::Threading::kAuto;
-    options.driver.use_environment = true;
-    config::SettingTable table = setting_table(options);
-    watch::HttpOptions http;
-    watch::add_settings(table, http);
-    config::SettingsLoader loader(table, setting_scope());
-    const auto invocation = daemon::read_invocation(
-        {"fulmar-archive",
-            "Records, replays and replicates streams: an archive with its own media driver, or attached "
-            "to a running one.",
-            "Arguments without dashes are Java properties files. Command line > -D > file > environment "
-            "(FULMAR_ARCHIVE_..., AERON_ARCHIVE_...).\n"
-            "An example: fulmar-archive --archive-dir /data/archive --control-channel "
-            "'aeron:udp?endpoint=localhost:8010'"},
-        argc, argv, environ, loader);
+    Configuration configuration;
+    auto& [options, http, table, loader] = configuration;
+    const auto invocation = configuration.read(argc, argv);
     if (!invocation) {
         return report(invocation.error(), kExitUsage);
     }
     if (invocation->exit_code) {
         return *invocation->exit_code;
     }
+    reloader.at_start = daemon::values_of(table);
     daemon::print_warnings("fulmar-archive", loader.warnings());
     if (invocation->prints_config) {
         daemon::print_config(loader);
@@ -136,7 +180,7 @@ int main_of(int argc, char** argv) {
         const Status sound = drivers::Archive::check(std::move(options));
         return sound ? 0 : report(sound.error(), kExitUsage);
     }
-    return run(std::move(options), http, loader.unused());
+    return run(std::move(options), http, loader.unused(), reloader);
 }
 
 }  // namespace

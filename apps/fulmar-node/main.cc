@@ -2,17 +2,15 @@
 #include <atomic>
 #include <sys/prctl.h>
 
-#include "apps/daemon/invocation.h"
 #include "apps/daemon/supervisor.h"
-#include "apps/fulmar-node/settings.h"
+#include "apps/fulmar-node/configuration.h"
+#include "apps/fulmar-node/reloader.h"
 #include "apps/watch/status_pages.h"
 #include "config/advice.h"
 #include "drivers/driver_runtime/signals.h"
 #include "drivers/driver_runtime/version.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/output/output.h"
-
-extern char** environ;
 
 namespace fulmar::noded {
 namespace {
@@ -59,7 +57,7 @@ void tell(const Role& role) {
 
 /// Looks for signals between rounds, more rarely while there is work.
 void poll_until_signal(drivers::Node& node, int signal_fd, config::IdleStrategy strategy,
-    daemon::Supervisor& supervisor, std::atomic<const char*>& why_not_ready) {
+    daemon::Supervisor& supervisor, Reloader& reloader, std::atomic<const char*>& why_not_ready) {
     // A member that sleeps makes few rounds, so it goes by the clock as well.
     const bool sleeps = strategy == config::IdleStrategy::kWake;
     drivers::SystemClock clock;
@@ -70,7 +68,9 @@ void poll_until_signal(drivers::Node& node, int signal_fd, config::IdleStrategy 
         const int work = node.poll();
         const bool is_due = ++rounds % 256 == 0 || (sleeps && work == 0 && clock.now() >= look_at);
         if (is_due && !node.error()) {
-            look_at = clock.now() + kLookInterval;
+            const Instant now = clock.now();
+            look_at = now + kLookInterval;
+            reloader.poll(node, now);
             supervisor.tell_alive();
             if (const Role role = role_of(node.member()); role != told) {
                 tell(role);
@@ -85,8 +85,8 @@ void poll_until_signal(drivers::Node& node, int signal_fd, config::IdleStrategy 
     }
 }
 
-int run(
-    drivers::NodeOptions options, const watch::HttpOptions& http, const std::vector<std::string>& unused) {
+int run(drivers::NodeOptions options, const watch::HttpOptions& http, const std::vector<std::string>& unused,
+    Reloader& reloader) {
     options.member.on_error = [](const Error& error) { (void)report(error, 0); };
     options.member.on_notice = drivers::print_line;
     options.driver.on_error = [](const Error& error) { (void)report(error, 0); };
@@ -117,7 +117,7 @@ int run(
     drivers::print_line("ready: member " + std::to_string(id));
     daemon::Supervisor supervisor;
     supervisor.tell_ready();
-    poll_until_signal(**node, signal_fd, idle, supervisor, why_not_ready);
+    poll_until_signal(**node, signal_fd, idle, supervisor, reloader, why_not_ready);
     supervisor.tell_ending();
     if ((*node)->error()) {
         return report(*(*node)->error(), kExitFailed, driver_dir);
@@ -129,25 +129,18 @@ int run(
 }
 
 int main_of(int argc, char** argv) {
+    Reloader reloader(argc, argv);
     drivers::start_output();
-    drivers::NodeOptions options;
-    options.services = {"echo"};
-    options.driver.use_environment = true;
-    config::SettingTable table = setting_table(options);
-    watch::HttpOptions http;
-    watch::add_settings(table, http);
-    config::SettingsLoader loader(table, setting_scope());
-    const auto invocation = daemon::read_invocation(
-        {"fulmar-node", "One member of a cluster: media driver, log, consensus and services in one process.",
-            "Each option is also a key of the configuration file, where members and ingress are tables.\n"
-            "Command line > file > environment (FULMAR_NODE_...)."},
-        argc, argv, environ, loader);
+    Configuration configuration;
+    auto& [options, http, table, loader] = configuration;
+    const auto invocation = configuration.read(argc, argv);
     if (!invocation) {
         return report(invocation.error(), kExitUsage);
     }
     if (invocation->exit_code) {
         return *invocation->exit_code;
     }
+    reloader.set_values_at_start(daemon::values_of(table));
     daemon::print_warnings("fulmar-node", warnings(loader, options));
     if (invocation->prints_config) {
         daemon::print_config(loader);
@@ -162,7 +155,7 @@ int main_of(int argc, char** argv) {
         const Status sound = drivers::Node::check(std::move(options));
         return sound ? 0 : report(sound.error(), kExitUsage);
     }
-    return run(std::move(options), http, loader.unused());
+    return run(std::move(options), http, loader.unused(), reloader);
 }
 
 }  // namespace

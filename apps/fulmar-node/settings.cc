@@ -215,7 +215,7 @@ void add_identity(SettingTable& table, NodeOptions& o) {
         .becomes_list([&m] { m.further_own.clear(); });
     table
         .add({"key-file"}, o.key_file, UserPath{},
-            "The key by which members authenticate each other: 64 hexadecimal digits")
+            "The key by which members authenticate each other: 64 hexadecimal digits. A second key in the file is accepted too")
         .defaults_to("none");
     table
         .add({"credentials-file"}, o.credentials_file, UserPath{},
@@ -227,6 +227,8 @@ void add_identity(SettingTable& table, NodeOptions& o) {
             "Clients of the credentials-file that may ask for snapshots, as AeronCluster's snapshot "
             "request does, and control a sequencer's gateways and applications")
         .defaults_to("none");
+    table.add({"remote-commands"}, m.remote_commands, config::Switch{},
+        "Let the admins run the `fulmar cluster` commands that change the cluster from other machines");
 }
 
 void add_behaviour(SettingTable& table, NodeOptions& o) {
@@ -371,6 +373,9 @@ Status check(const config::SettingsLoader& loader, const NodeOptions& options) {
     if (!member.admins.empty() && options.credentials_file.empty()) {
         return refuse(
             loader, "admins", "admins needs a credentials-file: without one, clients have no names");
+    }
+    if (member.remote_commands && member.admins.empty()) {
+        return refuse(loader, "remote-commands", "remote-commands needs admins: only they may use it");
     }
     if (!member.backup_clients.empty() && options.credentials_file.empty()) {
         return refuse(loader, "backup-clients",

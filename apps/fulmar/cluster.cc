@@ -1,4 +1,4 @@
-// fulmar cluster: the commands that operators give a running member, over the directory of its media driver.
+// fulmar cluster: the commands that operators give a running member, by its driver's directory or as admins.
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
@@ -11,6 +11,7 @@
 
 #include "apps/fulmar/cluster/member_troubles.h"
 #include "apps/fulmar/cluster/operator_line.h"
+#include "apps/fulmar/cluster/remote_line.h"
 #include "apps/fulmar/cluster/status.h"
 #include "apps/fulmar/cluster_verbs.h"
 #include "apps/fulmar/command.h"
@@ -29,7 +30,7 @@ constexpr double kEffectPause_s = 0.005;
 
 struct ClusterOptions {
     Common common;
-    double timeout_s = 5;
+    MemberLogin login{.timeout_s = 5};
     std::int32_t member = -1;
     std::string address;
     std::string ingress;
@@ -85,7 +86,7 @@ constexpr std::array kVerbs{
         [](const MemberStatus& status, std::int32_t) { return status->get<"isSuspended">() == 0; },
         "the cluster takes commands",
         "the leader has taken the command to resume, which is not applied yet: see {1}"},
-    Verb{"shutdown", "shut this member down cleanly", OperatorVerb::kShutdown, false, nullptr, "",
+    Verb{"shutdown", "shut a member down cleanly", OperatorVerb::kShutdown, false, nullptr, "",
         "member {0} is shutting down"},
     Verb{"replace", "take a member back in after its disk was replaced", OperatorVerb::kReplace, true,
         nullptr, "",
@@ -119,7 +120,7 @@ constexpr std::array kVerbs{
 };
 
 /// Returns whether the effect was seen.
-Result<bool> carry_out(OperatorLine& line, const Verb& known, const MemberStatus& before, std::int32_t member,
+Result<bool> carry_out(MemberLine& line, const Verb& known, const MemberStatus& before, std::int32_t member,
     const ClusterOptions& options) {
     const bool may_be_done = known.verb == OperatorVerb::kTransfer || known.verb == OperatorVerb::kUpgrade;
     if (may_be_done && known.has_effect(before, member)) {
@@ -132,7 +133,7 @@ Result<bool> carry_out(OperatorLine& line, const Verb& known, const MemberStatus
         return fail(ErrorCode::kGeneric,
             "the level stays as it is, since " + old_leader + ": run this version on every member");
     }
-    const Instant end = line.now() + timeout_of(options.timeout_s);
+    const Instant end = line.now() + options.login.timeout();
     FULMAR_TRY_VOID(line.command(known.verb, member, wanted_seat(options)));
     // A member may never hear that it was removed.
     const bool is_own_removal = known.verb == OperatorVerb::kRemove && member == before->get<"memberId">();
@@ -155,23 +156,23 @@ Result<bool> carry_out(OperatorLine& line, const Verb& known, const MemberStatus
 
 /// Members recommend `fulmar cluster replace` without an id, which is enough while one disk is lost.
 Result<std::int32_t> member_meant(
-    const ClusterOptions& options, const Verb& known, const MemberStatus& status) {
+    const MemberLine& line, const ClusterOptions& options, const Verb& known, const MemberStatus& status) {
     if (!known.names_member || options.member >= 0) {
         return known.names_member ? options.member : status->get<"memberId">();
     }
     const auto lost = members_that_are(status, cluster::Standing::kOtherDisk);
     if (lost.size() != 1) {
         return fail(ErrorCode::kGeneric,
-            fmt::format(
+            line.with_reach(fmt::format(
                 "{} known to have lost their disks: add the id of the one to take in, as `fulmar cluster "
-                "status --dir {}` shows it",
-                lost.empty() ? "no members are" : "several members are", shell_word(options.common.dir)));
+                "status` shows it",
+                lost.empty() ? "no members are" : "several members are")));
     }
     return lost.front();
 }
 
 /// Returns what an operator should know after a change of members, as the rest of a line.
-std::string warnings_after(OperatorLine& line, OperatorVerb verb, bool is_finished) {
+std::string warnings_after(MemberLine& line, OperatorVerb verb, bool is_finished) {
     std::string text;
     if (is_finished && changes_members(verb)) {
         const auto status = line.status();
@@ -185,15 +186,50 @@ std::string warnings_after(OperatorLine& line, OperatorVerb verb, bool is_finish
     return text;
 }
 
+/// A member may never hear that it was removed, so another one is to watch that.
+Status turn_away_from(MemberLine& line, std::int32_t member) {
+    FULMAR_TRY(status, line.status());
+    if (status->get<"memberId">() != member) {
+        return Done{};
+    }
+    for (const auto other : status->group<"members">()) {
+        if (other.get<"id">() != member && other.get<"isConnected">() != 0 &&
+            line.turn_to(other.get<"id">())) {
+            break;
+        }
+    }
+    return Done{};
+}
+
+/// Opens a line to the member that is to get the command.
+Result<std::unique_ptr<MemberLine>> open_for(const ClusterOptions& options, OperatorVerb verb) {
+    FULMAR_TRY(own, OperatorLine::open_instead_of_login(options.common, "cluster", options.login));
+    std::unique_ptr<MemberLine> line = std::move(own);
+    const bool is_shutdown = verb == OperatorVerb::kShutdown;
+    if (line == nullptr) {
+        if (is_shutdown && options.member < 0) {
+            return fail(ErrorCode::kGeneric, "no member is named: add the id of the one to shut down");
+        }
+        FULMAR_TRY(remote, open_remote_line(options.common, "cluster", options.login));
+        line = std::move(remote);
+        if (verb == OperatorVerb::kRemove) {
+            FULMAR_TRY_VOID(turn_away_from(*line, options.member));
+        }
+    }
+    if (is_shutdown && options.member >= 0) {
+        FULMAR_TRY_VOID(line->turn_to(options.member));
+    }
+    return line;
+}
+
 Status run_verb(const ClusterOptions& options, const Verb& known) {
-    const Duration timeout = timeout_of(options.timeout_s);
-    FULMAR_TRY(line, OperatorLine::open(options.common, "cluster", timeout));
+    FULMAR_TRY(line, open_for(options, known.verb));
     FULMAR_TRY(before, line->status());
-    FULMAR_TRY(member, member_meant(options, known, before));
+    FULMAR_TRY(member, member_meant(*line, options, known, before));
     FULMAR_TRY(is_finished, carry_out(*line, known, before, member, options));
     print_outcome(options.common,
         fmt::format(fmt::runtime(is_finished ? known.done : known.begun), member,
-            fmt::format("`fulmar cluster status --dir {}`", shell_word(line->dir()))) +
+            line->with_reach("`fulmar cluster status`")) +
             warnings_after(*line, known.verb, is_finished),
         is_finished);
     return Done{};
@@ -203,9 +239,9 @@ Run add_verb(CLI::App& cluster, const Verb& known) {
     auto options = std::make_shared<ClusterOptions>();
     auto* verb = cluster.add_subcommand(known.name, known.about);
     add_common(*verb, options->common);
-    drivers::add_time(*verb, "--timeout", options->timeout_s, "seconds to wait for a leader and its answer")
-        ->capture_default_str()
-        ->check(drivers::positive());
+    add_member_login(*verb, options->login, "one of the members' `admins`");
+    verb->get_option("--members")->required(false);
+    verb->get_option("--timeout")->description("seconds to wait for a leader and its answer");
     if (known.names_member) {
         const bool is_optional = known.verb == OperatorVerb::kReplace;
         verb->add_option("MEMBER", options->member,
@@ -227,10 +263,16 @@ Run add_verb(CLI::App& cluster, const Verb& known) {
                 "where clients reach it, if its [ingress] names another host:port")
             ->check(check);
     }
-    if (known.verb != OperatorVerb::kShutdown) {
-        verb->footer(
-            "--dir is the `driver-dir` of any member. A follower passes the command on to its leader.");
+    std::string footer =
+        "An admin may give the command from any machine if the members have `remote-commands = true`.";
+    if (known.verb == OperatorVerb::kShutdown) {
+        verb->add_option("MEMBER", options->member, "the member's id; by default, that of --dir")
+            ->check(drivers::non_negative());
+    } else {
+        footer +=
+            "\nOtherwise --dir is the `driver-dir` of any member. A follower passes the command on to its leader.";
     }
+    verb->footer(footer);
     return [options, &known] {
         const Status done = run_verb(*options, known);
         return done ? kExitPass : report(std::string("cluster ") + known.name, done.error());
@@ -240,8 +282,7 @@ Run add_verb(CLI::App& cluster, const Verb& known) {
 }  // namespace
 
 Run add_cluster(CLI::App& app) {
-    auto* cluster = app.add_subcommand("cluster",
-        "show a cluster's status and give it operators' commands; --dir is a member's driver directory");
+    auto* cluster = app.add_subcommand("cluster", "show a cluster's status and give it operators' commands");
     cluster->require_subcommand(1);
     std::vector<std::pair<std::string, Run>> runs;
     for (const char* name : {"status", "members"}) {

@@ -1,5 +1,6 @@
 // fulmard: the media driver as a process. Runs until a signal, or a client that may, ends it.
 #include <cerrno>
+#include <csignal>
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <system_error>
@@ -126,6 +127,7 @@ int run(drivers::DriverSettings settings, const watch::HttpOptions& http, const 
 }
 
 int main_of(int argc, char** argv) {
+    (void)std::signal(SIGHUP, SIG_IGN);  // It has nothing to reload.
     drivers::start_output();
     drivers::DriverSettings settings;
     settings.dir = default_directory();

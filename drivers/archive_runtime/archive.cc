@@ -13,7 +13,6 @@
 #include "archive/segment.h"
 #include "archive/start_up.h"
 #include "archive/storage_hub.h"
-#include "archive_server/credentials.h"
 #include "archive_server/mark_file.h"
 #include "archive_server/server.h"
 #include "base/statistic.h"
@@ -22,11 +21,11 @@
 #include "drivers/archive_runtime/directory_watch.h"
 #include "drivers/archive_runtime/error_file.h"
 #include "drivers/archive_runtime/mark_link.h"
+#include "drivers/archive_runtime/shared_credentials.h"
 #include "drivers/driver_runtime/agent_runner.h"
 #include "drivers/driver_runtime/media_driver.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
-#include "drivers/secret_file/secret_file.h"
 #include "drivers/storage_fault/fault_storage.h"
 #include "fulmar/client.h"
 #include "fulmar/idle.h"
@@ -85,10 +84,12 @@ class RunningArchive final : public Archive {
         const std::scoped_lock lock(mutex_);
         return written_;
     }
+    [[nodiscard]] bool reload(const Result<ArchiveOptions>& fresh) override;
     void close() override;
 
   private:
     Status read_credentials();
+    Status replace_credentials(const std::string& path);
     Status open_directory();
     Status open_mark();
     void open_errors();
@@ -113,7 +114,7 @@ class RunningArchive final : public Archive {
     SystemClock clock_;
     FileMemoryMap memory_;
     std::vector<std::string> description_;
-    std::unique_ptr<archive::Credentials> credentials_;
+    std::unique_ptr<SharedCredentials> credentials_;
     std::optional<DirectoryLock> lock_;
     std::optional<DirectoryWatch> watch_;
     std::unique_ptr<archive::MarkFile> mark_;
@@ -123,6 +124,7 @@ class RunningArchive final : public Archive {
     std::array<std::unique_ptr<port::Storage>, 3> storages_;
     std::array<std::unique_ptr<archive::StorageHub>, 3> hubs_;
     std::unique_ptr<Client> client_;
+    std::unique_ptr<Counter> reload_alarm_;
     std::unique_ptr<archive::Server> server_;
     std::optional<ArchiveSleep> sleep_;  // with IdleStrategy::kWake
     BackoffIdle inline_idle_;
@@ -157,6 +159,8 @@ Status RunningArchive::start() {
     }
     FULMAR_TRY_VOID(open_mark());
     open_errors();
+    FULMAR_TRY(alarm, add_reload_alarm(*client_, "archive-" + std::to_string(::getpid())));
+    reload_alarm_ = std::move(alarm);
     FULMAR_TRY_VOID(start_server());
     return options_.threading == Threading::kInline ? Status(Done{}) : start_threads();
 }
@@ -187,20 +191,34 @@ Status RunningArchive::read_credentials() {
         description_.emplace_back("authentication: none");
         return Done{};
     }
-    FULMAR_TRY(text, read_secret_file(path, Readers::kOwnerAndGroup));
-    auto credentials = archive::Credentials::parse(
-        text, [path, tell = options_.server.on_error](const std::string& warning) {
+    FULMAR_TRY(logins, read_logins(path));
+    description_.push_back("authentication: " + std::to_string(logins.size()) + " lines of " + path);
+    credentials_ = std::make_unique<SharedCredentials>(
+        std::move(logins), [path, tell = options_.server.on_error](const std::string& warning) {
             if (tell) {
                 tell({ErrorCode::kGeneric, "warning: " + path + ": " + warning});
             }
         });
-    if (!credentials) {
-        return fail(ErrorCode::kGeneric, path + ": " + credentials.error().message);
-    }
-    credentials_ = *std::move(credentials);
     options_.server.authenticator = credentials_.get();
-    description_.push_back("authentication: " + std::to_string(credentials_->size()) + " lines of " + path);
     return Done{};
+}
+
+Status RunningArchive::replace_credentials(const std::string& path) {
+    FULMAR_TRY_VOID(check_logins_stay(credentials_ != nullptr, !path.empty()));
+    if (credentials_ != nullptr) {
+        FULMAR_TRY(logins, read_logins_again(path));
+        credentials_->replace(std::move(logins));
+    }
+    return Done{};
+}
+
+bool RunningArchive::reload(const Result<ArchiveOptions>& fresh) {
+    const Status done = fresh ? replace_credentials(fresh->credentials_file) : Unexpected{fresh.error()};
+    reload_alarm_->set(done ? 0 : 1);
+    if (!done) {
+        on_error({ErrorCode::kGeneric, "nothing is reloaded: " + done.error().message});
+    }
+    return done.has_value();
 }
 
 Status RunningArchive::open_directory() {
@@ -515,6 +533,7 @@ void RunningArchive::close() {
     }
     sleep_.reset();
     server_.reset();
+    reload_alarm_.reset();
     client_.reset();
     if (driver_ != nullptr) {
         driver_->close();

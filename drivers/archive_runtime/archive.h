@@ -66,6 +66,9 @@ class Archive {
     [[nodiscard]] virtual bool has_polled() = 0;
     /// Of all recordings that have ended. Any thread.
     [[nodiscard]] virtual archive::WriterCounts written() const = 0;
+    /// Takes the logins of `fresh`, and ends the sessions of principals that they lack. If `fresh` is an
+    /// error or cannot be used, the former logins stay, and an alarm lasts until a reload succeeds.
+    [[nodiscard]] virtual bool reload(const Result<ArchiveOptions>& fresh) = 0;
     /// Ends recordings in order and gives the directory back. Idempotent.
     virtual void close() = 0;
 

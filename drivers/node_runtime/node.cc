@@ -11,7 +11,6 @@
 #include "archive/storage_hub.h"
 #include "archive_server/credentials.h"
 #include "cluster/error_file.h"
-#include "cluster/member_key.h"
 #include "cluster_log/ring_format.h"
 #include "config/advice.h"
 #include "drivers/archive_runtime/directory_lock.h"
@@ -22,8 +21,8 @@
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/node_runtime/ingress_watch.h"
+#include "drivers/node_runtime/secrets.h"
 #include "drivers/node_runtime/services.h"
-#include "drivers/secret_file/secret_file.h"
 #include "drivers/storage_fault/fault_storage.h"
 #include "drivers/storage_file/file_storage.h"
 #include "fulmar/idle.h"
@@ -46,22 +45,6 @@ std::string_view to_string(raft::Durability durability) {
             return "memory: acknowledged when a quorum has received it; a power cut may lose it";
     }
     return "?";
-}
-
-/// A name that no line accepts would be a typing error that shows only when its client is refused.
-Status check_roles(const cluster::MemberOptions& member, std::string_view credentials) {
-    FULMAR_TRY(lines, archive::parse_credential_lines(credentials));
-    for (const auto* names : {&member.admins, &member.backup_clients}) {
-        for (const std::string& name : *names) {
-            const bool is_known = std::any_of(lines.begin(), lines.end(),
-                [&](const archive::CredentialLine& line) { return line.principal == name; });
-            if (!is_known) {
-                const std::string role = names == &member.admins ? "admin" : "backup client";
-                return fail(ErrorCode::kGeneric, "no line accepts the " + role + " '" + name + "'");
-            }
-        }
-    }
-    return Done{};
 }
 
 /// By which members compare them: where an object lies and what its settings are may differ rightly.
@@ -93,6 +76,7 @@ class RunningNode final : public Node {
     Status check_options();
     int poll() override;
     void idle(int work) override;
+    [[nodiscard]] std::optional<std::vector<std::string>> reload(Result<NodeReload> fresh) override;
     void close() override;
     [[nodiscard]] const std::string& driver_dir() const override { return driver_->dir(); }
     [[nodiscard]] const std::vector<std::string>& description() const override { return description_; }
@@ -102,7 +86,9 @@ class RunningNode final : public Node {
     }
 
   private:
+    void install_sequencer();
     Status read_secrets();
+    [[nodiscard]] std::vector<std::string> take_secrets(NodeSecrets secrets);
     Status open_directory();
     Status open_storage();
     Status open_driver();
@@ -131,6 +117,7 @@ class RunningNode final : public Node {
     std::unique_ptr<MediaDriver> driver_;
     std::unique_ptr<ErrorFile> errors_;
     std::unique_ptr<Client> client_;
+    std::unique_ptr<Counter> reload_alarm_;
     std::optional<IngressWatch> ingress_;
     Waiter waiter_;
     Idle idle_{options_.idle, kNodeParkMax};
@@ -143,10 +130,8 @@ Status RunningNode::start() {
     options_.member.services = names_of(options_.services);
     if (options_.is_sequencer) {
         options_.member.services += options_.member.services.empty() ? "sequencer" : ", sequencer";
-        sequencer::install(options_.member, options_.sequencer);
-    } else {
-        sequencer::install_disabled(options_.member, options_.sequencer);
     }
+    install_sequencer();
     if (!identity_of(options_.driver).empty()) {
         FULMAR_TRY_VOID(open_driver());
     }
@@ -156,10 +141,17 @@ Status RunningNode::start() {
         FULMAR_TRY_VOID(open_driver());
     }
     FULMAR_TRY_VOID(open_errors());
+    FULMAR_TRY(alarm, add_reload_alarm(*client_, "member-" + std::to_string(options_.member.id)));
+    reload_alarm_ = std::move(alarm);
     FULMAR_TRY_VOID(check_log_mtu());
     FULMAR_TRY_VOID(open_member());
     ingress_.emplace(member_->ingress_addresses(), *driver_, client_->counters());
     return Done{};
+}
+
+void RunningNode::install_sequencer() {
+    (options_.is_sequencer ? sequencer::install : sequencer::install_disabled)(
+        options_.member, options_.sequencer);
 }
 
 Status RunningNode::check_options() {
@@ -202,41 +194,59 @@ Status RunningNode::check_log_mtu() {
 }
 
 Status RunningNode::read_secrets() {
-    if (options_.key_file.empty()) {
-        description_.emplace_back(kNoKey);
-    } else {
-        FULMAR_TRY(text, read_secret_file(options_.key_file, Readers::kOwner));
-        auto key = cluster::parse_member_key(text);
-        if (!key) {
-            return fail(ErrorCode::kGeneric, options_.key_file + ": " + key.error().message);
-        }
-        options_.member.key = *key;
-        if (*key == cluster::Secret{}) {
-            warn(options_.key_file +
-                 ": the key is all zeros, which switches authentication off, so anybody on the network "
-                 "can impersonate a member; make a key with: openssl rand -hex 32");
-        }
-        description_.push_back(
-            *key == cluster::Secret{} ? kNoKey : "members: authenticated with " + options_.key_file);
-    }
-    if (!options_.credentials_file.empty()) {
-        FULMAR_TRY(text, read_secret_file(options_.credentials_file, Readers::kOwnerAndGroup));
-        auto credentials = archive::Credentials::parse(
-            text, [this](const std::string& warning) { warn(options_.credentials_file + ": " + warning); });
-        if (!credentials) {
-            return fail(ErrorCode::kGeneric, options_.credentials_file + ": " + credentials.error().message);
-        }
-        if (const Status known = check_roles(options_.member, text); !known) {
-            return fail(ErrorCode::kGeneric, options_.credentials_file + ": " + known.error().message);
-        }
-        credentials_ = *std::move(credentials);
-        options_.member.authenticator = credentials_.get();
-    }
-    description_.push_back(
-        "clients: " + (credentials_ != nullptr ? std::to_string(credentials_->size()) + " lines of " +
-                                                     options_.credentials_file
-                                               : std::string("everybody may connect")));
+    FULMAR_TRY(secrets, read_node_secrets(options_));
+    std::ranges::move(take_secrets(std::move(secrets)), std::back_inserter(description_));
     return Done{};
+}
+
+std::vector<std::string> RunningNode::take_secrets(NodeSecrets secrets) {
+    cluster::MemberOptions& member = options_.member;
+    member.key = secrets.keys.key;
+    member.other_key = secrets.keys.other_key;
+    const bool is_open = member.key == cluster::Secret{} || member.other_key == cluster::Secret{};
+    if (is_open && !options_.key_file.empty()) {
+        warn(options_.key_file +
+             ": the key is all zeros, which switches authentication off, so anybody on the network "
+             "can impersonate a member; make a key with: openssl rand -hex 32");
+    }
+    const std::string keys = is_open ? kNoKey
+                                     : "members: authenticated with " + options_.key_file +
+                                           (member.other_key ? ", which has two keys" : "");
+    if (options_.credentials_file.empty()) {
+        return {keys, "clients: everybody may connect"};
+    }
+    if (credentials_ == nullptr) {
+        credentials_ = std::make_unique<archive::Credentials>(std::move(secrets.logins),
+            [this](const std::string& warning) { warn(options_.credentials_file + ": " + warning); });
+        member.authenticator = credentials_.get();
+    } else if (credentials_->replace(std::move(secrets.logins))) {
+        member_->check_logins();
+    }
+    return {
+        keys, "clients: " + std::to_string(credentials_->size()) + " lines of " + options_.credentials_file};
+}
+
+std::optional<std::vector<std::string>> RunningNode::reload(Result<NodeReload> fresh) {
+    const Status usable =
+        fresh ? check_logins_stay(credentials_ != nullptr, !fresh->options.credentials_file.empty())
+              : Unexpected{fresh.error()};
+    reload_alarm_->set(usable ? 0 : 1);
+    if (!usable) {
+        options_.member.on_error({ErrorCode::kGeneric, "nothing is reloaded: " + usable.error().message});
+        return std::nullopt;
+    }
+    // A member that installs a snapshot is made again from these options.
+    const NodeOptions& wanted = fresh->options;
+    options_.key_file = wanted.key_file;
+    options_.credentials_file = wanted.credentials_file;
+    options_.member.admins = wanted.member.admins;
+    options_.member.backup_clients = wanted.member.backup_clients;
+    options_.member.remote_commands = wanted.member.remote_commands;
+    options_.sequencer.applications = wanted.sequencer.applications;
+    install_sequencer();
+    std::vector<std::string> lines = take_secrets(std::move(fresh->secrets));
+    member_->reload(options_.member);
+    return lines;
 }
 
 Status RunningNode::open_directory() {

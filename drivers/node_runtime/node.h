@@ -45,6 +45,8 @@ struct NodeOptions {
     MediaDriverOptions driver;
 };
 
+struct NodeReload;
+
 class Node {
   public:
     /// Returns when the log is read and the driver is there.
@@ -60,6 +62,10 @@ class Node {
     virtual int poll() = 0;
     /// Follows each poll(), and does what NodeOptions::idle says. It sleeps for a few milliseconds at most.
     virtual void idle(int work) = 0;
+    /// Takes the keys, the logins, their roles, `remote_commands` and the sequencer's applications, and
+    /// returns lines that describe them. If `fresh` is an error or cannot be used, it returns nothing and
+    /// changes nothing, and an alarm lasts until a reload succeeds.
+    [[nodiscard]] virtual std::optional<std::vector<std::string>> reload(Result<NodeReload> fresh) = 0;
     /// Polls until it has left the cluster in order and its log is on the disk, or for some seconds.
     virtual void close() = 0;
     /// Directory of the driver in this process.

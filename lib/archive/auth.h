@@ -30,6 +30,8 @@ class Authenticator {
         std::int64_t session_id, std::span<const std::byte> credentials, Instant now) = 0;
     /// The session has ended, accepted or not: what was kept of it can go.
     virtual void on_end(std::int64_t /*session_id*/) {}
+    /// Whether somebody may still log in as this principal. Otherwise its open sessions end.
+    [[nodiscard]] virtual bool knows(std::span<const std::byte> /*principal*/) const { return true; }
 };
 
 class Authoriser {

@@ -152,6 +152,9 @@ int ControlSession::serve(Instant now) {
         next_ping_ = now + options_.session_liveness_interval;
         ping();
         ++work;
+        if (options_.authenticator != nullptr && !options_.authenticator->knows(principal_)) {
+            end("its login was removed from the `credentials-file`", true);
+        }
     }
     return work;
 }

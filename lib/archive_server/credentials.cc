@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 #include <optional>
+#include <utility>
 
 namespace fulmar::archive {
 namespace {
@@ -32,15 +33,34 @@ std::vector<std::byte> bytes_of(std::string_view text) {
 
 }  // namespace
 
+Credentials::Credentials(std::vector<CredentialLine> lines, OnWarning on_warning)
+    : entries_(std::move(lines)), on_warning_(std::move(on_warning)) {
+    if (entries_.empty() && on_warning_) {
+        on_warning_("no line names a client, so nobody can log in; write a line of PRINCIPAL SECRET");
+    }
+}
+
 Result<std::unique_ptr<Credentials>> Credentials::parse(std::string_view text, OnWarning on_warning) {
     FULMAR_TRY(lines, parse_credential_lines(text));
-    auto made = std::make_unique<Credentials>();
-    made->entries_ = std::move(lines);
-    made->on_warning_ = std::move(on_warning);
-    if (made->entries_.empty() && made->on_warning_) {
-        made->on_warning_("no line names a client, so nobody can log in; write a line of PRINCIPAL SECRET");
-    }
-    return made;
+    return std::make_unique<Credentials>(std::move(lines), std::move(on_warning));
+}
+
+bool Credentials::has(const CredentialLine& line) const {
+    return std::ranges::any_of(entries_, [&line](const CredentialLine& each) {
+        return each.shown == line.shown && each.answered == line.answered;
+    });
+}
+
+bool Credentials::knows(std::span<const std::byte> principal) const {
+    return std::ranges::any_of(
+        entries_, [principal](const CredentialLine& each) { return is_same(each.principal, principal); });
+}
+
+bool Credentials::replace(std::vector<CredentialLine> lines) {
+    const std::vector<CredentialLine> former = std::exchange(entries_, std::move(lines));
+    explained_.clear();
+    std::erase_if(challenged_, [this](const auto& each) { return !has(each.second); });
+    return !std::ranges::all_of(former, [this](const CredentialLine& each) { return has(each); });
 }
 
 void Credentials::explain_if_cut(
@@ -73,7 +93,7 @@ Authenticator::Decision Credentials::on_connect(
     if (entry.answered.empty()) {
         return {Decision::Kind::kAccept, bytes_of(entry.principal)};
     }
-    challenged_[session_id] = *found;
+    challenged_[session_id] = entry;
     return {Decision::Kind::kChallenge, bytes_of("response of " + entry.principal)};
 }
 
@@ -83,7 +103,7 @@ Authenticator::Decision Credentials::on_challenge_response(
     if (found == challenged_.end()) {
         return {Decision::Kind::kReject, {}};
     }
-    const CredentialLine& entry = entries_[found->second];
+    const CredentialLine entry = std::move(found->second);
     challenged_.erase(found);
     credentials = without_byte_order_mark(credentials);
     if (is_same(entry.answered, credentials)) {

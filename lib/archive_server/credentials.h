@@ -34,6 +34,7 @@ class Credentials final : public Authenticator {
     /// guesses.
     using OnWarning = std::function<void(const std::string&)>;
 
+    explicit Credentials(std::vector<CredentialLine> lines, OnWarning on_warning = {});
     /// errors: kGeneric, naming the line.
     [[nodiscard]] static Result<std::unique_ptr<Credentials>> parse(
         std::string_view text, OnWarning on_warning = {});
@@ -43,19 +44,25 @@ class Credentials final : public Authenticator {
     [[nodiscard]] Decision on_challenge_response(
         std::int64_t session_id, std::span<const std::byte> credentials, Instant now) override;
     void on_end(std::int64_t session_id) override { challenged_.erase(session_id); }
+    [[nodiscard]] bool knows(std::span<const std::byte> principal) const override;
+
+    /// Takes another list, and returns whether it lacks a line of the former one. A challenge stays open if
+    /// its line does.
+    bool replace(std::vector<CredentialLine> lines);
 
     [[nodiscard]] std::size_t size() const { return entries_.size(); }
     /// Sessions that have not answered yet.
     [[nodiscard]] std::size_t challenged_count() const { return challenged_.size(); }
 
   private:
+    [[nodiscard]] bool has(const CredentialLine& line) const;
     void explain_if_cut(
         const CredentialLine& entry, std::string_view known, std::span<const std::byte> shown);
 
     std::vector<CredentialLine> entries_;
     OnWarning on_warning_;
-    std::unordered_set<std::size_t> explained_;                 // numbers of lines
-    std::unordered_map<std::int64_t, std::size_t> challenged_;  // sessions, by their entries
+    std::unordered_set<std::size_t> explained_;                    // numbers of lines
+    std::unordered_map<std::int64_t, CredentialLine> challenged_;  // by session
 };
 
 }  // namespace fulmar::archive

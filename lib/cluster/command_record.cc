@@ -1,5 +1,7 @@
 #include "cluster/command_record.h"
 
+#include <algorithm>
+
 #include "cluster/history_schema.h"
 #include "cluster/operator_schema.h"
 #include "fulmar/sbe/decoder.h"
@@ -14,6 +16,8 @@ constexpr std::size_t kClaimedNameMax = 128;
 
 struct ClaimedAuthor : sbe::Message<OperatorSchema, "ClaimedAuthor", 40, sbe::Data<"user", 1, sbe::VarUtf8>,
                            sbe::Data<"host", 2, sbe::VarUtf8>> {};
+struct LoginAuthor
+    : sbe::Message<OperatorSchema, "LoginAuthor", 41, sbe::Data<"principal", 1, sbe::VarBytes>> {};
 
 }  // namespace
 
@@ -74,7 +78,19 @@ std::vector<std::byte> encode_claimed_author(std::string_view user, std::string_
     return bytes;
 }
 
+std::vector<std::byte> encode_login_author(std::span<const std::byte> principal) {
+    principal = principal.first(std::min(principal.size(), kRecordWordMax));
+    std::vector<std::byte> bytes(sbe::encoded_length<LoginAuthor> + principal.size());
+    sbe::Encoder<LoginAuthor> to(bytes);
+    to.data<"principal">(principal);
+    bytes.resize(to.finish()->size());
+    return bytes;
+}
+
 std::string claimed_author(std::span<const std::byte> claim, std::int32_t member) {
+    if (const auto login = sbe::Decoder<LoginAuthor>::decode(claim)) {
+        return login_author(login->data<"principal">());
+    }
     const auto from = sbe::Decoder<ClaimedAuthor>::decode(claim);
     return from ? "user:" + record_word(from->data<"user">()) + "@" + record_word(from->data<"host">())
                 : "member:" + std::to_string(member);

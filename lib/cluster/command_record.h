@@ -39,7 +39,9 @@ struct CommandRecord {
 
 /// A tool appends this to a command that it gives through a member's directory. Older members ignore it.
 [[nodiscard]] std::vector<std::byte> encode_claimed_author(std::string_view user, std::string_view host);
-/// Returns `user:NAME@HOST`, or `member:ID` if `claim` names no user.
+/// A member appends this to a command that an admin has given over the network.
+[[nodiscard]] std::vector<std::byte> encode_login_author(std::span<const std::byte> principal);
+/// Returns `user:NAME@HOST` or `login:NAME`, or `member:ID` if `claim` is neither of the two.
 [[nodiscard]] std::string claimed_author(std::span<const std::byte> claim, std::int32_t member);
 /// Returns `login:NAME`, or `anonymous` where clients do not log in.
 [[nodiscard]] std::string login_author(std::span<const std::byte> principal);

@@ -53,7 +53,7 @@ bool is_signed(
 
 MemberAuth::Keys MemberAuth::keys_of(const Secret& key, const Direction& direction) {
     const MacKey root(key);
-    return {key_for("handshake", root, direction), key_for("session", root, direction)};
+    return {key, key_for("handshake", root, direction), key_for("session", root, direction)};
 }
 
 MemberAuth::SessionKey MemberAuth::session_key(
@@ -63,7 +63,7 @@ MemberAuth::SessionKey MemberAuth::session_key(
     base::store_le(text.data(), 8, challenge.life);
     base::store_le(text.data(), 16, challenge.number);
     // The kinds of key come from texts of different lengths, so none tells anything about another.
-    if (!has_key_ && protocol >= ProtocolVersion::kFast) {
+    if (keys.root == Secret{} && protocol >= ProtocolVersion::kFast) {
         return SessionTag(keys.sessions.sign(text));
     }
     if (protocol >= ProtocolVersion::kShortMac) {
@@ -75,16 +75,29 @@ MemberAuth::SessionKey MemberAuth::session_key(
 MemberAuth::MemberAuth(const Options& options, Instant now)
     : out_(options.out),
       protocol_(options.protocol),
-      has_key_(options.key != Secret{}),
       ask_interval_(options.ask_interval),
       out_keys_(keys_of(options.key, options.out)),
-      in_keys_(keys_of(options.key, options.out.reversed())),
       draws_(key_for("draw", MacKey(options.draw), options.out)),
       ask_due_(now),
       challenge_{draw(), first_number(options.protocol)},
       not_known_due_(now) {
     FULMAR_ASSERT(out_.from != out_.to, "between two members");
+    set_keys(options.key, options.other_key);
     ask();
+}
+
+void MemberAuth::set_keys(const Secret& key, const std::optional<Secret>& other_key) {
+    if (key != out_keys_.root) {
+        out_keys_ = keys_of(key, out_);
+        ask();
+    }
+    in_keys_ = {keys_of(key, incoming())};
+    if (other_key) {
+        in_keys_.push_back(keys_of(*other_key, incoming()));
+    }
+    if (receiving_ && receiving_->root != key && receiving_->root != other_key) {
+        receiving_.reset();
+    }
 }
 
 std::uint64_t MemberAuth::draw() {
@@ -201,15 +214,22 @@ Opened MemberAuth::open(std::span<const std::byte> datagram) {
     return opened;
 }
 
+bool MemberAuth::is_handshake_signed(std::span<const std::byte> datagram) const {
+    return std::ranges::any_of(
+        in_keys_, [datagram](const Keys& keys) { return is_signed(keys.handshake, datagram); });
+}
+
 bool MemberAuth::take_up(std::uint64_t session, std::span<const std::byte> datagram) {
-    for (const ProtocolVersion protocol :
-        {protocol_, std::min(protocol_, ProtocolVersion::kShortMac), ProtocolVersion::kFirst}) {
-        const SessionKey key = session_key(in_keys_, session, challenge_, protocol);
-        if (is_signed(key, datagram)) {
-            receiving_.emplace(Receiving{session, key, {}});
-            // Never this one again: what was sealed with it in another session cannot come back.
-            ++challenge_.number;
-            return true;
+    for (const Keys& keys : in_keys_) {
+        for (const ProtocolVersion protocol :
+            {protocol_, std::min(protocol_, ProtocolVersion::kShortMac), ProtocolVersion::kFirst}) {
+            const SessionKey key = session_key(keys, session, challenge_, protocol);
+            if (is_signed(key, datagram)) {
+                receiving_.emplace(Receiving{session, key, {}, keys.root});
+                // Never this one again: what was sealed with it in another session cannot come back.
+                ++challenge_.number;
+                return true;
+            }
         }
     }
     return false;
@@ -234,7 +254,7 @@ Opened MemberAuth::on(const sbe::Decoder<SealedHeader>& header, std::span<const 
 }
 
 Opened MemberAuth::on(const sbe::Decoder<SessionRequest>& request, std::span<const std::byte> datagram) {
-    if (!is_signed(in_keys_.handshake, datagram)) {
+    if (!is_handshake_signed(datagram)) {
         return {AuthVerdict::kForged};
     }
     requested_ = request.get<"session">();
@@ -247,7 +267,7 @@ Opened MemberAuth::on(const sbe::Decoder<SessionRequest>& request, std::span<con
 }
 
 Opened MemberAuth::on(const sbe::Decoder<SessionChallenge>& message, std::span<const std::byte> datagram) {
-    if (!is_signed(in_keys_.handshake, datagram)) {
+    if (!is_handshake_signed(datagram)) {
         return {AuthVerdict::kForged};
     }
     const std::uint64_t session = message.get<"session">();

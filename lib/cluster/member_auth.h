@@ -24,6 +24,9 @@
 /// place of the MAC. The handshake always has a MAC, so a challenge that a member without a key accepts says
 /// that the other has none either. A member with a key neither sends nor accepts a tag, whatever it is told.
 ///
+/// A member signs with one key and may accept a second one, so members change their key one at a time
+/// (lib/decisions/0101).
+///
 /// The owner hands in what arrives, sends what poll gives until it gives nothing, and calls again at
 /// deadline().
 ///
@@ -35,6 +38,7 @@
 #include <optional>
 #include <span>
 #include <variant>
+#include <vector>
 
 #include "cluster/mac.h"
 #include "cluster/replay_window.h"
@@ -71,7 +75,9 @@ class MemberAuth {
   public:
     struct Options {
         Direction out;  ///< from this member to the other
-        Secret key{};   ///< that both hold
+        Secret key{};   ///< This member signs with it, and accepts it.
+        /// The other member may sign with this one instead.
+        std::optional<Secret> other_key{};
         /// From the system's source of randomness, at each start anew: what is drawn again can be replayed.
         Secret draw{};
         /// What this member reads.
@@ -81,6 +87,10 @@ class MemberAuth {
     };
 
     MemberAuth(const Options& options, Instant now);
+
+    /// A new `key` gets a new session, and the present one serves until then. The other member's session ends
+    /// if its key is neither of the two.
+    void set_keys(const Secret& key, const std::optional<Secret>& other_key);
 
     /// Who claims to have sent it, to find whose MemberAuth will tell.
     [[nodiscard]] static std::optional<raft::MemberId> claimed_sender(std::span<const std::byte> datagram);
@@ -122,8 +132,10 @@ class MemberAuth {
         std::uint64_t session = 0;
         SessionKey key;
         ReplayWindow window;
+        Secret root;  ///< the members' key that it comes from
     };
     struct Keys {
+        Secret root;
         MacKey handshake;
         MacKey sessions;  ///< signs what the sessions' keys are made of
     };
@@ -133,6 +145,7 @@ class MemberAuth {
         const Keys& keys, std::uint64_t session, const Challenge& challenge, ProtocolVersion protocol) const;
     /// The latest version that this member and the author of the challenge know.
     [[nodiscard]] ProtocolVersion common_protocol(const Challenge& challenge) const;
+    [[nodiscard]] bool is_handshake_signed(std::span<const std::byte> datagram) const;
     /// Takes the session up if the datagram is sealed for the present challenge.
     [[nodiscard]] bool take_up(std::uint64_t session, std::span<const std::byte> datagram);
     [[nodiscard]] std::uint64_t draw();
@@ -149,10 +162,9 @@ class MemberAuth {
 
     const Direction out_;
     const ProtocolVersion protocol_;
-    const bool has_key_;
     const Duration ask_interval_;
-    const Keys out_keys_;
-    const Keys in_keys_;
+    Keys out_keys_;
+    std::vector<Keys> in_keys_;
     const MacKey draws_;
     std::uint64_t drawn_ = 0;
 

@@ -15,8 +15,9 @@ Unexpected<Error> refuse(const std::string& why) {
 
 }  // namespace
 
-Result<Secret> parse_member_key(std::string_view text) {
-    Secret key{};
+Result<MemberKeys> parse_member_keys(std::string_view text) {
+    constexpr std::size_t kKeyDigits = 2 * kSecretBytes;
+    std::array<Secret, 2> keys{};
     std::size_t digits = 0;
     bool in_comment = false;
     for (const char c : text) {
@@ -29,17 +30,17 @@ Result<Secret> parse_member_key(std::string_view text) {
         if (value == std::string_view::npos) {
             return refuse("there is something else after digit " + std::to_string(digits));
         }
-        if (digits == 2 * kSecretBytes) {
-            return refuse("there are more");
+        if (digits == keys.size() * kKeyDigits) {
+            return refuse("there are more than two keys");
         }
-        std::byte& byte = key[digits / 2];
+        std::byte& byte = keys.at(digits / kKeyDigits).at(digits % kKeyDigits / 2);
         byte = (byte << 4) | static_cast<std::byte>(value);
         ++digits;
     }
-    if (digits != 2 * kSecretBytes) {
+    if (digits == 0 || digits % kKeyDigits != 0) {
         return refuse("there are " + std::to_string(digits));
     }
-    return key;
+    return MemberKeys{keys[0], digits > kKeyDigits ? std::optional(keys[1]) : std::nullopt};
 }
 
 }  // namespace fulmar::cluster

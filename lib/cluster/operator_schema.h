@@ -1,6 +1,6 @@
-/// What an operator's tools and a member say to each other. Commands come over shared memory alone: whoever
-/// may use the directory of the member's media driver may command it. The status can also be asked for over
-/// the network, on the same stream ids at the address where clients reach the member.
+/// What an operator's tools and a member say to each other. Whoever may use the directory of the member's
+/// media driver may command it. Questions, and an admin's commands where the member allows them, also come
+/// over the network, on the same stream ids at the address where clients reach the member.
 /// threads: values.
 #pragma once
 
@@ -131,7 +131,8 @@ struct StatusAnswer
 
 /// Asks for STATUS, SEQUENCER or STANDBYS over the network, and fits into one frame. The member answers to
 /// `endpoint`, which is `host:port`. Each request logs in. challengeId: the LoginChallenge that the
-/// credentials answer, or 0.
+/// credentials answer, or 0. It may also carry a command, which older members refuse. A SeatWanted then
+/// follows it as it follows an OperatorRequest. A tool never sends a command again that may have arrived.
 struct RemoteRequest
     : sbe::Message<OperatorSchema, "RemoteRequest", 6, sbe::Field<"correlationId", 1, std::int64_t>,
           sbe::Field<"challengeId", 2, std::int64_t>, sbe::Field<"memberId", 3, std::int32_t>,

@@ -130,6 +130,12 @@ void ClientSessions::end_all(std::string_view detail) {
     }
 }
 
+void ClientSessions::check_logins() {
+    for (auto& [id, session] : sessions_) {
+        session.is_login_checked = false;
+    }
+}
+
 void ClientSessions::close(SessionId id, CloseReason why) {
     const auto found = sessions_.find(id);
     if (found == sessions_.end()) {
@@ -212,6 +218,10 @@ void ClientSessions::check(Session& session, Instant now) {
         end(session, CloseReason::kTimeout);
     } else if (session.egress->is_broken() || !session.egress->trouble().empty()) {
         end(session, CloseReason::kServiceAction, session.egress->trouble());
+    } else if (!std::exchange(session.is_login_checked, true) && options_.authenticator != nullptr &&
+               !session.principal.empty() && !options_.authenticator->knows(session.principal)) {
+        end(session, CloseReason::kServiceAction,
+            "its login is no longer in the `credentials-file` of member " + std::to_string(options_.id));
     }
 }
 

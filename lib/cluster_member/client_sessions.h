@@ -38,9 +38,10 @@ class ClientSessions {
         bool is_told = false;         ///< who leads; or it knows by itself
         bool is_ending = false;       ///< the log is to close it, or was told to
         CloseReason reason = CloseReason::kTimeout;
-        std::string detail;      ///< for the client, where there is more to say than the reason
-        bool is_logged = false;  ///< so it was
-        bool is_due = false;     ///< it is listed in due_
+        std::string detail;             ///< for the client, where there is more to say than the reason
+        bool is_logged = false;         ///< so it was
+        bool is_login_checked = false;  ///< against the authenticator's present list
+        bool is_due = false;            ///< it is listed in due_
     };
 
     ClientSessions(const MemberOptions& options, Client& client, LogAppender& log)
@@ -85,6 +86,8 @@ class ClientSessions {
         make_due(session);
     }
     void end_all(std::string_view detail);
+    /// The authenticator has a new list. Sessions of principals that it lacks end within a second.
+    void check_logins();
     /// It has missed who leads.
     void tell_again(Session& session) {
         session.is_told = false;

@@ -35,10 +35,20 @@ void ConsensusLinks::on_members(Instant now) {
             continue;
         }
         const Direction way{options_.cluster_id, options_.id, member.id};
-        const MemberAuth::Options auth{.out = way, .key = options_.key, .draw = draw_};
+        const MemberAuth::Options auth{
+            .out = way, .key = options_.key, .other_key = options_.other_key, .draw = draw_};
         auto known = unused_.extract(member.id);
         links_.push_back(known ? std::move(known.mapped()) : std::make_unique<Link>(way, auth, now));
         links_.back()->address = member.consensus;
+    }
+}
+
+void ConsensusLinks::on_keys() {
+    for (const auto& link : links_) {
+        link->auth.set_keys(options_.key, options_.other_key);
+    }
+    for (const auto& [id, link] : unused_) {
+        link->auth.set_keys(options_.key, options_.other_key);
     }
 }
 

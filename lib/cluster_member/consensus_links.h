@@ -59,6 +59,8 @@ class ConsensusLinks {
 
     /// MemberOptions::members has changed.
     void on_members(Instant now);
+    /// The keys of MemberOptions may have changed.
+    void on_keys();
 
     /// Hands out what has arrived.
     int receive(Instant now, ConsensusHandler& handler);

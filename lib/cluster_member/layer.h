@@ -110,6 +110,9 @@ class Layer : public StateLayer {
     /// errors: that member may have the last copy of something that the layer keeps.
     [[nodiscard]] virtual Status check_dismissal(raft::MemberId /*member*/) const { return Done{}; }
 
+    /// LayerOptions::writers may have changed.
+    virtual void on_reload() {}
+
     /// Does the work that no message waits for, and returns how much.  errors: the member cannot go on.
     [[nodiscard]] virtual Result<int> do_chores(Instant /*now*/) { return 0; }
     /// Returns when a timer of the layer needs a turn. One that can be base::kSteadyLook late is left out.

@@ -104,6 +104,11 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     /// directory, goes on; this one ends together with its Storage.
     [[nodiscard]] bool is_to_reopen() const { return snapshots_.is_installed(); }
     [[nodiscard]] const SnapshotKeeper& snapshots() const { return snapshots_; }
+    /// Takes the keys, the clients' roles, `remote_commands` and the layer's writers from `fresh`.
+    void reload(const MemberOptions& fresh);
+    /// The authenticator has lost a login or a secret. Visitors log in again, and the sessions of principals
+    /// that it no longer knows end.
+    void check_logins();
     /// As a leader: takes a member in again that has another disk.  errors: one line saying why not.
     [[nodiscard]] Status replace(raft::MemberId member) { return on_verb(OperatorVerb::kReplace, member); }
     /// As a leader: raises the cluster's level.  errors: one line saying why not.
@@ -189,7 +194,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
         streams_.catchup().stop(from, stop.get<"sessionId">());
     }
 
-    MemberOptions options_;  // Only the address book changes them.
+    MemberOptions options_;  // Only the address book and reload() change them.
     Client& client_;
     archive::StorageHub& storage_;
     const std::function<void()> flush_;

@@ -59,7 +59,8 @@ std::string line_for_older_tools(const health::Troubles& troubles, const std::st
     constexpr std::size_t kLineMax = 1024;
     constexpr std::array kUnknownToThem{Kind::kSuperseded, Kind::kSequencerDisabled, Kind::kClaimHigh,
         Kind::kClaimNearLimit, Kind::kClaimLost, Kind::kVoterLeaving, Kind::kRingMissing,
-        Kind::kMayFoundAlone, Kind::kIngressLost, Kind::kWindowLimited, Kind::kPacketsTooLong};
+        Kind::kMayFoundAlone, Kind::kIngressLost, Kind::kWindowLimited, Kind::kPacketsTooLong,
+        Kind::kReloadFailed};
     std::string line;
     for (const health::Trouble& trouble : troubles) {
         const std::string text = words_for(trouble, {dir}).text;
@@ -162,6 +163,25 @@ void Member::tell_history(sbe::Encoder<StatusAnswer>& answer) const {
         .set<"areReplaysOpen">(membership_.levels.are_replays_open() ? 1 : 0)
         .set<"clusterTime">(health_.time().at(now_));
     answer.data<"upgradeObstacles">(membership_.levels.upgrade_obstacles());
+}
+
+void Member::reload(const MemberOptions& fresh) {
+    options_.key = fresh.key;
+    options_.other_key = fresh.other_key;
+    options_.admins = fresh.admins;
+    options_.backup_clients = fresh.backup_clients;
+    options_.remote_commands = fresh.remote_commands;
+    options_.layer.writers = fresh.layer.writers;
+    options_.layer.writers_digest = fresh.layer.writers_digest;
+    links_.on_keys();
+    if (layer_) {
+        layer_->on_reload();
+    }
+}
+
+void Member::check_logins() {
+    requests_.server().revoke_tickets();
+    clients_.sessions().check_logins();
 }
 
 std::string Member::why_not_serving() const {

@@ -11,10 +11,13 @@ constexpr int kRequestsMax = 4;
 
 OperatorDesk::OperatorDesk(Client& client, const Parts& parts)
     : encoder_(parts.layer),
-      commands_(
-          parts, [this](std::int64_t correlation_id,
-                     const CommandOutcome& outcome) { send(encoder_.outcome(correlation_id, outcome)); }),
-      server_(parts.options, client, encoder_) {
+      commands_(parts,
+          [this](std::int64_t correlation_id, const CommandOutcome& outcome) {
+              if (!server_.on_outcome(correlation_id, outcome)) {
+                  send(encoder_.outcome(correlation_id, outcome));
+              }
+          }),
+      server_(parts.options, client, encoder_, commands_) {
     check(requests_.ask(client, kOperatorChannel, kOperatorRequestStream));
     check(answers_.ask(client, kOperatorChannel, kOperatorAnswerStream));
 }

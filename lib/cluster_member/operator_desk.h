@@ -1,5 +1,5 @@
 /// Where operators' tools reach a member (cluster/operator_schema.h). Commands and questions come over shared
-/// memory, and questions also over the network.
+/// memory, and over the network.
 /// threads: the member's.  errors: error(), which stays.
 #pragma once
 

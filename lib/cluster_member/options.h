@@ -57,7 +57,9 @@ struct LayerOptions {
     bool reads_log = false;
     /// The member keeps at most this much log for the layer's sake.
     std::int64_t log_max = 0;
-    /// Members compare this digest of the names that may write. It is 0 if all may.
+    /// The names that may write. It is empty if all may.
+    std::vector<std::string> writers{};
+    /// Members compare this digest of those names. It is 0 if all may.
     std::uint64_t writers_digest = 0;
 };
 
@@ -85,6 +87,8 @@ struct MemberOptions {
     Duration heartbeat_interval = milliseconds(15);
     /// Key by which members authenticate each other; all zeros: no authentication.
     Secret key{};
+    /// Other members may use this one instead, while the key is being changed.
+    std::optional<Secret> other_key;
 
     std::int32_t log_stream_id = 100;
     std::int32_t ingress_stream_id = 101;
@@ -113,6 +117,8 @@ struct MemberOptions {
     /// Whom it has to have accepted a client as, for the client to ask for a snapshot, or to command the
     /// layer. None: nobody may, as at a stock member.
     std::vector<std::string> admins;
+    /// Whether admins may give the commands of OperatorVerb over the network.
+    bool remote_commands = false;
     /// Whether readers may replay the log without a login. See has_open_replays().
     std::optional<bool> open_replays;
 

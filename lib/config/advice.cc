@@ -96,6 +96,11 @@ std::string with_directory(std::string text, std::string_view dir) {
         std::move(text), " --dir " + shell_word(dir.empty() ? kSomeDirectory : dir), lacks_member);
 }
 
+std::string with_members(std::string text, const std::string& options) {
+    return with_option(std::move(text), " " + options,
+        [](std::string_view command) { return lacks_member(command) && !command.starts_with("errors"); });
+}
+
 std::string with_login(std::string text) {
     return with_option(std::move(text), " --credentials-file " + std::string(kSomeLogin),
         [](std::string_view command) { return command.find(" --members ") != std::string_view::npos; });

@@ -36,6 +36,8 @@ struct Remedy {
 /// Completes a text whose writer knew no directory: an older member, or one whose refusal another passes on.
 /// It adds `--dir` to each command in backquotes that needs one. An empty `dir` becomes kSomeDirectory.
 [[nodiscard]] std::string with_directory(std::string text, std::string_view dir);
+/// Does the same for an operator on another machine, whose commands need `options` to reach the members.
+[[nodiscard]] std::string with_members(std::string text, const std::string& options);
 /// Adds kSomeLogin to each command that has `--members`.
 [[nodiscard]] std::string with_login(std::string text);
 /// Adds `--archive-dir` to each `archive repair`, unless `dir` is empty.

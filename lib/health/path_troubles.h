@@ -1,4 +1,5 @@
-/// Judges the counters of layout/path_counters.h, for `top` and for the status of a member on that driver.
+/// Judges the counters of layout/path_counters.h and that of a failed reload, for `top` and for the status of
+/// a member on that driver.
 /// threads: pure functions.
 #pragma once
 
@@ -11,6 +12,9 @@
 
 namespace fulmar::health {
 
+/// The type of a counter that is 1 while a member or an archive could not read its configuration again.
+inline constexpr std::int32_t kReloadFailedType = 7408;
+
 /// Returns nothing for a counter that is fine, or of another type.
 [[nodiscard]] inline std::optional<Trouble> path_trouble(std::int32_t type, std::int64_t value) {
     constexpr std::int64_t kAdvisedMin = std::int64_t{4} << 20;
@@ -20,6 +24,9 @@ namespace fulmar::health {
     }
     if (value > 0 && type == layout::counter_type::kLongPacketsLost) {
         return Trouble{Kind::kPacketsTooLong}.with("mtu", value);
+    }
+    if (value > 0 && type == kReloadFailedType) {
+        return Trouble{Kind::kReloadFailed};
     }
     return std::nullopt;
 }

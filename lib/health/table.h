@@ -88,6 +88,7 @@ enum class Kind : std::uint8_t {
     kBondLinkLost,
     kWindowLimited,
     kPacketsTooLong,
+    kReloadFailed,
     // What a member of another version says
     kOther,
 };

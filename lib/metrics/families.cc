@@ -6,6 +6,7 @@
 #include "archive_server/counters.h"
 #include "base/bytes.h"
 #include "cluster_member/member_counters.h"
+#include "health/path_troubles.h"
 #include "layout/counters.h"
 #include "layout/path_counters.h"
 #include "layout/port_counters.h"
@@ -272,6 +273,9 @@ constexpr std::array kTyped{
         gauge("fulmar_window_limit_bytes", "Size of a socket buffer that holds a stream's rate back, or 0.")},
     Typed{types::kLongPacketsLost, gauge("fulmar_long_packets_lost_mtu_bytes",
                                        "MTU of a stream whose long packets are all lost, or 0.")},
+    Typed{health::kReloadFailedType,
+        {"fulmar_reload_failed", "1 while a member or an archive could not read its configuration again.",
+            Family::Kind::kGauge, Family::By::kProcess}},
     Typed{types::kPortResets,
         counter("fulmar_port_resets_total", "Resets that a device has asked for.", By::kPort)},
 };

@@ -1,4 +1,5 @@
-/// Shows what the network's paths do to a driver's streams. There is a row only for a trouble.
+/// Shows what the network's paths do to a driver's streams, and a failed reload. There is a row only for a
+/// trouble.
 /// threads: pure functions.
 #pragma once
 
@@ -23,7 +24,9 @@ struct PathRow {
     std::vector<PathRow> rows;
     for (const observe::CounterView& counter : look.counters()) {
         if (const auto trouble = health::path_trouble(counter.type_id, counter.value)) {
-            rows.push_back({trouble->kind == health::Kind::kWindowLimited ? "socket buffer" : "MTU"});
+            rows.push_back({trouble->kind == health::Kind::kWindowLimited    ? "socket buffer"
+                            : trouble->kind == health::Kind::kPacketsTooLong ? "MTU"
+                                                                             : "configuration"});
             add_trouble(rows.back(), *trouble, look);
         }
     }

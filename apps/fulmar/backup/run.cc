@@ -1,5 +1,6 @@
 // fulmar backup run: follows a cluster's log and snapshots into a directory.
 #include <algorithm>
+#include <csignal>
 #include <filesystem>
 #include <memory>
 #include <string>
@@ -171,6 +172,7 @@ Status check_end(const std::string& dir) {
 
 Result<int> run_backup(BackupRunFlags& flags) {
     watch_signals();
+    (void)std::signal(SIGHUP, SIG_IGN);  // It has nothing to reload.
     FULMAR_TRY_VOID(watch::read_token(flags.http));
     const auto created = missing_directories(flags.dir);
     FULMAR_TRY(lock, lock_backup(flags.dir));

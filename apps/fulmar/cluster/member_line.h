@@ -1,4 +1,4 @@
-/// A way to ask one member how it is: by its driver's directory, or over the network.
+/// A way to ask one member how it is, and to command it: by its driver's directory, or over the network.
 #pragma once
 
 #include <cstddef>
@@ -56,20 +56,51 @@ using MemberStatus = MemberAnswer<cluster::StatusAnswer>;
 
 class MemberLine {
   public:
-    MemberLine() = default;
+    /// timeout: for each question, and for each command as a whole.
+    explicit MemberLine(Duration timeout) : timeout_(timeout) {}
     virtual ~MemberLine() = default;
     MemberLine(const MemberLine&) = delete;
     MemberLine& operator=(const MemberLine&) = delete;
 
     /// Waits for the answer, which is returned as it came. member: whom the verb is about.
     /// errors: nobody answers in time, or a signal came.
-    [[nodiscard]] virtual Result<std::vector<std::byte>> ask(
-        cluster::OperatorVerb verb, std::int32_t member) = 0;
+    [[nodiscard]] Result<std::vector<std::byte>> ask(cluster::OperatorVerb verb, std::int32_t member) {
+        return ask_with(verb, member, {});
+    }
 
     [[nodiscard]] Result<MemberStatus> status() {
         FULMAR_TRY(bytes, ask(cluster::OperatorVerb::kStatus, -1));
         return MemberStatus::read(std::move(bytes));
     }
+
+    /// Gives a command, and repeats it while the member says that it has done nothing yet. `rest` follows the
+    /// request.  errors: why it was not carried out.
+    [[nodiscard]] Status command(
+        cluster::OperatorVerb verb, std::int32_t member, std::span<const std::byte> rest = {});
+    /// From now on the line leads to this member.  errors: it cannot, and stays as it is.
+    [[nodiscard]] virtual Status turn_to(std::int32_t member) = 0;
+    /// Completes the commands in `advice`, so that they reach the members as this line does.
+    [[nodiscard]] virtual std::string with_reach(std::string advice) const = 0;
+    [[nodiscard]] virtual Instant now() const = 0;
+
+  protected:
+    using Outcome = MemberAnswer<cluster::OperatorAnswer>;
+    /// The pause before a command is repeated, and between two looks at the leader.
+    static constexpr double kRepeatPause_s = 0.02;
+
+    [[nodiscard]] virtual Result<std::vector<std::byte>> ask_with(
+        cluster::OperatorVerb verb, std::int32_t member, std::span<const std::byte> rest) = 0;
+    /// Returns the first status that names a leader. A command would get lost on its way to a dead one.
+    [[nodiscard]] Result<MemberStatus> await_leader(Instant end);
+    [[nodiscard]] Status status_of(const sbe::Decoder<cluster::OperatorAnswer>& outcome) const;
+    [[nodiscard]] static bool is_worth_repeating(const sbe::Decoder<cluster::OperatorAnswer>& outcome) {
+        return outcome.get<"isTransient">().value_or(0) != 0;
+    }
+    [[nodiscard]] static Unexpected<Error> no_outcome();
+    [[nodiscard]] Duration timeout() const { return timeout_; }
+
+  private:
+    const Duration timeout_;
 };
 
 /// The options of a verb that shows a status.

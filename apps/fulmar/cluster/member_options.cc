@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/fulmar/cluster_option.h"
+#include "config/advice.h"
 #include "drivers/client_runtime/route_search.h"
 #include "drivers/flags/number_flags.h"
 #include "drivers/secret_file/credentials.h"
@@ -16,6 +18,18 @@ Result<std::string> MemberAddresses::own_channel(Client& client) const {
 Duration timeout_of(double timeout_s) {
     constexpr double kYear = 365.0 * 24 * 3600;
     return nanoseconds(static_cast<std::int64_t>(std::min(timeout_s, kYear) * 1e9));
+}
+
+std::string MemberLogin::as_options() const {
+    const auto option = [](const std::string& name, const std::string& value) {
+        return value.empty() ? "" : " " + name + " " + config::shell_word(value);
+    };
+    if (const drivers::ClusterFile* file = cluster_in_use();
+        file != nullptr && file->members == addresses.members && file->credentials_file == credentials_file) {
+        return "--cluster " + config::shell_word(file->path) + option("--channel", addresses.channel);
+    }
+    return "--members " + config::shell_word(addresses.members) +
+           option("--credentials-file", credentials_file) + option("--channel", addresses.channel);
 }
 
 Result<ClusterClientOptions> MemberLogin::session_options(Client& client, std::string client_name) const {

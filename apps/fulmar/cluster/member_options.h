@@ -25,6 +25,8 @@ struct MemberLogin {
     double timeout_s = 10;
 
     [[nodiscard]] Duration timeout() const { return timeout_of(timeout_s); }
+    /// Returns the options by which another command reaches the same members with the same login.
+    [[nodiscard]] std::string as_options() const;
     /// errors: the file of credentials cannot be read, or there is no route to the members.
     [[nodiscard]] Result<ClusterClientOptions> session_options(Client& client, std::string client_name) const;
 };

@@ -14,6 +14,7 @@
 #include "apps/fulmar/stream_options.h"
 #include "apps/watch/driver_view.h"
 #include "cluster/command_record.h"
+#include "cluster_client/endpoints.h"
 #include "cluster_member/member_counters.h"
 #include "fulmar/sbe/encoder.h"
 #include "sequencer/leader/operator_schema.h"
@@ -24,8 +25,6 @@ namespace {
 
 /// A member that was started a moment ago has this long to make its directory.
 constexpr double kMemberStart_s = 10;
-/// The pause before a command is repeated, and between two looks at the leader.
-constexpr double kRepeatPause_s = 0.02;
 /// The leader says itself when replicas take too long, and its answer may take this much longer.
 constexpr Duration kOutcomePatience = seconds(2);
 
@@ -34,14 +33,6 @@ Unexpected<Error> no_member_in(const std::string& dir) {
         fmt::format(
             "no member answers in {}: give --dir the `driver-dir` of a running fulmar-node; if one runs there, it is stopped or busy in a service's handler",
             dir));
-}
-
-Unexpected<Error> no_outcome() {
-    return fail(ErrorCode::kGeneric,
-        stop_requested()
-            ? "interrupted: the command may still be carried out"
-            : "the leader has not answered in time, so the command may or may not have been carried "
-              "out: look at the status, and give it again");
 }
 
 Status await_member_driver(const std::string& dir) {
@@ -67,33 +58,6 @@ Status await_member_driver(const std::string& dir) {
     return wait_for(beats, kMemberStart_s) ? Status(Done{}) : no_member_in(dir);
 }
 
-/// Returns the first status that names a leader. A command would get lost on its way to a dead one.
-Result<MemberStatus> await_leader(OperatorLine& line, Instant end) {
-    for (;;) {
-        FULMAR_TRY(status, line.status());
-        if (status->get<"leaderId">() >= 0) {
-            return status;
-        }
-        if (line.now() > end || !wait_seconds(kRepeatPause_s)) {
-            return fail(ErrorCode::kGeneric,
-                fmt::format(
-                    "there is no leader now: `fulmar cluster status --dir {}` says why; a new member may not "
-                    "know the leader, so if another member leads, run this command on its host",
-                    shell_word(line.dir())));
-        }
-    }
-}
-
-bool is_worth_repeating(const sbe::Decoder<cluster::OperatorAnswer>& outcome) {
-    return outcome.get<"isTransient">().value_or(0) != 0;
-}
-
-Status status_of(const sbe::Decoder<cluster::OperatorAnswer>& outcome, std::string_view dir) {
-    const std::string_view refusal = outcome.data<"refusal">();
-    return refusal.empty() ? Status(Done{})
-                           : fail(ErrorCode::kGeneric, config::with_directory(base::printable(refusal), dir));
-}
-
 /// Any user can put a member's directory into /dev/shm, and would then get an operator's commands.
 bool has_trusted_owner(const std::filesystem::path& dir) {
     // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread of the tool looks users up
@@ -113,6 +77,31 @@ std::vector<std::byte> with_author(std::span<const std::byte> command) {
         user != nullptr ? user->pw_name : std::to_string(::getuid()), host.data());
     bytes.insert(bytes.begin(), command.begin(), command.end());
     return bytes;
+}
+
+/// Whether --members names this member's cluster. Its driver may only be a way to another cluster.
+bool is_cluster_of(const MemberStatus& status, const std::string& members) {
+    const auto named = cluster_client::parse_endpoints(members);
+    for (const auto member : status->group<"members">()) {
+        const auto is_it = [&](const cluster_client::MemberEndpoint& each) {
+            return each.member_id == member.get<"id">() && each.endpoint == member.data<"ingress">();
+        };
+        if (named && std::ranges::any_of(*named, is_it)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/// Returns the directories of the members on this machine that may be meant.
+std::vector<std::string> directories_to_try(const std::string& dir, const MemberLogin& login) {
+    if (login.addresses.members.empty()) {
+        return {dir};
+    }
+    if (!login.credentials_file.empty()) {
+        return {};
+    }
+    return is_member_running(dir) ? std::vector{dir} : other_member_directories(dir);
 }
 
 }  // namespace
@@ -157,8 +146,36 @@ Result<std::unique_ptr<OperatorLine>> OperatorLine::open(
     return line;
 }
 
+Result<std::unique_ptr<OperatorLine>> OperatorLine::open_instead_of_login(
+    const Common& common, std::string_view verb, const MemberLogin& login) {
+    const std::string& members = login.addresses.members;
+    for (const std::string& dir : directories_to_try(common.dir, login)) {
+        auto line = open({dir, common.json}, verb, login.timeout());
+        const auto status = line ? (*line)->status() : Unexpected{line.error()};
+        if (status && (members.empty() || is_cluster_of(*status, members))) {
+            return line;
+        }
+        // A member that was only found may be of another cluster.
+        if (!status && dir == common.dir) {
+            return Unexpected{status.error()};
+        }
+    }
+    return std::unique_ptr<OperatorLine>();
+}
+
 OperatorLine::OperatorLine(std::unique_ptr<Client> client, Duration timeout)
-    : client_(std::move(client)), timeout_(timeout) {}
+    : MemberLine(timeout), client_(std::move(client)) {}
+
+Status OperatorLine::turn_to(std::int32_t member) {
+    FULMAR_TRY(own, status());
+    if (own->get<"memberId">() != member) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format(
+                "{} belongs to member {}, not to member {}: give that member's `driver-dir` as --dir, or log in as an admin",
+                dir(), own->get<"memberId">(), member));
+    }
+    return Done{};
+}
 
 void OperatorLine::Keep::operator()(std::span<const std::byte> answer, const Header& /*header*/) const {
     if (const auto id = correlation_of(answer); id && line->asked_.contains(*id)) {
@@ -167,7 +184,7 @@ void OperatorLine::Keep::operator()(std::span<const std::byte> answer, const Hea
 }
 
 Status OperatorLine::send(std::int64_t correlation_id, std::span<const std::byte> request) {
-    const Instant end = now() + timeout_;
+    const Instant end = now() + timeout();
     Waiter waiter(*client_);
     while (!answers_->is_connected() || !requests_->offer(request).is_ok()) {
         FULMAR_TRY_VOID(driver_.poll(*client_));
@@ -197,8 +214,8 @@ Result<std::vector<std::byte>> OperatorLine::ask_with(
         .set<"verb">(verb)
         .set<"memberId">(member);
     std::ranges::copy(rest, request.end() - std::ssize(rest));
-    const Instant end = now() + timeout_;
-    FULMAR_TRY_VOID(send(correlation_id, request));
+    const Instant end = now() + timeout();
+    FULMAR_TRY_VOID(send(correlation_id, cluster::is_question(verb) ? request : with_author(request)));
     Waiter waiter(*client_);
     for (;;) {
         if (auto answer = take(correlation_id)) {
@@ -211,38 +228,12 @@ Result<std::vector<std::byte>> OperatorLine::ask_with(
     }
 }
 
-Status OperatorLine::command(
-    cluster::OperatorVerb verb, std::int32_t member, std::span<const std::byte> rest) {
-    const Instant end = now() + timeout_;
-    for (;;) {
-        FULMAR_TRY(before, verb == cluster::OperatorVerb::kShutdown ? status() : await_leader(*this, end));
-        FULMAR_TRY(bytes, ask_with(verb, member, with_author(rest)));
-        FULMAR_TRY(outcome, Outcome::read(std::move(bytes)));
-        Status done = status_of(*outcome, dir());
-        // An older member only takes commands while it serves, and does not say whether to try again.
-        const std::int32_t leader = before->get<"leaderId">();
-        const bool is_older_and_idle =
-            before->acting_version() < kHealthVersion && before->get<"isServing">() == 0;
-        if (!done && is_older_and_idle && leader >= 0 && leader != before->get<"memberId">()) {
-            return fail(ErrorCode::kGeneric,
-                fmt::format(
-                    "this member is of an older version, and does not lead: run the same command on the "
-                    "machine of member {}, with its `driver-dir` as --dir",
-                    leader));
-        }
-        if (done || !(is_older_and_idle || is_worth_repeating(*outcome)) || now() > end ||
-            !wait_seconds(kRepeatPause_s)) {
-            return done;
-        }
-    }
-}
-
 Status OperatorLine::command(sequencer::ControlVerb verb, std::string_view name, std::string_view replica) {
-    const Instant end = now() + timeout_;
+    const Instant end = now() + timeout();
     std::vector<std::byte> buffer(
         sbe::encoded_length<sequencer::SequencerCommand> + name.size() + replica.size());
     for (;;) {
-        FULMAR_TRY(before, await_leader(*this, end));
+        FULMAR_TRY(before, await_leader(end));
         if (before->acting_version() < kHealthVersion) {
             return fail(ErrorCode::kNotSupported,
                 "this member is of an older version, which only obeys its `admins`: upgrade it, or log in as one "
@@ -259,7 +250,7 @@ Status OperatorLine::command(sequencer::ControlVerb verb, std::string_view name,
         FULMAR_TRY(outcome, await_outcome(correlation_id, before->get<"term">(), end + kOutcomePatience));
         const bool is_over = now() > end || stop_requested();
         if (outcome && (is_over || !is_worth_repeating(**outcome))) {
-            return status_of(**outcome, dir());
+            return status_of(**outcome);
         }
         if (is_over) {
             return no_outcome();

@@ -29,32 +29,32 @@ class OperatorLine final : public MemberLine {
     /// Waits for a member that is starting. timeout: for each question, and for each command as a whole.
     [[nodiscard]] static Result<std::unique_ptr<OperatorLine>> open(
         const Common& common, std::string_view verb, Duration timeout);
+    /// Opens a line to this machine's member. Returns null if the operator logs in, or names a cluster that
+    /// has no member here.
+    [[nodiscard]] static Result<std::unique_ptr<OperatorLine>> open_instead_of_login(
+        const Common& common, std::string_view verb, const MemberLogin& login);
     OperatorLine(std::unique_ptr<Client> client, Duration timeout);
 
-    [[nodiscard]] Result<std::vector<std::byte>> ask(
-        cluster::OperatorVerb verb, std::int32_t member) override {
-        return ask_with(verb, member, {});
-    }
-    /// Gives a command, and repeats it while the cluster elects a leader.  errors: why it was not carried
-    /// out. `rest` follows the request.
-    [[nodiscard]] Status command(
-        cluster::OperatorVerb verb, std::int32_t member, std::span<const std::byte> rest = {});
-    /// Does the same for a sequencer. The command goes to each new leader, until the log shows its result.
+    using MemberLine::command;
+    /// Gives a command to a sequencer. It goes to each new leader, until the log shows its result.
     [[nodiscard]] Status command(
         sequencer::ControlVerb verb, std::string_view name, std::string_view replica);
 
-    [[nodiscard]] Instant now() const { return client_->now(); }
+    [[nodiscard]] Status turn_to(std::int32_t member) override;
+    [[nodiscard]] std::string with_reach(std::string advice) const override {
+        return config::with_directory(std::move(advice), dir());
+    }
+    [[nodiscard]] Instant now() const override { return client_->now(); }
     [[nodiscard]] const std::string& dir() const { return client_->dir(); }
 
   private:
-    using Outcome = MemberAnswer<cluster::OperatorAnswer>;
     struct Keep {
         OperatorLine* line;
         void operator()(std::span<const std::byte> answer, const Header& /*header*/) const;
     };
 
     [[nodiscard]] Result<std::vector<std::byte>> ask_with(
-        cluster::OperatorVerb verb, std::int32_t member, std::span<const std::byte> rest);
+        cluster::OperatorVerb verb, std::int32_t member, std::span<const std::byte> rest) override;
     [[nodiscard]] Status send(std::int64_t correlation_id, std::span<const std::byte> request);
     /// Returns the answer if it has come.
     [[nodiscard]] std::optional<std::vector<std::byte>> take(std::int64_t correlation_id);
@@ -66,7 +66,6 @@ class OperatorLine final : public MemberLine {
     std::unique_ptr<Client> client_;
     std::unique_ptr<Subscription> answers_;
     std::unique_ptr<ExclusivePublication> requests_;
-    const Duration timeout_;
     DriverCheck driver_;
     FragmentAssembler<Keep> assembler_{Keep{this}};
     /// The requests that were sent, with their answers. Other tools' answers come on the same stream.

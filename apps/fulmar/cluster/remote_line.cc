@@ -32,8 +32,10 @@ constexpr std::int32_t kQuestionTermLength = 64 * 1024;
 
 class RemoteLine final : public MemberLine {
   public:
-    RemoteLine(ToolClient client, ClusterClientOptions options, config::ChannelUri channel)
-        : client_(std::move(client)),
+    RemoteLine(ToolClient client, ClusterClientOptions options, config::ChannelUri channel, std::string reach)
+        : MemberLine(options.message_timeout),
+          reach_(std::move(reach)),
+          client_(std::move(client)),
           options_(std::move(options)),
           caller_(*client_, std::move(channel)),
           answers_(caller_.channel_to_subscribe(), cluster::kOperatorAnswerStream,
@@ -41,12 +43,17 @@ class RemoteLine final : public MemberLine {
 
     [[nodiscard]] Status open_streams();
     [[nodiscard]] Status choose_member();
-    [[nodiscard]] Result<std::vector<std::byte>> ask(OperatorVerb verb, std::int32_t member) override;
+    [[nodiscard]] Status turn_to(std::int32_t member) override;
+    [[nodiscard]] std::string with_reach(std::string advice) const override {
+        return config::with_members(std::move(advice), reach_);
+    }
+    [[nodiscard]] Instant now() const override { return client_->now(); }
 
   private:
     struct Question {
         OperatorVerb verb = OperatorVerb::kStatus;
         std::int32_t about = -1;
+        std::vector<std::byte> rest{};  ///< follows the request
         std::optional<std::int64_t> correlation_id{};
         Instant ask_at{};
         std::int64_t challenge_id = 0;
@@ -54,6 +61,8 @@ class RemoteLine final : public MemberLine {
         std::optional<std::vector<std::byte>> answer{};
     };
 
+    [[nodiscard]] Result<std::vector<std::byte>> ask_with(
+        OperatorVerb verb, std::int32_t member, std::span<const std::byte> rest) override;
     /// Sends the questions that are due, and takes the answers that have come.
     [[nodiscard]] Status poll(Instant now);
     [[nodiscard]] Status send(IngressMember& member, Question& question, Instant now);
@@ -68,6 +77,7 @@ class RemoteLine final : public MemberLine {
     }
     [[nodiscard]] Unexpected<Error> explain_silence() const;
 
+    const std::string reach_;
     ToolClient client_;
     ClusterClientOptions options_;
     connecting::Caller caller_;
@@ -135,7 +145,8 @@ Status RemoteLine::send(IngressMember& member, Question& question, Instant now) 
                                                                               : std::vector<std::byte>();
     std::vector<std::byte> buffer(
         sbe::encoded_length<cluster::RemoteRequest> + endpoint_.size() + credentials.size());
-    if (std::cmp_greater(buffer.size() + sizeof(std::int64_t), member.publication->max_payload_length())) {
+    if (std::cmp_greater(buffer.size() + sizeof(std::int64_t) + question.rest.size(),
+            member.publication->max_payload_length())) {
         return fail(ErrorCode::kGeneric, "the credentials do not fit into one packet: use a shorter secret");
     }
     question.correlation_id = question.correlation_id.value_or(client_->next_correlation_id());
@@ -146,9 +157,11 @@ Status RemoteLine::send(IngressMember& member, Question& question, Instant now) 
         .set<"verb">(question.verb);
     request.data<"endpoint">(endpoint_);
     request.data<"credentials">(std::span<const std::byte>(credentials));
-    const auto tagged = cluster::with_call_tag<cluster::RemoteRequest>(*request.finish(), caller_.tag());
+    auto tagged = cluster::with_call_tag<cluster::RemoteRequest>(*request.finish(), caller_.tag());
+    tagged.insert(tagged.end(), question.rest.begin(), question.rest.end());
     if (member.publication->offer(std::span<const std::byte>(tagged)).is_ok()) {
-        question.ask_at = now + kAskAgainAfter;
+        // A command whose answer is late may have been carried out.
+        question.ask_at = cluster::is_question(question.verb) ? now + kAskAgainAfter : Instant::never();
         question.challenge_id = 0;  // A repetition logs in from the beginning.
     }
     return Done{};
@@ -250,8 +263,25 @@ Status RemoteLine::choose_member() {
     }
 }
 
-Result<std::vector<std::byte>> RemoteLine::ask(OperatorVerb verb, std::int32_t member) {
-    questions_ = {{chosen_, Question{verb, member}}};
+Status RemoteLine::turn_to(std::int32_t member) {
+    if (members_->find(member) == nullptr) {
+        return fail(ErrorCode::kGeneric,
+            with_reach(
+                fmt::format("there is no member {}: `fulmar cluster status` lists the members", member)));
+    }
+    const std::int32_t former = std::exchange(chosen_, member);
+    if (const auto own = status(); own && (*own)->get<"memberId">() == member) {
+        return Done{};
+    }
+    chosen_ = former;
+    return fail(ErrorCode::kGeneric,
+        with_reach(fmt::format(
+            "member {} does not answer: `fulmar cluster status` shows whether it runs, and where", member)));
+}
+
+Result<std::vector<std::byte>> RemoteLine::ask_with(
+    OperatorVerb verb, std::int32_t member, std::span<const std::byte> rest) {
+    questions_ = {{chosen_, Question{verb, member, {rest.begin(), rest.end()}}}};
     Waiter waiter(*client_);
     for (const Instant end = client_->now() + options_.message_timeout;;) {
         FULMAR_TRY_VOID(poll(client_->now()));
@@ -259,8 +289,10 @@ Result<std::vector<std::byte>> RemoteLine::ask(OperatorVerb verb, std::int32_t m
             return *std::move(answer);
         }
         if (client_->now() > end || !await_news(waiter)) {
-            return fail(
-                ErrorCode::kGeneric, fmt::format("member {} has stopped answering: try again", chosen_));
+            return cluster::is_question(verb)
+                       ? fail(ErrorCode::kGeneric,
+                             fmt::format("member {} has stopped answering: try again", chosen_))
+                       : no_outcome();
         }
     }
 }
@@ -272,7 +304,8 @@ Result<std::unique_ptr<MemberLine>> open_remote_line(
     FULMAR_TRY(client, ToolClient::open(common, verb));
     FULMAR_TRY(options, login.session_options(*client, fmt::format("fulmar-{}", verb)));
     FULMAR_TRY(channel, connecting::session_channel("--channel", options.egress_channel));
-    auto line = std::make_unique<RemoteLine>(std::move(client), std::move(options), std::move(channel));
+    auto line = std::make_unique<RemoteLine>(
+        std::move(client), std::move(options), std::move(channel), login.as_options());
     FULMAR_TRY_VOID(line->open_streams());
     FULMAR_TRY_VOID(line->choose_member());
     return std::unique_ptr<MemberLine>(std::move(line));

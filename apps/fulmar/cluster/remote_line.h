@@ -1,4 +1,5 @@
-/// Questions to the members of a cluster over the network (cluster_member/operators/remote_status.h).
+/// Questions and commands to the members of a cluster over the network
+/// (cluster_member/operators/remote_status.h).
 #pragma once
 
 #include <memory>

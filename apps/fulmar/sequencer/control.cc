@@ -17,7 +17,6 @@
 #include "apps/fulmar/sequencer/verbs.h"
 #include "apps/fulmar/stream_options.h"
 #include "cluster_client/connector.h"
-#include "cluster_client/endpoints.h"
 #include "config/text.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/sbe/encoder.h"
@@ -139,50 +138,16 @@ Status command_as_admin(const ControlOptions& options, ControlVerb verb) {
         }
     }
     session->close();
-    return call.refusal()->empty() ? Status(Done{}) : fail(ErrorCode::kGeneric, *call.refusal());
-}
-
-/// Whether --members names this member's cluster. Its driver may only be a way to another cluster.
-bool is_cluster_of(const MemberStatus& status, const std::string& members) {
-    const auto named = cluster_client::parse_endpoints(members);
-    for (const auto member : status->group<"members">()) {
-        const auto is_it = [&](const cluster_client::MemberEndpoint& each) {
-            return each.member_id == member.get<"id">() && each.endpoint == member.data<"ingress">();
-        };
-        if (named && std::ranges::any_of(*named, is_it)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/// Returns the directories of the members on this machine that may be meant.
-std::vector<std::string> directories_to_try(const ControlOptions& options) {
-    const std::string& dir = options.common.dir;
-    if (options.login.addresses.members.empty()) {
-        return {dir};
-    }
-    if (!options.login.credentials_file.empty()) {
-        return {};
-    }
-    return is_member_running(dir) ? std::vector{dir} : other_member_directories(dir);
+    return call.refusal()->empty()
+               ? Status(Done{})
+               : fail(ErrorCode::kGeneric, config::with_members(*call.refusal(), options.login.as_options()));
 }
 
 /// Uses a member's directory unless the operator logs in, or names a cluster that has no member here.
 Status give_command_once(const ControlOptions& options, ControlVerb verb) {
-    const std::string& members = options.login.addresses.members;
-    Common common = options.common;
-    for (const std::string& dir : directories_to_try(options)) {
-        common.dir = dir;
-        auto line = OperatorLine::open(common, "sequencer", options.login.timeout());
-        auto status = line ? (*line)->status() : Unexpected{line.error()};
-        if (status && (members.empty() || is_cluster_of(*status, members))) {
-            return (*line)->command(verb, options.name, options.replica);
-        }
-        // A member that was only found may be of another cluster.
-        if (!status && dir == options.common.dir) {
-            return Unexpected{status.error()};
-        }
+    FULMAR_TRY(line, OperatorLine::open_instead_of_login(options.common, "sequencer", options.login));
+    if (line != nullptr) {
+        return line->command(verb, options.name, options.replica);
     }
     return command_as_admin(options, verb);
 }

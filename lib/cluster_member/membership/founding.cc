@@ -18,11 +18,14 @@ constexpr Duration kListenBeforeFounding = milliseconds(350);
 constexpr Duration kCallLife = seconds(2);
 constexpr std::string_view kCallPurpose = "call";
 
+MacKey call_key(const Secret& key) {
+    return MacKey(MacKey(key).sign(std::as_bytes(std::span(kCallPurpose))));
+}
+
 }  // namespace
 
 Founding::Founding(const Parts& parts)
     : parts_(parts),
-      key_(MacKey(parts.options.key).sign(std::as_bytes(std::span(kCallPurpose)))),
       lists_only_itself_(parts.options.members.size() == 1),
       is_listening_(lists_only_itself_) {}
 
@@ -75,15 +78,19 @@ void Founding::call(raft::MemberId member) {
         sbe::encoded_length<MemberCall> + address.size());
     const std::size_t length = bytes.size();
     bytes.resize(length + kMacBytes);
-    key_.sign(std::span(bytes).first(length), std::span(bytes).last<kMacBytes>());
+    call_key(parts_.options.key).sign(std::span(bytes).first(length), std::span(bytes).last<kMacBytes>());
     parts_.links.send_unsealed(member, bytes);
 }
 
 bool Founding::on_call(std::span<const std::byte> datagram, Instant now) {
     const auto bytes = datagram.first(datagram.size() - std::min(datagram.size(), kMacBytes));
     const auto call = sbe::Decoder<MemberCall>::decode(bytes);
+    const auto is_signed_by = [&](const std::optional<Secret>& key) {
+        return key && call_key(*key).is_signed(bytes, datagram.last<kMacBytes>());
+    };
     if (!call || call->get<"clusterId">() != parts_.options.cluster_id ||
-        call->get<"to">() != parts_.options.id || !key_.is_signed(bytes, datagram.last<kMacBytes>())) {
+        call->get<"to">() != parts_.options.id ||
+        !(is_signed_by(parts_.options.key) || is_signed_by(parts_.options.other_key))) {
         return false;
     }
     // No cluster is founded without the vote of each member that it lists.

@@ -50,7 +50,6 @@ class Founding {
     void on_outsider(const sbe::Decoder<MemberCall>& call, Instant now);
 
     const Parts parts_;
-    const MacKey key_;
     const bool lists_only_itself_;
     bool is_listening_;
     std::optional<Instant> listening_since_;

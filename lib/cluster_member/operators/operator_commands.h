@@ -1,4 +1,4 @@
-/// Carries out the commands of operators who use a member's directory.
+/// Carries out the commands of operators, who use a member's directory or log in as admins.
 ///
 /// A follower passes a command on to its leader and hands the answer back. It keeps nothing meanwhile: the
 /// operator's tool asks again when the leader changes (lib/decisions/0041).
@@ -48,7 +48,7 @@ class OperatorCommands {
     static constexpr std::size_t kWaitingMax = 64;
 
     struct Asker {
-        raft::MemberId member = raft::kNobody;  ///< whose directory the operator uses
+        raft::MemberId member = raft::kNobody;  ///< whom the operator has given the command
         std::int64_t correlation_id = 0;
     };
     struct Relayed {

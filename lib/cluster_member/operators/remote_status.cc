@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/command_record.h"
+#include "cluster/seat_schema.h"
 #include "cluster/tagged_request.h"
 #include "cluster_member/channels.h"
+#include "config/advice.h"
 #include "config/call_tag.h"
 
 namespace fulmar::cluster {
@@ -16,8 +19,9 @@ constexpr int kRemoteRequestsMax = 8;
 
 }  // namespace
 
-RemoteStatus::RemoteStatus(const MemberOptions& options, Client& client, OperatorAnswers& answers)
-    : options_(options), client_(client), answers_(answers), requests_(client) {
+RemoteStatus::RemoteStatus(
+    const MemberOptions& options, Client& client, OperatorAnswers& answers, OperatorCommands& commands)
+    : options_(options), client_(client), answers_(answers), commands_(commands), requests_(client) {
     requests_.listen(own_addresses(options, &MemberAddress::ingress), kOperatorRequestStream);
 }
 
@@ -27,7 +31,7 @@ int RemoteStatus::poll(Instant now, OperatorHandler& handler) {
             [&](std::span<const std::byte> message, const Header& header) {
                 const auto request = sbe::Decoder<RemoteRequest>::decode(message);
                 if (request && header.is_unfragmented()) {
-                    take(*request, call_tag_in<RemoteRequest>(message), now);
+                    take(*request, message, now);
                 }
             },
             kRemoteRequestsMax);
@@ -47,10 +51,11 @@ int RemoteStatus::poll(Instant now, OperatorHandler& handler) {
     return work;
 }
 
-void RemoteStatus::take(const sbe::Decoder<RemoteRequest>& request, std::int64_t call_tag, Instant now) {
+void RemoteStatus::take(
+    const sbe::Decoder<RemoteRequest>& request, std::span<const std::byte> message, Instant now) {
     const std::string endpoint(request.data<"endpoint">());
-    const std::string channel =
-        "aeron:udp?endpoint=" + endpoint + "|term-length=64k|linger=0" + config::call_tag_parameter(call_tag);
+    const std::string channel = "aeron:udp?endpoint=" + endpoint + "|term-length=64k|linger=0" +
+                                config::call_tag_parameter(call_tag_in<RemoteRequest>(message));
     auto visitor = std::ranges::find(visitors_, channel, &Visitor::channel);
     if (visitor == visitors_.end()) {
         if (visitors_.size() >= kVisitorsMax || !is_plain_endpoint(endpoint)) {
@@ -60,35 +65,75 @@ void RemoteStatus::take(const sbe::Decoder<RemoteRequest>& request, std::int64_t
             visitor, Visitor{channel, std::make_unique<Egress>(client_, channel, kOperatorAnswerStream)});
     }
     const auto credentials = request.data<"credentials">();
+    // Nothing else of the rest is kept, so that a visitor cannot name the command's author.
+    const auto rest = message.subspan(request.encoded_length());
+    const auto wanted = sbe::Decoder<SeatWanted>::decode(rest);
+    const auto seat = rest.first(wanted ? wanted->encoded_length() : 0);
     visitor->heard = now;
     visitor->question = Question{.correlation_id = request.get<"correlationId">(),
         .challenge_id = request.get<"challengeId">(),
         .verb = request.get<"verb">(),
         .first = request.get<"memberId">(),
-        .credentials = {credentials.begin(), credentials.end()}};
+        .credentials = {credentials.begin(), credentials.end()},
+        .seat = {seat.begin(), seat.end()}};
 }
 
 void RemoteStatus::answer(Visitor& visitor, const Question& question, Instant now, OperatorHandler& handler) {
-    if (!log_in(visitor, question, now)) {
+    const auto principal = log_in(visitor, question, now);
+    if (!principal) {
         return;
     }
     const std::int64_t id = question.correlation_id;
-    visitor.egress->post(
-        is_question(question.verb)
-            ? answers_.status(handler, {question.verb, id, question.first}, now)
-            : answers_.outcome(id, {"commands are not taken over the network: run it with a member's --dir"}),
-        {});
+    if (is_question(question.verb)) {
+        visitor.egress->post(answers_.status(handler, {question.verb, id, question.first}, now), {});
+    } else if (options_.remote_commands && options_.is_admin(*principal)) {
+        give(visitor, question, *principal, now, handler);
+    } else {
+        const std::string member = "member " + std::to_string(options_.id);
+        const std::string why =
+            options_.remote_commands
+                ? "only the `admins` of " + member + " may do this: log in as one of them"
+                : member +
+                      " takes no commands over the network: give it `admins` and `remote-commands = true`";
+        visitor.egress->post(answers_.outcome(id, {why + ", or run the command on its machine with --dir " +
+                                                      config::shell_word(client_.dir())}),
+            {});
+    }
 }
 
-bool RemoteStatus::log_in(Visitor& visitor, const Question& question, Instant now) {
+void RemoteStatus::give(Visitor& visitor, const Question& question, std::span<const std::byte> principal,
+    Instant now, OperatorHandler& handler) {
+    visitor.given = Given{question.correlation_id, client_.next_correlation_id()};
+    std::vector<std::byte> command(sbe::encoded_length<OperatorRequest>);
+    sbe::Encoder<OperatorRequest>(command)
+        .set<"correlationId">(visitor.given->own_id)
+        .set<"verb">(question.verb)
+        .set<"memberId">(question.first);
+    for (const std::vector<std::byte>& part : {question.seat, encode_login_author(principal)}) {
+        command.insert(command.end(), part.begin(), part.end());
+    }
+    commands_.take(command, now, handler);
+}
+
+bool RemoteStatus::on_outcome(std::int64_t correlation_id, const CommandOutcome& outcome) {
+    const auto visitor = std::ranges::find_if(visitors_,
+        [correlation_id](const Visitor& each) { return each.given && each.given->own_id == correlation_id; });
+    if (visitor != visitors_.end()) {
+        visitor->egress->post(answers_.outcome(visitor->given->correlation_id, outcome), {});
+    }
+    return visitor != visitors_.end();
+}
+
+std::optional<std::vector<std::byte>> RemoteStatus::log_in(
+    Visitor& visitor, const Question& question, Instant now) {
     using Kind = archive::Authenticator::Decision::Kind;
     archive::Authenticator* const authenticator = options_.authenticator;
     if (authenticator == nullptr) {
-        return true;
+        return std::vector<std::byte>();
     }
     const bool is_response = question.challenge_id != 0;
     if (is_response && question.challenge_id != visitor.login.challenged_id()) {
-        return false;  // A newer challenge is on its way, or the tool begins again.
+        return std::nullopt;  // A newer challenge is on its way, or the tool begins again.
     }
     const auto decision = is_response
                               ? visitor.login.respond(question.credentials, now)
@@ -103,7 +148,7 @@ bool RemoteStatus::log_in(Visitor& visitor, const Question& question, Instant no
         visitor.egress->post(
             answers_.outcome(question.correlation_id, {login_advice(!question.credentials.empty())}), {});
     }
-    return decision.kind == Kind::kAccept;
+    return decision.kind == Kind::kAccept ? std::optional(decision.bytes) : std::nullopt;
 }
 
 }  // namespace fulmar::cluster

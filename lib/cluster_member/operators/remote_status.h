@@ -1,7 +1,8 @@
-/// Answers operators who ask for the status over the network.
+/// Answers operators who ask for the status over the network, and takes admins' commands from there.
 ///
 /// Every member answers, also without a leader. A request logs in as a client does, but opens no session, so
-/// it writes nothing into the log. Requests come on a stream of their own, and do not wait behind clients.
+/// a question writes nothing into the log. Requests come on a stream of their own, and do not wait behind
+/// clients.
 /// threads: the member's.  errors: error(), which stays.
 /// bounds: kVisitorsMax tools at a time. Another one is not answered, and asks again.
 #pragma once
@@ -16,6 +17,7 @@
 
 #include "cluster_member/egress.h"
 #include "cluster_member/operators/operator_answers.h"
+#include "cluster_member/operators/operator_commands.h"
 #include "cluster_member/options.h"
 #include "cluster_member/requests/visit_login.h"
 #include "cluster_member/subscription_group.h"
@@ -27,10 +29,13 @@ class RemoteStatus {
   public:
     static constexpr std::size_t kVisitorsMax = 64;
 
-    /// All three outlive this object.
-    RemoteStatus(const MemberOptions& options, Client& client, OperatorAnswers& answers);
+    /// All four outlive this object.
+    RemoteStatus(
+        const MemberOptions& options, Client& client, OperatorAnswers& answers, OperatorCommands& commands);
 
     int poll(Instant now, OperatorHandler& handler);
+    /// Returns false if no visitor waits for this command.
+    [[nodiscard]] bool on_outcome(std::int64_t correlation_id, const CommandOutcome& outcome);
     [[nodiscard]] bool is_open() const { return requests_.is_open(); }
     [[nodiscard]] const std::optional<Error>& error() const { return requests_.error(); }
 
@@ -41,6 +46,11 @@ class RemoteStatus {
         OperatorVerb verb = OperatorVerb::kStatus;
         std::int32_t first = 0;
         std::vector<std::byte> credentials;
+        std::vector<std::byte> seat;  ///< the SeatWanted that follows a command, if any
+    };
+    struct Given {
+        std::int64_t correlation_id = 0;
+        std::int64_t own_id = 0;  ///< It differs from the ids of all tools on this member's driver.
     };
     /// One run of a tool. It has at most one question open.
     struct Visitor {
@@ -49,16 +59,21 @@ class RemoteStatus {
         Instant heard{};
         std::optional<Question> question{};
         Login login{};
+        std::optional<Given> given{};  ///< its latest command
     };
 
-    void take(const sbe::Decoder<RemoteRequest>& request, std::int64_t call_tag, Instant now);
+    void take(const sbe::Decoder<RemoteRequest>& request, std::span<const std::byte> message, Instant now);
     void answer(Visitor& visitor, const Question& question, Instant now, OperatorHandler& handler);
-    /// Returns whether the visitor is accepted. If it is not, it has been told why.
-    [[nodiscard]] bool log_in(Visitor& visitor, const Question& question, Instant now);
+    void give(Visitor& visitor, const Question& question, std::span<const std::byte> principal, Instant now,
+        OperatorHandler& handler);
+    /// Returns the visitor's principal. If it is not accepted, it has been told why.
+    [[nodiscard]] std::optional<std::vector<std::byte>> log_in(
+        Visitor& visitor, const Question& question, Instant now);
 
     const MemberOptions& options_;
     Client& client_;
     OperatorAnswers& answers_;
+    OperatorCommands& commands_;
     SubscriptionGroup requests_;
     std::vector<Visitor> visitors_;
     std::int64_t logins_ = 0;  // Their ids are positive, and those of clients' logins are negative.

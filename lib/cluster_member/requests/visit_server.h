@@ -42,6 +42,7 @@ class VisitServer {
     int poll(Instant now, raft::MemberId leader, OpenReplays open_replays);
 
     [[nodiscard]] const VisitTickets& tickets() const { return tickets_; }
+    void revoke_tickets() { tickets_.revoke_all(); }
     [[nodiscard]] std::size_t guests() const { return guests_.size(); }
     [[nodiscard]] bool is_open() const { return requests_.is_open(); }
     [[nodiscard]] const std::optional<Error>& error() const { return requests_.error(); }

@@ -17,7 +17,12 @@ Secret ticket_secret(const Secret& draw) {
 }  // namespace
 
 VisitTickets::VisitTickets(bool are_needed, const Secret& draw)
-    : are_needed_(are_needed), key_(ticket_secret(draw)) {}
+    : are_needed_(are_needed), secret_(ticket_secret(draw)), key_(secret_) {}
+
+void VisitTickets::revoke_all() {
+    secret_ = ticket_secret(secret_);
+    key_ = ShortMacKey(secret_);
+}
 
 std::vector<std::byte> VisitTickets::issue(const Holder& holder) const {
     FULMAR_ASSERT(holder.principal.size() <= kPrincipalMax, "the principal fits into a ticket");

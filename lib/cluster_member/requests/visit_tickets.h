@@ -1,7 +1,7 @@
 /// The tickets that a member gives to visitors who have logged in.
 ///
 /// A ticket holds the principal and is signed with a key that the member draws at its start. So the member
-/// keeps nothing about a login, and a ticket is valid at this member until it restarts.
+/// keeps nothing about a login, and a ticket is valid at this member until it restarts or revokes all.
 /// threads: the member's.
 #pragma once
 
@@ -44,12 +44,16 @@ class VisitTickets {
         return check(ticket).value_or(Holder{}).is_logged_in;
     }
 
+    /// Every holder has to log in again.
+    void revoke_all();
+
     void set_open_replays(OpenReplays open) { open_ = open; }
     [[nodiscard]] OpenReplays open_replays() const { return open_; }
 
   private:
     const bool are_needed_;
-    const ShortMacKey key_;
+    Secret secret_;
+    ShortMacKey key_;
     OpenReplays open_ = OpenReplays::kUndecided;
 };
 

@@ -108,6 +108,8 @@ class SequencerLayer final : public OrderLayer {
         return desk_.snapshots().on_member_message(way, message);
     }
 
+    void on_reload() override { options_.applications = member_.options.layer.writers; }
+
     Result<int> do_chores(Instant now) override {
         if (feed_.error()) {
             return Unexpected{*feed_.error()};
@@ -218,7 +220,7 @@ class SequencerLayer final : public OrderLayer {
             view.is_active ? &view : nullptr};
     }
 
-    const LeaderOptions options_;
+    LeaderOptions options_;
     const cluster::LayerPorts member_;
     Leader leader_;
     FeedPublisher feed_;
@@ -236,7 +238,8 @@ void install(cluster::MemberOptions& member, const LeaderOptions& options) {
     const auto make = [options](const cluster::LayerPorts& ports) {
         return std::make_unique<SequencerLayer>(options, ports);
     };
-    member.layer = {.make = make, .reads_log = true, .log_max = options.log_max};
+    member.layer = {
+        .make = make, .reads_log = true, .log_max = options.log_max, .writers = options.applications};
     for (const std::string& name : std::set(options.applications.begin(), options.applications.end())) {
         member.layer.writers_digest =
             base::digest(std::as_bytes(std::span(name)), member.layer.writers_digest);

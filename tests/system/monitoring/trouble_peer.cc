@@ -13,6 +13,7 @@
 #include "cluster/visit_schema.h"
 #include "cluster_member/member_counters.h"
 #include "fulmar/sbe/decoder.h"
+#include "health/path_troubles.h"
 #include "health/trouble_list.h"
 #include "layout/path_counters.h"
 #include "layout/port_counters.h"
@@ -108,6 +109,7 @@ Values symptoms_of(Kind kind) {
             return {{layout::counter_type::kPortLink, 1}, {layout::counter_type::kPortGroupsRefused, 1}};
         case Kind::kWindowLimited: return {{layout::counter_type::kWindowLimit, 212'992}};
         case Kind::kPacketsTooLong: return {{layout::counter_type::kLongPacketsLost, 8192}};
+        case Kind::kReloadFailed: return {{health::kReloadFailedType, 1}};
         case Kind::kSilent:
         case Kind::kOther: break;
     }

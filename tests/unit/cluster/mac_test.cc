@@ -95,17 +95,23 @@ TEST_CASE("member key: 64 digits, however they are laid out") {
     for (const std::string& text :
         {digits, digits + "\n", upper, "# of the 3rd of May\n" + digits + " # deadbeef",
             digits.substr(0, 32) + "\r\n\t" + digits.substr(32)}) {
-        const auto key = parse_member_key(text);
+        const auto key = parse_member_keys(text);
         REQUIRE(key);
-        CHECK(*key == expected);
+        CHECK(key->key == expected);
+        CHECK_FALSE(key->other_key);
     }
+    const auto two = parse_member_keys(std::string(64, '0') + "  # the former one\n" + digits);
+    REQUIRE(two);
+    CHECK(two->key == Secret{});
+    CHECK(two->other_key == expected);
 }
 
 TEST_CASE("member key: anything else is refused, and not repeated") {
     const std::string digits(64, 'a');
-    for (const std::string& text : {std::string(), std::string("# none"), digits.substr(1), digits + "a",
-             digits.substr(1) + "g", "0x" + digits, "#" + digits, digits + std::string(1, '\0')}) {
-        const auto key = parse_member_key(text);
+    for (const std::string& text :
+        {std::string(), std::string("# none"), digits.substr(1), digits + "a", digits + digits + digits,
+            digits.substr(1) + "g", "0x" + digits, "#" + digits, digits + std::string(1, '\0')}) {
+        const auto key = parse_member_keys(text);
         REQUIRE_FALSE(key);
         CHECK(key.error().message.find("64 hexadecimal digits") != std::string::npos);
         CHECK(key.error().message.find("aaaa") == std::string::npos);

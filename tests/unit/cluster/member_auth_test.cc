@@ -127,6 +127,41 @@ TEST_CASE("member auth: nothing is said before there is a session, and then it i
     CHECK(two.b.due(two.now).empty());
 }
 
+TEST_CASE("member auth: a key changes in three rounds, and no message is refused meanwhile") {
+    for (const int former : {1, 0}) {
+        TwoParties two;
+        for (Party* party : {&two.a, &two.b}) {
+            party->options.key = secret(former);
+            party->start(two.now);
+        }
+        two.settle();
+        const std::pair<Secret, std::optional<Secret>> rounds[]{
+            {secret(former), secret(2)}, {secret(2), secret(former)}, {secret(2), std::nullopt}};
+        for (const auto& [key, other_key] : rounds) {
+            for (Party* party : {&two.a, &two.b}) {
+                party->auth->set_keys(key, other_key);
+                CHECK(two.speak());
+                two.settle_in(milliseconds(10));
+                CHECK_FALSE(party->auth->is_asking());
+                CHECK(two.speak());
+            }
+        }
+    }
+}
+
+TEST_CASE("member auth: the session of a key that is dropped ends") {
+    Agreed two;
+    REQUIRE(two.speak());
+    two.b.auth->set_keys(secret(2), std::nullopt);
+    CHECK(two.b.hear(two.a.say("by the former key")).first == AuthVerdict::kUnknownSession);
+    two.settle_in(milliseconds(10));
+    CHECK(two.b.hear(two.a.say("again")).first == AuthVerdict::kUnknownSession);
+
+    two.a.auth->set_keys(secret(2), std::nullopt);
+    two.settle_in(milliseconds(10));
+    CHECK(two.speak());
+}
+
 TEST_CASE("member auth: what was not answered is asked again, at its time") {
     TwoParties two;
     REQUIRE(two.a.auth->deadline() == two.now);

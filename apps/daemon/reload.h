@@ -1,0 +1,39 @@
+/// What the daemons that read their configuration again on SIGHUP have in common (lib/decisions/0101).
+/// threads: one.
+#pragma once
+
+#include <initializer_list>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "config/setting_table.h"
+#include "fulmar/time.h"
+
+namespace fulmar::daemon {
+
+/// Keeps SIGHUP from ending the process. Make it before other threads start, since they inherit that.
+class Hangups {
+  public:
+    Hangups();
+    ~Hangups();
+    Hangups(const Hangups&) = delete;
+    Hangups& operator=(const Hangups&) = delete;
+
+    /// Returns whether the signal has come since it last returned true. Most calls make no system call.
+    [[nodiscard]] bool take(Instant now);
+
+  private:
+    int fd_ = -1;
+    Instant look_at_;
+};
+
+/// Each setting's value as text, by its name.
+using SettingValues = std::map<std::string, std::string>;
+[[nodiscard]] SettingValues values_of(const config::SettingTable& table);
+
+/// Prints a line with the settings that differ from those at the start and that are not `reloaded`, if any.
+void tell_restart_needs(const SettingValues& at_start, const SettingValues& now,
+    std::initializer_list<std::string_view> reloaded);
+
+}  // namespace fulmar::daemon

@@ -1,0 +1,39 @@
+/// A member's settings from all their sources, as it reads them at its start and for each reload.
+/// threads: one; blocks on files.
+#pragma once
+
+#include "apps/daemon/invocation.h"
+#include "apps/fulmar-node/settings.h"
+#include "apps/watch/status_pages.h"
+
+extern char** environ;
+
+namespace fulmar::noded {
+
+struct Configuration {
+    Configuration() { watch::add_settings(table, http); }
+    Configuration(const Configuration&) = delete;  // The table refers to the options.
+    Configuration& operator=(const Configuration&) = delete;
+
+    [[nodiscard]] Result<daemon::Invocation> read(int argc, char** argv) {
+        return daemon::read_invocation(
+            {"fulmar-node",
+                "One member of a cluster: media driver, log, consensus and services in one process.",
+                "Each option is also a key of the configuration file, where members and ingress are tables.\n"
+                "Command line > file > environment (FULMAR_NODE_...).\n"
+                "SIGHUP reads the keys, the logins, their roles and the sequencer's applications again."},
+            argc, argv, environ, loader);
+    }
+
+    drivers::NodeOptions options = [] {
+        drivers::NodeOptions defaults;
+        defaults.services = {"echo"};
+        defaults.driver.use_environment = true;
+        return defaults;
+    }();
+    watch::HttpOptions http;
+    config::SettingTable table = setting_table(options);
+    config::SettingsLoader loader{table, setting_scope()};
+};
+
+}  // namespace fulmar::noded

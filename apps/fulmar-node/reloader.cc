@@ -1,0 +1,51 @@
+#include "apps/fulmar-node/reloader.h"
+
+#include <system_error>
+#include <thread>
+#include <utility>
+
+#include "apps/fulmar-node/configuration.h"
+#include "drivers/output/output.h"
+
+namespace fulmar::noded {
+
+Reloader::Read Reloader::read(int argc, char** argv) {
+    Configuration fresh;
+    if (const auto invocation = fresh.read(argc, argv); !invocation) {
+        return {Unexpected{invocation.error()}};
+    }
+    daemon::SettingValues values = daemon::values_of(fresh.table);
+    if (const Status sound = complete(fresh.loader, fresh.options); !sound) {
+        return {Unexpected{sound.error()}};
+    }
+    return {drivers::prepare_reload(std::move(fresh.options)), std::move(values)};
+}
+
+void Reloader::poll(drivers::Node& node, Instant now) {
+    if (hangups_.take(now)) {
+        // A thread that hangs in a file is left behind, so it delays neither the next reload nor the end.
+        std::packaged_task<Read(int, char**)> task(read);
+        reading_ = task.get_future();
+        try {
+            std::thread(std::move(task), argc_, argv_).detach();
+        } catch (const std::system_error& error) {
+            reading_ = {};
+            (void)node.reload(
+                fail(ErrorCode::kGeneric, std::string("cannot start a thread: ") + error.what()));
+        }
+    }
+    if (!reading_.valid() || reading_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
+        return;
+    }
+    Read fresh = reading_.get();
+    if (const auto lines = node.reload(std::move(fresh.reload))) {
+        daemon::tell_restart_needs(at_start_, fresh.values,
+            {"key-file", "credentials-file", "admins", "backup-clients", "remote-commands",
+                "sequencer.applications"});
+        for (const std::string& line : *lines) {
+            drivers::print_line("reloaded " + line);
+        }
+    }
+}
+
+}  // namespace fulmar::noded

@@ -1,0 +1,58 @@
+#include "drivers/node_runtime/secrets.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "drivers/secret_file/secret_file.h"
+
+namespace fulmar::drivers {
+namespace {
+
+/// A name that no line accepts would be a typing error that shows only when its client is refused.
+Status check_roles(const cluster::MemberOptions& member, const Logins& lines) {
+    for (const auto* names : {&member.admins, &member.backup_clients}) {
+        for (const std::string& name : *names) {
+            const bool is_known = std::any_of(lines.begin(), lines.end(),
+                [&](const config::CredentialLine& line) { return line.principal == name; });
+            if (!is_known) {
+                const std::string role = names == &member.admins ? "admin" : "backup client";
+                return fail(ErrorCode::kGeneric, "no line accepts the " + role + " '" + name + "'");
+            }
+        }
+    }
+    return Done{};
+}
+
+Result<NodeSecrets> read_with(const NodeOptions& options, decltype(read_logins)& read_lines) {
+    NodeSecrets secrets{.keys = {options.member.key}};
+    if (!options.key_file.empty()) {
+        FULMAR_TRY(text, read_secret_file(options.key_file, Readers::kOwner));
+        const auto keys = cluster::parse_member_keys(text);
+        if (!keys) {
+            return fail(ErrorCode::kGeneric, options.key_file + ": " + keys.error().message);
+        }
+        secrets.keys = *keys;
+    }
+    if (!options.credentials_file.empty()) {
+        FULMAR_TRY(logins, read_lines(options.credentials_file));
+        if (const Status known = check_roles(options.member, logins); !known) {
+            return fail(ErrorCode::kGeneric, options.credentials_file + ": " + known.error().message);
+        }
+        secrets.logins = std::move(logins);
+    }
+    return secrets;
+}
+
+}  // namespace
+
+Result<NodeSecrets> read_node_secrets(const NodeOptions& options) {
+    return read_with(options, read_logins);
+}
+
+Result<NodeReload> prepare_reload(NodeOptions options) {
+    FULMAR_TRY_VOID(check_rereadable(options.key_file));
+    FULMAR_TRY(secrets, read_with(options, read_logins_again));
+    return NodeReload{std::move(options), std::move(secrets)};
+}
+
+}  // namespace fulmar::drivers
