@@ -9,6 +9,7 @@
 #include "apps/fulmar/backup/verbs.h"
 #include "apps/fulmar/cluster_option.h"
 #include "apps/fulmar/command.h"
+#include "apps/fulmar/site/verbs.h"
 #include "config/text.h"
 #include "drivers/flags/number_flags.h"
 #include "drivers/memory_map/user_path.h"
@@ -30,6 +31,7 @@ Verbs add_verbs(CLI::App& app) {
         }
     };
     add("See whether it works", {add_top, add_doctor});
+    add("Deploy on your hosts", {add_init, add_site});
     add("Operate a cluster", {add_sequencer, add_cluster, add_backup});
     add("Work with streams, recordings and schemas",
         {add_pub, add_sub, add_ping, add_pong, add_archive, add_sbe});

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """The packages of this checkout in a clean Debian, which has neither the checkout nor a compiler: the demo's stream over a lossy
-link, a message by hand, a cluster's member, then programs of one's own against the libraries. scripts/lab gives this process
-mounts of its own."""
+link, a message by hand, a cluster's member, then programs of one's own against the libraries, and a site of three
+servers. scripts/lab gives this process mounts of its own."""
+import contextlib
 import glob
 import os
 import re
@@ -11,6 +12,7 @@ import sys
 import lab
 from debian import ROOT, Debian, command, own_release, packages
 from install_services import play_services
+from install_site import play_site
 
 # As the services' user, who has no rights, in an empty folder.
 AS_USER = 'cd "$(mktemp -d)"'
@@ -103,6 +105,23 @@ def try_sources(debian, step):
     step('its driver', lambda: debian.do('/tmp/meson/driver', 'fulmar'), 'hello')
 
 
+def try_parts(debian, older, step):
+    try_programs(debian, step)
+    debian.install('systemd-sysv')
+    play_services(debian, older, step)
+    try_libraries(debian, step)
+    debian.apt('purge', 'fulmar', 'libfulmar-dev')
+    step('removal', lambda: debian.do(
+        'left=$(ls -d /usr/bin/fulmar* /etc/fulmar /usr/include/fulmar || true); echo "$left" | grep -c ^/ && exit 1; true'))
+    try_sources(debian, step)
+
+
+def try_site(debian, step):
+    debian.apt('update')
+    debian.install('systemd-sysv', 'udev', package(debian, 'fulmar'), package(debian, 'libfulmar-dev'))
+    play_site(debian, step)
+
+
 def play(run):
     results = []
 
@@ -116,19 +135,13 @@ def play(run):
         run.say(f'{name}: passed')
         return output
 
-    debian = Debian(run, run.options.release)
-    try:
-        shutil.copytree(run.options.packages or packages(run, run.options.release), f'{debian.root}/packages')
-        try_programs(debian, step)
-        debian.install('systemd-sysv')
-        play_services(debian, run.options.older, step)
-        try_libraries(debian, step)
-        debian.apt('purge', 'fulmar', 'libfulmar-dev')
-        step('removal', lambda: debian.do(
-            'left=$(ls -d /usr/bin/fulmar* /etc/fulmar /usr/include/fulmar || true); echo "$left" | grep -c ^/ && exit 1; true'))
-        try_sources(debian, step)
-    finally:
-        debian.close()
+    folder = run.options.packages or packages(run, run.options.release)
+    for name, attempt in (('parts', lambda debian: try_parts(debian, run.options.older, step)),
+                          ('site', lambda debian: try_site(debian, step))):
+        if run.options.only in (None, name):
+            with contextlib.closing(Debian(run, run.options.release)) as debian:
+                shutil.copytree(folder, f'{debian.root}/packages')
+                attempt(debian)
     return {'lab': 'install', 'release': run.options.release, 'passed': results, 'pass': True}
 
 
@@ -141,4 +154,5 @@ if __name__ == '__main__':
     arguments.add_argument('--packages', metavar='DIR', help='take what scripts/package made there')
     arguments.add_argument('--older', metavar='FILE', help='upgrade this package of an older build; else the same one with a '
                                                            'lower version')
+    arguments.add_argument('--only', choices=['parts', 'site'], help='site: the deployment of `fulmar init`; parts: the rest')
     lab.main(arguments, play)

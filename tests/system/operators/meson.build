@@ -1,6 +1,8 @@
 # Operators' commands, and what the status tells them.
-foreach name : ['lost_disks', 'lost_ingress', 'member_commands', 'remote_status', 'sequencer_commands', 'supervised', 'two_clusters']
+foreach name : ['lost_disks', 'lost_ingress', 'member_commands', 'reloading', 'remote_commands', 'remote_status',
+    'sequencer_commands', 'site_folder', 'supervised', 'two_clusters']
     test('system operators ' + name.replace('_', ' '), system_python,
-        args: files(name + '.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer],
+        args: files(name + '.py'), env: system_env,
+        depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, fulmar_archive_exe, sequencer_peer],
         suite: ['system', 'patient'], timeout: 300, is_parallel: true)
 endforeach

@@ -26,7 +26,7 @@ class RemoteCommands(SequencerTest):
         """Of the commands that the log has as done."""
         def records():
             log = run([FULMAR, 'sequencer', 'log', '--member-dir', member.dir, '--json'])
-            return [each['by'] for each in json_lines(log.stdout) if (each.get('command'), each.get('stage')) == (command, 'done')]
+            return [each['by'] for each in json_lines(log.stdout) if each.get('command') == command and each['stage'] == 'done']
         return await_that(records, f'the record of {command}', 30)
 
     def test_only_admins_may_and_only_where_the_member_allows_it(self):

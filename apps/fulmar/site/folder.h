@@ -1,0 +1,50 @@
+/// Collects changes to a folder, so that a verb that fails has changed nothing.
+/// threads: one; blocks on files.  errors: kGeneric, one line with the path.
+#pragma once
+
+#include <filesystem>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "fulmar/result.h"
+
+namespace fulmar::site {
+
+[[nodiscard]] Result<std::string> read_whole_file(const std::filesystem::path& path);
+
+/// Paths begin at the folder. Reading sees the changes that are not committed yet.
+class Folder {
+  public:
+    explicit Folder(std::filesystem::path root) : root_(std::move(root)) {}
+
+    [[nodiscard]] bool has(const std::string& path) const;
+    [[nodiscard]] Result<std::string> read(const std::string& path) const;
+    /// Returns the sorted names in a subfolder, or in the folder itself if `path` is empty.
+    [[nodiscard]] std::vector<std::string> names_in(const std::string& path) const;
+
+    /// Only the owner may use what is written.
+    void write(const std::string& path, std::string bytes, bool is_program = false);
+    /// It may be a subfolder.
+    void remove(const std::string& path) { removed_.push_back(path); }
+
+    /// Writes all files under other names first, and then renames them.
+    [[nodiscard]] Status commit() const;
+    /// Makes the folder with all its files in one step.  errors: also if something has its name.
+    [[nodiscard]] Status create() const;
+
+  private:
+    struct File {
+        std::string bytes;
+        bool is_program = false;
+    };
+
+    [[nodiscard]] bool is_removed(const std::string& path) const;
+    [[nodiscard]] Status write_below(const std::filesystem::path& top) const;
+
+    std::filesystem::path root_;
+    std::map<std::string, File> written_;
+    std::vector<std::string> removed_;
+};
+
+}  // namespace fulmar::site

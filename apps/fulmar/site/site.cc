@@ -1,0 +1,223 @@
+#include "apps/fulmar/site/site.h"
+
+#include <algorithm>
+#include <cctype>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include "apps/fulmar/site/forms.h"
+#include "config/text.h"
+
+namespace fulmar::site {
+namespace {
+
+bool is_host_folder(std::string_view name) {
+    return name.starts_with("host") && name.size() > 4 &&
+           std::isdigit(static_cast<unsigned char>(name[4])) != 0;
+}
+
+/// Returns the options as the end of a unit's command line, where some characters would mean something else.
+Result<std::string> unit_words(const std::vector<std::string>& options) {
+    const auto is_plain = [](unsigned char each) {
+        return std::isalnum(each) != 0 ||
+               std::string_view("_-+.,:/=").find(static_cast<char>(each)) != std::string_view::npos;
+    };
+    std::string words;
+    for (const std::string& option : options) {
+        if (option.empty() || !std::ranges::all_of(option, is_plain)) {
+            return fail(ErrorCode::kGeneric,
+                config::quoted(option) +
+                    " cannot go into a unit: a replica's options have only letters, digits and _-+.,:/=");
+        }
+        words += " " + option;
+    }
+    return words;
+}
+
+}  // namespace
+
+Result<Site> Site::plan(Folder& folder, const std::string& name, const std::vector<Host>& hosts) {
+    FULMAR_TRY_VOID(drivers::check_name("a cluster's name", name));
+    drivers::ClusterFile cluster{.name = name, .credentials_file = "admin.login"};
+    for (std::size_t id = 0; id < hosts.size(); ++id) {
+        cluster.members += fmt::format("{}{}={}", id == 0 ? "" : ",", id, hosts[id].address());
+    }
+    folder.write(std::string(drivers::kClusterFileName), drivers::to_text(cluster));
+    folder.write("deploy", filled("deploy", {{"CLUSTER", name}}), true);
+
+    Site site(folder, cluster);
+    FULMAR_TRY(mark, draw(4));
+    for (std::size_t id = 0; id < hosts.size(); ++id) {
+        site.add_member(id, hosts, mark);
+    }
+    FULMAR_TRY(key, draw(kKeyBytes));
+    site.write_for_members("members.key", key + "\n");
+    site.write_for_members("logins", "");
+    FULMAR_TRY(admin, site.add_login("admin"));
+    folder.write(cluster.credentials_file, admin);
+
+    site.add_machine("backup", "backup", "fulmar-backup@.service");
+    FULMAR_TRY(backup, site.add_login("backup"));
+    folder.write(site.in_etc("backup", "backup.login"), backup);
+    folder.write("backup/etc/fulmar-backup-" + name + ".env",
+        filled("backup.env", {{"CLUSTER", name}, {"MEMBERS", cluster.members}}));
+    return site;
+}
+
+std::vector<std::string> Site::hosts() const {
+    std::vector<std::string> names = folder_->names_in("");
+    std::erase_if(names, [](const std::string& each) { return !is_host_folder(each); });
+    return names;
+}
+
+bool Site::is_application(const std::string& application) const {
+    return folder_->has(in_etc("host0", application + ".toml"));
+}
+
+void Site::add_machine(const std::string& machine, const std::string& role, const std::string& unit) {
+    folder_->write(machine + "/install", filled("install", {{"CLUSTER", name()}, {"ROLE", role}}), true);
+    folder_->write(machine + "/units/" + unit, std::string(form(unit)));
+}
+
+void Site::add_member(std::size_t id, const std::vector<Host>& all, const std::string& mark) {
+    const Host& host = all[id];
+    const std::string machine = fmt::format("host{}", id);
+    std::string members;
+    for (std::size_t other = 0; other < all.size(); ++other) {
+        members += fmt::format("{} = \"{}\"\n", other, all[other].address());
+    }
+    const auto fill = [&](std::string_view file) {
+        return filled(
+            file, {{"CLUSTER", name()}, {"ID", std::to_string(id)}, {"MARK", mark}, {"HOST", host.name},
+                      {"MEMBERS", members}, {"INGRESS_PORT", std::to_string(host.port)},
+                      {"MEMBER_PORTS", host.ports(1, 3)}, {"FEED_PORT", std::to_string(host.port + 4)},
+                      {"CLIENT_PORTS", host.ports(Host::kClientPorts)},
+                      {"HTTP_PORT", std::to_string(host.http_port())}});
+    };
+    add_machine(machine, "member", "fulmar-node@.service");
+    folder_->write(machine + "/machines", host.name + "\n");
+    folder_->write(machine + "/ports.txt", fill("member-ports.txt"));
+    folder_->write(machine + "/etc/fulmar-node-" + name() + ".toml", fill("member.toml"));
+}
+
+void Site::add_client(const std::string& machine, const std::string& client, const std::string& login_line,
+    const std::string& driver) {
+    folder_->write(in_etc(machine, client + ".login"), login_line);
+    folder_->write(
+        in_etc(machine, client + ".toml"), drivers::to_text({.name = name(),
+                                               .members = cluster_.members,
+                                               .credentials_file = client + ".login",
+                                               .driver_dir = "/dev/shm/" + driver + "-" + name()}));
+}
+
+Status Site::list_applications() {
+    std::vector<std::string> names;
+    for (const std::string& file : folder_->names_in("host0/etc/" + name())) {
+        if (file.ends_with(".toml")) {
+            names.push_back(drivers::toml_string(file.substr(0, file.rfind('.'))));
+        }
+    }
+    for (const std::string& host : hosts()) {
+        const std::string path = host + "/etc/fulmar-node-" + name() + ".toml";
+        FULMAR_TRY(text, folder_->read(path));
+        // Without the line, all applications may write.
+        if (const std::size_t at = text.find("\napplications = ["); at != std::string::npos) {
+            text.replace(
+                at, text.find(']', at) - at, fmt::format("\napplications = [{}", fmt::join(names, ", ")));
+            folder_->write(path, text);
+        }
+    }
+    return Done{};
+}
+
+Result<std::string> Site::put_build(const Build& build) {
+    FULMAR_TRY(program, read_whole_file(build.program));
+    if (::access(build.program.c_str(), X_OK) != 0) {
+        return fail(
+            ErrorCode::kGeneric, build.program + " is not executable: give the application's program");
+    }
+    const bool is_named = !build.application.empty();
+    const std::string application =
+        is_named ? build.application : std::filesystem::path(build.program).filename().string();
+    if (const Status plain = drivers::check_name("an application's name", application); !plain) {
+        return fail(ErrorCode::kGeneric,
+            plain.error().message +
+                (is_named ? "" : "; `fulmar site application --name` takes another one than the file's"));
+    }
+    if (!build.beside.empty()) {
+        FULMAR_TRY_VOID(drivers::check_name("a build's label", build.beside));
+    }
+    FULMAR_TRY(options, unit_words(build.options));
+    if (!is_application(application)) {
+        if (!build.beside.empty()) {
+            return fail(ErrorCode::kGeneric,
+                fmt::format(
+                    "there is no application '{}' to run beside: give its name with --name", application));
+        }
+        FULMAR_TRY(login, add_login(application));
+        for (const std::string& host : hosts()) {
+            add_client(host, application, login, "fulmar-node");
+        }
+        FULMAR_TRY_VOID(list_applications());
+    }
+    const std::string label = build.beside.empty() ? "" : "." + build.beside;
+    const std::string own = application + label;
+    for (const std::string& host : hosts()) {
+        folder_->write(fmt::format("{}/programs/{}", host, own), program, true);
+        if (!options.empty() || !folder_->has(unit_of(host, own))) {
+            folder_->write(unit_of(host, own),
+                filled("replica.service", {{"CLUSTER", name()}, {"BUILD", own}, {"APPLICATION", application},
+                                              {"REPLICA", host + label}, {"OPTIONS", options}}));
+        }
+    }
+    return own;
+}
+
+Status Site::add_gateway(const std::string& gateway) {
+    FULMAR_TRY_VOID(drivers::check_name("a gateway's name", gateway));
+    FULMAR_TRY(login, add_login(gateway));
+    if (is_host_folder(gateway) || gateway == "undeployed" || folder_->has(gateway)) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format("'{}' names something else in the site's folder: choose another name", gateway));
+    }
+    const std::string first = cluster_.members.substr(0, cluster_.members.find(','));
+    FULMAR_TRY(host, parse_host(first.substr(first.find('=') + 1)));
+    const std::string ports = host.ports(Host::kGatewayPorts);
+    add_machine(gateway, "gateway", "fulmard@.service");
+    add_client(gateway, gateway, login, "fulmard");
+    folder_->write(gateway + "/ports.txt", filled("gateway-ports.txt", {{"GATEWAY_PORTS", ports}}));
+    folder_->write(gateway + "/etc/fulmard-" + name() + ".toml",
+        filled("gateway.toml", {{"CLUSTER", name()}, {"GATEWAY_PORTS", ports}}));
+    return Done{};
+}
+
+Status Site::remove(const std::string& what) {
+    if (drivers::check_name("", what) && folder_->has(what + "/etc/fulmard-" + name() + ".toml")) {
+        folder_->remove(what);
+        return set_login_lines(what, {});
+    }
+    const std::vector<std::string> builds = folder_->names_in("host0/programs");
+    if (std::ranges::count(builds, what) == 0) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format("{} is neither a gateway nor a build; the builds are: {}", config::quoted(what),
+                builds.empty() ? "none" : fmt::format("{}", fmt::join(builds, ", "))));
+    }
+    const auto application_of = [](const std::string& build) { return build.substr(0, build.find('.')); };
+    const std::string application = application_of(what);
+    const bool is_last = std::ranges::count(builds, application, application_of) == 1;
+    for (const std::string& host : hosts()) {
+        folder_->remove(fmt::format("{}/programs/{}", host, what));
+        folder_->remove(unit_of(host, what));
+        if (is_last) {
+            folder_->remove(in_etc(host, application + ".toml"));
+            folder_->remove(in_etc(host, application + ".login"));
+        }
+    }
+    if (is_last) {
+        FULMAR_TRY_VOID(set_login_lines(application, {}));
+    }
+    return list_applications();
+}
+
+}  // namespace fulmar::site

@@ -1,0 +1,233 @@
+#include "apps/fulmar/site/verbs.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "apps/fulmar/site/site.h"
+#include "base/printable.h"
+#include "config/advice.h"
+
+namespace fulmar::cli {
+namespace {
+
+struct SiteOptions {
+    std::string dir;
+    bool json = false;
+    std::string name;
+    site::Build build;
+    // Only `init` has these.
+    std::vector<std::string> hosts;
+    std::vector<std::string> programs;
+    std::vector<std::string> gateways;
+};
+
+struct SiteOutcome {
+    std::string text;
+    std::vector<std::string> next;  ///< commands
+};
+
+std::string deploy_command(const SiteOptions& options) {
+    return config::shell_word((std::filesystem::path(options.dir) / "deploy").string());
+}
+
+int tell(std::string_view verb, const SiteOptions& options, const Result<SiteOutcome>& outcome) {
+    if (!outcome) {
+        return report(verb, outcome.error());
+    }
+    if (options.json) {
+        print_json(
+            {{"pass", true}, {"folder", options.dir}, {"outcome", outcome->text}, {"next", outcome->next}});
+        return kExitPass;
+    }
+    fmt::print("{}. Next:\n", base::printable(outcome->text));
+    for (const std::string& command : outcome->next) {
+        fmt::print("  {}\n", command);
+    }
+    return kExitPass;
+}
+
+Result<SiteOutcome> init_site(SiteOptions& options) {
+    FULMAR_TRY_VOID(drivers::check_name("a cluster's name", options.name));
+    FULMAR_TRY(hosts, site::parse_hosts(options.hosts));
+    const std::filesystem::path given = options.dir.empty() ? options.name : options.dir;
+    options.dir = given.has_filename() ? given : given.parent_path();
+    std::error_code unknown;
+    if (std::filesystem::exists(std::filesystem::symlink_status(options.dir, unknown))) {
+        return fail(ErrorCode::kGeneric,
+            options.dir +
+                " exists, and is not overwritten: name a new folder with --out, or change a site with `fulmar site`");
+    }
+    site::Folder folder(options.dir);
+    FULMAR_TRY(planned, site::Site::plan(folder, options.name, hosts));
+    const std::string deploy = deploy_command(options);
+    SiteOutcome outcome{
+        fmt::format("{} is written. It has all the cluster's secrets, so keep it safe", options.dir), {}};
+    if (options.programs.empty()) {
+        outcome.next.push_back("fulmar site application " + config::shell_word(options.dir) + " PROGRAM");
+    }
+    outcome.next.insert(outcome.next.end(),
+        {deploy,
+            "export FULMAR_CLUSTER=" +
+                config::shell_word(std::filesystem::absolute(options.dir, unknown).string()),
+            "fulmar status --wait"});
+    for (const std::string& program : options.programs) {
+        FULMAR_TRY_VOID(planned.put_build({program}));
+    }
+    for (const std::string& gateway : options.gateways) {
+        FULMAR_TRY_VOID(planned.add_gateway(gateway));
+        outcome.next.push_back(fmt::format("{} {} MACHINE", deploy, gateway));
+    }
+    outcome.next.push_back(deploy + " backup MACHINE");
+    FULMAR_TRY_VOID(folder.create());
+    return outcome;
+}
+
+using SiteChange = Result<SiteOutcome> (*)(site::Site& site, const SiteOptions& options);
+
+Result<SiteOutcome> change_site(const SiteOptions& options, SiteChange change) {
+    // The lock ends with the process.
+    const int lock = ::open(options.dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    site::Folder folder(options.dir);
+    if (lock < 0 || !folder.has("host0/install")) {
+        return fail(ErrorCode::kGeneric,
+            options.dir +
+                " is no site that this user can read: give the folder that `fulmar init` has written");
+    }
+    (void)::flock(lock, LOCK_EX);
+    FULMAR_TRY(cluster, drivers::read_cluster_file(options.dir));
+    FULMAR_TRY_VOID(drivers::check_name("the name in cluster.toml", cluster.name));
+    site::Site opened(folder, std::move(cluster));
+    FULMAR_TRY(outcome, change(opened, options));
+    FULMAR_TRY_VOID(folder.commit());
+    outcome.next.insert(outcome.next.begin(), deploy_command(options));
+    return outcome;
+}
+
+Result<SiteOutcome> put_application(site::Site& site, const SiteOptions& options) {
+    FULMAR_TRY(build, site.put_build(options.build));
+    SiteOutcome outcome{fmt::format("Each host is to run {} as the service fulmar-replica@{}.{}",
+                            options.build.program, site.name(), build),
+        {}};
+    if (!options.build.beside.empty()) {
+        outcome.next.push_back(fmt::format("fulmar sequencer switch {} --to VERSION --cluster {}",
+            build.substr(0, build.find('.')), config::shell_word(options.dir)));
+    }
+    return outcome;
+}
+
+Result<SiteOutcome> add_gateway(site::Site& site, const SiteOptions& options) {
+    FULMAR_TRY_VOID(site.add_gateway(options.name));
+    return SiteOutcome{fmt::format("'{}' has a login and a folder", options.name),
+        {fmt::format("{} {} MACHINE", deploy_command(options), options.name)}};
+}
+
+Result<SiteOutcome> remove_from_site(site::Site& site, const SiteOptions& options) {
+    FULMAR_TRY_VOID(site.remove(options.name));
+    return SiteOutcome{
+        fmt::format("'{}' is removed from the site, and the cluster keeps what it has written", options.name),
+        {}};
+}
+
+SiteOutcome rotation_outcome(site::Rotation step, const std::string& what, const std::string& again) {
+    switch (step) {
+        case site::Rotation::kAccepted:
+            return {"Step 1 of 3: the members are to accept a new " + what, {again}};
+        case site::Rotation::kUsed: return {"Step 2 of 3: the new " + what + " is to be used", {again}};
+        case site::Rotation::kFormerDropped: break;
+    }
+    return {"Step 3 of 3: the members are to refuse the former " + what, {}};
+}
+
+Result<SiteOutcome> rotate_key(site::Site& site, const SiteOptions& options) {
+    FULMAR_TRY(step, site.rotate_key());
+    return rotation_outcome(step, "key", "fulmar site rotate-key " + config::shell_word(options.dir));
+}
+
+Result<SiteOutcome> rotate_login(site::Site& site, const SiteOptions& options) {
+    FULMAR_TRY(step, site.rotate_login(options.name));
+    SiteOutcome outcome = rotation_outcome(step, "secret of '" + options.name + "'",
+        fmt::format("fulmar site rotate-login {} {}", config::shell_word(options.dir), options.name));
+    if (step == site::Rotation::kUsed) {
+        outcome.text +=
+            ". `deploy` restarts replicas and the backup; restart gateways yourself before step 3";
+    }
+    return outcome;
+}
+
+}  // namespace
+
+Run add_init(CLI::App& app) {
+    auto options = std::make_shared<SiteOptions>();
+    auto* verb = app.add_subcommand("init", "write the files that deploy a sequencer on your hosts");
+    verb->add_option("NAME", options->name, "the cluster's name")->required();
+    verb->add_option(
+            "HOST", options->hosts, "1, 3 or 5 addresses or names, each with :PORT if that is not 20000")
+        ->required();
+    verb->add_option("--application", options->programs,
+            "a program that each host runs as a replica; it may be repeated")
+        ->type_name("PROGRAM")
+        ->allow_extra_args(false);
+    verb->add_option(
+            "--gateway", options->gateways, "a gateway that gets a login and a folder; it may be repeated")
+        ->type_name("NAME")
+        ->allow_extra_args(false);
+    verb->add_option("--out", options->dir, "the new folder; by default, NAME")->type_name("DIR");
+    verb->add_flag("--json", options->json, "one JSON object");
+    verb->footer(
+        "It writes a folder for each host, for each gateway and for the backup, with settings, secrets, units and ports.\n"
+        "Copy each one to its machine and run its `install` as root, or let the folder's `deploy` do that over ssh.\n"
+        "The machines need Fulmar and systemd. `fulmar site` changes the folder later.");
+    return [options] { return tell("init", *options, init_site(*options)); };
+}
+
+Run add_site(CLI::App& app) {
+    auto options = std::make_shared<SiteOptions>();
+    auto* group =
+        app.add_subcommand("site", "change the applications, logins and key in the folder of `fulmar init`");
+    group->require_subcommand(1);
+    group->footer("These commands change only the folder. Its `deploy` then changes the machines.");
+    std::map<std::string, SiteChange> changes;
+    const auto add = [&](const std::string& name, const std::string& about, SiteChange change) {
+        auto* verb = group->add_subcommand(name, about);
+        verb->add_option("DIR", options->dir, "the folder that `fulmar init` has written")->required();
+        verb->add_flag("--json", options->json, "one JSON object");
+        changes.emplace(name, change);
+        return verb;
+    };
+
+    auto* application = add("application", "add an application, or replace its program", put_application);
+    application->add_option("PROGRAM", options->build.program, "the program, which is copied")->required();
+    application->add_option("OPTION", options->build.options,
+        "the replicas' options, after --; without any, they stay as they are");
+    application->add_option("--name", options->build.application,
+        "the name that the program gives to follow(); by default, that of its file");
+    application
+        ->add_option("--beside", options->build.beside,
+            "run it beside the present build as NAME.LABEL, for a hand-over")
+        ->type_name("LABEL");
+    add("gateway", "add a gateway's login, and a folder for its machines", add_gateway)
+        ->add_option("NAME", options->name, "the name of the login")
+        ->required();
+    add("remove", "remove a gateway's login or an application's build", remove_from_site)
+        ->footer(
+            "An application's login goes with its last build. Halt or retire it first, or gateways wait for it.")
+        ->add_option("NAME", options->name, "a gateway, an application, or APPLICATION.LABEL")
+        ->required();
+    const std::string steps =
+        "It takes three steps: accept the new one, use it, and drop the former one. Deploy after each.";
+    add("rotate-key", "take the next step in changing the members' key", rotate_key)->footer(steps);
+    add("rotate-login", "take the next step in changing a login's secret", rotate_login)
+        ->footer(steps)
+        ->add_option("LOGIN", options->name, "admin, backup, an application or a gateway")
+        ->required();
+    return [group, options, changes = std::move(changes)] {
+        const std::string& name = group->get_subcommands().front()->get_name();
+        return tell("site " + name, *options, change_site(*options, changes.at(name)));
+    };
+}
+
+}  // namespace fulmar::cli

@@ -1,0 +1,125 @@
+"""The deployment of `fulmar init` on three servers with systemd. No file of it is edited."""
+import contextlib
+import tempfile
+
+from server import Server, make_disk
+from vm import install_modules
+
+ADDRESSES = ['10.0.0.10', '10.0.0.11', '10.0.0.12']
+# Three emulated processors that share real ones would hold elections all the time. A member takes these from its environment.
+KERNEL_SETTINGS = 'systemd.setenv=FULMAR_NODE_ELECTION_TIMEOUT=10s systemd.setenv=FULMAR_NODE_HEARTBEAT_INTERVAL=500ms'
+PACKAGES = ('g++', 'make', 'pkg-config', 'kmod', 'iproute2', 'openssh-client', 'openssh-server')
+# The second build is the same program with another version.
+PREPARE = r'''
+cd /root
+fulmar new bank
+cd bank
+make bank teller
+mkdir v2
+sed 's/("bank", 1,/("bank", 2,/' bank.cc >v2/bank.cc
+grep -q '"bank", 2,' v2/bank.cc
+g++ -I. v2/bank.cc -o v2/bank $(pkg-config --cflags --libs fulmar)
+ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519
+cp /root/.ssh/id_ed25519.pub /root/.ssh/authorized_keys
+echo "10.0.0.* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >/root/.ssh/known_hosts
+'''
+JOIN = 'modprobe virtio_net; ip address add %s/24 dev eth0; ip link set eth0 up'
+# The first server is also the operator's machine, and the gateway's. The last one has the backup.
+OPERATOR = '''
+cd /root/bank
+export FULMAR_CLUSTER=$PWD/prod
+settled() { fulmar status --wait --whole --live bank=3 --timeout 300; }
+send() { fulmar send --timeout 120 "$1"; }
+'''
+STEPS = (
+    ('site', f'''
+fulmar init prod {" ".join(ADDRESSES)} --application ./bank --gateway teller
+prod/deploy
+settled
+send "alice 100"
+''', 'alice has 100'),
+    ('gateway and backup of a site', '''
+prod/deploy teller 10.0.0.10
+prod/deploy backup 10.0.0.12
+install teller /usr/local/bin
+runuser -u fulmar -- /usr/local/bin/teller --cluster /etc/fulmar/prod/teller.toml "alice 1"
+''', 'alice has 101'),
+    ("a host's folder on another host", '''
+! prod/host1/install
+''', 'is of another host or cluster'),
+    ('new key and login of a site', '''
+member=$(systemctl show --property MainPID fulmar-node@prod)
+for step in 1 2 3; do
+    fulmar site rotate-key prod
+    rm prod/undeployed
+    fulmar site rotate-login prod bank
+    prod/deploy
+done
+test "$member" = "$(systemctl show --property MainPID fulmar-node@prod)"
+settled
+send "alice 1"
+''', 'fulmar-replica@prod.bank is restarted', 'alice has 102'),
+    ('hand-over on a site', '''
+fulmar site application prod v2/bank --beside v2
+prod/deploy
+until [ "$(fulmar sequencer status | grep -c "for a switch to version 2")" = 3 ]; do sleep 1; done
+fulmar sequencer switch bank --to 2 --timeout 300
+fulmar site remove prod bank
+prod/deploy
+settled
+send "alice 1"
+''', 'fulmar-replica@prod.bank is removed', 'alice has 103'),
+    ('restore of a site', '''
+saved=/var/lib/fulmar/fulmar-backup-prod/current
+until ssh 10.0.0.12 fulmar sequencer log --backup-dir $saved | grep -q "alice has 103"; do sleep 1; done
+scp -rq 10.0.0.12:$saved saved
+send "alice 1000"
+fulmar backup restore saved --to end --member 0=prod/host0/restored --member 1=prod/host1/restored --member 2=prod/host2/restored
+prod/deploy
+settled
+send "alice 1"
+until ssh 10.0.0.12 "ls $saved/*.piece"; do sleep 1; done
+''', 'alice has 1103', 'the log is restored', 'the former backup is', 'alice has 104'),
+    ('halt on a site', '''
+replica=$(systemctl show --property MainPID fulmar-replica@prod.bank.v2)
+fulmar sequencer halt bank --timeout 120
+fulmar cluster shutdown 1 --timeout 120
+until [ "$(ssh 10.0.0.11 systemctl is-active fulmar-node@prod)" = inactive ]; do sleep 1; done
+test "$replica" = "$(systemctl show --property MainPID fulmar-replica@prod.bank.v2)"
+fulmar sequencer status --timeout 120
+systemctl is-enabled fulmar-node@prod fulmar-replica@prod.bank.v2 fulmard@prod
+''', 'gone, halted'))
+
+
+def cable(number, folder):
+    """The first machine has a hub, and the others reach it through sockets in `folder`."""
+    card = ['-device', f'virtio-net-pci,netdev=own,mac=52:54:00:00:00:1{number},romfile=']
+    if number > 0:
+        return ['-netdev', f'stream,id=own,addr.type=unix,addr.path={folder}/cable{number}', *card]
+    words = ['-netdev', 'hubport,id=own,hubid=0', *card]
+    for other in range(1, len(ADDRESSES)):
+        words += ['-netdev', f'stream,id=to{other},server=on,addr.type=unix,addr.path={folder}/cable{other}',
+                  '-netdev', f'hubport,id=port{other},hubid=0,netdev=to{other}']
+    return words
+
+
+def play_site(debian, step):
+    """debian: has the packages fulmar and libfulmar-dev, and systemd"""
+    debian.install(*PACKAGES)
+    step('programs of a site', lambda: debian.do(PREPARE))
+    with tempfile.TemporaryDirectory(prefix='fulmar-site-') as folder, contextlib.ExitStack() as stack:
+        with debian.files() as root:
+            install_modules(['virtio_net'], root)
+            make_disk(root, f'{folder}/disk')
+        servers = []
+        for number, address in enumerate(ADDRESSES):
+            # With -snapshot each machine's writes go to a file of its own.
+            servers.append(stack.enter_context(Server(
+                f'{folder}/disk', ['-snapshot', *cable(number, folder)], f'net.ifnames=0 {KERNEL_SETTINGS}', 2048, 1)))
+            servers[-1].do(JOIN % address)
+        for name, script, *expected in STEPS:
+            try:
+                step(name, lambda script=script: servers[0].do(OPERATOR + script), *expected)
+            except AssertionError as error:
+                journals = [server.do('journalctl --quiet --output cat --lines 8 --unit "fulmar*"') for server in servers]
+                raise AssertionError(f'{str(error)[-1800:]}\n' + '\n'.join(text[-700:] for text in journals)) from error

@@ -1,0 +1,140 @@
+"""`fulmar init` writes a site's folder, `fulmar site` changes it, and both refuse bad input without a trace.
+
+tests/readme/deployment.py and `scripts/lab install` run such a folder."""
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import tomllib
+
+from harness import FULMAR, SystemTest, main, run
+
+HOSTS = ['10.0.0.10', '10.0.0.11', 'third.example:21000']
+
+
+class SiteFolder(SystemTest):
+    def setUp(self):
+        super().setUp()
+        self.top = pathlib.Path(self.scratch, "a blank and a ' quote")
+        self.top.mkdir()
+        self.site = self.top / 'prod'
+        self.bank = shutil.copy('/bin/true', self.top / 'bank')
+
+    def init(self, *args):
+        return run([FULMAR, 'init', '--out', self.site, *args])
+
+    def make(self):
+        made = self.init('prod', *HOSTS, '--application', self.bank, '--gateway', 'teller', '--json')
+        self.assertEqual(made.returncode, 0, made.output())
+        return json.loads(made.stdout)
+
+    def try_change(self, verb, *args):
+        return run([FULMAR, 'site', verb, self.site, *args])
+
+    def change(self, verb, *args):
+        changed = self.try_change(verb, *args)
+        self.assertEqual(changed.returncode, 0, changed.output())
+
+    def files(self):
+        return {path: path.is_file() and path.read_bytes() for path in self.top.rglob('*')}
+
+    def for_members(self, name):
+        """The words of each line of a file that all members have."""
+        (text,) = {(self.site / f'host{number}/etc/prod/{name}').read_text() for number in range(3)}
+        return [line.partition('#')[0].split() for line in text.splitlines()]
+
+    def settings(self, host='host2'):
+        """They are checked by the member itself."""
+        etc = self.site / host / 'etc'
+        checked = run([os.environ['FULMAR_NODE'], '--config', etc / 'fulmar-node-prod.toml', '--print-config',
+                       '--key-file', etc / 'prod/members.key', '--credentials-file', etc / 'prod/logins'])
+        self.assertEqual((checked.returncode, checked.stderr), (0, ''))
+        return tomllib.loads((etc / 'fulmar-node-prod.toml').read_text())
+
+    def deploy(self, *args, ssh='echo'):
+        return run([self.site / 'deploy', *args], env={'SSH': ssh})
+
+    def test_each_machine_gets_what_it_needs_and_no_other_secret(self):
+        deploy = self.make()['next'][0]
+        self.assertEqual(subprocess.run(['sh', '-c', f'test -x {deploy}'], check=False).returncode, 0)
+        self.assertEqual(self.site.stat().st_mode & 0o777, 0o700)
+        settings = self.settings()
+        self.assertEqual((settings['id'], settings['http'], settings['members']['0'], settings['sequencer']['applications']),
+                         (2, 'third.example:21000', '10.0.0.10:20000', ['bank']))
+        self.assertIn('udp 21001-21003 ', (self.site / 'host2/ports.txt').read_text())
+        secrets = dict(self.for_members('logins'), key=self.for_members('members.key')[0][0])
+        self.assertEqual(len(set(secrets.values())), 5)
+        for machine in ('teller', 'backup'):
+            texts = ''.join(path.read_text() for path in (self.site / machine).rglob('*') if path.is_file())
+            self.assertEqual([name for name, secret in secrets.items() if secret in texts], [machine])
+        for path, content in self.files().items():
+            self.assertNotRegex(content or b'' if path.name != 'bank' else b'', b'@[A-Z_]+@', path)
+
+    def test_bad_input_gets_one_line_and_changes_nothing(self):
+        before = self.files()
+        for words, *args in (('name', '../x', 'a'), ('name', 'a"b', 'a'), ('no host', 'prod', 'a;b'),
+                             ('no host', 'prod', '1.2.3'), ('already', 'prod', 'a', '--gateway', 'admin'),
+                             ('no host', 'prod', '0.0.0.0'), ('no host', 'prod', 'a\nb'), ('no host', 'prod', ''),
+                             ('port', 'prod', 'a:65500'), ('port', 'prod', 'a:'), ('1, 3 or 5', 'prod', 'a', 'b'),
+                             ('twice', 'prod', 'a', 'b', 'A:21000'), ('cannot read', 'prod', 'a', '--application', 'none'),
+                             ('something else', 'prod', 'a', '--gateway', 'host1')):
+            with self.subTest(args):
+                self.assert_refused(self.init(*args), 1, words)
+        self.assertEqual(self.files(), before)
+        self.assert_refused(self.try_change('rotate-key'), 1, 'is no site')
+
+        self.make()
+        before = self.files()
+        self.assert_refused(self.init('prod', 'a'), 1, 'exists')
+        for words, *args in (('name', 'gateway', '../x'), ('already', 'gateway', 'bank'), ('neither', 'remove', '../prod/teller'),
+                             ('neither', 'remove', 'backup'), ('no login', 'rotate-login', 'nobody'),
+                             ('already', 'application', self.bank, '--name', 'teller'),
+                             ('label', 'application', self.bank, '--beside', 'a/b'),
+                             ('beside', 'application', self.bank, '--name', 'other', '--beside', 'v2'),
+                             ('unit', 'application', self.bank, '--', '--build', '%h $x')):
+            with self.subTest(args):
+                self.assert_refused(self.try_change(*args), 1, words)
+        self.assert_refused(self.deploy('teller', '-oProxyCommand=x'), 1, 'a machine is')
+        self.assertEqual(self.files(), before)
+
+    def test_applications_come_and_go(self):
+        self.make()
+        self.change('application', self.bank, '--name', 'ledger', '--', '--start', 'now')
+        self.change('application', self.bank, '--name', 'ledger')
+        self.assertIn(' --start now\n', (self.site / 'host1/units/fulmar-replica@prod.ledger.service').read_text())
+        self.change('application', self.bank, '--beside', 'v2')
+        self.change('remove', 'bank')
+        self.assertEqual(sorted(os.listdir(self.site / 'host1/programs')), ['bank.v2', 'ledger'])
+        self.assertEqual(self.settings()['sequencer']['applications'], ['bank', 'ledger'])
+        for name in ('bank.v2', 'ledger', 'teller'):
+            self.change('remove', name)
+        self.assertEqual(self.settings()['sequencer']['applications'], [])
+        self.assertEqual([name for name, _ in self.for_members('logins')], ['admin', 'backup'])
+
+    def test_a_secret_changes_in_three_steps_that_are_each_deployed(self):
+        self.make()
+        self.assertEqual(self.deploy('teller', '10.0.0.20').returncode, 0)
+
+        def steps(verb, look):
+            seen = [look()]
+            for _ in range(3):
+                self.change(*verb)
+                self.assertEqual(self.deploy(ssh='false').returncode, 1)
+                self.assert_refused(self.try_change(*verb), 1, 'has not reached all machines')
+                self.assertIn('== teller on 10.0.0.20\n', self.deploy().stdout)
+                seen.append(look())
+            return seen
+
+        keys = steps(['rotate-key'], lambda: [key for key, in self.for_members('members.key')])
+        old, new = keys[1]
+        self.assertEqual(keys, [[old], [old, new], [new, old], [new]])
+        logins = steps(['rotate-login', 'teller'], lambda: (
+            [secret for name, secret in self.for_members('logins') if name == 'teller'],
+            (self.site / 'teller/etc/prod/teller.login').read_text().split()[1]))
+        old, new = logins[1][0]
+        self.assertEqual(logins, [([old], old), ([old, new], old), ([old, new], new), ([new], new)])
+
+
+if __name__ == '__main__':
+    main()
