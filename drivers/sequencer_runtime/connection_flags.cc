@@ -36,16 +36,23 @@ void ConnectionFlags::add_to(Flags& command) {
     }
 }
 
-Status ConnectionFlags::take_from(int& argc, char** argv) {
-    int kept = std::min(argc, 1);
-    bool are_flags_over = false;
-    for (int at = kept; at < argc; ++at) {
+Result<std::vector<std::string>> ConnectionFlags::take_from(int argc, char** argv) {
+    std::vector<std::string> others;
+    for (int at = 1; at < argc; ++at) {
         const std::string_view word = argv[at];
         const std::string_view name = word.substr(0, word.find('='));
-        are_flags_over = are_flags_over || word == "--";
         const auto* flag = std::ranges::find(kConnectionFlags, name, &ConnectionFlag::name);
-        if (are_flags_over || flag == kConnectionFlags.end()) {
-            argv[kept++] = argv[at];
+        if (word == "--") {
+            others.insert(others.end(), argv + at + 1, argv + argc);
+            break;
+        }
+        if (word == "--help" && argc == 2) {
+            return fail(ErrorCode::kGeneric,
+                "this gateway finds its cluster by --cluster FILE, by FULMAR_CLUSTER, or in the folder of `fulmar dev`; "
+                "it also takes --members, --dir, --channel and --credentials-file, as a replica does");
+        }
+        if (flag == kConnectionFlags.end()) {
+            others.emplace_back(word);
         } else if (name != word) {
             this->*flag->value = word.substr(name.size() + 1);
         } else if (++at < argc) {
@@ -54,11 +61,7 @@ Status ConnectionFlags::take_from(int& argc, char** argv) {
             return fail(ErrorCode::kGeneric, std::string(name) + " has no value: give one after it");
         }
     }
-    if (kept < argc) {
-        argv[kept] = nullptr;
-    }
-    argc = kept;
-    return Done{};
+    return others;
 }
 
 Status ConnectionFlags::find() {
@@ -74,7 +77,7 @@ Status ConnectionFlags::apply(ClientOptions& driver, SequencerOptions& sequencer
     const ClusterFile named = file.value_or(ClusterFile{});
     sequencer.members = members.value_or(named.members);
     sequencer.channel = channel.value_or(sequencer.channel);
-    driver.dir = dir.value_or(named.driver_dir);
+    driver.dir = dir.value_or(named.driver_dir.empty() ? driver.dir : named.driver_dir);
     if (const std::string login = credentials_file.value_or(named.credentials_file); !login.empty()) {
         FULMAR_TRY(credentials, read_credentials(login));
         sequencer.credentials = std::move(credentials);

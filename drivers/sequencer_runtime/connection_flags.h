@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "drivers/cluster_file/cluster_file.h"
 #include "drivers/flags/flags.h"
@@ -21,8 +22,9 @@ struct ConnectionFlags {
     std::optional<ClusterFile> file{};
 
     void add_to(Flags& command);
-    /// Removes these flags from a command line, and leaves the program's own.  errors: a flag has no value.
-    [[nodiscard]] Status take_from(int& argc, char** argv);
+    /// For a program that parses its own flags. Returns the other words, which all those after `--` are.
+    /// errors: a flag has no value, or `--help` is the only word.
+    [[nodiscard]] Result<std::vector<std::string>> take_from(int argc, char** argv);
 
     /// Looks for the cluster file.  errors: it is faulty, or nothing names the members.
     [[nodiscard]] Status find();

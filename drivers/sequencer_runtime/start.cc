@@ -8,15 +8,15 @@
 #include "drivers/client_runtime/route_search.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
+#include "drivers/memory_map/user_path.h"
 #include "drivers/output/output.h"
 #include "fulmar/route.h"
 
 namespace fulmar::drivers {
 namespace {
 
-/// Repeats `attempt` while it fails with the code `transient`. Returns false once `gives_up` returns true.
-Result<bool> repeat(
-    const std::function<Status()>& attempt, ErrorCode transient, const std::function<bool()>& gives_up) {
+/// Repeats `attempt` while that is worth it. Returns false once `gives_up` returns true.
+Result<bool> repeat(const std::function<Status()>& attempt, const std::function<bool()>& gives_up) {
     constexpr std::chrono::milliseconds kPause(100);
     constexpr int kSilentAttempts = 10;  // for programs that a script starts together
     std::string reported;
@@ -25,7 +25,7 @@ Result<bool> repeat(
         if (done) {
             return true;
         }
-        if (done.error().code != transient) {
+        if (!is_worth_waiting(done.error())) {
             return Unexpected{done.error()};
         }
         if (attempts > kSilentAttempts && done.error().message != reported) {
@@ -39,20 +39,17 @@ Result<bool> repeat(
 
 }  // namespace
 
-Result<std::unique_ptr<Client>> await_start(
-    ClientOptions driver, SequencerOptions& sequencer, const std::function<bool()>& gives_up) {
-    if (driver.dir.empty()) {
-        driver.dir = default_directory();
-    }
+Status probe_driver(const std::string& dir) {
     FileMemoryMap memory_map;
     SystemClock clock;
-    const auto find_driver = [&]() -> Status {
-        ClientOptions probe;
-        probe.dir = driver.dir;
-        FULMAR_TRY_VOID(Client::try_connect(std::move(probe), {&memory_map, &clock}));
-        return Done{};
-    };
-    FULMAR_TRY(has_driver, repeat(find_driver, ErrorCode::kResourceTemporarilyUnavailable, gives_up));
+    FULMAR_TRY(expanded, expand_home(dir.empty() ? default_directory() : dir));
+    FULMAR_TRY_VOID(Client::try_connect({.dir = std::move(expanded)}, {&memory_map, &clock}));
+    return Done{};
+}
+
+Result<std::unique_ptr<Client>> await_start(
+    ClientOptions driver, SequencerOptions& sequencer, const std::function<bool()>& gives_up) {
+    FULMAR_TRY(has_driver, repeat([&] { return probe_driver(driver.dir); }, gives_up));
     if (!has_driver) {
         return std::unique_ptr<Client>();
     }
@@ -64,7 +61,7 @@ Result<std::unique_ptr<Client>> await_start(
         }
         return Done{};
     };
-    FULMAR_TRY(has_route, repeat(find_route, ErrorCode::kUnknownHost, gives_up));
+    FULMAR_TRY(has_route, repeat(find_route, gives_up));
     return has_route ? std::move(client) : nullptr;
 }
 

@@ -5,12 +5,20 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 
 #include "fulmar/client.h"
 #include "fulmar/result.h"
 #include "fulmar/sequencer.h"
 
 namespace fulmar::drivers {
+
+/// Looks whether a driver runs in this directory, without waiting. An empty one stands for the default.
+[[nodiscard]] Status probe_driver(const std::string& dir);
+/// Whether the driver or the members' names may yet come, after this error.
+[[nodiscard]] inline bool is_worth_waiting(const Error& error) {
+    return error.code == ErrorCode::kResourceTemporarilyUnavailable || error.code == ErrorCode::kUnknownHost;
+}
 
 /// Connects to the driver. If `sequencer` has the default channel, this chooses one that reaches the members.
 /// Returns null once `gives_up` returns true.

@@ -7,7 +7,7 @@ test('scenario feed',
     executable('feed_scenario_test', 'end_check_test.cc', 'feed_test.cc', 'visit_test.cc', 'visit_transfer_test.cc',
         dependencies: [sim_world_dep, sequencer_client_dep, sequencer_leader_dep, storage_memory_dep, unit_dep]),
     suite: 'scenario', protocol: 'exitcode', timeout: 120)
-test('scenario eager',
-    executable('eager_scenario_test', 'eager_test.cc', link_with: sim_profiles,
+test('scenario sequencer',
+    executable('sequencer_scenario_test', 'eager_test.cc', 'requester_test.cc', link_with: sim_profiles,
         dependencies: [sim_world_dep, cluster_services_dep, unit_dep]),
     suite: 'scenario', protocol: 'exitcode', timeout: 120)

@@ -22,7 +22,7 @@ class SequencerStage {
     static constexpr int kMembers = 3;
     static constexpr int kClients = kMembers;  ///< the number of their machine
 
-    explicit SequencerStage(Duration sync) {
+    explicit SequencerStage(Duration sync, Duration session_timeout = seconds(10)) {
         for (int i = 0; i <= kMembers; ++i) {
             sim::NodeOptions node{.driver = sim::base_plan(1).driver,
                 .threading = sim::Threading::kShared,
@@ -36,6 +36,7 @@ class SequencerStage {
             .make_services = [] { return std::vector<std::unique_ptr<ClusterService>>(); },
             .sync_most = sync,
             .sync_least = sync};
+        options.member.session_timeout = session_timeout;
         options.member.log_term_length = 256 * 1024;
         options.member.segment_length = 1024 * 1024;
         sequencer::install(options.member, {});

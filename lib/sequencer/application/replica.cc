@@ -136,6 +136,7 @@ void Replica::note_throw(const std::string& what) {
 void Replica::fire_timers(std::uint64_t index, std::int64_t time_ns) {
     const std::int64_t last_ns = time_ns_;
     FULMAR_SIM_ASSERT(time_ns > last_ns, "time advances with each index");
+    const std::uint64_t first_output = outbox_.next();
     timers_.fire(time_ns, [&](std::uint64_t timer, std::int64_t deadline_ns) {
         FULMAR_SIM_ASSERT(deadline_ns <= time_ns, "no timer fires early");
         FULMAR_SIM_ASSERT(
@@ -148,6 +149,7 @@ void Replica::fire_timers(std::uint64_t index, std::int64_t time_ns) {
         mark_->set_timer(timer);
         invoke(Callback::kTimer, index, kEverybody, [&] { application_.on_timer(timer, *this); });
     });
+    outbox_.mark_as_of_timers(first_output);
 }
 
 void Replica::send(SourceId to, std::span<const std::byte> bytes) {

@@ -21,7 +21,7 @@ std::optional<BatchSender::Outgoing> BatchSender::next(bool is_last_call) {
     FULMAR_SIM_ASSERT(
         next_.length <= length_max_ || next_.count == 1, "only a single message exceeds a frame");
     FULMAR_SIM_ASSERT(is_sound(outbox_.messages(next_), next_.count), "the leader can read the batch");
-    return Outgoing{next_.first, next_.cause, next_.count, outbox_.messages(next_)};
+    return Outgoing{next_.first, next_.cause, next_.count, outbox_.messages(next_), next_.is_of_timers};
 }
 
 void BatchSender::on_sent(Instant now) {

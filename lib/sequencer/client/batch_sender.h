@@ -25,6 +25,7 @@ class BatchSender {
         std::uint64_t cause = 0;
         std::uint16_t count = 0;
         std::span<const std::byte> messages{};
+        bool is_of_timers = false;
     };
 
     /// outbox: its owner releases the messages that the order has.

@@ -26,6 +26,13 @@ namespace fulmar::sequencer {
     return {EndReason::kHalted, "an operator has halted '" + name + "'; open it again when it may write"};
 }
 
+/// The cluster has lost a part of its order, perhaps with messages that it had acknowledged.
+[[nodiscard]] inline Ending cut_off(const std::string& name) {
+    return {EndReason::kOtherHistory,
+        "the cluster was recovered, restored or replaced while '" + name +
+            "' ran, so even answered requests may be undone; find out what is left, and open it again"};
+}
+
 /// The media driver is gone, or the program has closed its client.
 [[nodiscard]] inline Ending without_driver(const Client& client) {
     if (auto why = client.terminal_error()) {

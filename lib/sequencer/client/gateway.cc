@@ -15,7 +15,8 @@ namespace fulmar {
 using sequencer::Ending;
 using sequencer::SourceWriter;
 
-Gateway::Core::Core(Client& client, GatewayOptions options)
+Gateway::Core::Core(
+    Client& client, GatewayOptions options, const SourceWriter::Terms& terms, OnOpening on_opening)
     : client_(client),
       options_(std::move(options)),
       writer_(client,
@@ -24,11 +25,13 @@ Gateway::Core::Core(Client& client, GatewayOptions options)
               .replica = "",
               .waits_for_cluster = options_.waits_for_cluster,
               .needs_confirmation = true,
-              .application = options_.application},
+              .application = options_.application,
+              .terms = terms},
           outbox_),
       visitor_(client, {.members = options_.sequencer.members,
                            .channel = options_.sequencer.channel,
-                           .credentials = options_.sequencer.credentials}) {
+                           .credentials = options_.sequencer.credentials}),
+      on_opening_(std::move(on_opening)) {
     writer_.follow_members(visitor_.known());
 }
 
@@ -39,6 +42,9 @@ bool Gateway::Core::begin(Instant now) {
     }
     if (!start_) {
         const SourceWriter::Opening& opening = *writer_.opening();
+        if (on_opening_ && !on_opening_(opening) && options_.from != 0) {
+            options_.from = opening.index;
+        }
         start_.emplace(visitor_, options_, opening);
         previous_ = {opening.previous, opening.previous_index};
         counters_.emplace(client_, options_.name);

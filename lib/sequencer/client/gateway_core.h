@@ -21,7 +21,11 @@ namespace fulmar {
 
 class Gateway::Core {
   public:
-    Core(Client& client, GatewayOptions options);
+    /// Hears of the leader's answer. If it returns false, nothing is replayed, whatever the options say.
+    using OnOpening = std::function<bool(const sequencer::SourceWriter::Opening&)>;
+
+    Core(Client& client, GatewayOptions options, const sequencer::SourceWriter::Terms& terms = {},
+        OnOpening on_opening = {});
     [[nodiscard]] Client& client() const { return client_; }
 
     /// Waits until begin() succeeds, for at most connect_timeout.
@@ -38,6 +42,10 @@ class Gateway::Core {
     int poll(Instant now, const Handler& handler);
     [[nodiscard]] Instant next_due(Instant now) const;
 
+    void end(const sequencer::Ending& ending) { writer_.end(ending); }
+
+    /// In the handler: whether a timer has written its message.
+    [[nodiscard]] bool is_of_timer() const { return feed_->inbox().is_of_timer(); }
     [[nodiscard]] const Previous& previous() const { return previous_; }
     [[nodiscard]] const std::optional<Survived>& survived() const { return start_->survived(); }
     [[nodiscard]] Bookmark bookmark() const { return feed_->bookmark(); }
@@ -56,7 +64,7 @@ class Gateway::Core {
     [[gnu::noinline]] void show(Instant now);
 
     Client& client_;
-    const GatewayOptions options_;
+    GatewayOptions options_;
     sequencer::Outbox outbox_;
     std::size_t unsent_bytes_ = 0;  ///< added since the writer last sent
     std::uint64_t first_unflushed_ = 1;
@@ -69,6 +77,7 @@ class Gateway::Core {
     Previous previous_;
     sequencer::GatewaySigns signs_{client_, options_.name};
     Instant show_at_{};
+    OnOpening on_opening_;
 };
 
 }  // namespace fulmar

@@ -21,6 +21,7 @@ int Inbox::take(std::span<const std::byte> message, const Gateway::Handler& hand
     // Every event has its index at the same offset.
     index_ = base::load_le<std::uint64_t>(
         message.data(), sbe::header_length<Batch> + sbe::offset_of<Batch, "index">);
+    is_of_timer_ = (header->version & kOfTimers) != 0;
     const int delivered = dispatch(header->template_id, message, handler);
     handled_ = std::max(handled_, index_);
     return delivered;
@@ -84,7 +85,7 @@ int Inbox::on(
     each_message(batch, messages, [&](Sequenced& message) {
         if (delivers(message, is_own)) {
             handled_ = message.index;
-            message.answers = message.cause == 0 ? 0 : own_.find(message.cause);
+            message.answers = message.cause == 0 || is_of_timer_ ? 0 : own_.find(message.cause);
             try {
                 handler(message);
             } catch (...) {

@@ -53,6 +53,8 @@ class Inbox {
     /// The owner's last message that was refused because of an application, and why.
     [[nodiscard]] std::uint64_t refused() const { return refused_; }
     [[nodiscard]] const std::string& why_refused() const { return why_refused_; }
+    /// In the handler: whether a timer has written its message.
+    [[nodiscard]] bool is_of_timer() const { return is_of_timer_; }
     /// The last index that was processed.
     [[nodiscard]] std::uint64_t index() const { return index_; }
     [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
@@ -85,6 +87,7 @@ class Inbox {
     std::uint64_t from_;
     std::uint64_t handled_;
     std::uint16_t interrupted_at_ = 0;  ///< how many messages of an event were handled when the handler threw
+    bool is_of_timer_ = false;
     OwnMessages own_;
     std::uint64_t sequenced_ = 0;
     std::uint64_t index_ = 0;

@@ -51,6 +51,7 @@ struct SourceWriter::Receiver {
     void operator()(const sbe::Decoder<Recipient>& recipient) const {
         if (recipient.get<"clusterSessionId">() == writer->session_->id() && !writer->opening_) {
             writer->recipient_ = recipient.get<"application">();
+            writer->may_reopen_ = recipient.get<"mayReopen">() != 0;
         }
     }
     void operator()(const sbe::Decoder<OpenRefusal>& refusal) const {
@@ -203,9 +204,15 @@ void SourceWriter::send_open() {
     opening.data<"replica">(replica_or_step());
     std::array<std::byte, sbe::encoded_length<OpenFor> + kNameMax> tail;
     sbe::Encoder<OpenFor> wish(tail);
+    wish.set<"needsFreeName">(static_cast<std::uint8_t>(options_.terms.needs_free_name));
+    if (const auto& after = options_.terms.after) {
+        wish.set<"afterEpoch">(after->epoch)
+            .set<"historyHigh">(after->history.high)
+            .set<"historyLow">(after->history.low);
+    }
     wish.data<"application">(options_.application);
     const std::array<std::span<const std::byte>, 2> pieces{*opening.finish(), *wish.finish()};
-    const bool asks_for_recipient = !opening_ && !options_.application.empty();
+    const bool asks_for_recipient = !opening_ && needs_recipient();
     if (session_->offer_as_is(std::span(pieces).first(asks_for_recipient ? 2 : 1)).is_ok()) {
         resend_at_ = now_ + kOpenResendInterval;
         unanswered_ += sender_ ? 0 : 1;
@@ -233,6 +240,10 @@ void SourceWriter::on_denial(DenialCause cause) {
         case DenialCause::kFenced: return end(fenced(options_.name));
         case DenialCause::kHalted: return end(halted(options_.name));
         case DenialCause::kGone: return end(given_up(options_.name));
+        case DenialCause::kOtherHistory: return end(cut_off(options_.name));
+        case DenialCause::kTooEarly:
+            refusal_reason_ = options_.terms.needs_recipient ? EndReason::kTimedOut : EndReason::kRefused;
+            break;
         case DenialCause::kNameTaken: refusal_reason_ = EndReason::kNameTaken; break;
     }
 }
@@ -254,10 +265,11 @@ void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
             "the order no longer has the opening of '" + options_.name +
                 "': the cluster was recovered, restored or replaced; start this process again"});
     }
-    if (recipient_ == kEverybody && !options_.application.empty()) {
+    if (recipient_ == kEverybody && needs_recipient()) {
         return end({EndReason::kRefused,
-            "'" + options_.name + "' cannot write to '" + options_.application +
-                "' alone, because the leader is of an older version: upgrade the members, or name no application"});
+            "'" + options_.name +
+                "' cannot write to one application alone, because the leader is of an older version: upgrade the members" +
+                (options_.terms.needs_recipient ? "" : ", or name no application")});
     }
     const std::uint32_t epoch = answer.get<"epoch">();
     if (opening_ && options_.kind == SourceKind::kGateway && opening_->epoch != epoch) {
@@ -270,7 +282,7 @@ void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
     if (!opening_) {
         opening_ = Opening{answer.get<"source">(), epoch, sequence, answer.get<"previous">(),
             answer.get<"previousIndex">(), answer.get<"index">(), answer.get<"position">(), history_,
-            answer_term_};
+            answer_term_, recipient_, may_reopen_};
     }
     if (max_length_ == 0) {
         max_length_ = session_->message_length() - length_in_batch(0) - kBatchHeader;
@@ -348,6 +360,9 @@ int SourceWriter::send(bool is_last_call, Uncommitted read) {
             .set<"source">(opening_->id)
             .set<"count">(batch->count)
             .set<"epoch">(opening_->epoch);
+        if (batch->is_of_timers) [[unlikely]] {
+            mark_as_of_timers(head);
+        }
         if (read.term != 0) [[unlikely]] {
             // The longest messages leave no room for the prefix. Each is a batch of its own, and waits.
             if (batch->count > 1 || batch->messages.size() + kEagerPrefix <= length_in_batch(max_length_)) {

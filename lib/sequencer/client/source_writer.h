@@ -29,18 +29,6 @@ namespace fulmar::sequencer {
 
 class SourceWriter final : private cluster_client::Companion {
   public:
-    struct Options {
-        SequencerOptions sequencer;
-        std::string name;
-        SourceKind kind = SourceKind::kGateway;
-        std::string replica;  ///< the replica's name, if the source is a group
-        /// If true, a connect that times out is reported and retried.
-        bool waits_for_cluster = false;
-        /// A gateway's opening stays on trial until confirm(), as schema.h describes.
-        bool needs_confirmation = false;
-        std::string application{};  ///< the only recipient of a gateway's messages, if there is one
-        bool is_eager = false;      ///< Its batches leave room for an EagerBatch.
-    };
     /// The leader's answer to the first open request.
     struct Opening {
         SourceId id = 0;
@@ -52,6 +40,28 @@ class SourceWriter final : private cluster_client::Companion {
         std::int64_t position = 0;     ///< the log position before the opening
         cluster::HistoryId history{};  ///< Only a gateway is told, and only from Level::kHistory on.
         std::int64_t term = 0;         ///< Only a gateway is told, and not by a leader of an older version.
+        SourceId recipient = kEverybody;
+        bool may_reopen = false;  ///< Every possible leader knows Terms::after.
+    };
+    /// What a requester's gateway asks of its opening (OpenFor).
+    struct Terms {
+        bool needs_recipient;          ///< Without Options::application it is the cluster's only one.
+        bool needs_free_name;          ///< It fences nobody.
+        std::optional<Opening> after;  ///< It opens only if nobody has followed this opening.
+        std::uint64_t open_id;         ///< of an attempt that was not answered, or 0
+    };
+    struct Options {
+        SequencerOptions sequencer;
+        std::string name;
+        SourceKind kind = SourceKind::kGateway;
+        std::string replica;  ///< the replica's name, if the source is a group
+        /// If true, a connect that times out is reported and retried.
+        bool waits_for_cluster = false;
+        /// A gateway's opening stays on trial until confirm(), as schema.h describes.
+        bool needs_confirmation = false;
+        std::string application{};  ///< the only recipient of a gateway's messages, if there is one
+        bool is_eager = false;      ///< Its batches leave room for an EagerBatch.
+        Terms terms{};
     };
 
     /// An eager replica has read uncommitted entries of this term. Only its leader may take the answers.
@@ -131,6 +141,9 @@ class SourceWriter final : private cluster_client::Companion {
         return options_.kind == SourceKind::kGroup && now_ < catch_up_deadline_ &&
                (!catch_up_to_ || outbox_.first() <= *catch_up_to_);
     }
+    [[nodiscard]] bool needs_recipient() const {
+        return options_.terms.needs_recipient || !options_.application.empty();
+    }
     void on_answer(const sbe::Decoder<OpenAnswer>& answer);
     void on_progress(const sbe::Decoder<Progress>& progress);
     void on_denial(DenialCause cause);
@@ -154,8 +167,9 @@ class SourceWriter final : private cluster_client::Companion {
     std::unique_ptr<cluster_client::Connector> connector_;
     std::unique_ptr<cluster_client::Session> session_;
     std::shared_ptr<cluster_client::KnownMembers> known_;
-    std::uint64_t open_id_ = 0;
-    SourceId recipient_ = kEverybody;
+    std::uint64_t open_id_ = options_.terms.open_id;
+    SourceId recipient_ = options_.terms.after ? options_.terms.after->recipient : kEverybody;
+    bool may_reopen_ = options_.terms.after.has_value();
     Instant resend_at_{};
     /// The open requests that this leader has not answered, without confirmations. They are counted because
     /// all answers look alike.

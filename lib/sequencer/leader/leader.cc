@@ -154,13 +154,22 @@ ControlledAction Leader::on_opening(std::span<const std::byte> message) {
                 "the order already has 65,535 names, which is its limit: use a name that it has"});
         return refuse();
     }
-    if (const auto denial = source ? openings_.judge(*opening, *source, session->principal) : std::nullopt) {
+    const auto tail = message.subspan(opening->encoded_length());
+    auto denial = source ? openings_.judge(*opening, *source, session->principal) : std::nullopt;
+    if (const auto terms = sbe::Decoder<OpenFor>::decode(tail); terms && !denial) {
+        denial = Openings::judge_terms(*terms, opening->get<"openId">(), source,
+            history_ != nullptr ? history_->id() : cluster::HistoryId{});
+    }
+    if (denial) {
         deny(session->id, opening->get<"openId">(), *denial);
         return refuse();
     }
-    if (const Status admitted = admit_application(*opening, message.subspan(opening->encoded_length()));
-        !admitted) {
-        refuse_opening(session->id, opening->get<"openId">(), admitted.error().message);
+    if (const Status admitted = admit_application(*opening, tail); !admitted) {
+        if (admitted.error().code == ErrorCode::kResourceTemporarilyUnavailable) {
+            deny(session->id, opening->get<"openId">(), {DenialCause::kTooEarly, admitted.error().message});
+        } else {
+            refuse_opening(session->id, opening->get<"openId">(), admitted.error().message);
+        }
         return refuse();
     }
     std::array<std::byte, kStampEnd> head;

@@ -223,6 +223,9 @@ class Leader {
     /// Checks a replica's application, or the one that a gateway names in `tail`. The gateway is told its id.
     [[nodiscard]] Status admit_application(
         const sbe::Decoder<Opened>& opening, std::span<const std::byte> tail);
+    /// An empty name stands for the only application.
+    /// errors: kResourceTemporarilyUnavailable while the cluster has none at all.
+    [[nodiscard]] Result<SourceId> find_recipient(std::string_view name) const;
     [[nodiscard]] ControlledAction on_recipient(std::span<const std::byte> message);
     [[nodiscard]] bool is_retired(const SourceState& source) const;
     [[nodiscard]] std::string why_away(const SourceState& application) const;

@@ -40,24 +40,47 @@ bool Leader::is_only_eager(const SourceState& source) const {
     return eager_replicas(source) > 0 && std::ranges::none_of(source.writers, could_serve);
 }
 
+Result<SourceId> Leader::find_recipient(std::string_view name) const {
+    const auto is_application = [this](const SourceState& each) {
+        return each.kind == SourceKind::kGroup && !is_retired(each);
+    };
+    if (const SourceState* named = applied_.find(name); named != nullptr && is_application(*named)) {
+        return named->id;
+    }
+    std::vector<SourceId> all;
+    std::string names;
+    for (const SourceState& each : applied_.sources()) {
+        if (is_application(each)) {
+            all.push_back(each.id);
+            names += (names.empty() ? "" : ", ") + each.name;
+        }
+    }
+    if (name.empty() && all.size() == 1) {
+        return all.front();
+    }
+    const std::string which = name.empty() ? "" : " '" + std::string(name.substr(0, kNameMax)) + "'";
+    const std::string choice = names.substr(0, kNameMax) + (names.size() > kNameMax ? " ..." : "");
+    return fail(all.empty() ? ErrorCode::kResourceTemporarilyUnavailable : ErrorCode::kGeneric,
+        base::printable(name.empty() && !all.empty()
+                            ? "the cluster has several applications: name one of " + choice
+                            : "the cluster has no application" + which + ": start a replica of it first" +
+                                  (all.empty() ? "" : ", or name one of " + choice)));
+}
+
 Status Leader::admit_application(const sbe::Decoder<Opened>& opening, std::span<const std::byte> tail) {
     if (opening.get<"kind">() == SourceKind::kGroup) {
         return check_listed(opening.data<"name">());
     }
     const auto wish = sbe::Decoder<OpenFor>::decode(tail);
-    if (!wish) {
+    if (!wish || wish->get<"afterEpoch">() != 0) {
         return Done{};
     }
-    const std::string_view name = wish->data<"application">();
-    const SourceState* application = applied_.find(name);
-    if (application == nullptr || application->kind != SourceKind::kGroup || is_retired(*application)) {
-        return fail(ErrorCode::kGeneric,
-            "the cluster has no application '" + base::printable(name.substr(0, kNameMax)) +
-                "': start a replica of it first, or take a name from `fulmar sequencer status`");
-    }
+    FULMAR_TRY(application, find_recipient(wish->data<"application">()));
+    const bool may_reopen = history_ != nullptr && history_->level >= cluster::Level::kRepair;
     const cluster::SessionId session = opening.get<"clusterSessionId">();
     sessions_.post<Recipient>(session, [&](auto& message) {
-        message.template set<"clusterSessionId">(session).template set<"application">(application->id);
+        message.template set<"clusterSessionId">(session).template set<"application">(application);
+        message.template set<"mayReopen">(static_cast<std::uint8_t>(may_reopen));
     });
     return Done{};
 }

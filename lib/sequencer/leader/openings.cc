@@ -5,6 +5,18 @@
 #include "base/assert.h"
 
 namespace fulmar::sequencer {
+namespace {
+
+WriterDenial halted_writer() {
+    return {DenialCause::kHalted, "an operator has halted it; open it again when it may write"};
+}
+
+WriterDenial fenced_writer() {
+    return {DenialCause::kFenced,
+        "another gateway has opened it and has replaced this one; give them different names if both should run"};
+}
+
+}  // namespace
 
 std::optional<WriterDenial> Openings::judge(const sbe::Decoder<Opened>& opening, const SourceState& source,
     std::span<const std::byte> principal) const {
@@ -13,13 +25,10 @@ std::optional<WriterDenial> Openings::judge(const sbe::Decoder<Opened>& opening,
     const std::string_view replica = opening.data<"replica">();
     // A gateway that still waits for its answer does not read the feed, so it learns these two facts here.
     if (source.is_fenced(open_id) && source.is_halted) {
-        return WriterDenial{
-            DenialCause::kHalted, "an operator has halted it; open it again when it may write"};
+        return halted_writer();
     }
     if (source.is_fenced(open_id)) {
-        return WriterDenial{DenialCause::kFenced,
-            "another gateway has opened it and has replaced this one; give them different names if both "
-            "should run"};
+        return fenced_writer();
     }
     // Without authentication all clients are alike.
     if (options_.authenticator != nullptr && !source.may_open(principal)) {
@@ -44,6 +53,31 @@ std::optional<WriterDenial> Openings::judge(const sbe::Decoder<Opened>& opening,
             DenialCause::kGone, "the log already says that this gateway is gone; open it again"};
     }
     return std::nullopt;
+}
+
+std::optional<WriterDenial> Openings::judge_terms(const sbe::Decoder<OpenFor>& terms, std::uint64_t open_id,
+    const SourceState* source, cluster::HistoryId history) {
+    if (source != nullptr && source->has_writer(open_id)) {
+        return std::nullopt;  // It is a repetition.
+    }
+    if (terms.get<"needsFreeName">() != 0 && source != nullptr && source->is_connected()) {
+        return WriterDenial{
+            DenialCause::kNameTaken, "all names that it may take are in use: try again later"};
+    }
+    const std::uint32_t epoch = terms.get<"afterEpoch">();
+    if (epoch == 0) {
+        return std::nullopt;
+    }
+    if (source == nullptr || source->epoch < epoch ||
+        history != cluster::HistoryId{terms.get<"historyHigh">(), terms.get<"historyLow">()}) {
+        return WriterDenial{DenialCause::kOtherHistory, "the cluster was recovered, restored or replaced"};
+    }
+    if (source->is_halted) {
+        return halted_writer();
+    }
+    // An opening that came to nothing is no successor. It may even be this gateway's own.
+    const bool is_stillborn = source->epoch == epoch + 1 && source->is_on_trial() && source->is_gone;
+    return source->epoch == epoch || is_stillborn ? std::nullopt : std::optional(fenced_writer());
 }
 
 const Writer* Openings::replace(const sbe::Decoder<Opened>& opening, const SourceState& source) {

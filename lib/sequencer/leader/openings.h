@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 
+#include "cluster/history.h"
 #include "cluster_member/options.h"
 #include "fulmar/sbe/decoder.h"
 #include "sequencer/order/order_state.h"
@@ -34,6 +35,9 @@ class Openings {
     /// principal: the identity that the opening's session has logged in with.
     [[nodiscard]] std::optional<WriterDenial> judge(const sbe::Decoder<Opened>& opening,
         const SourceState& source, std::span<const std::byte> principal) const;
+    /// The same for the terms that follow an opening. `source` is null for a new name.
+    [[nodiscard]] static std::optional<WriterDenial> judge_terms(const sbe::Decoder<OpenFor>& terms,
+        std::uint64_t open_id, const SourceState* source, cluster::HistoryId history);
     /// The opening was appended. Returns the replica that loses its name by it, or null.
     [[nodiscard]] const Writer* replace(const sbe::Decoder<Opened>& opening, const SourceState& source);
     [[nodiscard]] static WriterDenial replaced(std::string_view replica);

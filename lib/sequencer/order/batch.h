@@ -34,6 +34,14 @@ static_assert(sbe::offset_of<BatchRequest, "source"> == sbe::offset_of<Batch, "s
 static_assert(sbe::offset_of<BatchRequest, "count"> == sbe::offset_of<Batch, "count">);
 static_assert(sbe::offset_of<BatchRequest, "epoch"> == sbe::offset_of<Batch, "epoch">);
 
+/// This bit of the version in a batch's header says that timers have written its messages. Their cause is
+/// then only the index at which they were due. Earlier builds pass it on and ignore it (lib/decisions/0100).
+inline constexpr std::uint16_t kOfTimers = 0x8000;
+inline void mark_as_of_timers(std::span<std::byte> batch) {
+    base::store_le(batch.data(), sbe::offset_of<SequencerSchema::Header, "version">,
+        static_cast<std::uint16_t>(SequencerSchema::kVersion | kOfTimers));
+}
+
 /// The room that a message of this length takes in a batch.  units: bytes
 [[nodiscard]] constexpr std::size_t length_in_batch(std::size_t length) {
     return base::align_up(kMessageHeader + length, kMessageAlignment);

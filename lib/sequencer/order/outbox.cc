@@ -44,6 +44,12 @@ std::uint64_t Outbox::add(std::span<const std::byte> bytes, SourceId to, std::ui
     return number;
 }
 
+void Outbox::mark_as_of_timers(std::uint64_t first) {
+    for (std::uint64_t number = std::max(first, first_); number < next_; ++number) {
+        entries_[number & mask_].cause |= kTimerBit;
+    }
+}
+
 bool Outbox::fill(Run& run, std::size_t length_max) {
     std::uint64_t number = run.first + run.count;
     if (number >= next_) {
@@ -68,7 +74,8 @@ bool Outbox::fill(Run& run, std::size_t length_max) {
         run_end = next_end;
     }
     FULMAR_SIM_ASSERT(number > run.first, "a run takes at least one message");
-    run = {run.first, cause, static_cast<std::uint16_t>(number - run.first), run_end - begin};
+    run = {run.first, cause & ~kTimerBit, static_cast<std::uint16_t>(number - run.first), run_end - begin,
+        cause >= kTimerBit};
     return number < next_;
 }
 
@@ -87,7 +94,7 @@ bool Outbox::equals(const Run& run, std::span<const std::byte> batch) const {
         // Our header's cause is relative to the batch that this replica formed, which may have other bounds.
         const auto head = base::load_le<std::uint64_t>(batch.data(), 0);
         if ((head ^ base::load_le<std::uint64_t>(place, 0)) << (64 - kCauseShift) != 0 ||
-            own.cause != (run.cause == 0 ? 0 : run.cause + (head >> kCauseShift)) ||
+            (own.cause & ~kTimerBit) != (run.cause == 0 ? 0 : run.cause + (head >> kCauseShift)) ||
             std::memcmp(place + kMessageHeader, batch.data() + kMessageHeader, length - kMessageHeader) !=
                 0) {
             return false;
@@ -122,7 +129,7 @@ void Outbox::renumber(std::uint64_t last) {
     restart(last);
     for (std::uint64_t number = before.first_; number < before.next_; ++number) {
         const Message message = before.at(number);
-        add(message.bytes, message.to, message.cause);
+        add(message.bytes, message.to, before.entry(number).cause);
     }
 }
 

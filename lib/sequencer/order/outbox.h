@@ -29,10 +29,13 @@ class Outbox {
         std::uint64_t cause = 0;  ///< the first message's cause, which is the lowest
         std::uint16_t count = 0;
         std::size_t length = 0;  ///< with headers and padding.  units: bytes
+        bool is_of_timers = false;
     };
 
     /// Returns the message's sequence number. The first one after restart(n) is n + 1.
     std::uint64_t add(std::span<const std::byte> bytes, SourceId to, std::uint64_t cause);
+    /// Timers have written the messages from this number on. They share a run with no others.
+    void mark_as_of_timers(std::uint64_t first);
     /// The oldest sequence number that is kept, and the next one to be assigned. They are equal when the
     /// outbox is empty.
     [[nodiscard]] std::uint64_t first() const { return first_; }
@@ -81,6 +84,10 @@ class Outbox {
     /// The bit offset of the recipient in a message's header (batch.h).
     static constexpr int kToShift = 32;
 
+    /// This bit of an entry's cause marks a timer's message. It puts that cause out of the reach of all
+    /// others.
+    static constexpr std::uint64_t kTimerBit = std::uint64_t{1} << 63;
+
     /// Running totals over all messages up to some point.
     struct Total {
         std::size_t bytes = 0;
@@ -95,7 +102,7 @@ class Outbox {
     [[nodiscard]] Message message_of(const Entry& found) const {
         const auto head = base::load_le<std::uint64_t>(buffer_.data(), found.at);
         return {{buffer_.data() + found.at + kMessageHeader, head & kMessageLengthMax},
-            static_cast<SourceId>(head >> kToShift), found.cause};
+            static_cast<SourceId>(head >> kToShift), found.cause & ~kTimerBit};
     }
     void sum_until(std::uint64_t number) const;
     void grow_entries();

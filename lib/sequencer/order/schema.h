@@ -241,12 +241,21 @@ struct ActsAs : sbe::Message<SequencerSchema, "ActsAs", 27, SessionField, Source
                     sbe::Field<"position", 7, std::int64_t>, sbe::Field<"version", 8, std::uint32_t>> {};
 
 /// It follows the first Opened of a gateway for one application, in the same message. No leader logs it.
-struct OpenFor : sbe::Message<SequencerSchema, "OpenFor", 28, sbe::Data<"application", 1, sbe::VarAscii>> {};
+/// application: empty stands for the only one.
+/// needsFreeName: the leader denies the opening if the name's gateway is connected.
+/// afterEpoch: unless it is 0, the leader denies the opening if another gateway has followed that epoch, or
+/// if the history is not the one named. The gateway knows its recipient already.
+struct OpenFor
+    : sbe::Message<SequencerSchema, "OpenFor", 28, sbe::Field<"historyHigh", 2, std::uint64_t>,
+          sbe::Field<"historyLow", 3, std::uint64_t>, sbe::Field<"afterEpoch", 4, std::uint32_t>,
+          sbe::Field<"needsFreeName", 5, std::uint8_t>, sbe::Data<"application", 1, sbe::VarAscii>> {};
 
 /// The source id to which a gateway addresses its messages. The leader answers an OpenFor with it, before the
 /// OpenAnswer and without a source. An idle gateway repeats it to the leader, only for display.
-struct Recipient : sbe::Message<SequencerSchema, "Recipient", 29, SessionField, SourceField,
-                       sbe::Field<"application", 7, std::uint16_t>> {};
+/// mayReopen: the cluster is at Level::kRepair, so every leader knows `afterEpoch`.
+struct Recipient
+    : sbe::Message<SequencerSchema, "Recipient", 29, SessionField, SourceField,
+          sbe::Field<"application", 7, std::uint16_t>, sbe::Field<"mayReopen", 8, std::uint8_t>> {};
 /// A replica that knows Level::kRepair sends this longer form, which earlier leaders read as an ActsAs.
 struct ActsAsWithRepairs
     : sbe::Message<SequencerSchema, "ActsAsWithRepairs", ActsAs::kId, SessionField, SourceField,
@@ -278,15 +287,19 @@ struct OpenHistory : sbe::Message<SequencerSchema, "OpenHistory", 45, SessionFie
                          sbe::Field<"historyLow", 9, std::uint64_t>, sbe::Field<"term", 10, std::int64_t>> {};
 
 enum class DenialCause : std::uint8_t {
-    kFenced = 0,     ///< A newer gateway has opened the name.
-    kHalted = 1,     ///< An operator has halted this gateway.
-    kGone = 2,       ///< The log says that this gateway is gone.
-    kNameTaken = 3,  ///< Somebody else has the name, or there is no room for another name.
+    kFenced = 0,        ///< A newer gateway has opened the name.
+    kHalted = 1,        ///< An operator has halted this gateway.
+    kGone = 2,          ///< The log says that this gateway is gone.
+    kNameTaken = 3,     ///< Somebody else has the name, or there is no room for another name.
+    kOtherHistory = 4,  ///< The epoch that an OpenFor names is of another history.
+    kTooEarly = 5,      ///< An OpenFor has come before the cluster's first application.
 };
 struct DenialCauseType
     : sbe::Enum<"DenialCause", DenialCause, sbe::Value<"FENCED", DenialCause::kFenced>,
           sbe::Value<"HALTED", DenialCause::kHalted>, sbe::Value<"GONE", DenialCause::kGone>,
-          sbe::Value<"NAME_TAKEN", DenialCause::kNameTaken>> {};
+          sbe::Value<"NAME_TAKEN", DenialCause::kNameTaken>,
+          sbe::Value<"OTHER_HISTORY", DenialCause::kOtherHistory>,
+          sbe::Value<"TOO_EARLY", DenialCause::kTooEarly>> {};
 
 /// Precedes an OpenRefusal, and gives its reason in a form that programs can test.
 struct Denial : sbe::Message<SequencerSchema, "Denial", 44, SessionField,

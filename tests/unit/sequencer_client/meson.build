@@ -7,5 +7,5 @@ unit_groups += {
             'snapshot_choice_test.cc', 'snapshot_download_test.cc', 'snapshot_folder_test.cc', 'source_writer_test.cc'),
         'deps': sequencer_client_test_deps,
     },
-    'sequencer_client steady': {'files': files('steady_state_test.cc'), 'deps': sequencer_client_test_deps},
+    'sequencer_client steady': {'files': files('open_requests_test.cc', 'steady_state_test.cc'), 'deps': sequencer_client_test_deps},
 }

@@ -1,0 +1,208 @@
+// A Requester on this machine: it connects to the media driver, also after that has restarted, and sleeps.
+#include "fulmar/requester.h"
+
+#include <algorithm>
+#include <unistd.h>
+#include <utility>
+
+#include "client/inherited.h"
+#include "drivers/client_runtime/route_search.h"
+#include "drivers/memory_map/system_clock.h"
+#include "drivers/sequencer_runtime/connection_flags.h"
+#include "drivers/sequencer_runtime/start.h"
+#include "fulmar/waiter.h"
+#include "sequencer/client/lasting_gateway.h"
+
+namespace fulmar {
+
+class Requester::Core {
+  public:
+    explicit Core(RequesterOptions options)
+        : driver_(options.driver),
+          sequencer_(options.sequencer),
+          gateway_(std::move(options),
+              static_cast<std::uint64_t>(now().ns) * static_cast<std::uint64_t>(::getpid())) {
+        driver_.own_thread = true;  // It keeps the client alive between two calls.
+    }
+
+    [[nodiscard]] Client& client() const { return *client_; }
+    [[nodiscard]] bool has_client() const { return client_ != nullptr; }
+    [[nodiscard]] const sequencer::LastingGateway& gateway() const { return gateway_; }
+
+    Status await_opening(const std::function<bool()>& gives_up) {
+        const Instant deadline = after(sequencer_.connect_timeout);
+        while (!gateway_.has_opened()) {
+            (void)poll(earlier(deadline, now() + kDriverLook), [this](int) { return gateway_.has_opened(); });
+            if (gateway_.error()) {
+                return Unexpected{*gateway_.error()};
+            }
+            if (driver_failure_ && (now() >= deadline || !drivers::is_worth_waiting(*driver_failure_))) {
+                return Unexpected{*driver_failure_};
+            }
+            if (gives_up && gives_up()) {
+                return fail(ErrorCode::kGeneric, "interrupted before the gateway had opened");
+            }
+            if (!gateway_.has_opened() && now() >= deadline) {
+                return fail(ErrorCode::kGeneric, gateway_.why_closed());
+            }
+        }
+        return Done{};
+    }
+
+    Status request(std::span<const std::byte> bytes, Duration timeout, Callback callback) {
+        return gateway_.request(bytes, after(timeout), std::move(callback));
+    }
+
+    const Answer& call(std::span<const std::byte> bytes, Duration timeout) {
+        // A call that an exception has left may end during a later one.
+        const auto keep = [this, number = is_polling_ ? 0 : ++calls_](const Answer& answer) {
+            if (number == calls_) {
+                result_ = answer;
+                calls_ended_ = number;
+            }
+        };
+        const Status taken =
+            is_polling_ ? fail(ErrorCode::kGeneric, "a callback cannot wait in call(): use request()")
+                        : request(bytes, timeout, keep);
+        if (!taken) {
+            const auto why = std::as_bytes(std::span(taken.error().message));
+            refusal_.bytes.assign(why.begin(), why.end());
+            return refusal_;
+        }
+        (void)poll(Instant::never(), [this](int) { return calls_ended_ == calls_; });
+        return result_;
+    }
+
+    int poll(Duration wait) {
+        return poll(after(wait), [](int work) { return work > 0; });
+    }
+
+    std::vector<std::string> arguments;
+
+  private:
+    static constexpr Duration kDriverLook = milliseconds(50);
+
+    [[nodiscard]] Instant now() { return clock_.now(); }
+    [[nodiscard]] Instant after(Duration length) {
+        const Instant begin = now();
+        return begin + std::clamp(length, Duration{}, seconds(INT32_MAX));
+    }
+
+    /// Polls until is_done(work), the deadline, or the requester's end. Returns the work done.
+    template <class IsDone>
+    int poll(Instant deadline, IsDone&& is_done) {
+        if (is_polling_) {
+            return 0;
+        }
+        for (int work = 0;;) {
+            const Instant begin = now();
+            const int done = poll_once(begin);
+            work += done;
+            if (is_done(work) || begin >= deadline || gateway_.error()) {
+                waiter_.idle(1);
+                return work;
+            }
+            waiter_.idle(done, earlier(deadline, gateway_.next_due(begin)));
+        }
+    }
+
+    int poll_once(Instant now) {
+        if (!gateway_.has_client() && now >= look_at_) {
+            look_at_ = now + kDriverLook;
+            const Status connected = connect();
+            driver_failure_ = connected ? std::nullopt : std::optional(connected.error());
+        }
+        is_polling_ = true;
+        const std::unique_ptr<bool, void (*)(bool*)> scope(&is_polling_, [](bool* flag) { *flag = false; });
+        return gateway_.poll(now);
+    }
+
+    Status connect() {
+        if (!client_ || client_->is_closed()) {
+            FULMAR_TRY_VOID(drivers::probe_driver(driver_.dir));
+            FULMAR_TRY(client, Client::connect(driver_));
+            waiter_ = Waiter(*client);
+            client_ = std::move(client);
+        }
+        FULMAR_TRY(channel, sequencer_.channel == kLocalChannel
+                                ? drivers::channel_for_members(*client_, sequencer_.members)
+                                : Result<std::string>(sequencer_.channel));
+        gateway_.use(*client_, std::move(channel));
+        return Done{};
+    }
+
+    drivers::SystemClock clock_;
+    ClientOptions driver_;
+    const SequencerOptions sequencer_;
+    std::unique_ptr<Client> client_;
+    Waiter waiter_;
+    sequencer::LastingGateway gateway_;
+    std::optional<Error> driver_failure_;
+    Instant look_at_{};
+    bool is_polling_ = false;
+    std::uint64_t calls_ = 0;
+    std::uint64_t calls_ended_ = 0;
+    Answer result_;
+    Answer refusal_;
+};
+
+Result<Requester> Requester::open(RequesterOptions options) {
+    if (options.driver.name.empty()) {
+        options.driver.name = options.name.substr(0, 100);
+    }
+    const auto gives_up = options.gives_up;
+    auto core = std::make_unique<Core>(std::move(options));
+    FULMAR_TRY_VOID(core->await_opening(gives_up));
+    return Requester(std::move(core));
+}
+
+Result<Requester> Requester::open(RequesterOptions options, int argc, char** argv) {
+    drivers::ConnectionFlags flags;
+    FULMAR_TRY(arguments, flags.take_from(argc, argv));
+    if (!flags.members && !flags.cluster && !options.sequencer.members.empty()) {
+        flags.members = options.sequencer.members;
+    }
+    FULMAR_TRY_VOID(flags.find());
+    FULMAR_TRY_VOID(flags.apply(options.driver, options.sequencer));
+    FULMAR_TRY(requester, open(std::move(options)));
+    requester.core_->arguments = std::move(arguments);
+    return requester;
+}
+
+Result<Requester> Requester::open(
+    std::string_view name, std::string_view application, int argc, char** argv) {
+    return open({.name = std::string(name), .application = std::string(application)}, argc, argv);
+}
+
+Requester::Requester(std::unique_ptr<Core> core) : core_(std::move(core)) {}
+Requester::Requester(Requester&& other) noexcept = default;
+Requester& Requester::operator=(Requester&& other) noexcept = default;
+Requester::~Requester() {
+    if (core_ && core_->has_client()) {
+        client::leave_if_inherited(core_);
+    }
+}
+
+const Answer& Requester::call(Request request, Timeout timeout) {
+    return core_->call(request.bytes, timeout.length);
+}
+Status Requester::request(Request request, Timeout timeout, Callback callback) {
+    return core_->request(request.bytes, timeout.length, std::move(callback));
+}
+int Requester::poll(Timeout wait) {
+    return core_->poll(wait.length);
+}
+std::size_t Requester::open_requests() const {
+    return core_->gateway().open_requests();
+}
+const std::vector<std::string>& Requester::arguments() const {
+    return core_->arguments;
+}
+const std::optional<Error>& Requester::error() const {
+    return core_->gateway().error();
+}
+EndReason Requester::end_reason() const {
+    return core_->gateway().end_reason();
+}
+
+}  // namespace fulmar

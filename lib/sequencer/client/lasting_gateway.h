@@ -1,0 +1,76 @@
+/// The protocol of a Requester: it opens a gateway, and opens the next one when the cluster has declared it
+/// gone or its driver has ended (lib/decisions/0099). It never blocks, and its owner brings the driver.
+/// threads: one.  errors: error() is permanent.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/prng.h"
+#include "fulmar/requester.h"
+#include "sequencer/client/gateway_core.h"
+#include "sequencer/client/open_requests.h"
+
+namespace fulmar::sequencer {
+
+class LastingGateway {
+  public:
+    /// The seed chooses among shared names.
+    LastingGateway(RequesterOptions options, std::uint64_t seed);
+
+    /// False at first, and after the driver has ended. The former client may then be destroyed.
+    [[nodiscard]] bool has_client() const { return client_ != nullptr; }
+    /// channel: where the members reach this client.
+    void use(Client& client, std::string channel);
+
+    /// Call it only after has_opened().  errors: as Requester::request().
+    [[nodiscard]] Status request(
+        std::span<const std::byte> bytes, Instant deadline, Requester::Callback callback);
+    /// It throws what a callback has thrown.
+    int poll(Instant now);
+    [[nodiscard]] Instant next_due(Instant now) const;
+
+    [[nodiscard]] bool has_opened() const { return bookmark_.has_value(); }
+    /// Says in one line why it has not opened yet.
+    [[nodiscard]] std::string why_closed() const;
+    [[nodiscard]] std::size_t open_requests() const { return requests_.size(); }
+    [[nodiscard]] const std::optional<Error>& error() const { return error_; }
+    [[nodiscard]] EndReason end_reason() const { return end_reason_; }
+
+  private:
+    /// So many processes can share a name. A search for a free one ends after twice as many attempts.
+    static constexpr std::uint64_t kSharedNamesMax = 256;
+
+    static constexpr Duration kRetryPause = milliseconds(100);
+
+    void open();
+    /// The leader has answered. Returns whether the feed must replay what follows the bookmark.
+    [[nodiscard]] bool on_epoch(const SourceWriter::Opening& opening);
+    [[nodiscard]] int serve(Instant now);
+    void send_waiting();
+    void on_message(const Sequenced& message);
+    void on_gateway_end(Instant now);
+    void end(const Ending& ending);
+
+    RequesterOptions options_;
+    base::Prng random_;
+    std::string name_;
+    std::uint64_t names_tried_ = 0;
+    Client* client_ = nullptr;
+    std::unique_ptr<Gateway::Core> gateway_;
+    const Gateway::Handler handler_ = [this](const Sequenced& message) { on_message(message); };
+    bool is_open_ = false;                        // gateway_ has begun
+    std::optional<SourceWriter::Opening> epoch_;  // the latest of this requester
+    std::uint64_t unanswered_id_ = 0;             // of an opening that the log may have
+    std::optional<Bookmark> bookmark_;            // of the latest gateway that has begun
+    std::uint64_t forgotten_ = 0;                 // No replay goes back before this index.
+    Instant retry_at_{};
+    std::string last_failure_;
+    std::size_t max_length_ = 0;
+    OpenRequests requests_;
+    std::optional<Error> error_;
+    EndReason end_reason_ = EndReason::kNone;
+};
+
+}  // namespace fulmar::sequencer

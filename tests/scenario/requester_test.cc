@@ -1,0 +1,185 @@
+// A requester's protocol on a whole sequencer, in virtual time.
+#include "sequencer/client/follower_core.h"
+#include "sequencer/client/lasting_gateway.h"
+#include "tests/scenario/sequencer_stage.h"
+#include "tests/sim/snapshot_shelf.h"
+
+namespace fulmar::scenario {
+namespace {
+
+/// Answers each request with its text, and sends a reminder that is due at the very next index.
+class Reminding final : public Application {
+  public:
+    void on_message(const Sequenced& message, Turn& turn) override {
+        handled += message.text();
+        asker_ = message.from;
+        turn.reply(message.text());
+        turn.schedule(1, turn.time_ns());
+    }
+    void on_timer(std::uint64_t /*timer*/, Turn& turn) override { turn.send(asker_, "reminder"); }
+    [[nodiscard]] bool take_snapshot(SnapshotWriter& writer, std::size_t /*bytes_wanted*/) override {
+        writer.write("-" + handled);
+        return true;
+    }
+    [[nodiscard]] Status load_snapshot(
+        std::span<const std::byte> /*record*/, std::uint32_t /*version*/) override {
+        return fail(ErrorCode::kNotSupported, "no replica restarts here");
+    }
+    [[nodiscard]] std::uint64_t state_hash() const override { return handled.size(); }
+
+    std::string handled;
+
+  private:
+    SourceId asker_ = 0;
+};
+
+struct RemindingReplica final : sim::SimProcess::Life {
+    RemindingReplica(Client& client, FollowerOptions options)
+        : core(client, std::move(options), std::make_unique<sim::SnapshotShelf>(files)) {
+        core.add("bank", 1, application);
+    }
+    int poll(Instant now) override { return core.poll(now); }
+    [[nodiscard]] std::string end() const override { return core.error() ? core.error()->message : ""; }
+
+    sim::SnapshotShelf::Files files;
+    Reminding application;
+    Follower::Core core;
+};
+
+struct Teller final : sim::SimProcess::Life {
+    Teller(Client& client, RequesterOptions options) : gateway(with_reminders(options), 1) {
+        gateway.use(client, options.sequencer.channel);
+    }
+    int poll(Instant now) override { return is_paused ? 0 : gateway.poll(now); }
+    [[nodiscard]] std::string end() const override { return ""; }
+
+    /// Each letter is a request.
+    void ask(std::string_view letters) {
+        for (const char& letter : letters) {
+            REQUIRE(gateway.request(std::as_bytes(std::span(&letter, 1)), Instant::never(),
+                [this](const Answer& answer) { answers += answer ? answer.text() : "?"; }));
+        }
+    }
+    RequesterOptions with_reminders(RequesterOptions options) {
+        options.on_message = [this](const Sequenced& message) {
+            CHECK(message.text() == "reminder");
+            CHECK(message.answers == 0);
+            ++reminders;
+        };
+        return options;
+    }
+
+    bool is_paused = false;
+    std::string answers;
+    int reminders = 0;
+    sequencer::LastingGateway gateway;
+};
+
+class RequesterScene : public SequencerStage {
+  public:
+    RequesterScene() : SequencerStage(milliseconds(1), kSessionTimeout) {}
+
+    Teller& start_teller(bool shares_name = false) {
+        const RequesterOptions options{
+            .sequencer = options_at(kClients), .name = "teller", .shares_name = shares_name};
+        const Started started =
+            start(kClients, [options](Client& client) { return std::make_unique<Teller>(client, options); });
+        REQUIRE(run_until([&] { return started.process.life() != nullptr; }, seconds(5)));
+        return static_cast<Teller&>(*started.process.life());
+    }
+    Teller& open_teller(bool shares_name = false) {
+        if (replica_ == nullptr) {
+            start_replica();
+        }
+        Teller& teller = start_teller(shares_name);
+        REQUIRE(run_until([&] { return teller.gateway.has_opened(); }, seconds(5)));
+        return teller;
+    }
+    void start_replica() {
+        const FollowerOptions options{.sequencer = options_at(kClients), .replica = "a"};
+        (void)start(kClients, [this, options](Client& client) {
+            auto life = std::make_unique<RemindingReplica>(client, options);
+            replica_ = life.get();
+            return life;
+        });
+        REQUIRE(run_until([this] { return replica_ != nullptr && replica_->core.is_live(); }, seconds(5)));
+    }
+    void settle(const Teller& teller) {
+        REQUIRE(run_until([&] { return teller.gateway.open_requests() == 0; }, seconds(10)));
+    }
+    /// It has sent "bc", and has seen nothing of them.
+    void pause_until_gone(Teller& teller) {
+        teller.ask("a");
+        settle(teller);
+        teller.ask("bc");
+        run_for(microseconds(200));
+        teller.is_paused = true;
+        teller.ask("d");
+        run_for(kSessionTimeout * 2);
+        REQUIRE(handled() == "abc");
+    }
+    [[nodiscard]] const std::string& handled() const { return replica_->application.handled; }
+
+  private:
+    static constexpr Duration kSessionTimeout = milliseconds(1500);
+
+    RemindingReplica* replica_ = nullptr;
+};
+
+TEST_CASE_FIXTURE(RequesterScene, "requester: a timer that is due at a request's index is not its answer") {
+    Teller& teller = open_teller();
+    teller.ask("abcde");
+    REQUIRE(run_until([&] { return teller.reminders == 5; }, seconds(1)));
+    CHECK(teller.answers == "abcde");
+}
+
+TEST_CASE_FIXTURE(RequesterScene, "requester: it waits for the cluster's first application") {
+    Teller& teller = start_teller();
+    run_for(milliseconds(500));
+    CHECK(teller.gateway.why_closed().find("no application") != std::string::npos);
+    start_replica();
+    CHECK(run_until([&] { return teller.gateway.has_opened(); }, seconds(5)));
+}
+
+TEST_CASE_FIXTURE(
+    RequesterScene, "requester: after it was declared gone, it gets its answers and sends the rest") {
+    Teller& teller = open_teller();
+    pause_until_gone(teller);
+    teller.is_paused = false;
+    settle(teller);
+    CHECK(teller.answers == "abcd");
+    CHECK(handled() == "abcd");
+}
+
+TEST_CASE_FIXTURE(RequesterScene, "requester: it does not fence a successor, even one that has ended") {
+    Teller& first = open_teller();
+    pause_until_gone(first);
+    Teller& second = open_teller();
+    second.ask("x");
+    settle(second);
+    SUBCASE("runs") {}
+    SUBCASE("is gone too") {
+        second.is_paused = true;
+        run_for(seconds(3));
+    }
+    first.is_paused = false;
+    settle(first);
+    CHECK(first.gateway.end_reason() == EndReason::kFenced);
+    second.is_paused = false;
+    second.ask("y");
+    settle(second);
+    CHECK(second.answers == "xy");
+    CHECK(handled() == "abcxy");
+}
+
+TEST_CASE_FIXTURE(RequesterScene, "requester: those that share a name all write") {
+    const std::array tellers{&open_teller(true), &open_teller(true), &open_teller(true)};
+    for (Teller* each : tellers) {
+        each->ask("s");
+        settle(*each);
+        CHECK(each->answers == "s");
+    }
+}
+
+}  // namespace
+}  // namespace fulmar::scenario
