@@ -32,6 +32,8 @@ class CommandLine {
     /// Adds --credentials-file, which parse() reads into `credentials`.
     void add_login(CredentialsSupplier& credentials);
 
+    [[nodiscard]] drivers::Flags& flags() { return flags_; }
+
     /// Ends the program after --help, and with status 2 after a mistake, which it prints.
     void parse(int argc, char** argv);
 

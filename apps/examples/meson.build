@@ -14,4 +14,9 @@ endforeach
 counter_client_exe = executable('counter_client', 'cluster_counter/client.cc', dependencies: [example_deps, cluster_client_dep])
 # What a cluster's member loads.
 shared_module('counter_service', 'cluster_counter/service.cc', include_directories: lib_inc)
+# `fulmar new` copies these. The tests run them, and build a copy as a user does.
+bank_exes = []
+foreach name : ['bank', 'teller']
+    bank_exes += executable(name, 'bank' / name + '.cc', dependencies: sequencer_runtime_dep, override_options: lightly_optimized)
+endforeach
 subdir('exchange')

@@ -1,5 +1,6 @@
 """Programs outside the checkout, built with what `meson install` leaves. They have a base/bytes.h of their own, as Fulmar has."""
 import os
+import pathlib
 import shutil
 import sys
 import unittest
@@ -70,6 +71,17 @@ class Installed(SystemTest):
         told = self.output_of(['cmake', '-S', self.scratch, '-B', f'{self.scratch}/build', f'-DCMAKE_PREFIX_PATH={self.prefix}'])
         for line, is_found in found.items():
             self.assertIn(f'-- {line}: {is_found}\n', told)
+
+    def test_the_four_commands_give_an_answer(self):
+        with open(os.path.join(self.packages, 'fulmar.pc'), encoding='utf-8') as file:
+            wanted = file.readline()
+        for name in ('fulmar.pc', 'fulmar-sequencer.pc'):
+            path = pathlib.Path(self.packages, name)
+            path.write_text(path.read_text(encoding='utf-8').replace(wanted, f'prefix={self.prefix}\n'), encoding='utf-8')
+        paths = {'PKG_CONFIG_PATH': self.packages, 'PATH': f'{BUILD}/apps/fulmar:{os.environ["PATH"]}'}
+        printed = self.output_of([os.path.join(HERE, 'first_answer.sh')], env=paths)
+        self.assertIn('all replicas computed the same\n', printed)
+        self.assertTrue(printed.endswith('alice has 100\nalice has 70\n'), printed)
 
     def test_headers(self):
         """All public ones, and every path that a release had."""

@@ -60,7 +60,7 @@ int main(int argc, char** argv) {
         // Whoever reads along sees each answer when it has come.
         (void)std::setvbuf(file.get(), nullptr, _IOLBF, 0);
     }
-    auto client = connect(flags.dir, "exchange_load");
+    auto client = connect(flags.driver.dir, "exchange_load");
     if (!client) {
         return failed(client.error());
     }

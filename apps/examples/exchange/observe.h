@@ -9,6 +9,7 @@
 
 #include "apps/examples/example.h"
 #include "drivers/output/output.h"
+#include "drivers/sequencer_runtime/connection_flags.h"
 #include "drivers/sequencer_runtime/start.h"
 #include "fulmar/sequencer.h"
 #include "fulmar/waiter.h"
@@ -16,24 +17,21 @@
 namespace exchange {
 
 struct SequencerFlags {
-    std::string dir;
+    fulmar::drivers::ConnectionFlags given;
+    fulmar::ClientOptions driver;
     fulmar::SequencerOptions sequencer;
 
     void add_to(fulmar::examples::CommandLine& command) {
-        command.require(
-            "--members", sequencer.members, "The sequencer's members: 0=host:port,1=host:port,...");
-        command.add("--dir", dir, "The driver's directory (default: FULMAR_DIR, AERON_DIR, or the user's)");
-        command.add("--channel", sequencer.channel,
-            "Where members can reach this program; by default the address that reaches them");
-        command.add_login(sequencer.credentials);
+        given.add_to(command.flags());
+        command.flags().callback([this]() -> fulmar::Status {
+            FULMAR_TRY_VOID(given.find());
+            return given.apply(driver, sequencer);
+        });
     }
     /// Waits for the driver, as an observer waits for the cluster. Null: Ctrl-C came first.
     [[nodiscard]] fulmar::Result<std::unique_ptr<fulmar::Client>> await_driver(const char* name) {
-        fulmar::ClientOptions driver;
-        driver.dir = dir;
         driver.name = name;
-        return fulmar::drivers::await_start(
-            std::move(driver), sequencer, [] { return !fulmar::examples::running; });
+        return fulmar::drivers::await_start(driver, sequencer, [] { return !fulmar::examples::running; });
     }
 };
 

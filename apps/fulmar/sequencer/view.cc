@@ -162,9 +162,9 @@ const SourceStatus* OrderStatus::log_holder() const {
     return holder;
 }
 
-Result<OrderStatus> view_order(MemberLine& line) {
+Result<OrderStatus> view_order(MemberLine& line, bool measures_rate) {
     FULMAR_TRY(before, ask_for_sources(line, 0));
-    if (!wait_seconds(kRateSeconds)) {
+    if (measures_rate && !wait_seconds(kRateSeconds)) {
         return fail(ErrorCode::kGeneric, "interrupted");
     }
     FULMAR_TRY(answer, ask_for_sources(line, 0));

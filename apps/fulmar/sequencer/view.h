@@ -94,7 +94,8 @@ struct OrderStatus {
     [[nodiscard]] const SourceStatus* log_holder() const;
 };
 
-/// Takes a quarter of a second, to measure the rate.  errors: the line's, or the cluster is no sequencer.
-[[nodiscard]] Result<OrderStatus> view_order(MemberLine& line);
+/// It takes a quarter of a second if it measures the rate.  errors: the line's, or the cluster is no
+/// sequencer.
+[[nodiscard]] Result<OrderStatus> view_order(MemberLine& line, bool measures_rate = true);
 
 }  // namespace fulmar::cli

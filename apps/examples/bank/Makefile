@@ -1,0 +1,16 @@
+# `make` builds the application and the gateway. `make check` runs the test.
+CXXFLAGS ?= -O2 -g -Wall
+FULMAR := $(shell pkg-config --cflags --libs fulmar-sequencer)
+NO_FULMAR = pkg-config does not find Fulmar: install its libraries, or set PKG_CONFIG_PATH to the folder of fulmar-sequencer.pc
+
+.PHONY: all check clean
+all: bank teller
+
+check: bank_test
+	./bank_test
+
+clean:
+	rm -f bank teller bank_test
+
+%: %.cc $(wildcard *.h)
+	$(CXX) $(CXXFLAGS) $< -o $@ $(or $(FULMAR),$(error $(NO_FULMAR)))

@@ -1,0 +1,381 @@
+// fulmar dev: a whole sequencer and an application's replicas, in the foreground.
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <cstdlib>
+#include <filesystem>
+#include <fmt/format.h>
+#include <fstream>
+#include <list>
+#include <nlohmann/json.hpp>
+#include <poll.h>
+#include <sys/wait.h>
+
+#include "apps/fulmar/cluster/operator_line.h"
+#include "apps/fulmar/sequencer/view.h"
+#include "apps/fulmar/start/child.h"
+#include "apps/fulmar/start/dev_folder.h"
+#include "apps/fulmar/start/verbs.h"
+#include "base/printable.h"
+#include "drivers/output/output.h"
+
+namespace fulmar::cli {
+
+namespace {
+
+using DevClock = std::chrono::steady_clock;
+using namespace std::chrono_literals;
+
+constexpr std::array kReplicaNames{"a", "b"};
+constexpr auto kRestartPause = 1000ms;
+/// For so long, what replicas print at their start waits for the verdict on the old log.
+constexpr auto kQuietStart = 5s;
+constexpr auto kEndPatience = 5s;
+
+struct DevOptions {
+    std::optional<int> size;
+    bool is_fresh = false;
+    bool is_json = false;
+    std::vector<std::string> words;
+};
+
+/// A program and its arguments.
+using Command = std::vector<std::string>;
+
+Result<std::vector<Command>> commands_in(const std::vector<std::string>& words) {
+    std::vector<Command> commands;
+    for (auto begin = words.begin(); begin != words.end();) {
+        const auto end = std::find(begin, words.end(), "--");
+        if (begin != end) {
+            FULMAR_TRY(program, find_program(*begin));
+            commands.emplace_back(begin, end).front() = program;
+        }
+        begin = end == words.end() ? end : end + 1;
+    }
+    return commands;
+}
+
+/// Prefers the daemon that was installed or built with this tool.
+Result<std::string> find_daemon(const std::string& name) {
+    std::error_code unknown;
+    const auto folder = std::filesystem::read_symlink("/proc/self/exe", unknown).parent_path();
+    for (const auto& path : {folder / name, folder.parent_path() / name / name}) {
+        if (auto found = find_program(path)) {
+            return found;
+        }
+    }
+    return find_program(name);
+}
+
+std::string describe_end(int status) {
+    if (WIFEXITED(status)) {
+        return fmt::format("has ended with status {}", WEXITSTATUS(status));
+    }
+    return fmt::format("was ended by signal {}", WTERMSIG(status));
+}
+
+/// Returns how the replicas fail to follow the order, or nothing.
+std::optional<std::string> disagreement_in(const OrderStatus& order) {
+    for (const SourceStatus& source : order.sources) {
+        for (const ReplicaStatus& replica : source.replicas) {
+            if (replica.differs_at != 0) {
+                return fmt::format("'{}' computes something else than the log has at index {}", source.name,
+                    replica.differs_at);
+            }
+        }
+        if (source.versions && source.versions->stopped_at != 0 && !source.replicas.empty()) {
+            return fmt::format("'{}' fails at index {} of the log", source.name, source.versions->stopped_at);
+        }
+    }
+    return std::nullopt;
+}
+
+class DevCluster {
+  public:
+    DevCluster(std::unique_ptr<DevFolder> folder, bool is_json)
+        : folder_(std::move(folder)), is_json_(is_json) {}
+    ~DevCluster() {
+        line_.reset();
+        for (const Role role : {Role::kReplica, Role::kMember, Role::kDriver}) {
+            end_all(role);
+        }
+    }
+    DevCluster(const DevCluster&) = delete;
+    DevCluster& operator=(const DevCluster&) = delete;
+
+    Status plan(const std::vector<Command>& programs) {
+        FULMAR_TRY(driver, find_daemon("fulmard"));
+        FULMAR_TRY(node, find_daemon("fulmar-node"));
+        add_daemon(Role::kDriver, "the driver", folder_->path() + "/driver.log",
+            {driver, "--dir", folder_->driver_dir(), "--port", "udp", "--threading", "shared",
+                "--term-buffer-sparse-file", "true", "--counters-buffer-length", "1m",
+                "--dir-delete-on-shutdown", "true"});
+        for (int id = 0; id < folder_->size(); ++id) {
+            add_daemon(Role::kMember, fmt::format("member {}", id), folder_->data_of(id) + ".log",
+                member_command(node, id));
+        }
+        for (const Command& program : programs) {
+            for (const char* name : kReplicaNames) {
+                Command words = program;
+                words.insert(words.end(),
+                    {"--cluster", folder_->cluster_file(), "--replica", name, "--no-await-switch"});
+                const std::string label =
+                    std::filesystem::path(program.front()).filename().string() + " " + name;
+                processes_.emplace_back(Role::kReplica, label, Child::Options{std::move(words), SIGKILL});
+            }
+        }
+        return Done{};
+    }
+
+    /// Returns after a signal, or with the reason why the cluster cannot start.
+    Status run() {
+        while (!stop_requested()) {
+            for (Process& each : processes_) {
+                FULMAR_TRY_VOID(tend(each));
+            }
+            if (DevClock::now() >= look_at_) {
+                FULMAR_TRY_VOID(look());
+                look_at_ = DevClock::now() + (is_serving_ ? 1000ms : 10ms);
+            }
+            if (is_serving_ || !folder_->had_data() || DevClock::now() >= began_at_ + kQuietStart) {
+                print_held();
+            }
+            await_output(is_serving_ ? 100ms : 10ms);
+        }
+        return Done{};
+    }
+
+  private:
+    enum class Role : std::uint8_t { kDriver, kMember, kReplica };
+    struct Process {
+        Process(Role given_role, std::string given_label, Child::Options options)
+            : role(given_role), label(std::move(given_label)), child(std::move(options)) {}
+
+        const Role role;
+        const std::string label;
+        Child child;
+        std::ofstream log;  ///< A daemon's lines go there.
+        std::string last_line;
+        bool is_ready = false;
+        DevClock::time_point start_at{};
+    };
+
+    [[nodiscard]] Command member_command(const std::string& node, int id) const {
+        Command words{node, "--id", std::to_string(id), "--dir", folder_->data_of(id), "--driver-dir",
+            folder_->driver_dir_of(id), "--http", folder_->address_of(id), "--sequencer.enabled", "true",
+            "--credentials-file", folder_->login_file(), "--admins", DevFolder::kLogin, "--driver-settings",
+            "dir-delete-on-shutdown=true",
+            // A developer's machine has little room, and pauses while it compiles.
+            "--segment-length", "16m", "--sequencer.log-max", "1g", "--election-timeout",
+            folder_->size() == 1 ? "75ms" : "400ms"};
+        for (int member = 0; member < folder_->size(); ++member) {
+            words.insert(
+                words.end(), {"--members", fmt::format("{}={}", member, folder_->address_of(member))});
+        }
+        return words;
+    }
+
+    void add_daemon(Role role, const std::string& label, const std::string& log, Command words) {
+        processes_.emplace_back(role, label, Child::Options{std::move(words), SIGTERM, folder_->lock()})
+            .log.open(log);
+    }
+
+    [[nodiscard]] bool are_daemons_ready() const {
+        return std::ranges::all_of(
+            processes_, [](const Process& each) { return each.role == Role::kReplica || each.is_ready; });
+    }
+
+    /// Starts it when it is due, and passes on what it has printed.
+    Status tend(Process& process) {
+        const bool is_replica = process.role == Role::kReplica;
+        if (!process.child.is_running() && DevClock::now() >= process.start_at &&
+            (!is_replica || are_daemons_ready())) {
+            FULMAR_TRY_VOID(process.child.start());
+        }
+        const std::optional<int> status = process.child.reap();
+        take_lines(process);
+        if (!status) {
+            return Done{};
+        }
+        if (!is_serving_ && !is_replica) {
+            return fail(
+                ErrorCode::kGeneric, fmt::format("{} cannot start: {}", process.label, process.last_line));
+        }
+        if (!is_serving_ && ++early_ends_ > 2 * std::ssize(processes_)) {
+            print_held();
+            return fail(ErrorCode::kGeneric,
+                fmt::format(
+                    "{} {} again and again before it was live: it must be a program that calls follow_checked(){}",
+                    process.label, describe_end(*status),
+                    folder_->had_data() ? "; if the old data is the cause, add --fresh" : ""));
+        }
+        process.start_at = DevClock::now() + (is_serving_ ? kRestartPause : kRestartPause / 10);
+        tell(process.label, describe_end(*status) + ", and is started again");
+        return Done{};
+    }
+
+    void take_lines(Process& process) {
+        for (std::string& line : process.child.take_lines()) {
+            if (process.role == Role::kReplica) {
+                tell(process.label, line);
+            } else {
+                process.log << line << std::endl;
+                process.is_ready = process.is_ready || line.starts_with("ready");
+                process.last_line = std::move(line);
+            }
+        }
+    }
+
+    /// Asks a member. One that does not answer is asked again later.
+    Status look() {
+        if (line_ == nullptr && are_daemons_ready()) {
+            auto opened = OperatorLine::open({.dir = folder_->driver_dir_of(asked_)}, "dev", seconds(2));
+            line_ = opened ? *std::move(opened) : nullptr;
+        }
+        const auto order = line_ == nullptr ? Result<OrderStatus>(OrderStatus{}) : view_order(*line_, false);
+        if (!order || !order->is_serving) {
+            const int next = order ? order->leader : (asked_ + 1) % folder_->size();
+            if (line_ != nullptr && next >= 0 && next < folder_->size() && (next != asked_ || !order)) {
+                line_.reset();
+                asked_ = next;
+            }
+            return Done{};
+        }
+        const auto disagreement = disagreement_in(*order);
+        if (disagreement && !is_serving_ && folder_->had_data()) {
+            return fail(ErrorCode::kGeneric, "this build disagrees with the earlier runs, since " +
+                                                 *disagreement +
+                                                 ": add --fresh to begin again without their data");
+        }
+        if (disagreement && disagreement != told_) {
+            tell("dev", *disagreement + ": see `fulmar status`, or end this and add --fresh to begin again");
+        }
+        told_ = disagreement;
+        std::ptrdiff_t live = 0;
+        for (const SourceStatus& source : order->sources) {
+            live += source.counts ? source.counts->live : 0;
+        }
+        if (!is_serving_ && live >= std::ranges::count(processes_, Role::kReplica, &Process::role)) {
+            // A build that disagreed has left its application held. This one has replayed the whole log
+            // alike.
+            for (const SourceStatus& source : order->sources) {
+                if (source.is_held && !disagreement) {
+                    FULMAR_TRY_VOID(line_->command(sequencer::ControlVerb::kContinue, source.name, ""));
+                }
+            }
+            is_serving_ = true;
+            print_held();
+            announce(live);
+        }
+        return Done{};
+    }
+
+    void announce(std::ptrdiff_t replicas) const {
+        const std::string page = fmt::format("http://{}/", folder_->address_of(asked_));
+        if (is_json_) {
+            return print_object({{"ready", true}, {"cluster", folder_->cluster_file()},
+                {"members", folder_->size()}, {"replicas", replicas}, {"page", page}});
+        }
+        drivers::print_line(fmt::format("ready: {} member{} and {} replicas, with the live page at {}",
+            folder_->size(), folder_->size() == 1 ? "" : "s", replicas, page));
+        drivers::print_line(
+            "In another terminal in this folder, try `fulmar send TEXT` or `fulmar status`. Ctrl-C ends all.");
+    }
+
+    static void print_object(const nlohmann::ordered_json& object) {
+        drivers::print_line(object.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
+    }
+    void tell(const std::string& label, const std::string& line) { held_.emplace_back(label, line); }
+    void print_held() {
+        for (const auto& [label, line] : std::exchange(held_, {})) {
+            is_json_ ? print_object({{"process", label}, {"line", line}})
+                     : drivers::print_line(label + " | " + line);
+        }
+    }
+
+    void await_output(std::chrono::milliseconds at_most) const {
+        std::vector<pollfd> outputs;
+        for (const Process& each : processes_) {
+            outputs.push_back({each.child.descriptor(), POLLIN, 0});
+        }
+        (void)::poll(outputs.data(), outputs.size(), static_cast<int>(at_most.count()));
+    }
+
+    /// What does not end in time is killed when its object is destroyed.
+    void end_all(Role role) {
+        const auto is_left = [role](const Process& each) {
+            return each.role == role && each.child.is_running();
+        };
+        for (const Process& each : processes_) {
+            each.child.signal(is_left(each) ? SIGTERM : 0);
+        }
+        for (const auto end = DevClock::now() + kEndPatience;
+             std::ranges::any_of(processes_, is_left) && DevClock::now() < end;) {
+            await_output(10ms);
+            for (Process& each : processes_) {
+                (void)each.child.reap();
+                take_lines(each);
+            }
+        }
+    }
+
+    // The processes end before the folder removes their shared memory.
+    const std::unique_ptr<DevFolder> folder_;
+    const bool is_json_;
+    std::list<Process> processes_;
+    std::unique_ptr<OperatorLine> line_;
+    int asked_ = 0;  // the member at the end of that line
+    const DevClock::time_point began_at_ = DevClock::now();
+    DevClock::time_point look_at_{};
+    bool is_serving_ = false;
+    int early_ends_ = 0;
+    std::optional<std::string> told_;
+    std::vector<std::pair<std::string, std::string>> held_;
+};
+
+void warn_of_environment() {
+    for (const char* name : {"FULMAR_CLUSTER", "FULMAR_DIR", "AERON_DIR"}) {
+        if (const char* value = std::getenv(name);
+            value != nullptr && *value != 0) {  // NOLINT(concurrency-mt-unsafe): nothing sets it
+            (void)report("dev",
+                {ErrorCode::kGeneric, fmt::format("{0} is set, so other commands will not find this cluster: "
+                                                  "`unset {0}` for them, or give them --cluster .fulmar",
+                                          name)});
+        }
+    }
+}
+
+Status run_dev(const DevOptions& options) {
+    watch_signals();
+    FULMAR_TRY(programs, commands_in(options.words));
+    FULMAR_TRY(folder, DevFolder::open(options.size, options.is_fresh));
+    warn_of_environment();
+    DevCluster cluster(std::move(folder), options.is_json);
+    FULMAR_TRY_VOID(cluster.plan(programs));
+    return cluster.run();
+}
+
+}  // namespace
+
+Run add_dev(CLI::App& app) {
+    auto options = std::make_shared<DevOptions>();
+    auto* verb = app.add_subcommand(
+        "dev", "run a sequencer and two replicas of your application on this machine, until Ctrl-C");
+    verb->add_option("PROGRAM", options->words,
+        "after --, the application and its arguments; a further -- begins another one");
+    verb->add_option_function<int>(
+            "--size", [options](int size) { options->size = size; },
+            "the number of members: 1 at first, and then as before")
+        ->check(CLI::IsMember({1, 3}));
+    verb->add_flag("--fresh", options->is_fresh, "erase the data of earlier runs");
+    verb->add_flag("--json", options->is_json, "one JSON object per line");
+    verb->footer(
+        "It needs no root, and listens on free ports of 127.0.0.1. The folder .fulmar has its data, the members' output,\n"
+        "and a cluster file that commands and gateways in this folder find. It starts again whatever ends.");
+    return [options] {
+        const Status done = run_dev(*options);
+        return done ? kExitPass : report("dev", done.error());
+    };
+}
+
+}  // namespace fulmar::cli

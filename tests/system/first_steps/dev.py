@@ -1,0 +1,95 @@
+"""fulmar new and fulmar dev."""
+import os
+import pathlib
+import signal
+import socket
+import urllib.request
+
+from dev_rig import BANK, BOOK, TELLER, TOOL, DevTest
+from harness import await_that, main, run
+
+
+def is_running(pid):
+    try:
+        return ') Z' not in pathlib.Path(f'/proc/{pid}/stat').read_text()
+    except (FileNotFoundError, ProcessLookupError):
+        return False
+
+
+class New(DevTest):
+    def test_the_name_is_in_every_file(self):
+        self.assertEqual(run([TOOL, 'new', 'order-book']).returncode, 0)
+        self.assertEqual(sorted(os.listdir('order-book')),
+                         ['.gitignore', 'Makefile', 'order-book.cc', 'order-book.h', 'order-book_test.cc', 'teller.cc'])
+        self.assertIn('follow_checked<OrderBook>("order-book"', pathlib.Path('order-book/order-book.cc').read_text())
+
+    def test_a_bad_name_and_an_existing_folder_change_nothing(self):
+        for name in ('../x', 'a"b', "a'b", 'a b', '$(x)', '', '1st', 'check', 'x' * 41, 'two\nlines'):
+            self.assert_refused(run([TOOL, 'new', name]), 2, 'name')
+        os.mkdir('bank')
+        self.assert_refused(run([TOOL, 'new', 'bank']), 1, 'exists already')
+        self.assertEqual((os.listdir('.'), os.listdir('bank'), os.path.exists('../x')), (['bank'], [], False))
+
+
+class Dev(DevTest):
+    def test_it_answers_restarts_what_ends_and_leaves_nothing(self):
+        dev = self.dev('--size', '3', '--', BANK)
+        self.assertEqual(self.send('alice 100'), 'alice has 100\n')
+        with urllib.request.urlopen(dev.ready['page']) as page:
+            self.assertIn(b'<html', page.read())
+        first = self.children_of(dev)
+        self.assertEqual(len(first), 6)
+        for pid, words in first.items():
+            if words[0] == BANK or words[1:3] == ['--id', '0']:
+                os.kill(pid, signal.SIGKILL)
+        self.assertEqual(run([TELLER, 'alice -30'], 60).stdout, 'alice has 70\n')
+        await_that(lambda: len(self.children_of(dev)) == 6, 'all run again')
+        started = [*first, *self.children_of(dev)]
+        self.assertTrue(self.shared_memory())
+        dev.child.send_signal(signal.SIGINT)
+        self.assertEqual((dev.wait(), dev.stderr), (0, ''))
+        self.assertEqual(([pid for pid in started if is_running(pid)], self.shared_memory()), ([], []))
+        self.assert_refused(self.begin_dev('--size', '1'), 1, '--size 3', '--fresh')
+
+    def test_two_in_one_folder_and_in_two(self):
+        first = self.dev('--', BANK)
+        self.assert_refused(self.begin_dev('--fresh', '--', BANK), 1, f'process {first.pid}')
+        self.assertEqual(self.send('alice 1'), 'alice has 1\n')
+        self.enter('other')
+        self.dev('--', BANK)
+        self.assertEqual(self.send('alice 5'), 'alice has 5\n')
+
+    def test_after_a_kill_it_goes_on_although_its_port_is_taken(self):
+        dev = self.dev('--', BANK)
+        self.send('alice 100')
+        children = self.children_of(dev)
+        dev.kill()
+        await_that(lambda: not any(map(is_running, children)), 'its processes end')
+        self.assertEqual(self.shared_memory(), [])
+        with socket.socket(type=socket.SOCK_DGRAM) as rival:
+            rival.bind(('127.0.0.1', int(dev.ready['page'].split(':')[2].strip('/')) + 1))
+            self.assertNotEqual(self.dev('--', BANK).ready['page'], dev.ready['page'])
+            self.assertEqual(self.send('alice 1'), 'alice has 101\n')
+
+    def test_a_build_that_disagrees_gets_one_line_and_changes_nothing(self):
+        dev = self.dev('--', BOOK)
+        self.assertEqual((self.send('5'), self.send('odd')[:8], self.send('0')), ('position 5\n', 'rejected', 'position 5\n'))
+        dev.stop()
+        for bug in ('twice', 'clock', 'throws'):
+            changed = self.begin_dev('--', BOOK, env={'BUG': bug})
+            self.assert_refused(changed, 1, 'disagrees', '--fresh')
+        dev = self.dev('--', BOOK)
+        self.assertEqual(self.send('1'), 'position 6\n')
+        dev.stop()
+        self.assert_refused(self.begin_dev('--', BOOK, env={'BUG': 'twice', 'VERSION': '2'}), 1, 'disagrees', '--fresh')
+        self.dev('--fresh', '--', BOOK, env={'BUG': 'twice', 'VERSION': '2'})
+        self.assertEqual(self.send('1'), 'position 1\n')
+
+    def test_what_is_no_replica_gets_one_line(self):
+        self.assert_refused(self.begin_dev('--', './bank'), 1, 'make')
+        self.assertEqual(os.listdir('.'), [])
+        self.assert_refused(self.begin_dev('--', 'false'), 1, 'follow_checked')
+
+
+if __name__ == '__main__':
+    main()

@@ -1,0 +1,86 @@
+"""fulmar send."""
+import json
+import os
+import pathlib
+import signal
+import subprocess
+
+from dev_rig import BANK, BOOK, TOOL, DevTest
+from harness import json_lines, main, run
+
+GOLDEN = pathlib.Path(__file__).resolve().parents[2] / 'golden/sbe'
+
+
+class Send(DevTest):
+    def lines(self, data, *args):
+        return subprocess.run([TOOL, 'send', *args], input=data, capture_output=True, timeout=120, check=False)
+
+    def test_lines_as_people_save_them(self):
+        self.dev('--', BANK)
+        sent = self.lines('\ufeffalice 1\r\n\r\nalice 2\r\nzoë 3'.encode())
+        self.assertEqual((sent.returncode, sent.stdout.decode()), (0, 'alice has 1\nalice has 3\nzoë has 3\n'))
+        self.assertEqual(sent.stderr, b'cluster dev\n')
+        self.assertEqual(self.lines('alice 1\n'.encode('utf-16')).returncode, 2)
+        self.assertEqual(self.send('alice', '-3'), 'alice has 0\n')
+
+    def test_many_at_once_share_few_names(self):
+        self.dev('--', BANK)
+        for _ in range(10):
+            self.send('alice 1')
+        self.assertLessEqual(len(self.sources()), 4)
+        senders = [self.start([TOOL, 'send'], stdin=subprocess.PIPE) for _ in range(6)]
+        for account in ('bob', 'carol'):
+            for sender in senders:
+                sender.send(f'{account} 1\n')
+            self.assertEqual(sorted(sender.await_line(account, 60) for sender in senders), [f'{account} has {n}\n' for n in range(1, 7)])
+
+    def test_the_exit_status_tells_the_ends_apart(self):
+        dev = self.dev('--', BANK, '--', BOOK)
+        for args, words in ((['1'], 'name one of'), (['--to', 'bnak', '1'], "no application 'bnak'")):
+            ended = run([TOOL, 'send', *args])
+            self.assertEqual(ended.returncode, 1, ended.output())
+            self.assertIn(words, ended.stderr)
+        self.assertEqual(self.send('--to', 'book', '1'), 'position 1\n')
+        too_long = self.lines(b'x' * (2 << 20) + b'\nalice 1\n', '--to', 'bank')
+        self.assertEqual((too_long.returncode, too_long.stdout), (3, b''))
+        replicas = [pid for pid, words in self.children_of(dev).items() if words[0] == BANK]
+        for pid in replicas:
+            os.kill(pid, signal.SIGSTOP)
+        late = run([TOOL, 'send', '--to', 'bank', '--json', '--timeout', '3', 'alice 1'])
+        for pid in replicas:
+            os.kill(pid, signal.SIGCONT)
+        self.assertEqual((late.returncode, json.loads(late.stdout)['outcome'], json.loads(late.stdout)['in_order']), (4, 'timed_out', True))
+        self.assertEqual(self.send('--to', 'bank', 'alice 1'), 'alice has 2\n')
+        self.assertEqual(run([TOOL, 'sequencer', 'halt', 'bank']).returncode, 0)
+        refused = run([TOOL, 'send', '--to', 'bank', 'alice 1'])
+        self.assertEqual(refused.returncode, 3, refused.output())
+
+    def test_json_becomes_the_bytes_that_the_stock_encoder_writes(self):
+        self.dev('--', BANK)
+        wanted = []
+        for order in ('little', 'big'):
+            schema = pathlib.Path(f'{order}.xml')
+            schema.write_text((GOLDEN / 'every_construct.xml').read_text().replace('littleEndian', f'{order}Endian'))
+            samples = json.loads((GOLDEN / f'every_construct_{order}.json').read_text())['messages']
+            samples = [each for each in samples if each['version'] == 3]
+            requests = ''.join(json.dumps({'message': each['name'], 'fields': each['fields']}) + '\n' for each in samples)
+            sent = self.lines(requests.encode(), '--schema', schema)
+            self.assertEqual(sent.returncode, 0, sent.stderr)
+            wanted += [each['hex'] for each in samples]
+        logged = json_lines(run([TOOL, 'sequencer', 'log', '--end', '--json']).stdout)
+        self.assertEqual([each['hex'] for each in logged if 'hex' in each and not each.get('cause')], wanted)
+
+    def test_bad_json_is_not_sent(self):
+        pathlib.Path('cluster.toml').write_text('name = "none"\n[members]\n0 = "127.0.0.1:1"\n')
+        for text, words in (('{', 'no JSON'), ('{"message":"Nope"}', 'Fields, Nested'), ('{"message":"Nested"}', "'orderId' needs"),
+                            ('{"message":"Nested","fields":{"orderId":-1}}', 'uint64'),
+                            ('{"message":"Nested","fields":{"orderId":1,"txt":""}}', "no field 'txt'"),
+                            ('{"message":"OnlyData","fields":{"payload":"xy"}}', 'hexadecimal'),
+                            ('{"message":"OnlyData","fields":{"payload":"%s"}}' % ('00' * 65536), 'length')):
+            ended = self.lines(text.encode(), '--cluster', '.', '--schema', GOLDEN / 'every_construct.xml')
+            self.assertEqual(ended.returncode, 2, ended.stderr)
+            self.assertIn(words, ended.stderr.decode())
+
+
+if __name__ == '__main__':
+    main()
