@@ -9,7 +9,6 @@
 /// errors: once error() is set, the open requests time out at once, and new ones are refused.
 #pragma once
 
-#include <chrono>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -73,11 +72,11 @@ class Requester {
     /// Such as `5s` or `fulmar::seconds(5)`.
     struct Timeout {
         Timeout(Duration given) : length(given) {}
-        template <class Count, class Unit>
-        Timeout(std::chrono::duration<Count, Unit> given)
-            : length(given > std::chrono::hours(1'000'000)
-                         ? Duration{INT64_MAX}
-                         : Duration{std::chrono::duration_cast<std::chrono::nanoseconds>(given).count()}) {}
+        template <class Chrono, class Unit = typename Chrono::period>
+        Timeout(Chrono given) {
+            const double ns = static_cast<double>(given.count()) * Unit::num / Unit::den * 1e9;
+            length.ns = ns > 0 ? static_cast<std::int64_t>(ns < 1e18 ? ns : 1e18) : 0;
+        }
         Duration length;
     };
     /// It may call request(), but neither call() nor poll(). What it throws comes out of poll() or call(),

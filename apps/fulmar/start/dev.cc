@@ -16,7 +16,6 @@
 #include "apps/fulmar/start/child.h"
 #include "apps/fulmar/start/dev_folder.h"
 #include "apps/fulmar/start/verbs.h"
-#include "base/printable.h"
 #include "drivers/output/output.h"
 
 namespace fulmar::cli {
@@ -28,8 +27,6 @@ using namespace std::chrono_literals;
 
 constexpr std::array kReplicaNames{"a", "b"};
 constexpr auto kRestartPause = 1000ms;
-/// For so long, what replicas print at their start waits for the verdict on the old log.
-constexpr auto kQuietStart = 5s;
 constexpr auto kEndPatience = 5s;
 
 struct DevOptions {
@@ -74,20 +71,37 @@ std::string describe_end(int status) {
     return fmt::format("was ended by signal {}", WTERMSIG(status));
 }
 
-/// Returns how the replicas fail to follow the order, or nothing.
-std::optional<std::string> disagreement_in(const OrderStatus& order) {
-    for (const SourceStatus& source : order.sources) {
-        for (const ReplicaStatus& replica : source.replicas) {
-            if (replica.differs_at != 0) {
-                return fmt::format("'{}' computes something else than the log has at index {}", source.name,
-                    replica.differs_at);
+/// Replays the earlier runs with this build. That changes nothing, whereas replicas that differ would leave
+/// their application held.
+Status check_against_log(Command program, const DevFolder& folder) {
+    const std::string name = program.front();
+    std::error_code unknown;
+    program.insert(program.end(),
+        {"--replay", folder.data_of(0), "--tool", std::filesystem::read_symlink("/proc/self/exe", unknown)});
+    Child replay({std::move(program), SIGKILL});
+    FULMAR_TRY_VOID(replay.start());
+    std::optional<int> status;
+    std::string why;
+    while (!status && !stop_requested()) {
+        pollfd output{replay.descriptor(), POLLIN, 0};
+        (void)::poll(&output, 1, 10);
+        status = replay.reap();
+        for (const std::string& line : replay.take_lines()) {
+            if (const auto outcome = nlohmann::json::parse(line, nullptr, false);
+                outcome.contains("first") && outcome["verdict"] == "different") {
+                why = outcome.value(
+                    "error", fmt::format("it computes something else at index {}",
+                                 outcome.value("/first/0/index"_json_pointer, std::uint64_t{0})));
             }
         }
-        if (source.versions && source.versions->stopped_at != 0 && !source.replicas.empty()) {
-            return fmt::format("'{}' fails at index {} of the log", source.name, source.versions->stopped_at);
-        }
     }
-    return std::nullopt;
+    if (why.empty() && (!status || WIFEXITED(*status))) {
+        return Done{};
+    }
+    return fail(ErrorCode::kGeneric,
+        fmt::format(
+            "{} disagrees with the log of earlier runs, since {}: add --fresh to begin again without it",
+            name, why.empty() ? "its replay " + describe_end(*status) : why));
 }
 
 class DevCluster {
@@ -133,12 +147,8 @@ class DevCluster {
             for (Process& each : processes_) {
                 FULMAR_TRY_VOID(tend(each));
             }
-            if (DevClock::now() >= look_at_) {
-                FULMAR_TRY_VOID(look());
-                look_at_ = DevClock::now() + (is_serving_ ? 1000ms : 10ms);
-            }
-            if (is_serving_ || !folder_->had_data() || DevClock::now() >= began_at_ + kQuietStart) {
-                print_held();
+            if (!is_serving_ && are_daemons_ready()) {
+                look();
             }
             await_output(is_serving_ ? 100ms : 10ms);
         }
@@ -163,8 +173,8 @@ class DevCluster {
     [[nodiscard]] Command member_command(const std::string& node, int id) const {
         Command words{node, "--id", std::to_string(id), "--dir", folder_->data_of(id), "--driver-dir",
             folder_->driver_dir_of(id), "--http", folder_->address_of(id), "--sequencer.enabled", "true",
-            "--credentials-file", folder_->login_file(), "--admins", DevFolder::kLogin, "--driver-settings",
-            "dir-delete-on-shutdown=true",
+            "--credentials-file", folder_->login_file(), "--admins", DevFolder::kLogin, "--remote-commands",
+            "true", "--driver-settings", "dir-delete-on-shutdown=true",
             // A developer's machine has little room, and pauses while it compiles.
             "--segment-length", "16m", "--sequencer.log-max", "1g", "--election-timeout",
             folder_->size() == 1 ? "75ms" : "400ms"};
@@ -202,7 +212,6 @@ class DevCluster {
                 ErrorCode::kGeneric, fmt::format("{} cannot start: {}", process.label, process.last_line));
         }
         if (!is_serving_ && ++early_ends_ > 2 * std::ssize(processes_)) {
-            print_held();
             return fail(ErrorCode::kGeneric,
                 fmt::format(
                     "{} {} again and again before it was live: it must be a program that calls follow_checked(){}",
@@ -226,48 +235,29 @@ class DevCluster {
         }
     }
 
-    /// Asks a member. One that does not answer is asked again later.
-    Status look() {
-        if (line_ == nullptr && are_daemons_ready()) {
+    /// Asks the leader whether all replicas are live. A member that does not answer is asked again later.
+    void look() {
+        if (line_ == nullptr) {
             auto opened = OperatorLine::open({.dir = folder_->driver_dir_of(asked_)}, "dev", seconds(2));
             line_ = opened ? *std::move(opened) : nullptr;
         }
         const auto order = line_ == nullptr ? Result<OrderStatus>(OrderStatus{}) : view_order(*line_, false);
         if (!order || !order->is_serving) {
-            const int next = order ? order->leader : (asked_ + 1) % folder_->size();
-            if (line_ != nullptr && next >= 0 && next < folder_->size() && (next != asked_ || !order)) {
+            if (order && order->leader >= 0 && order->leader < folder_->size() && order->leader != asked_) {
                 line_.reset();
-                asked_ = next;
+                asked_ = order->leader;
             }
-            return Done{};
+            return;
         }
-        const auto disagreement = disagreement_in(*order);
-        if (disagreement && !is_serving_ && folder_->had_data()) {
-            return fail(ErrorCode::kGeneric, "this build disagrees with the earlier runs, since " +
-                                                 *disagreement +
-                                                 ": add --fresh to begin again without their data");
-        }
-        if (disagreement && disagreement != told_) {
-            tell("dev", *disagreement + ": see `fulmar status`, or end this and add --fresh to begin again");
-        }
-        told_ = disagreement;
         std::ptrdiff_t live = 0;
         for (const SourceStatus& source : order->sources) {
             live += source.counts ? source.counts->live : 0;
         }
-        if (!is_serving_ && live >= std::ranges::count(processes_, Role::kReplica, &Process::role)) {
-            // A build that disagreed has left its application held. This one has replayed the whole log
-            // alike.
-            for (const SourceStatus& source : order->sources) {
-                if (source.is_held && !disagreement) {
-                    FULMAR_TRY_VOID(line_->command(sequencer::ControlVerb::kContinue, source.name, ""));
-                }
-            }
+        if (live >= std::ranges::count(processes_, Role::kReplica, &Process::role)) {
             is_serving_ = true;
-            print_held();
+            line_.reset();
             announce(live);
         }
-        return Done{};
     }
 
     void announce(std::ptrdiff_t replicas) const {
@@ -285,12 +275,9 @@ class DevCluster {
     static void print_object(const nlohmann::ordered_json& object) {
         drivers::print_line(object.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
     }
-    void tell(const std::string& label, const std::string& line) { held_.emplace_back(label, line); }
-    void print_held() {
-        for (const auto& [label, line] : std::exchange(held_, {})) {
-            is_json_ ? print_object({{"process", label}, {"line", line}})
-                     : drivers::print_line(label + " | " + line);
-        }
+    void tell(const std::string& label, const std::string& line) const {
+        is_json_ ? print_object({{"process", label}, {"line", line}})
+                 : drivers::print_line(label + " | " + line);
     }
 
     void await_output(std::chrono::milliseconds at_most) const {
@@ -325,12 +312,8 @@ class DevCluster {
     std::list<Process> processes_;
     std::unique_ptr<OperatorLine> line_;
     int asked_ = 0;  // the member at the end of that line
-    const DevClock::time_point began_at_ = DevClock::now();
-    DevClock::time_point look_at_{};
     bool is_serving_ = false;
     int early_ends_ = 0;
-    std::optional<std::string> told_;
-    std::vector<std::pair<std::string, std::string>> held_;
 };
 
 void warn_of_environment() {
@@ -349,6 +332,9 @@ Status run_dev(const DevOptions& options) {
     watch_signals();
     FULMAR_TRY(programs, commands_in(options.words));
     FULMAR_TRY(folder, DevFolder::open(options.size, options.is_fresh));
+    for (const Command& program : folder->had_data() ? programs : std::vector<Command>()) {
+        FULMAR_TRY_VOID(check_against_log(program, *folder));
+    }
     warn_of_environment();
     DevCluster cluster(std::move(folder), options.is_json);
     FULMAR_TRY_VOID(cluster.plan(programs));

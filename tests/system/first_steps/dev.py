@@ -75,7 +75,7 @@ class Dev(DevTest):
         dev = self.dev('--', BOOK)
         self.assertEqual((self.send('5'), self.send('odd')[:8], self.send('0')), ('position 5\n', 'rejected', 'position 5\n'))
         dev.stop()
-        for bug in ('twice', 'clock', 'throws'):
+        for bug in ('twice', 'clock', 'throws', 'aborts'):
             changed = self.begin_dev('--', BOOK, env={'BUG': bug})
             self.assert_refused(changed, 1, 'disagrees', '--fresh')
         dev = self.dev('--', BOOK)

@@ -1,6 +1,7 @@
 // Makes many requests of the example bank, a hundred at a time, and checks that each ends once with its own
 // answer. Each request pays 1 into one account, so its answer says how many the bank has counted.
 // usage: teller_load [FLAGS OF A REQUESTER] ACCOUNT COUNT
+#include <chrono>
 #include <cstdio>
 #include <string>
 
