@@ -130,6 +130,10 @@ Status apply(const CommandLine& line, const char* const* environment, config::Se
 
 }  // namespace
 
+void add_timestamps(config::SettingTable& table, bool& is_wanted) {
+    table.add_switch({"timestamps"}, is_wanted, drivers::kTimestampsHelp);
+}
+
 Result<Invocation> read_invocation(const Program& program, int argc, const char* const* argv,
     const char* const* environment, config::SettingsLoader& loader) {
     drivers::Flags app{program.description, program.name};

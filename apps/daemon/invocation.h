@@ -24,6 +24,9 @@ struct Invocation {
     bool prints_config = false;    ///< --print-config was given: print, and do not start
 };
 
+/// Adds `timestamps`. The daemon passes its value to drivers::stamp_lines().
+void add_timestamps(config::SettingTable& table, bool& is_wanted);
+
 /// Applies all sources to the loader and stores them. Words without dashes are properties files.
 /// errors: kGeneric, one line, for exit code 2.
 [[nodiscard]] Result<Invocation> read_invocation(const Program& program, int argc, const char* const* argv,

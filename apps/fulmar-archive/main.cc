@@ -36,7 +36,10 @@ int report(const Error& error, int code) {
 
 /// The settings from all their sources, as they are read at the start and for each reload.
 struct Configuration {
-    Configuration() { watch::add_settings(table, http); }
+    Configuration() {
+        watch::add_settings(table, http);
+        daemon::add_timestamps(table, has_timestamps);
+    }
     Configuration(const Configuration&) = delete;  // The table refers to the options.
     Configuration& operator=(const Configuration&) = delete;
 
@@ -61,6 +64,7 @@ struct Configuration {
         return defaults;
     }();
     watch::HttpOptions http;
+    bool has_timestamps = false;
     config::SettingTable table = setting_table(options);
     config::SettingsLoader loader{table, setting_scope()};
 };
@@ -157,7 +161,7 @@ int main_of(int argc, char** argv) {
     Reloader reloader{argc, argv};
     drivers::start_output();
     Configuration configuration;
-    auto& [options, http, table, loader] = configuration;
+    auto& [options, http, has_timestamps, table, loader] = configuration;
     const auto invocation = configuration.read(argc, argv);
     if (!invocation) {
         return report(invocation.error(), kExitUsage);
@@ -165,6 +169,7 @@ int main_of(int argc, char** argv) {
     if (invocation->exit_code) {
         return *invocation->exit_code;
     }
+    drivers::stamp_lines(has_timestamps);
     reloader.at_start = daemon::values_of(table);
     daemon::print_warnings("fulmar-archive", loader.warnings());
     if (invocation->prints_config) {

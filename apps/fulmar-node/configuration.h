@@ -11,7 +11,10 @@ extern char** environ;
 namespace fulmar::noded {
 
 struct Configuration {
-    Configuration() { watch::add_settings(table, http); }
+    Configuration() {
+        watch::add_settings(table, http);
+        daemon::add_timestamps(table, has_timestamps);
+    }
     Configuration(const Configuration&) = delete;  // The table refers to the options.
     Configuration& operator=(const Configuration&) = delete;
 
@@ -32,6 +35,7 @@ struct Configuration {
         return defaults;
     }();
     watch::HttpOptions http;
+    bool has_timestamps = false;
     config::SettingTable table = setting_table(options);
     config::SettingsLoader loader{table, setting_scope()};
 };

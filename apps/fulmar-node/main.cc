@@ -4,7 +4,9 @@
 
 #include "apps/daemon/supervisor.h"
 #include "apps/fulmar-node/configuration.h"
+#include "apps/fulmar-node/public_settings.h"
 #include "apps/fulmar-node/reloader.h"
+#include "apps/watch/member_record.h"
 #include "apps/watch/status_pages.h"
 #include "config/advice.h"
 #include "drivers/driver_runtime/signals.h"
@@ -25,6 +27,11 @@ constexpr const char* kApart =
 int report(const Error& error, int code, std::string_view driver_dir = {}) {
     drivers::print_error_line("fulmar-node: " + config::with_directory(error.message, driver_dir));
     return code;
+}
+
+int report_end(const Error& error, const std::string& driver_dir) {
+    watch::record_failure(driver_dir, error.message);
+    return report(error, kExitFailed, driver_dir);
 }
 
 /// What is worth a line when it changes. Without a leader, as it begins.
@@ -86,7 +93,7 @@ void poll_until_signal(drivers::Node& node, int signal_fd, config::IdleStrategy 
 }
 
 int run(drivers::NodeOptions options, const watch::HttpOptions& http, const std::vector<std::string>& unused,
-    Reloader& reloader) {
+    const std::vector<std::string>& settings, Reloader& reloader) {
     options.member.on_error = [](const Error& error) { (void)report(error, 0); };
     options.member.on_notice = drivers::print_line;
     options.driver.on_error = [](const Error& error) { (void)report(error, 0); };
@@ -99,8 +106,9 @@ int run(drivers::NodeOptions options, const watch::HttpOptions& http, const std:
     (void)::prctl(PR_SET_TIMERSLACK, 1000);
     auto node = drivers::Node::start(std::move(options));
     if (!node) {
-        return report(node.error(), kExitFailed, driver_dir);
+        return report_end(node.error(), driver_dir);
     }
+    watch::record_settings((*node)->driver_dir(), settings);
     drivers::print_line("fulmar-node " + drivers::version_text());
     for (const std::string& name : unused) {
         drivers::print_line("unused setting: " + name);
@@ -120,7 +128,7 @@ int run(drivers::NodeOptions options, const watch::HttpOptions& http, const std:
     poll_until_signal(**node, signal_fd, idle, supervisor, reloader, why_not_ready);
     supervisor.tell_ending();
     if ((*node)->error()) {
-        return report(*(*node)->error(), kExitFailed, driver_dir);
+        return report_end(*(*node)->error(), driver_dir);
     }
     (*node)->close();
     drivers::print_line(
@@ -132,7 +140,7 @@ int main_of(int argc, char** argv) {
     Reloader reloader(argc, argv);
     drivers::start_output();
     Configuration configuration;
-    auto& [options, http, table, loader] = configuration;
+    auto& [options, http, has_timestamps, table, loader] = configuration;
     const auto invocation = configuration.read(argc, argv);
     if (!invocation) {
         return report(invocation.error(), kExitUsage);
@@ -140,6 +148,7 @@ int main_of(int argc, char** argv) {
     if (invocation->exit_code) {
         return *invocation->exit_code;
     }
+    drivers::stamp_lines(has_timestamps);
     reloader.set_values_at_start(daemon::values_of(table));
     daemon::print_warnings("fulmar-node", warnings(loader, options));
     if (invocation->prints_config) {
@@ -155,7 +164,8 @@ int main_of(int argc, char** argv) {
         const Status sound = drivers::Node::check(std::move(options));
         return sound ? 0 : report(sound.error(), kExitUsage);
     }
-    return run(std::move(options), http, loader.unused(), reloader);
+    const std::vector<std::string> settings = public_settings(loader, options);
+    return run(std::move(options), http, loader.unused(), settings, reloader);
 }
 
 }  // namespace

@@ -1,19 +1,14 @@
 // fulmar errors: what went wrong in a driver, each distinct error once, with its count.
 #include <algorithm>
-#include <filesystem>
 #include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
-#include <set>
 #include <string>
 
 #include "apps/fulmar/command.h"
-#include "apps/watch/driver_view.h"
-#include "archive/error_file.h"
+#include "apps/watch/driver_errors.h"
 #include "base/printable.h"
 #include "base/units.h"
-#include "cluster/error_file.h"
-#include "layout/error_log.h"
 
 namespace fulmar::cli {
 
@@ -29,37 +24,15 @@ void print_indented(std::string_view text) {
     } while (!text.empty());
 }
 
-/// Adds to `count`. False: the log is damaged after what is shown.
-bool list_log(const Common& common, std::span<const std::byte> log, int& count) {
-    layout::ErrorLogCursor cursor(log);
-    layout::ErrorRecord record;
-    while (cursor.next(record)) {
-        ++count;
-        if (common.json) {
-            const nlohmann::ordered_json line{{"count", record.observation_count},
-                {"first_ms", record.first_observation_ms}, {"last_ms", record.last_observation_ms},
-                {"error", record.text}};
-            print_json(line);
-        } else {
-            fmt::print("{}, first {}, last {}\n", base::count_text(record.observation_count, "time"),
-                time_text(record.first_observation_ms), time_text(record.last_observation_ms));
-            print_indented(record.text);
-        }
+void print_record(const Common& common, const layout::ErrorRecord& record) {
+    if (common.json) {
+        print_json({{"count", record.observation_count}, {"first_ms", record.first_observation_ms},
+            {"last_ms", record.last_observation_ms}, {"error", record.text}});
+    } else {
+        fmt::print("{}, first {}, last {}\n", base::count_text(record.observation_count, "time"),
+            time_text(record.first_observation_ms), time_text(record.last_observation_ms));
+        print_indented(record.text);
     }
-    return !cursor.corrupt();
-}
-
-/// Returns the names of the files in which a member and archives keep their errors.
-std::set<std::string> error_files_in(const std::string& dir) {
-    std::set<std::string> names;
-    std::error_code failed;
-    for (const auto& entry : std::filesystem::directory_iterator(dir, failed)) {
-        if (std::string name = entry.path().filename(); name.starts_with(archive::kErrorFilePrefix)) {
-            names.insert(std::move(name));
-        }
-    }
-    names.emplace(cluster::kErrorFileName);
-    return names;
 }
 
 int list_errors(const Common& common) {
@@ -68,12 +41,10 @@ int list_errors(const Common& common) {
         return report("errors", driver.error());
     }
     int count = 0;
-    bool is_whole = list_log(common, driver->cnc().error_log(), count);
-    for (const std::string& name : error_files_in(common.dir)) {
-        if (const auto file = watch::open_file(common.dir, name)) {
-            is_whole = list_log(common, (*file)->bytes(), count) && is_whole;
-        }
-    }
+    const bool is_whole = watch::for_each_error(*driver, [&](const layout::ErrorRecord& record) {
+        ++count;
+        print_record(common, record);
+    });
     if (!is_whole) {
         return report("errors", {ErrorCode::kGeneric, "the error log is damaged after the errors shown"});
     }

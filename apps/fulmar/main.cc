@@ -11,6 +11,7 @@
 #include "apps/fulmar/command.h"
 #include "apps/fulmar/site/verbs.h"
 #include "apps/fulmar/start/verbs.h"
+#include "apps/fulmar/status/verbs.h"
 #include "config/text.h"
 #include "drivers/flags/number_flags.h"
 #include "drivers/memory_map/user_path.h"
@@ -32,7 +33,7 @@ Verbs add_verbs(CLI::App& app) {
         }
     };
     add("Write an application", {add_new, add_dev, add_send});
-    add("See whether it works", {add_top, add_doctor});
+    add("See whether it works", {add_status, add_top, add_report, add_doctor});
     add("Deploy on your hosts", {add_init, add_site});
     add("Operate a cluster", {add_sequencer, add_cluster, add_backup});
     add("Work with streams, recordings and schemas",

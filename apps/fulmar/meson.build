@@ -1,4 +1,5 @@
 subdir('site')
+subdir('status')
 subdir('stored')
 subdir('start')
 fulmar_exe = executable('fulmar',
@@ -7,7 +8,6 @@ fulmar_exe = executable('fulmar',
     'archive_verify.cc', 'cluster.cc', 'cluster_log.cc', 'cluster_option.cc', 'command.cc', 'doctor.cc', 'errors.cc', 'fault.cc', 'history.cc',
     'host_check.cc', 'log.cc', 'loss.cc', 'main.cc', 'message_text.cc', 'messages.cc', 'metrics.cc', 'ping.cc', 'sbe.cc',
     'sbe_decode.cc', 'sbe_export.cc', 'sbe_import.cc', 'sbe_schema.cc', 'stat.cc', 'stream_options.cc', 'streams.cc', 'table.cc',
-    'top.cc', 'top_screen.cc',
     'backup/backup.cc', 'backup/list.cc', 'backup/members.cc', 'backup/prune.cc', 'backup/reporter.cc', 'backup/restore.cc',
     'backup/restore_report.cc', 'backup/retire.cc', 'backup/run.cc', 'backup/text.cc', 'backup/verify.cc',
     'cluster/held_applications.cc', 'cluster/kv.cc', 'cluster/member_line.cc', 'cluster/member_options.cc',
@@ -18,6 +18,6 @@ fulmar_exe = executable('fulmar',
     'sequencer/tape_source.cc', 'sequencer/versions.cc', 'sequencer/view.cc', 'sequencer/order_troubles.cc',
     cpp_args: ['-DFULMAR_VERSION="' + meson.project_version() + '"'],
     include_directories: [lib_inc, root_inc],
-    dependencies: [site_dep, start_dep, stored_dep, daemon_dep, archive_client_dep, archive_runtime_dep, cluster_log_dep, cluster_dep, sequencer_client_dep, sequencer_leader_dep, storage_file_dep, client_runtime_dep, driver_runtime_dep, client_dep, archive_dep, config_dep, net_dep, ring_dep, sbe_dep, wire_dep, layout_dep, memory_map_dep, metrics_dep, pmd_glue_dep, cluster_file_dep, watch_dep, cli11_dep, fmt_dep, json_dep],
+    dependencies: [site_dep, start_dep, status_dep, stored_dep, daemon_dep, archive_client_dep, archive_runtime_dep, cluster_log_dep, cluster_dep, sequencer_client_dep, sequencer_leader_dep, storage_file_dep, client_runtime_dep, driver_runtime_dep, client_dep, archive_dep, config_dep, net_dep, ring_dep, sbe_dep, wire_dep, layout_dep, memory_map_dep, metrics_dep, pmd_glue_dep, cluster_file_dep, watch_dep, cli11_dep, fmt_dep, json_dep],
     override_options: lightly_optimized,
     install: true)

@@ -1,8 +1,11 @@
 #include "apps/fulmar/table.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <fmt/format.h>
 #include <span>
+#include <sys/ioctl.h>
+#include <unistd.h>
 #include <utility>
 
 #include "base/printable.h"
@@ -30,19 +33,46 @@ std::string shortened(std::string_view text, std::size_t width) {
     return std::string(text.substr(0, end)) + "..";
 }
 
-/// Breaks the text at blanks into indented lines.
-void add_wrapped(std::vector<std::string>& lines, std::string_view text, std::size_t width) {
-    constexpr std::string_view kIndent = "    ";
-    const std::size_t room = width - std::min(width, kIndent.size());
+/// Breaks the text at blanks into lines.
+void add_wrapped(
+    std::vector<std::string>& lines, std::string_view text, std::size_t width, std::string_view indent) {
+    const std::size_t room = width - std::min(width, indent.size());
     while (!text.empty()) {
         const std::size_t end =
             std::min(text.size(), text.size() <= room ? text.size() : text.rfind(' ', room));
-        lines.push_back(std::string(kIndent) + std::string(text.substr(0, end)));
+        lines.push_back(std::string(indent) + std::string(text.substr(0, end)));
         text.remove_prefix(std::min(text.size(), end + 1));
     }
 }
 
+/// source: no-color.org
+bool is_colour_wanted() {
+    const auto variable = [](const char* name) {
+        const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nothing sets the environment
+        return std::string_view(value == nullptr ? "" : value);
+    };
+    return variable("NO_COLOR").empty() && variable("TERM") != "dumb";
+}
+
 }  // namespace
+
+Screen Screen::of_output(bool is_redrawn) {
+    winsize size{};
+    if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0) {
+        return {};
+    }
+    const std::size_t height = size.ws_row > 0 ? size.ws_row : 24;
+    return {.width = size.ws_col > 0 ? size.ws_col : std::size_t{80},
+        .height = is_redrawn ? height : Screen::kUnbounded,
+        .has_colour = is_colour_wanted()};
+}
+
+std::vector<std::string> Screen::wrapped(std::string_view text, std::string_view style) const {
+    std::vector<std::string> lines;
+    add_wrapped(lines, cell_text(text), width, "");
+    std::ranges::transform(lines, lines.begin(), [&](const std::string& each) { return line(each, style); });
+    return lines;
+}
 
 std::string Screen::line(std::string_view text, std::string_view style) const {
     const std::string cut = shortened(text, width);
@@ -108,7 +138,7 @@ std::vector<std::string> Table::lines_of(
     line += has_room ? row.matter : "";
     std::vector<std::string> lines{line.erase(line.find_last_not_of(' ') + 1)};
     if (!has_room) {
-        add_wrapped(lines, row.matter, screen_width);
+        add_wrapped(lines, row.matter, screen_width, "    ");
     }
     return lines;
 }

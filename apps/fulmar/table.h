@@ -21,7 +21,11 @@ struct Screen {
 
     /// Cuts the text to the width, and gives it a style such as `1;31`, which is bold red.
     [[nodiscard]] std::string line(std::string_view text, std::string_view style = "") const;
+    /// Breaks the text at blanks instead. Control characters are escaped.
+    [[nodiscard]] std::vector<std::string> wrapped(std::string_view text, std::string_view style = "") const;
     [[nodiscard]] static std::string_view style_of(metrics::Severity severity);
+    /// Measures standard output. A pipe gets each row whole on one line, for programs such as grep.
+    [[nodiscard]] static Screen of_output(bool is_redrawn);
 };
 
 class Table {

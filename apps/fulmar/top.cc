@@ -7,11 +7,12 @@
 #include <optional>
 #include <poll.h>
 #include <string>
-#include <sys/ioctl.h>
 #include <termios.h>
 #include <unistd.h>
 
 #include "apps/fulmar/command.h"
+#include "apps/fulmar/status/service_json.h"
+#include "apps/fulmar/status/service_screen.h"
 #include "apps/fulmar/top_screen.h"
 #include "apps/watch/monitor.h"
 
@@ -20,9 +21,11 @@ namespace fulmar::cli {
 namespace {
 
 struct TopOptions {
-    Common common;
+    std::shared_ptr<StatusOptions> line;
     bool once = false;
     bool all = false;
+
+    [[nodiscard]] bool is_remote() const { return line->is_remote() && !all; }
 };
 
 /// Makes the terminal hand over each key at once and without an echo, for as long as this object lives.
@@ -65,27 +68,6 @@ class Keyboard {
     bool is_on_ = false;
 };
 
-/// source: no-color.org
-bool is_colour_wanted() {
-    const auto variable = [](const char* name) {
-        const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nothing sets the environment
-        return std::string_view(value == nullptr ? "" : value);
-    };
-    return variable("NO_COLOR").empty() && variable("TERM") != "dumb";
-}
-
-/// A pipe gets each row whole on one line, for programs such as grep.
-Screen screen_of_output(bool is_redrawn) {
-    winsize size{};
-    if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0) {
-        return {};
-    }
-    const std::size_t height = size.ws_row > 0 ? size.ws_row : 24;
-    return {.width = size.ws_col > 0 ? size.ws_col : std::size_t{80},
-        .height = is_redrawn ? height : Screen::kUnbounded,
-        .has_colour = is_colour_wanted()};
-}
-
 /// Every line has these keys of a stream, so that a program can read them without looking at its `kind`.
 void print_json_rows(const watch::Overview& overview) {
     const nlohmann::ordered_json all = watch::to_json(overview);
@@ -99,28 +81,28 @@ void print_json_rows(const watch::Overview& overview) {
     }
 }
 
-int run(const TopOptions& options) {
+/// Prints one picture, or fails. `is_first` is true for the look that only begins the rates.
+using Painter = std::function<Status(const TopView& view, bool is_first)>;
+
+void print_picture(std::vector<std::string> lines, const Screen& screen) {
+    const bool is_redrawn = screen.height != Screen::kUnbounded;
+    lines.resize(std::min(lines.size(), std::max(screen.height, std::size_t{2})));
+    // A line feed after the screen's last line would scroll the first one away.
+    fmt::print("{}{}{}", is_redrawn ? kClearScreen : "", fmt::join(lines, "\n"), is_redrawn ? "" : "\n");
+    std::fflush(stdout);
+}
+
+int paint_until_quit(const TopOptions& options, const Painter& paint) {
     watch_signals();
-    watch::Monitor monitor(options.common.dir);
-    const bool is_redrawn = isatty(STDOUT_FILENO) != 0 && !options.once && !options.common.json;
+    const bool is_redrawn = isatty(STDOUT_FILENO) != 0 && !options.once && !options.line->common.json;
     const Keyboard keyboard(is_redrawn);
     TopView view{.screen = {}, .shows_own_streams = options.all, .takes_keys = keyboard.is_on()};
-    for (bool is_first = true;; is_first = false) {
-        const auto overview = monitor.look();
-        if (!overview) {
+    for (bool is_first = !options.is_remote();; is_first = false) {
+        view.screen = Screen::of_output(is_redrawn);
+        if (const Status painted = paint(view, is_first); !painted) {
             fmt::print("{}", is_redrawn && !is_first ? "\n" : "");
             std::fflush(stdout);
-            return report("top", overview.error());
-        }
-        // The first look has no rates yet.
-        if (!is_first && options.common.json) {
-            print_json_rows(**overview);
-        } else if (!is_first) {
-            view.screen = screen_of_output(is_redrawn);
-            // A line feed after the screen's last line would scroll the first one away.
-            fmt::print("{}{}{}", is_redrawn ? kClearScreen : "", fmt::join(top_lines(**overview, view), "\n"),
-                is_redrawn ? "" : "\n");
-            std::fflush(stdout);
+            return stop_requested() ? kExitPass : report("top", painted.error());
         }
         const char key = !is_first && options.once ? 'q' : keyboard.next_key();
         if (key == 'q' || key == 'Q') {
@@ -131,21 +113,55 @@ int run(const TopOptions& options) {
     }
 }
 
+int watch_driver(const TopOptions& options) {
+    watch::Monitor monitor(options.line->common.dir);
+    return paint_until_quit(options, [&](const TopView& view, bool is_first) -> Status {
+        FULMAR_TRY(overview, monitor.look());
+        if (!is_first && options.line->common.json) {
+            print_json_rows(*overview);
+        } else if (!is_first) {
+            print_picture(top_lines(*overview, view), view.screen);
+        }
+        return Done{};
+    });
+}
+
+int watch_service(const TopOptions& options, const CLI::App& verb) {
+    ServiceWatch watch(*options.line, verb);
+    return paint_until_quit(options, [&](const TopView& view, bool /*is_first*/) -> Status {
+        FULMAR_TRY(service, watch.look());
+        if (options.line->common.json) {
+            print_json(service_json(service));
+            return Done{};
+        }
+        std::vector<std::string> lines = service_lines(service, view.screen);
+        if (view.takes_keys) {
+            lines.push_back(
+                view.screen.line("q quits. With --dir alone, top shows a driver's streams.", "2"));
+        }
+        print_picture(std::move(lines), view.screen);
+        return Done{};
+    });
+}
+
 }  // namespace
 
 Run add_top(CLI::App& app) {
     auto options = std::make_shared<TopOptions>();
     auto* verb = app.add_subcommand(
         "top", "show members, applications, gateways, recordings and streams, and the problems of each");
-    add_common(*verb, options->common);
+    options->line = add_status_options(*verb);
     verb->add_flag("--once", options->once, "watch for one second, print all rows, and end");
     verb->add_flag(
         "--all", options->all, "also show Fulmar's own streams that have no problem; --json always does");
     verb->footer(
         "Press q to quit, and a to show or hide Fulmar's own streams. NO_COLOR=1 switches colours off.\n"
         "The backlog is data that is not sent yet, or that the slowest subscriber has not read. The delay is\n"
-        "how long such data has been waiting. The driver of a cluster's leader shows the most.");
-    return [options] { return run(*options); };
+        "how long such data has been waiting. The driver of a cluster's leader shows the most.\n"
+        "With --members or a cluster file, and without --all, it shows the screen of `fulmar status` instead.");
+    return [options, verb] {
+        return options->is_remote() ? watch_service(*options, *verb) : watch_driver(*options);
+    };
 }
 
 }  // namespace fulmar::cli

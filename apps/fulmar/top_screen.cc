@@ -15,6 +15,8 @@ namespace {
 
 using metrics::Severity;
 
+constexpr std::string_view kFineStyle = "1;32";
+
 std::string size_cell(std::optional<std::int64_t> bytes) {
     return bytes ? base::size_text(*bytes) : "-";
 }
@@ -78,13 +80,14 @@ Table table_of(const std::vector<metrics::MemberRow>& rows) {
 }
 
 Table applications_of(const std::vector<metrics::SourceRow>& rows) {
-    Table table("~<>>>>?>",
-        {"application", "state", "live", "standbys", "diverged", "version", "behind", "snapshot"});
+    Table table("~<>>>>>?>",
+        {"application", "state", "live", "parked", "standbys", "diverged", "version", "behind", "snapshot"});
     for (const auto& row : rows) {
         if (!row.is_gateway) {
             const bool has_one_version = row.lowest_version == row.highest_version;
-            table.add({row.name, std::string(row.state), number_cell(row.replicas), number_cell(row.standbys),
-                          number_cell(row.diverged),
+            table.add({row.name, std::string(row.state), number_cell(row.replicas),
+                          number_cell(row.replicas ? std::optional(row.parked) : std::nullopt),
+                          number_cell(row.standbys), number_cell(row.diverged),
                           number_cell(row.lowest_version) +
                               (has_one_version ? "" : "-" + number_cell(row.highest_version)) +
                               (has_one_version || !row.active_version
@@ -187,7 +190,11 @@ Table table_of(const std::vector<metrics::StreamRow>& rows, bool shows_own) {
     return table;
 }
 
-std::string verdict_line(const watch::Overview& overview, const Screen& screen) {
+/// Without a cause in the service, it counts the problems of the driver's processes and streams.
+std::vector<std::string> head_of(const watch::Overview& overview, const Screen& screen) {
+    if (overview.verdict && overview.verdict->cause) {
+        return verdict_lines(*overview.verdict, {.dir = overview.dir}, screen);
+    }
     std::size_t problems = 0;
     Severity worst = Severity::kNone;
     const auto count = [&](Severity severity) {
@@ -199,9 +206,9 @@ std::string verdict_line(const watch::Overview& overview, const Screen& screen) 
     std::ranges::for_each(overview.streams, count, &metrics::StreamRow::severity);
     const std::string verdict = problems == 0 ? "No problems" : base::count_text(problems, "problem");
     const bool is_followers_view = !overview.clusters.empty() && !overview.clusters.front().is_leaders_view;
-    return screen.line(fmt::format("{}{} in {}", verdict, is_followers_view ? " that a follower sees" : "",
-                           base::printable(overview.dir)),
-        problems == 0 ? "1;32" : Screen::style_of(worst));
+    return {screen.line(fmt::format("{}{} in {}", verdict, is_followers_view ? " that a follower sees" : "",
+                            base::printable(overview.dir)),
+        problems == 0 ? kFineStyle : Screen::style_of(worst))};
 }
 
 /// Gives each table the height that it needs, as far as an equal share of what smaller tables leave allows.
@@ -219,6 +226,13 @@ std::vector<std::size_t> heights_of(
 }
 
 }  // namespace
+
+std::vector<std::string> verdict_lines(
+    const health::Verdict& verdict, const health::Reader& reader, const Screen& screen) {
+    return screen.wrapped(line_of(verdict, reader),
+        !verdict.cause ? kFineStyle
+                       : Screen::style_of(verdict.is_stopped() ? Severity::kCritical : Severity::kWarning));
+}
 
 std::vector<std::string> top_lines(const watch::Overview& overview, const TopView& view) {
     const Screen& screen = view.screen;
@@ -238,9 +252,9 @@ std::vector<std::string> top_lines(const watch::Overview& overview, const TopVie
     footer += view.takes_keys ? "q quits. " : "";
 
     // The verdict, the footer and a blank line before each table take their part of the height.
+    std::vector<std::string> lines = head_of(overview, screen);
     const auto heights =
-        heights_of(tables, screen, screen.height - std::min(screen.height, tables.size() + 2));
-    std::vector<std::string> lines{verdict_line(overview, screen)};
+        heights_of(tables, screen, screen.height - std::min(screen.height, lines.size() + tables.size() + 1));
     for (std::size_t i = 0; i < tables.size(); ++i) {
         const auto of_table = tables[i].lines({screen.width, heights[i], screen.has_colour});
         lines.emplace_back();

@@ -16,6 +16,10 @@ struct TopView {
     bool takes_keys = false;
 };
 
+/// Returns the verdict's line in its colour, broken to the screen's width.
+[[nodiscard]] std::vector<std::string> verdict_lines(
+    const health::Verdict& verdict, const health::Reader& reader, const Screen& screen);
+
 /// On a low screen the tables share the height, so that their first rows, which are the urgent ones, stay in
 /// view.
 [[nodiscard]] std::vector<std::string> top_lines(const watch::Overview& overview, const TopView& view);

@@ -136,6 +136,8 @@ int main_of(int argc, char** argv) {
     watch::add_settings(table, http);
     EventLogOptions events;
     add_settings(table, events);
+    bool has_timestamps = false;
+    daemon::add_timestamps(table, has_timestamps);
     config::SettingsLoader loader(table);
     const auto invocation = daemon::read_invocation(
         {"fulmard", "A media driver for Aeron's protocols, on poll-mode devices or kernel sockets.",
@@ -147,6 +149,7 @@ int main_of(int argc, char** argv) {
     if (invocation->exit_code) {
         return *invocation->exit_code;
     }
+    drivers::stamp_lines(has_timestamps);
     if (settings.dir.empty()) {
         settings.dir = default_directory();  // A launcher may leave the variable empty.
     }

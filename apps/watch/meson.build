@@ -7,8 +7,8 @@ watch_page = custom_target('watch_page', output: 'watch_page.cc',
 # The page is a library of its own, so that a change of it compiles nothing else.
 watch_page_lib = static_library('fulmar_watch_page', watch_page, include_directories: root_inc, override_options: ['unity=off'])
 watch_lib = static_library('fulmar_watch',
-    'driver_view.cc', 'history_cursor.cc', 'history_record.cc', 'lone_subscriptions.cc', 'monitor.cc', 'overview.cc', 'recent_losses.cc',
-    'status_pages.cc',
+    'driver_errors.cc', 'driver_view.cc', 'history_cursor.cc', 'history_record.cc', 'lone_subscriptions.cc', 'member_record.cc',
+    'monitor.cc', 'overview.cc', 'recent_losses.cc', 'status_pages.cc',
     link_with: watch_page_lib,
     include_directories: [lib_inc, root_inc],
     dependencies: watch_deps,

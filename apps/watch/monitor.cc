@@ -1,5 +1,6 @@
 #include "apps/watch/monitor.h"
 
+#include <algorithm>
 #include <chrono>
 #include <fmt/format.h>
 #include <thread>
@@ -7,6 +8,7 @@
 #include "apps/watch/recent_losses.h"
 #include "drivers/memory_map/system_clock.h"
 #include "metrics/delay_probe.h"
+#include "metrics/member_reading.h"
 #include "metrics/own_streams.h"
 
 namespace fulmar::watch {
@@ -18,6 +20,23 @@ metrics::Look look_at(const DriverView& driver, std::string dir) {
     driver.counters().for_each(
         [&counters](const observe::CounterView& counter) { counters.push_back(counter); });
     return {clock.now(), epoch_ms, std::move(counters), std::move(dir)};
+}
+
+std::optional<health::Verdict> verdict_at(const metrics::Look& look) {
+    const Overview service{.members = metrics::MemberWatch().rows(look),
+        .clusters = metrics::ClusterWatch().rows(look),
+        .sources = metrics::source_rows(look),
+        .paths = metrics::path_rows(look)};
+    if (service.clusters.empty()) {
+        return std::nullopt;
+    }
+    health::Troubles troubles;
+    service.for_each_trouble(
+        [&](const health::Trouble& each, const auto& /*row*/) { troubles.push_back(each); });
+    const std::vector<metrics::MemberReading> members = metrics::read_members(look);
+    const auto working =
+        std::ranges::find_if(members, [](const auto& each) { return !each.silence && each.id; });
+    return verdict_of(std::move(troubles), working->cause);
 }
 
 Result<std::shared_ptr<const Overview>> Monitor::look() {
@@ -71,6 +90,7 @@ Overview Monitor::read(const DriverView& driver) {
     overview.recordings = watches_.recordings.rows(look);
     overview.applications = watches_.applications.rows(look);
     metrics::mark_stopped_readers(overview.applications, overview.streams, look);
+    overview.verdict = verdict_at(look);
     return overview;
 }
 

@@ -18,6 +18,10 @@ namespace fulmar::watch {
 /// owner: the result points into the driver's file.
 [[nodiscard]] metrics::Look look_at(const DriverView& driver, std::string dir = {});
 
+/// Judges the service from this one look, which is quick. Returns nothing unless a member works on the
+/// driver.
+[[nodiscard]] std::optional<health::Verdict> verdict_at(const metrics::Look& look);
+
 class Monitor {
   public:
     explicit Monitor(std::string dir) : dir_(std::move(dir)) {}

@@ -52,7 +52,7 @@ ordered_json fields_of(const metrics::SourceRow& row) {
         {"snapshot_age_s", or_null(row.snapshot_age)}, {"canaries", or_null(row.canaries)},
         {"canary_outputs", or_null(row.canary_outputs)},
         {"canary_differences", or_null(row.canary_differences)},
-        {"active_version", or_null(row.active_version)}};
+        {"active_version", or_null(row.active_version)}, {"parked", row.parked}};
 }
 
 ordered_json fields_of(const metrics::ArchiveRow& row) {
@@ -109,8 +109,28 @@ ordered_json to_json(const health::Troubles& troubles, const health::Reader& rea
     return list;
 }
 
+ordered_json to_json(const health::Verdict& verdict, const health::Reader& reader) {
+    ordered_json cause;
+    if (verdict.cause) {
+        const health::Trouble& trouble = verdict.cause->trouble;
+        cause = to_json(health::Troubles{trouble}, reader).front();
+        if (const auto name = trouble.figures.find("kind"); name != trouble.figures.end()) {
+            cause["name"] = name->second;
+        }
+        cause["age_s"] = or_null(verdict.cause->age);
+    }
+    return {{"state", !verdict.cause         ? "ok"
+                      : verdict.is_stopped() ? "stopped"
+                                             : "at_risk"},
+        {"headline", headline_of(verdict)}, {"cause", std::move(cause)},
+        {"others", to_json(verdict.others, reader)}};
+}
+
 ordered_json to_json(const Overview& overview) {
     return {{"dir", overview.dir}, {"pid", overview.pid}, {"time_ms", overview.time_ms},
+        {"verdict", overview.verdict ? to_json(*overview.verdict,
+                                           {.dir = overview.dir, .where = " on this member's machine"})
+                                     : ordered_json()},
         {"clusters", list_of(overview.clusters, overview.dir)},
         {"sources", list_of(overview.sources, overview.dir)},
         {"archives", list_of(overview.archives, overview.dir)},

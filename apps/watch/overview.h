@@ -4,9 +4,11 @@
 
 #include <cstdint>
 #include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "health/verdict.h"
 #include "metrics/application_watch.h"
 #include "metrics/archive_rows.h"
 #include "metrics/cluster_watch.h"
@@ -32,6 +34,7 @@ struct Overview {
     std::vector<metrics::ArchiveRow> archives;
     std::vector<metrics::PortRow> ports;
     std::vector<metrics::PathRow> paths;
+    std::optional<health::Verdict> verdict;  ///< It is empty unless a member works on this driver.
 
     /// Calls `visit(trouble, row)` for each trouble. Streams have a diagnosis of their own instead.
     void for_each_trouble(const auto& visit) const {
@@ -53,5 +56,6 @@ inline constexpr const char* kOverviewLists[] = {
 
 [[nodiscard]] nlohmann::ordered_json to_json(const Overview& overview);
 [[nodiscard]] nlohmann::ordered_json to_json(const health::Troubles& troubles, const health::Reader& reader);
+[[nodiscard]] nlohmann::ordered_json to_json(const health::Verdict& verdict, const health::Reader& reader);
 
 }  // namespace fulmar::watch

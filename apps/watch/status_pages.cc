@@ -40,7 +40,8 @@ constexpr Family kArchiveDiskLow{
 constexpr Family kTroubles{
     "fulmar_troubles", "1 for each trouble that `fulmar top` shows, with the rule that alerts on it."};
 
-StatusPage readiness_of(const std::string& dir, const WhyNotReady& why_not_ready) {
+/// Answers a probe with what `judge` makes of the driver's counters, unless the driver is dead.
+StatusPage probe(const std::string& dir, const std::function<StatusPage(const metrics::Look&)>& judge) {
     const auto driver = DriverView::open(dir);
     if (!driver) {
         return {.status = 503, .text = driver.error().message + "\n"};
@@ -51,7 +52,24 @@ StatusPage readiness_of(const std::string& dir, const WhyNotReady& why_not_ready
             .text = age < 0 ? fmt::format("the driver in {} has shut down\n", dir)
                             : fmt::format("the driver in {} has been silent for {} ms\n", dir, age)};
     }
-    std::string why = metrics::why_member_is_not_ready(look_at(*driver));
+    return judge(look_at(*driver));
+}
+
+/// Anybody may read an answer with the status 200, so with a token that one has no details.
+StatusPage verdict_page(const metrics::Look& look, bool has_token) {
+    const std::optional<health::Verdict> verdict = verdict_at(look);
+    if (!verdict) {
+        const std::string why = metrics::why_member_is_not_ready(look);
+        return {
+            .status = 503, .text = (why.empty() ? "no member of a cluster uses this driver" : why) + "\n"};
+    }
+    const bool is_brief = has_token && !verdict->is_stopped();
+    return {.status = verdict->is_stopped() ? 503 : 200,
+        .text = (is_brief ? headline_of(*verdict) : line_of(*verdict, {})) + "\n"};
+}
+
+StatusPage readiness_of(const metrics::Look& look, const WhyNotReady& why_not_ready) {
+    std::string why = metrics::why_member_is_not_ready(look);
     if (why.empty() && why_not_ready) {
         why = why_not_ready();
     }
@@ -121,13 +139,13 @@ void add_derived(Exposition& exposition, const Overview& overview) {
 void add_settings(config::SettingTable& table, HttpOptions& options) {
     table
         .add({"http"}, options.address, config::Text{},
-            "Serve the live page, /metrics, /api/overview, /healthz and /readyz at this host:port. A port "
-            "alone, such as 9464, listens on loopback")
+            "Serve the live page, /metrics, /api/overview, /healthz, /readyz and /statusz at this host:port. "
+            "A port alone, such as 9464, listens on loopback")
         .defaults_to("nowhere");
     table
         .add({"http-token-file"}, options.token_file, config::Text{},
             "File with the token that readers of these pages have to send as `Authorization: Bearer "
-            "TOKEN`. The probes /healthz and /readyz need none")
+            "TOKEN`. The probes /healthz, /readyz and /statusz need none")
         .defaults_to("none");
 }
 
@@ -186,14 +204,22 @@ Result<std::unique_ptr<drivers::StatusServer>> serve_pages(
                 return StatusPage{.type = std::string(kTextFormat), .text = metrics_text(*monitor)};
             }},
         {"/healthz", [] { return StatusPage{.text = "alive\n"}; }},
-        {"/readyz", [dir, why = std::move(why_not_ready)] { return readiness_of(dir, why); }}};
+        {"/readyz",
+            [dir, why = std::move(why_not_ready)] {
+                return probe(dir, [&why](const metrics::Look& look) { return readiness_of(look, why); });
+            }},
+        {"/statusz", [dir, has_token = !options.token.empty()] {
+             return probe(
+                 dir, [has_token](const metrics::Look& look) { return verdict_page(look, has_token); });
+         }}};
     for (const char* list : kOverviewLists) {
         pages[std::string("/api/") + list] = [monitor, list] { return api_page(*monitor, list); };
     }
-    FULMAR_TRY(server,
-        drivers::StatusServer::start(
-            {.address = options.address, .token = options.token, .open_paths = {"/", "/healthz", "/readyz"}},
-            pages));
+    FULMAR_TRY(
+        server, drivers::StatusServer::start({.address = options.address,
+                                                 .token = options.token,
+                                                 .open_paths = {"/", "/healthz", "/readyz", "/statusz"}},
+                    pages));
     drivers::print_line(
         fmt::format("http://{0}/ has a page, http://{0}/metrics what Prometheus reads", server->address()));
     return server;

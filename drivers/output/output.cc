@@ -1,7 +1,10 @@
 #include "drivers/output/output.h"
 
+#include <array>
+#include <atomic>
 #include <cerrno>
 #include <cstdlib>
+#include <ctime>
 #include <optional>
 #include <string>
 #include <sys/stat.h>
@@ -21,6 +24,27 @@ bool is_same_file(int one, int other) {
     struct stat second {};
     return ::fstat(one, &first) == 0 && ::fstat(other, &second) == 0 && first.st_dev == second.st_dev &&
            first.st_ino == second.st_ino;
+}
+
+// relaxed: it guards no other data.
+std::atomic<bool> g_are_lines_stamped = false;
+
+std::string stamp_of_now() {
+    timespec now{};
+    (void)::clock_gettime(CLOCK_REALTIME, &now);
+    tm parts{};
+    (void)::gmtime_r(&now.tv_sec, &parts);
+    std::array<char, 32> text{};
+    const std::size_t length = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S.", &parts);
+    return std::string(text.data(), length) + std::to_string(1000 + now.tv_nsec / 1'000'000).substr(1) + 'Z';
+}
+
+std::string stamped(std::string line) {
+    if (!g_are_lines_stamped.load(std::memory_order_relaxed)) {
+        return line;
+    }
+    return line.starts_with("{\"") ? line.insert(1, R"("time":")" + stamp_of_now() + "\",")
+                                   : stamp_of_now() + ' ' + line;
 }
 
 class StandardStreams {
@@ -47,8 +71,9 @@ class StandardStreams {
 
   private:
     void report_dropped(std::uint64_t lines, const std::string& stream) {
-        errors_.write(std::string(program_invocation_short_name) + ": warning: " + std::to_string(lines) +
-                      " lines were dropped, because " + stream + " did not take them; check its reader");
+        errors_.write(
+            stamped(std::string(program_invocation_short_name) + ": warning: " + std::to_string(lines) +
+                    " lines were dropped, because " + stream + " did not take them; check its reader"));
     }
 
     LineWriter errors_;
@@ -75,12 +100,16 @@ void start_output() {
     (void)standard_streams();
 }
 
+void stamp_lines(bool is_wanted) {
+    g_are_lines_stamped.store(is_wanted, std::memory_order_relaxed);
+}
+
 void print_line(std::string_view line) {
-    standard_streams().lines().write(base::printable(line));
+    standard_streams().lines().write(stamped(base::printable(line)));
 }
 
 void print_error_line(std::string_view line) {
-    standard_streams().errors().write(base::printable(line));
+    standard_streams().errors().write(stamped(base::printable(line)));
 }
 
 }  // namespace fulmar::drivers

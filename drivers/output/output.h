@@ -15,6 +15,12 @@ namespace fulmar::drivers {
 /// is pinned to a core, since they inherit its cores.
 void start_output();
 
+/// If it is wanted, each further line begins with the time in UTC, such as `2026-01-31T12:34:56.789Z`. A line
+/// that is a JSON object gets the key `time` instead.
+void stamp_lines(bool is_wanted);
+/// The help of the flag or setting `timestamps`.
+inline constexpr const char* kTimestampsHelp = "Begin each line of output with the time in UTC";
+
 void print_line(std::string_view line);
 void print_error_line(std::string_view line);
 

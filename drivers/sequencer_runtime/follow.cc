@@ -174,6 +174,8 @@ std::optional<int> run_replica(std::string_view group, std::uint32_t version, Ap
         ->capture_default_str()
         ->one_of({"backoff", "spin", "wake", "yield"});
     command.add_flag("--json", is_json, "Print index and state once a second, as JSON lines");
+    command.add_flag_callback(
+        "--timestamps", [] { drivers::stamp_lines(true); }, drivers::kTimestampsHelp);
     drivers::RehearsalFlags rehearsal(command, connection);
     if (const auto status = command.parse(argc, argv)) {
         return *status;

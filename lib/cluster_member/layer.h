@@ -121,6 +121,9 @@ class Layer : public StateLayer {
     virtual void update_counters(Instant /*now*/) {}
     /// Returns what the member's status is to list beside its own troubles.
     [[nodiscard]] virtual health::Troubles troubles() const { return {}; }
+    /// Returns further troubles, which the status does not list because tools derive them. Each may be the
+    /// member's cause.
+    [[nodiscard]] virtual health::Troubles derived_troubles(Instant /*now*/) const { return {}; }
     /// The other members find this in PeerHealth::layer_state. An older member tells them 0.
     [[nodiscard]] virtual std::uint8_t state_for_peers() const { return 0; }
     /// The member keeps the log in memory from this position on, as far as it can.

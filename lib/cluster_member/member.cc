@@ -258,6 +258,10 @@ void Member::watch_health() {
         facts.has_differences =
             !comparison_.differences().empty() || !membership_.histories.differences().empty();
         health_.publish(now_);
+        if (cause_.is_due(now_)) {
+            find_cause();
+        }
+        cause_.publish(now_);
         snapshots_.set_disk_free(health().disk_free);
     }
 }

@@ -20,6 +20,7 @@
 #include "cluster_member/chore_schedule.h"
 #include "cluster_member/client_service.h"
 #include "cluster_member/consensus_links.h"
+#include "cluster_member/health/cause_watch.h"
 #include "cluster_member/health/health_watch.h"
 #include "cluster_member/health/member_comparison.h"
 #include "cluster_member/layer.h"
@@ -169,7 +170,9 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     [[nodiscard]] Status on_verb(OperatorVerb verb, std::int32_t member) override;
     [[nodiscard]] Status on_add(
         std::int32_t member, std::string_view address, std::string_view ingress) override;
+    [[nodiscard]] health::Troubles own_troubles() const;
     [[nodiscard]] health::Troubles all_troubles() const;
+    void find_cause();
     void tell_history(sbe::Encoder<StatusAnswer>& answer) const;
     [[nodiscard]] std::string why_not_serving() const;
 
@@ -218,6 +221,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     bool is_state_held_ = false;  // by a snapshot; valid while messages are applied
 
     HealthWatch health_;
+    CauseWatch cause_{options_, client_};
     LogAppender appender_;
     MembershipParts membership_;
 

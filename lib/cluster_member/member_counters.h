@@ -65,11 +65,14 @@ inline constexpr std::int32_t kInMemory = 7298;          ///< MemberHealth::is_i
 inline constexpr std::int32_t kRingMissing = 7299;       ///< MemberHealth::lacks_ring
 inline constexpr std::int32_t kVoters = 7400;            ///< MemberHealth::voters
 inline constexpr std::int32_t kLeavingVoter = 7401;      ///< MemberHealth::leaving
-inline constexpr std::int32_t kSuperseded = 7475;        ///< MemberHealth::is_superseded
-inline constexpr std::int32_t kMayFoundAlone = 7476;     ///< MemberHealth::may_found_alone
-inline constexpr std::int32_t kIngressLost = 7477;       ///< MemberHealth::lacks_ingress
-inline constexpr std::int32_t kRanInMemory = 7478;       ///< MemberHealth::ran_in_memory
-inline constexpr std::int32_t kPeerSigns = 7479;         ///< PeerHealth::signs
+/// It exists only while there is a cause. It has the cause's age, and its label has the rest
+/// (health/cause_label.h).  units: ns
+inline constexpr std::int32_t kCause = 7409;
+inline constexpr std::int32_t kSuperseded = 7475;     ///< MemberHealth::is_superseded
+inline constexpr std::int32_t kMayFoundAlone = 7476;  ///< MemberHealth::may_found_alone
+inline constexpr std::int32_t kIngressLost = 7477;    ///< MemberHealth::lacks_ingress
+inline constexpr std::int32_t kRanInMemory = 7478;    ///< MemberHealth::ran_in_memory
+inline constexpr std::int32_t kPeerSigns = 7479;      ///< PeerHealth::signs
 }  // namespace counter_type
 
 /// A key has the cluster's id first, and a member's id at this offset.

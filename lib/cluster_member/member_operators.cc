@@ -71,6 +71,15 @@ std::string line_for_older_tools(const health::Troubles& troubles, const std::st
     return line;
 }
 
+/// The figures say which remedies the members take from another machine.
+std::vector<std::byte> cause_for_tools(std::optional<health::Cause> cause, const MemberOptions& options) {
+    if (!cause) {
+        return {};
+    }
+    cause->trouble.when("admins", !options.admins.empty()).when("remote", options.remote_commands);
+    return encode_cause(*cause);
+}
+
 bool is_peer(const MemberHealth& health, raft::MemberId member, Standing standing) {
     const auto peer = std::ranges::find(health.peers, member, &PeerHealth::id);
     return peer != health.peers.end() && peer->standing == standing;
@@ -130,23 +139,48 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
     tell_history(answer);
     const auto backups = encode_backup_claims(state_.backups());
     answer.data<"backups">(backups);
-    const std::size_t used = std::min(kDifferencesBytesMax - room + backups.size(), kListsBytesMax);
-    answer.data<"troubles">(encode_troubles(troubles, kListsBytesMax - used));
+    find_cause();
+    const std::size_t left =
+        kListsBytesMax - std::min(kDifferencesBytesMax - room + backups.size(), kListsBytesMax);
+    std::vector<std::byte> cause = cause_for_tools(cause_.cause(), options_);
+    cause.resize(cause.size() <= left ? cause.size() : 0);
+    std::vector<std::byte> list = encode_troubles(troubles, left - cause.size());
+    list.insert(list.end(), cause.begin(), cause.end());
+    answer.data<"troubles">(list);
 }
 
-health::Troubles Member::all_troubles() const {
+void Member::find_cause() {
+    health::Troubles troubles = own_troubles();
+    // A member that catches up has the applications of an earlier time.
+    if (layer_ && health().is_current()) {
+        std::ranges::move(layer_->derived_troubles(now_), std::back_inserter(troubles));
+    }
+    if (health().has_leader && health().peer(node_.leader()).has(kSignStopped)) {
+        troubles.emplace_back().with("leader", node_.leader());
+    }
+    cause_.look(now_, std::move(troubles));
+    health_.facts().is_stopped =
+        node_.role() == raft::Role::kLeader && cause_.cause() && cause_.cause()->stops;
+}
+
+health::Troubles Member::own_troubles() const {
     health::Troubles troubles = troubles_of(health());
     if (layer_) {
         std::ranges::move(layer_->troubles(), std::back_inserter(troubles));
     }
+    for (health::Trouble& trouble : troubles) {
+        trouble.when("login", options_.authenticator != nullptr && trouble.figures.contains("members"));
+    }
+    return troubles;
+}
+
+health::Troubles Member::all_troubles() const {
+    health::Troubles troubles = own_troubles();
     client_.counters().for_each([&troubles](const auto& counter) {
         if (const auto trouble = health::path_trouble(counter.type_id, counter.value)) {
             troubles.push_back(*trouble);
         }
     });
-    for (health::Trouble& trouble : troubles) {
-        trouble.when("login", options_.authenticator != nullptr && trouble.figures.contains("members"));
-    }
     return troubles;
 }
 

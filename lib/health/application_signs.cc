@@ -24,7 +24,7 @@ health::Troubles faults_in(const ApplicationSigns& of) {
     } else if (faults.unloadable != 0) {
         add(Kind::kCannotLoad).when("mild", is_served);
     } else if (faults.parked != 0) {
-        add(Kind::kReplicaParked);
+        add(Kind::kReplicaParked).with("several", faults.parked > 1 ? std::to_string(faults.parked) : "");
     }
     if (faults.hung_process != 0) {
         add(Kind::kHangs).with("process", faults.hung_process).when("mild", is_served);
@@ -74,8 +74,8 @@ health::Troubles troubles_of(const ApplicationSigns& of) {
         case ApplicationState::kRunning: break;
         case ApplicationState::kStarting: add(Kind::kStarting).when("mild", !of.is_awaited); break;
         case ApplicationState::kBehind: add(Kind::kApplicationBehind); break;
-        case ApplicationState::kStalled: add(Kind::kStalled); break;
-        case ApplicationState::kHeld: add(Kind::kHeld); break;
+        case ApplicationState::kStalled: add(Kind::kStalled).when("optional", of.is_optional); break;
+        case ApplicationState::kHeld: add(Kind::kHeld).when("optional", !of.is_awaited); break;
         case ApplicationState::kAway:
             add(Kind::kAway)
                 .when("diverged", of.has_diverged)

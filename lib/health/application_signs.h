@@ -37,6 +37,9 @@ struct FaultSigns {
     std::string sentence{};        ///< where and why, without a subject
 };
 
+/// A fault's trouble has a figure for each parked replica, whose name follows this text.
+inline constexpr std::string_view kParkedFigure = "parked ";
+
 struct ApplicationSigns {
     std::string name;
     ApplicationState state = ApplicationState::kRunning;

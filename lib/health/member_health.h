@@ -53,7 +53,13 @@ inline constexpr std::string_view kSupersededText =
     "the member's cluster has suspended itself, because another one has taken its place: see `fulmar cluster status`";
 
 /// A member tells the others these fields of its MemberHealth, as bits. They are in counters too.
-enum Sign : std::uint8_t { kSignDiskLow = 1, kSignLacksIngress = 2, kSignRanInMemory = 4, kSignSought = 8 };
+enum Sign : std::uint8_t {
+    kSignDiskLow = 1,
+    kSignLacksIngress = 2,
+    kSignRanInMemory = 4,
+    kSignSought = 8,
+    kSignStopped = 16
+};
 
 struct PeerHealth {
     raft::MemberId id = raft::kNobody;
@@ -118,6 +124,7 @@ struct MemberHealth {
     bool is_sought = false;  ///< This member does not lead, and clients look for a leader here.
     /// This member leads, and its clients have fallen silent while they look for a leader at another member.
     bool is_out_of_reach = false;
+    bool is_stopped = false;       ///< This member leads, and has found a cause that stops the service.
     std::uint8_t layer_state = 0;  ///< See Layer::state_for_peers().
     /// The committed log that it lacks, or 0 unless that has lasted.  units: bytes
     std::int64_t behind = 0;

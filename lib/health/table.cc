@@ -40,11 +40,13 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kNoQuorum, "no_quorum", kCritical, kCluster, "fulmar_cluster_failures_bearable",
         "FulmarClusterWithoutQuorum",
         "[[{?all}nothing is committed, because durability `all` waits for a missing voter|"
-        "too few members are left to go on]]",
-        "[[{?all}start that member, or remove it]]"},
+        "too few members are left to go on]][[, since {missing} cannot be reached]]",
+        "[[{?all}start that member, or remove it|{?missing}start what is down, or check the network|"
+        "{?root}<cluster status> shows who is missing]]"},
     {Kind::kNoSpareVoter, "no_spare_voter", kWarning, kCluster, "fulmar_cluster_failures_bearable",
         "FulmarClusterCannotBearFailure", "the next failure of a member stops {it}",
-        "[[{?removed}<cluster status> says how to take the removed members in]]"},
+        "[[{?removed}<cluster status> says how to take the removed members in|"
+        "{?root}<cluster status> shows who is missing]]"},
     {Kind::kVoterLeaving, "voter_leaving", kWarning, kCluster, "fulmar_cluster_leaving_voter",
         "FulmarClusterVoterLeaving", "member {member} loses its vote as soon as the other voters answer",
         "start them, or withdraw that with <cluster promote {member}>"},
@@ -58,10 +60,12 @@ constexpr auto kTable = std::to_array<KindRow>({
         "it loses 1 ms a second until they agree, so check why the clocks were set back"},
     {Kind::kInputsRefused, "inputs_refused", kCritical, kCluster, "fulmar_sequencer_inputs",
         "FulmarSequencerRefusing",
-        "gateways' messages are refused[[ after index {index}]][[ for '{application}']]"},
+        "gateways' messages are refused[[ after index {index}]][[ for '{application}']]",
+        "[[{?root}<sequencer status> says why]]"},
     {Kind::kInputsHeld, "inputs_held", kWarning, kCluster, "fulmar_sequencer_inputs_stopped_seconds",
         "FulmarSequencerHolding",
-        "gateways' messages are held[[ after index {index}]][[ for '{application}']]"},
+        "gateways' messages are held[[ after index {index}]][[ for '{application}']]",
+        "[[{?root}<sequencer status> says why]]"},
     {Kind::kDiskAtReserve, "disk_at_reserve", kCritical, kCluster, "fulmar_sequencer_disk_at_reserve",
         "FulmarDiskAtReserve",
         "[[the disk of member {member}|"
@@ -87,9 +91,11 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{?waits}check that its `dir` is mounted, or set `may-found = true` for a cluster's first start|"
         "{?new}if the cluster has run before, <cluster status --members {members}> says whether `replace` "
         "or `recover` helps, and a member that it does not list needs `add`; at a cluster's first start, a "
-        "leader is elected when all voters are there]]"},
+        "leader is elected when all voters are there|"
+        "{?root}wait for the election; if that lasts, check the network between the members]]"},
     {Kind::kUnreachable, "unreachable", kCritical, kMember, "fulmar_cluster_peer_link",
-        "FulmarClusterMemberUnreachable", "{it} cannot be reached"},
+        "FulmarClusterMemberUnreachable", "{it} cannot be reached",
+        "[[{?root}start it, or check its machine and the network]]"},
     {Kind::kLostDisk, "lost_disk", kCritical, kMember, "fulmar_cluster_standing",
         "FulmarClusterMemberLostDisk", "{it} has lost its disk and has no vote",
         "[[{?recover}|"
@@ -111,9 +117,11 @@ constexpr auto kTable = std::to_array<KindRow>({
         "[[{?export}; if it has left for good, stop it and delete it from [members] on each member]]"},
     {Kind::kCatchingUp, "catching_up", kWarning, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} [[{?learner}has no vote until it has caught up|{?unheard}does not follow the leader's log yet|"
-        "is catching up with the log]]"},
+        "is catching up with the log]]",
+        "[[{?root}wait before you stop another member]]"},
     {Kind::kMemberBehind, "member_behind", kWarning, kMember, "fulmar_cluster_member_lag_seconds",
-        "FulmarClusterMemberBehind", "{it} is behind the committed log by {size}"},
+        "FulmarClusterMemberBehind", "{it} is behind the committed log by {size}",
+        "[[{?root}if that lasts, check its disk and the network]]"},
     {Kind::kMembersDiffer, "members_differ", kCritical, kCluster, "fulmar_cluster_differences",
         "FulmarClusterMembersDiffer", "members differ", "<cluster status> says how"},
     {Kind::kSequencerDisabled, "sequencer_disabled", kCritical, kMember, "fulmar_sequencer_disabled",
@@ -159,8 +167,9 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{?skippable}pass that event with <sequencer skip {subject} {index}>, or correct the build|"
         "<sequencer status> says what helps]]"},
     {Kind::kReplicaParked, "replica_parked", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
-        "[[replica '{replica}' of {it} is parked|{it} has a parked replica]]"
-        "[[{?beside} with another application of its process|, which alone {fault}]]",
+        "[[{several} replicas of {it} are parked|replica '{replica}' of {it} is parked|{it} has a parked replica]]"
+        "[[{?beside} with another application of its process|{?several}, and '{replica}' {fault}|"
+        "{?several}, and one {fault}|, which alone {fault}]]",
         "[[{?beside}deal with that one|{?untried}let it try again with <sequencer continue {subject}>|"
         "let it begin after that event with <sequencer snapshot {subject} {other}>|"
         "{?replica}replace it with a corrected build|<sequencer status> says what helps]]"},
@@ -177,7 +186,8 @@ constexpr auto kTable = std::to_array<KindRow>({
         "restart its replicas]]"
         "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject}>]]"},
     {Kind::kStarting, "starting", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
-        "{it} has no replica that has caught up yet"},
+        "{it} has no replica that has caught up yet",
+        "[[{?root}wait for one; if that lasts, its output says why]]"},
     {Kind::kApplicationBehind, "application_behind", kWarning, kApplication, "fulmar_troubles",
         "FulmarTroubleLasts", "{it} is more than `sequencer.lead-max` messages behind",
         "see whether its replicas hang"},
@@ -336,10 +346,12 @@ constexpr auto kTable = std::to_array<KindRow>({
         "the last reload of the configuration failed, so the former logins and keys still count",
         "correct the file that <errors> names, and send SIGHUP again"},
 
-    // What a member of another version says
+    // What another member or version says
     {Kind::kOther, "other", kWarning, kCluster, "", "",
-        "[[the member reports '{kind}', which only a later `fulmar` can explain|"
-        "{count} more troubles do not fit into the status|the member reports a trouble]]"},
+        "[[member {leader} leads, and reports that the service has stopped|"
+        "the member reports '{kind}', which only a later `fulmar` can explain|"
+        "{count} more troubles do not fit into the status|the member reports a trouble]]",
+        "[[{?leader}<status> says why]]"},
 });
 static_assert(kTable.size() == static_cast<std::size_t>(Kind::kOther) + 1 &&
                   std::ranges::adjacent_find(kTable, std::greater_equal(), &KindRow::kind) == kTable.end(),

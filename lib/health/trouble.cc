@@ -90,19 +90,39 @@ class FormFiller {
                 remedy.verb.append(remedy.verb.empty() ? "" : " ").append(word);
             }
         }
-        if (trouble_.figures.contains("login") && std::ranges::count(remedy.options, "--members") > 0) {
+        return remedy;
+    }
+
+    [[nodiscard]] bool works_from_afar(const config::Remedy& remedy) const {
+        const std::string_view verb = remedy.verb;
+        return std::ranges::count(remedy.options, "--dir") == 0 &&
+               (remedy.names_member() || verb.ends_with("status") ||
+                   (verb.starts_with("sequencer ") && reader_.powers >= Powers::kSequencerVerbs) ||
+                   (verb.starts_with("cluster ") && reader_.powers >= Powers::kClusterVerbs));
+    }
+
+    /// Adds the options by which the reader's command reaches the cluster. Returns false if it needs `dir`.
+    [[nodiscard]] bool address(config::Remedy& remedy) const {
+        const auto members = std::ranges::find(remedy.options, "--members");
+        if (reader_.options && works_from_afar(remedy)) {
+            remedy.options.erase(members, remedy.options.end());  // Every form has it last.
+            remedy.options.insert(remedy.options.end(), reader_.options->begin(), reader_.options->end());
+            return true;
+        }
+        if (members != remedy.options.end() && trouble_.figures.contains("login")) {
             remedy.log_in(reader_.login);
         }
-        return remedy;
+        return remedy.names_member();
     }
 
     void fill_choice(std::string_view form, Words& words) const {
         while (!form.empty()) {
             words.text += base::printable(with_figures(take_until(form, "<")));
             if (const std::string_view command = take_until(form, ">"); !command.empty()) {
-                const config::Remedy remedy = remedy_of(command);
-                const std::string line = config::command_line(remedy, reader_.dir);
-                words.text += "`" + line + "`" + (remedy.names_member() ? "" : reader_.where);
+                config::Remedy remedy = remedy_of(command);
+                const bool is_addressed = address(remedy);
+                const std::string line = config::command_line(remedy, is_addressed ? "" : reader_.dir);
+                words.text += "`" + line + "`" + (is_addressed ? "" : reader_.where);
                 if (!command.ends_with(config::kSomeDirectory) &&
                     std::ranges::count(remedy.options, config::kSomeLogin) == 0) {
                     words.commands.push_back(line);
@@ -122,6 +142,12 @@ Trouble& Trouble::with(std::string_view figure, std::string_view value) {
         figures[std::string(figure)] = value;
     }
     return *this;
+}
+
+Trouble trouble_named(std::string_view name, std::string_view subject) {
+    const auto row = std::ranges::find(table(), name, &KindRow::name);
+    Trouble trouble{row == table().end() ? Kind::kOther : row->kind, std::string(subject)};
+    return trouble.with("kind", row == table().end() ? name : "");
 }
 
 Severity Trouble::severity() const {

@@ -18,7 +18,8 @@ struct Trouble {
     std::string subject{};  ///< a member's id, or the name of an application or a backup
     /// The kind's row says which figures it uses. Every kind takes these: `mild` lowers the severity by one
     /// step, `it` replaces the subject's usual name, `login` says that `--members` needs one, and `text`
-    /// has an older member's own words.
+    /// has an older member's own words. A verdict adds `root`, since it leaves out the troubles that
+    /// would say what helps.
     std::map<std::string, std::string, std::less<>> figures{};
 
     /// An empty value counts as unknown.
@@ -33,6 +34,12 @@ struct Trouble {
 };
 using Troubles = std::vector<Trouble>;
 
+/// An unknown name becomes Kind::kOther.
+[[nodiscard]] Trouble trouble_named(std::string_view name, std::string_view subject);
+
+/// Each includes those before it.
+enum class Powers : std::uint8_t { kQuestions, kSequencerVerbs, kClusterVerbs };
+
 /// Who reads about a trouble, and how a command of theirs reaches the member.
 struct Reader {
     std::string dir{};           ///< the member's `driver-dir`, if it is known
@@ -40,6 +47,9 @@ struct Reader {
     std::optional<About> row{};  ///< The text stands in a row that names such a subject already.
     std::string verb{};          ///< the one that prints the text, which is not advised again
     std::string login{};         ///< the `--credentials-file` of the reader, if it has given one
+    /// A reader on another machine reaches the cluster by these options. A cluster file may need none.
+    std::optional<std::vector<std::string>> options{};
+    Powers powers = Powers::kQuestions;  ///< what the members take from there
 };
 
 struct Words {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/sbe/description.h"
@@ -15,6 +16,9 @@ struct TroubleList : sbe::Message<TroubleSchema, "TroubleList", 1,
                              sbe::Group<"figures", 2, sbe::Data<"name", 3, sbe::VarUtf8>,
                                  sbe::Data<"value", 4, sbe::VarUtf8>>,
                              sbe::Data<"kind", 5, sbe::VarUtf8>, sbe::Data<"subject", 6, sbe::VarUtf8>>> {};
+/// A TroubleList with the cause follows it.  units: ns
+struct CauseHead : sbe::Message<TroubleSchema, "CauseHead", 2, sbe::Field<"age", 1, std::int64_t>,
+                       sbe::Field<"stops", 2, std::uint8_t>> {};
 
 namespace {
 
@@ -68,19 +72,33 @@ Troubles decode_troubles(std::span<const std::byte> bytes) {
     }
     Troubles troubles;
     for (const auto entry : list->group<"troubles">()) {
-        Trouble& trouble = troubles.emplace_back();
-        trouble.subject = entry.data<"subject">();
+        Trouble& trouble =
+            troubles.emplace_back(trouble_named(entry.data<"kind">(), entry.data<"subject">()));
         for (const auto figure : entry.group<"figures">()) {
             trouble.with(figure.data<"name">(), figure.data<"value">());
         }
-        if (const auto row = std::ranges::find(table(), entry.data<"kind">(), &KindRow::name);
-            row != table().end()) {
-            trouble.kind = row->kind;
-        } else {
-            trouble.with("kind", entry.data<"kind">());
-        }
     }
     return troubles;
+}
+
+std::vector<std::byte> encode_cause(const Cause& cause) {
+    std::vector<std::byte> bytes(sbe::encoded_length<CauseHead>);
+    sbe::Encoder<CauseHead>(bytes)
+        .set<"age">(cause.age.value_or(Duration{}).ns)
+        .set<"stops">(cause.stops ? 1 : 0);
+    std::ranges::copy(encode_troubles({cause.trouble}, SIZE_MAX), std::back_inserter(bytes));
+    return bytes;
+}
+
+std::optional<Cause> decode_cause(std::span<const std::byte> bytes) {
+    const auto list = sbe::Decoder<TroubleList>::decode(bytes);
+    bytes = bytes.subspan(list ? list->encoded_length() : bytes.size());
+    const auto head = sbe::Decoder<CauseHead>::decode(bytes);
+    const Troubles told = head ? decode_troubles(bytes.subspan(head->encoded_length())) : Troubles();
+    if (told.empty()) {
+        return std::nullopt;
+    }
+    return Cause{told.front(), head->get<"stops">() != 0, nanoseconds(head->get<"age">())};
 }
 
 }  // namespace fulmar::health

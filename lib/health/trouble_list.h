@@ -4,10 +4,11 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <vector>
 
-#include "health/trouble.h"
+#include "health/verdict.h"
 
 namespace fulmar::health {
 
@@ -15,5 +16,10 @@ namespace fulmar::health {
 [[nodiscard]] std::vector<std::byte> encode_troubles(const Troubles& troubles, std::size_t room);
 /// An unknown kind becomes Kind::kOther, and so does a list that cannot be read.
 [[nodiscard]] Troubles decode_troubles(std::span<const std::byte> bytes);
+
+/// Returns a second message, which follows the list. An older reader stops before it.
+[[nodiscard]] std::vector<std::byte> encode_cause(const Cause& cause);
+/// Takes the bytes of both messages.
+[[nodiscard]] std::optional<Cause> decode_cause(std::span<const std::byte> bytes);
 
 }  // namespace fulmar::health

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cluster_member/member_counters.h"
+#include "health/cause_label.h"
 #include "health/member_health.h"
 #include "layout/stream_counters.h"
 #include "metrics/counter_fields.h"
@@ -50,6 +51,14 @@ cluster::PeerHealth peer_health(std::int32_t id, const CounterValues& values) {
         difference == 0 ? std::nullopt : std::optional(nanoseconds(std::max(difference, -INT64_MAX)))};
     peer.signs = values.state<std::uint8_t>(kPeerSigns).value_or(0);
     return peer;
+}
+
+std::optional<health::Cause> cause_of(const observe::CounterView& counter) {
+    std::optional<health::Cause> cause = health::cause_in_label(counter.label);
+    if (cause) {
+        cause->age = nanoseconds(counter.value);
+    }
+    return cause;
 }
 
 /// A counter that an older member or Aeron's lacks counts as fine.
@@ -116,6 +125,10 @@ std::vector<MemberReading> read_members(const Look& look) {
             if (counter.type_id == sequencer::counter_type::kFault && counter.value > 0) {
                 member.faults.emplace(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey),
                     sequencer::fault_in_label(counter.label));
+            }
+            // While one such counter takes over from another, the new one is 0 at first.
+            if (counter.type_id == kCause && (!member.cause || counter.value > 0)) {
+                member.cause = cause_of(counter);
             }
             if (counter.type_id == kLeaderId) {
                 member.id = key_field<std::int32_t>(counter.key, cluster::kMemberIdInKey);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "health/member_health.h"
+#include "health/verdict.h"
 #include "metrics/counter_fields.h"
 #include "metrics/look.h"
 
@@ -28,6 +29,7 @@ struct MemberReading {
     std::map<std::string, CounterValues> backups;       ///< by name
     std::map<std::string, std::string> faults;          ///< the sentence for each application that has one
     cluster::MemberHealth health;                       ///< as far as the counters show it
+    std::optional<health::Cause> cause;                 ///< An older member tells none.
 
     [[nodiscard]] bool leads() const;
 };

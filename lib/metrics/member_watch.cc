@@ -78,7 +78,9 @@ void judge_member(MemberRow& row, const MemberReading& member, const Look& look)
         }
     }
     if (row.is_local && member.own.is_set(sequencer::counter_type::kDisabled)) {
-        add_trouble(row, {health::Kind::kSequencerDisabled, subject}, look);
+        add_trouble(row,
+            health::Trouble{health::Kind::kSequencerDisabled, subject}.when("follows", !member.leads()),
+            look);
     } else if (member.leads() && !row.position && row.matter.empty()) {
         add_trouble(row, health::Trouble{health::Kind::kCatchingUp, subject}.when("unheard", true), look);
     }

@@ -37,7 +37,8 @@ SourceRow application_row(
         .canaries = values.known(of_source::kCanaries),
         .canary_outputs = values.known(of_source::kCanaryOutputs),
         .canary_differences = values.known(of_source::kCanaryDifferences),
-        .active_version = values.known(of_source::kActiveVersion)};
+        .active_version = values.known(of_source::kActiveVersion),
+        .parked = values.known(of_source::kReplicasParked).value_or(0)};
     if (const auto age = values.known(of_source::kApplicationSnapshotAgeMs)) {
         row.snapshot_age = milliseconds(std::min(*age, INT64_MAX / milliseconds(1).ns));
     }

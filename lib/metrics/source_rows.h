@@ -31,6 +31,7 @@ struct SourceRow {
     std::optional<std::int64_t> canary_outputs{};
     std::optional<std::int64_t> canary_differences{};
     std::optional<std::int64_t> active_version{};
+    std::int64_t parked = 0;  ///< replicas
     Severity severity = Severity::kNone;
     std::string matter{};
     health::Troubles troubles{};

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Brings about troubles on real processes, one at a time. Each has to show in `fulmar top` and on the live page, and to fire an
-alert rule, within 10 s after the timeout that defines it. `top` and the page have to be green within 30 s of its end."""
+alert rule, within 10 s after the timeout that defines it. `top` and the page have to be green within 30 s of its end.
+On another host, `fulmar status --check` has to name the cause in its first line, and to fail only if that stops the service."""
 import contextlib
 import os
 import shutil
@@ -8,6 +9,7 @@ import sys
 import time
 
 import lab
+from alarms_host import OtherHost
 from alarms_recorder import Recorder
 from alarms_troubles import TROUBLES
 from alarms_world import World
@@ -32,7 +34,7 @@ class Operator:
         return done.stdout + done.stderr
 
     def page(self):
-        return '\n'.join(self.browser.texts('#state, #troubles button, main:not(.stale) :is(tr.warning, tr.critical)'))
+        return '\n'.join(self.browser.texts('#state, #troubles > *, main:not(.stale) :is(tr.warning, tr.critical)'))
 
     def await_both(self, is_expected, what, since, seconds):
         """Returns after how many seconds each of the two had shown it."""
@@ -56,12 +58,30 @@ class Operator:
                                ' or '.join(map(repr, words)), since, seconds)
 
 
-def try_trouble(trouble, browser):
-    with World() as world:
+def await_verdict(host, world, trouble, since, seconds):
+    """Returns the first line of `fulmar status`, which is about no trouble if `trouble` is None."""
+    if not world.cluster:
+        return None
+    stops, endangers = (trouble.stops, trouble.endangers) if trouble else (None, None)
+    while True:
+        is_late = time.monotonic() - since > seconds
+        done = host.run([FULMAR, 'status', '--check', '--members', world.cluster.ingress()])
+        line = done.stdout.partition('\n')[0]
+        start = 'Stopped' if stops else 'At risk' if endangers else GREEN
+        assert stops or not trouble or done.returncode == 0, f'the service works, but: {done.output()}'
+        if line.startswith(start) and (stops or endangers or '') in line:
+            assert done.returncode == (1 if stops else 0), done.output()
+            return line
+        assert not is_late, f'the status does not say {start!r} and {stops or endangers!r}: {done.output()}'
+
+
+def try_trouble(trouble, browser, host):
+    with World(host.network) as world:
         steps = trouble.steps(world)
         operator = Operator(browser, next(steps))
         world.await_no_problems(GREEN_WITHIN)
         operator.await_green()
+        await_verdict(host, world, None, time.monotonic(), limit(GREEN_WITHIN))
         browser.screenshot(f'{trouble.name}-before')
         with Recorder(world.targets(), world.scratch) as recorder:
             recorder.await_scrapes(2)
@@ -70,13 +90,15 @@ def try_trouble(trouble, browser):
             began = time.monotonic()
             allowed = trouble.timeout + limit(SHOWN_WITHIN)
             shown = operator.await_trouble(trouble.words, began, allowed)
+            verdict = await_verdict(host, world, trouble, began, allowed)
             browser.screenshot(trouble.name)
             fired = recorder.await_alert(trouble.alert, calm_until, began + allowed) - began
         next(steps, None)
         green = operator.await_green()
         world.await_no_problems(GREEN_WITHIN)
+        await_verdict(host, world, None, time.monotonic(), limit(GREEN_WITHIN))
     return {'top_s': shown['top'], 'page_s': shown['page'], 'alert': trouble.alert, 'alert_s': round(fired, 1),
-            'green_s': max(green.values())}
+            'green_s': max(green.values()), 'status': verdict}
 
 
 def play(this_run):
@@ -84,11 +106,11 @@ def play(this_run):
     if this_run.out:
         os.environ['FULMAR_SCREENSHOTS'] = this_run.out
     results = []
-    with contextlib.closing(Browser()) as browser:
+    with contextlib.closing(OtherHost()) as host, contextlib.closing(Browser()) as browser:
         for name in this_run.options.only or TROUBLES:
             result = {'name': name, 'timeout_s': TROUBLES[name].timeout}
             try:
-                result.update({'pass': True, **try_trouble(TROUBLES[name], browser)})
+                result.update({'pass': True, **try_trouble(TROUBLES[name], browser, host)})
             except AssertionError as error:
                 result.update({'pass': False, 'why': str(error)[-3000:]})
             this_run.say(', '.join(f'{key} {value}' for key, value in result.items()))
@@ -97,10 +119,10 @@ def play(this_run):
 
 
 if __name__ == '__main__':
-    # Small disks are mounts, which nobody else should see and which have to end with the lab.
+    # Small disks are mounts, and the other host has a cable. Nobody else should see them, and they have to end with the lab.
     if not os.environ.get('ALARMS_HAS_OWN_MOUNTS'):
         os.environ['ALARMS_HAS_OWN_MOUNTS'] = '1'
-        os.execvp('unshare', ['unshare', *([] if IS_ROOT else ['--map-root-user']), '--mount', sys.executable, *sys.argv])
+        os.execvp('unshare', ['unshare', *([] if IS_ROOT else ['--map-root-user']), '--mount', '--net', sys.executable, *sys.argv])
     arguments = lab.parser(__doc__)
     arguments.add_argument('--only', metavar='NAME', action='append', choices=list(TROUBLES),
                            help='bring about only this trouble, or several if it is repeated: %(choices)s')

@@ -21,19 +21,22 @@ STALLED_AFTER = 4
 BACKUP_LAGS_AFTER = 150
 SMALL_LOG = '4m'
 
-Trouble = collections.namedtuple('Trouble', 'name steps timeout alert words')
+Trouble = collections.namedtuple('Trouble', 'name steps timeout alert words stops endangers')
 TROUBLES = {}
 
 
-def trouble(alert, *words, timeout=0):
-    """`top` and the page each have to say one of the `words`. The product waits for `timeout` seconds on purpose."""
+def trouble(alert, *words, timeout=0, stops=None, endangers=None):
+    """`top` and the page each have to say one of the `words`. The product waits for `timeout` seconds on purpose.
+
+    `stops` or `endangers` is the cause that `fulmar status` has to name. With neither, its check has to pass.
+    """
     def register(steps):
         name = steps.__name__.replace('_', '-')
-        TROUBLES[name] = Trouble(name, steps, timeout, alert, words)
+        TROUBLES[name] = Trouble(name, steps, timeout, alert, words, stops, endangers)
     return register
 
 
-@trouble('FulmarClusterMemberUnreachable', 'it cannot be reached', timeout=ELECTION_TIMEOUT)
+@trouble('FulmarClusterMemberUnreachable', 'it cannot be reached', timeout=ELECTION_TIMEOUT, endangers='cannot be reached')
 def dead_member(world):
     yield world.start_cluster()
     world.followers[0].kill()
@@ -41,7 +44,8 @@ def dead_member(world):
     world.start_members(world.followers[0])
 
 
-@trouble('FulmarClusterWithoutLeader', 'it knows no leader', timeout=2 * ELECTION_TIMEOUT)
+@trouble('FulmarClusterWithoutLeader', 'it knows no leader', timeout=2 * ELECTION_TIMEOUT,
+         stops='too few members are left to go on, since members')
 def lost_quorum(world):
     world.start_cluster()
     survivor, other = world.followers
@@ -52,7 +56,7 @@ def lost_quorum(world):
     world.start_members(other, world.leader)
 
 
-@trouble('FulmarTargetDown', 'has been silent for', 'does not answer', timeout=DRIVER_SILENCE)
+@trouble('FulmarTargetDown', 'has been silent for', 'does not answer', timeout=DRIVER_SILENCE, stops='no member answers')
 def all_dead(world):
     yield world.start_cluster()
     for member in world.cluster.members:
@@ -61,7 +65,7 @@ def all_dead(world):
     world.start_members(*world.cluster.members)
 
 
-@trouble('FulmarClusterMemberLostDisk', 'it has lost its disk', timeout=ELECTION_TIMEOUT)
+@trouble('FulmarClusterMemberLostDisk', 'it has lost its disk', timeout=ELECTION_TIMEOUT, endangers='has lost its disk')
 def emptied_member(world):
     yield world.start_service()
     emptied = world.followers[0]
@@ -72,7 +76,7 @@ def emptied_member(world):
     world.command('cluster', 'replace', emptied.id)
 
 
-@trouble('FulmarClusterMemberBehind', 'it is behind the committed log', timeout=BEHIND_AFTER)
+@trouble('FulmarClusterMemberBehind', 'it is behind the committed log', timeout=BEHIND_AFTER, endangers='cannot be reached')
 def frozen_member(world):
     leader = world.start_service()
     world.peer('ask', '--name', 'busy', '--count', 0, '--window', 1).await_line('open', 30)
@@ -82,7 +86,7 @@ def frozen_member(world):
     world.followers[0].send_signal(signal.SIGCONT)
 
 
-@trouble('FulmarClusterSuspended', 'it is suspended')
+@trouble('FulmarClusterSuspended', 'it is suspended', stops='the cluster is suspended')
 def suspended_cluster(world):
     yield world.start_service()
     world.command('cluster', 'suspend')
@@ -90,7 +94,7 @@ def suspended_cluster(world):
     world.command('cluster', 'resume')
 
 
-@trouble('FulmarClusterClockWrong', 'its clock is wrong')
+@trouble('FulmarClusterClockWrong', 'its clock is wrong', endangers='clock is wrong')
 def wrong_clock(world):
     world.set_clock(0, 0)
     yield world.start_cluster()
@@ -99,7 +103,7 @@ def wrong_clock(world):
     world.set_clock(world.followers[0].id, 0)
 
 
-@trouble('FulmarClusterTimeAhead', "its time is ahead of the members' clocks")
+@trouble('FulmarClusterTimeAhead', "its time is ahead of the members' clocks", endangers='time is ahead')
 def clocks_set_back(world):
     def set_clocks(seconds_ahead):
         for member_id in range(3):
@@ -111,17 +115,18 @@ def clocks_set_back(world):
     set_clocks(600)
 
 
-@trouble('FulmarClusterDiskLow', 'its disk is nearly full')
+@trouble('FulmarClusterDiskLow', 'its disk is nearly full', endangers='has only its reserve left')
 def full_member_disk(world):
     disk = world.small_disk()
     world.start_cluster(disk)
+    world.let_lead(world.cluster.members[1])
     yield world.daemon_of(world.cluster.members[0])
     world.leave_room(disk, 4)
     yield
     world.leave_room(disk, 1024)
 
 
-@trouble('FulmarSequencerRefusing', "gateways' messages are refused", timeout=AWAY_MAX)
+@trouble('FulmarSequencerRefusing', "gateways' messages are refused", timeout=AWAY_MAX, stops="'counter' has no live replica")
 def refusing_sequencer(world):
     yield world.start_service()
     world.replica.stop()
@@ -129,7 +134,8 @@ def refusing_sequencer(world):
     world.start_replica('a')
 
 
-@trouble('FulmarApplicationStalled', 'it has stopped handling messages', timeout=STALLED_AFTER)
+@trouble('FulmarApplicationStalled', 'it has stopped handling messages', timeout=STALLED_AFTER,
+         stops="'counter' has stopped handling messages")
 def stuck_application(world):
     yield world.start_service()
     world.replica.child.send_signal(signal.SIGSTOP)
@@ -145,7 +151,7 @@ def start_wrong_replicas(world, *names):
     return replicas
 
 
-@trouble('FulmarReplicaDiverged', 'a replica that has diverged')
+@trouble('FulmarReplicaDiverged', 'a replica that has diverged', endangers='a replica that has diverged')
 def diverged_replica(world):
     yield world.start_service()
     [wrong] = start_wrong_replicas(world, 'b')
@@ -156,7 +162,7 @@ def diverged_replica(world):
     world.command('sequencer', 'continue', 'counter')
 
 
-@trouble('FulmarApplicationHeld', 'it is held because its replicas disagree')
+@trouble('FulmarApplicationHeld', 'it is held because its replicas disagree', stops="'counter' is held")
 def held_application(world):
     yield world.start_service()
     wrong = start_wrong_replicas(world, 'b', 'c')
@@ -166,7 +172,7 @@ def held_application(world):
     world.command('sequencer', 'continue', 'counter')
 
 
-@trouble('FulmarClaimNearLimit', 'over four fifths of the limit')
+@trouble('FulmarClaimNearLimit', 'over four fifths of the limit', endangers='over four fifths of the limit')
 def holder_near_limit(world):
     leader = world.start_service(log_max=SMALL_LOG)
     backup = world.start_backup(f'{world.scratch}/backup')
@@ -177,7 +183,8 @@ def holder_near_limit(world):
     world.command('sequencer', 'retire', 'nightly')
 
 
-@trouble('FulmarSequencerRefusing', "the log is full until 'counter' has a new snapshot", timeout=AWAY_MAX)
+@trouble('FulmarSequencerRefusing', "the log is full until 'counter' has a new snapshot", timeout=AWAY_MAX,
+         stops='the log is full')
 def full_log(world):
     yield world.start_service(log_max=SMALL_LOG)
     # No gateway waits for a halted application, so only the limit can stop this one.
@@ -189,16 +196,18 @@ def full_log(world):
     world.start_replica('a')
 
 
-@trouble('FulmarDiskAtReserve', 'has only its reserve left')
+@trouble('FulmarDiskAtReserve', 'has only its reserve left', stops='has only its reserve left')
 def disk_at_reserve(world):
     disk = world.small_disk()
-    yield world.start_service(first_disk=disk)
+    world.start_service(first_disk=disk)
+    # Gateways wait only if the disk is the leader's, or if too few others have room.
+    yield world.let_lead(world.cluster.members[0])
     world.leave_room(disk, 6)
     yield
     world.leave_room(disk, 1024)
 
 
-@trouble('FulmarBackupLags', 'over half of the limit', timeout=BACKUP_LAGS_AFTER)
+@trouble('FulmarBackupLags', 'over half of the limit', timeout=BACKUP_LAGS_AFTER, endangers='over half of the limit')
 def lagging_backup(world):
     disk = world.small_disk()
     leader = world.start_service(log_max=SMALL_LOG)

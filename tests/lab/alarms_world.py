@@ -12,7 +12,6 @@ from unittest import mock
 from alarms_recorder import fetch
 from cluster import Cluster
 from harness import FULMAR, Driver, Process, limit, run, udp_port
-from network import Loopback
 
 ARCHIVE = os.environ.get('FULMAR_ARCHIVE', 'build/bin/fulmar-archive')
 PEER = os.environ.get('SEQUENCER_PEER', 'build/tests/system/sequencer_peer')
@@ -30,8 +29,9 @@ Daemon = collections.namedtuple('Daemon', 'driver_dir http')
 class World(contextlib.ExitStack):
     """Each trouble starts the parts that it needs. All of them end with the world."""
 
-    def __init__(self):
+    def __init__(self, network):
         super().__init__()
+        self.network = network
         self.scratch = tempfile.mkdtemp(prefix='fulmar-alarms-', dir='/dev/shm')
         self.callback(shutil.rmtree, self.scratch, ignore_errors=True)
         self.daemons = {}
@@ -94,12 +94,18 @@ class World(contextlib.ExitStack):
     def start_cluster(self, first_disk=None, log_max=None):
         """Starts three members of a sequencer, and returns the leader's daemon."""
         sequencer = {**MEMBER_SETTINGS['sequencer'], **({'log-max': log_max} if log_max else {})}
-        self.cluster = self.enter_context(Cluster(Loopback(), settings={**MEMBER_SETTINGS, 'sequencer': sequencer}))
+        self.cluster = self.enter_context(Cluster(self.network, settings={**MEMBER_SETTINGS, 'sequencer': sequencer}))
         if first_disk:
             self.cluster.members[0].dir = f'{first_disk}/member'
         self.start_members(*self.cluster.members)
         self.leader = self.cluster.leader(seconds=30)
-        self.followers = [member for member in self.cluster.members if member is not self.leader]
+        return self.let_lead(self.leader)
+
+    def let_lead(self, member):
+        if member is not self.leader:
+            self.command('cluster', 'transfer', member.id)
+        self.leader = self.cluster.leader()
+        self.followers = [each for each in self.cluster.members if each is not self.leader]
         return self.daemon_of(self.leader)
 
     def daemon_of(self, member):

@@ -111,7 +111,8 @@ class Watching(SequencerTest):
         slow = next(member for member in self.cluster.members if member is not self.leader)
         slow.send_signal(signal.SIGSTOP)
         self.addCleanup(slow.send_signal, signal.SIGCONT)
-        self.await_text('#troubles button', f'member {slow.id}', 'it is behind the committed log by')
+        self.await_text('#troubles p.warning', 'At risk for', f'member {slow.id} cannot be reached: start it')
+        self.await_text('#members tbody tr', 'it is behind the committed log by')
         self.browser.screenshot('cluster')
         self.assertRegex(run([FULMAR, 'top', '--dir', self.leader.driver_dir, '--once']).stdout,
                          rf'(?m)^{slow.id} .*it is behind the committed log by [\d.]+ \w?B$')

@@ -22,6 +22,7 @@
 #include "config/advice.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/flags/number_flags.h"
+#include "drivers/output/output.h"
 
 namespace fulmar::cli {
 namespace {
@@ -247,6 +248,8 @@ Run add_backup_run(CLI::App& backup) {
         *verb, "--status-interval", flags->status_interval_s, "seconds between two lines of status")
         ->capture_default_str()
         ->check(drivers::positive());
+    verb->add_flag_callback(
+        "--timestamps", [] { drivers::stamp_lines(true); }, drivers::kTimestampsHelp);
     auto* http = verb->add_option("--http", flags->http.address,
         "serve /metrics, /healthz and /readyz at this host:port; a port alone, such as 9470, listens on loopback");
     verb->add_option("--token-file", flags->http.token_file,

@@ -61,6 +61,25 @@ void add_unlisted_alarms(const sequencer::RetentionView& retention, health::Trou
 
 }  // namespace
 
+void mark_parked(OrderStatus& status, const health::Troubles& listed) {
+    for (const health::Trouble& trouble : listed) {
+        const auto source = std::ranges::find(status.sources, trouble.subject, &SourceStatus::name);
+        for (const auto& [figure, value] : trouble.figures) {
+            if (source == status.sources.end() || !source->counts ||
+                !figure.starts_with(sequencer::kParkedFigure)) {
+                continue;
+            }
+            ++source->counts->parked;
+            for (auto* replicas : {&source->replicas, &source->standbys}) {
+                for (ReplicaStatus& each : *replicas) {
+                    each.is_parked =
+                        each.is_parked || each.name == figure.substr(sequencer::kParkedFigure.size());
+                }
+            }
+        }
+    }
+}
+
 health::Troubles order_troubles(const OrderStatus& status, health::Troubles found) {
     using health::Kind;
     std::erase_if(found, [](const auto& each) { return each.severity() == health::Severity::kNotice; });

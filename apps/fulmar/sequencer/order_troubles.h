@@ -8,5 +8,7 @@ namespace fulmar::cli {
 
 /// found: those that the member lists.
 [[nodiscard]] health::Troubles order_troubles(const OrderStatus& status, health::Troubles found);
+/// A member names the parked replicas only in its troubles.
+void mark_parked(OrderStatus& status, const health::Troubles& listed);
 
 }  // namespace fulmar::cli

@@ -120,6 +120,7 @@ nlohmann::ordered_json source_json(const SourceStatus& source, const OrderStatus
     if (source.counts) {
         entry["state"] = state_word(source.counts->state);
         entry["live"] = source.counts->live;
+        entry["parked"] = source.counts->parked;
         entry["diverged"] = source.counts->diverged;
         entry["standbys"] = replicas_json(source.standbys, status);
         entry["canaries"] = canaries_json(source, status);
@@ -165,6 +166,8 @@ void print_replica(
     if (replica.differs_at != 0) {
         text = fmt::format("differs: {:016x} at index {}, where the order has {:016x}", replica.own,
             replica.differs_at, replica.logged);
+    } else if (replica.is_parked) {
+        text = "is parked";
     } else if (replica.applied != 0) {
         text = fmt::format("at index {}, {} behind{}", replica.applied, status.behind(replica.applied),
             replica.is_eager ? ", eager" : "");
@@ -173,7 +176,7 @@ void print_replica(
     } else if (source.counts && source.counts->state == ApplicationState::kAway && !is_standby) {
         text = "is not live";
     } else if (status.is_serving) {
-        text = is_standby ? "is catching up, or has diverged" : "is catching up, or is parked";
+        text = is_standby ? "is catching up, or has diverged" : "is catching up";
     }
     fmt::print("    {:<10} {:<24} {}{}\n", is_standby ? "standby" : "replica", base::printable(replica.name),
         text, replica.version ? fmt::format(", version {}", *replica.version) : "");
@@ -185,6 +188,7 @@ std::string summary_of(const SourceStatus& application) {
     if (const auto& counts = application.counts) {
         parts.push_back(fmt::format("{}: {} live, {} diverged, {} standby", state_word(counts->state),
             counts->live, counts->diverged, counts->standbys));
+        parts.back() += counts->parked > 0 ? fmt::format(", {} parked", counts->parked) : "";
     }
     parts.push_back(application.snapshot_age
                         ? fmt::format("snapshot {} old", base::duration_text(*application.snapshot_age))
@@ -264,6 +268,7 @@ Status show_order(const StatusOptions& options) {
     FULMAR_TRY(line, open_line(options, "sequencer"));
     FULMAR_TRY(status, view_order(*line));
     FULMAR_TRY(member, line->status());
+    mark_parked(status, troubles_in(member));
     if (member->get<"level">().value_or(0) >= static_cast<int>(cluster::Level::kHistory)) {
         FULMAR_TRY(retention, view_retention(*line));
         status.retention = std::move(retention);

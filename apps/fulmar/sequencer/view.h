@@ -22,6 +22,7 @@ struct ReplicaStatus {
     std::uint64_t own = 0;         ///< digests of what it computed there, and of what the order has
     std::uint64_t logged = 0;
     bool is_eager = false;  ///< It reads the leader's log before the commit.
+    bool is_parked = false;
 };
 
 /// Only a leader knows this about an application.
@@ -30,6 +31,7 @@ struct ReplicaCounts {
     std::uint32_t live = 0;
     std::uint32_t diverged = 0;
     std::uint32_t standbys = 0;  ///< those that have caught up
+    std::uint32_t parked = 0;
 };
 
 /// What a member at level 3 says of a registered application (VersionsAnswer).

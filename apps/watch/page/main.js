@@ -30,17 +30,40 @@ function tell(text, severity) {
     document.title = severity === 'none' ? 'Fulmar' : `${text} – Fulmar`;
 }
 
+const verdictTone = () => shown.verdict.state === 'stopped' ? 'critical' : 'warning';
+
+// These lines are no buttons, so that a command in them can be selected.
+function verdictLines() {
+    const {cause, others, headline} = shown.verdict;
+    const line = (tone, head, {text}) => element('p', {class: tone}, element('b', {}, head), ' ',
+        ...text.split('`').map((part, i) => i % 2 ? element('code', {}, part) : part));
+    return [line(verdictTone(), headline, cause), ...others.slice(0, TROUBLES_SHOWN).map(each => line('warning', 'Also', each))];
+}
+
+// A cause stands for the service's rows and for Fulmar's own streams. If it stops the service, it explains the others too.
+function isExplained(row) {
+    return shown.verdict?.cause &&
+        (shown.verdict.state === 'stopped' || row.purpose || ['cluster', 'member', 'source', 'path'].includes(row.kind));
+}
+
 // Rows with the same trouble share a line, so that a rare one is not pushed out of view.
 function drawTroubles() {
-    const troubled = rowsOf(shown).filter(needsAttention).sort((a, b) => (b.severity === 'critical') - (a.severity === 'critical'));
+    const hasCause = Boolean(shown.verdict?.cause);
+    const troubled = rowsOf(shown).filter(row => needsAttention(row) && !isExplained(row))
+        .sort((a, b) => (b.severity === 'critical') - (a.severity === 'critical'));
     const groups = new Map(troubled.map(row => [row.kind + row.matter, []]));
     troubled.forEach(row => groups.get(row.kind + row.matter).push(row));
-    at('troubles').replaceChildren(...[...groups.values()].slice(0, TROUBLES_SHOWN).map(([row, ...others], i) =>
+    at('troubles').replaceChildren(...(hasCause ? verdictLines() : []));
+    at('troubles').append(...[...groups.values()].slice(0, TROUBLES_SHOWN).map(([row, ...others], i) =>
         button(() => toggleFilter(others.length ? row.matter : nameOf(row)), {class: row.severity, id: `trouble-${i}`},
             element('b', {}, nameOf(row) + (others.length ? ` and ${countText(others.length)} more` : '')), row.matter)));
     const lone = shown.streams.filter(row => row.severity === 'notice' && !row.purpose).length;
     const problems = troubled.flatMap(row => row.troubles ?? [row]).filter(needsAttention).length;
-    tell(problems ? plural(problems, 'problem') : 'No problems', troubled[0]?.severity ?? 'none');
+    if (hasCause) {
+        tell(shown.verdict.state === 'stopped' ? 'Stopped' : 'At risk', verdictTone());
+    } else {
+        tell(problems ? plural(problems, 'problem') : 'No problems', troubled[0]?.severity ?? 'none');
+    }
     at('driver').replaceChildren(`${shown.dir} · process ${shown.pid} `,
         lone ? button(() => toggleFilter('nobody'), {id: 'lone'}, `${plural(lone, 'stream')} without a peer`) : '');
 }
@@ -73,7 +96,9 @@ function show(overview) {
     }
     shown = overview;
     at('main').className = '';
-    keepingFocus(() => [drawTroubles, drawThroughput, drawLoss, drawLossy, drawDelays].forEach(draw => draw()));
+    // Drawing would also end the selection of a command that is about to be copied.
+    const isSelecting = !getSelection().isCollapsed && at('troubles').contains(getSelection().anchorNode);
+    keepingFocus(() => [...(isSelecting ? [] : [drawTroubles]), drawThroughput, drawLoss, drawLossy, drawDelays].forEach(draw => draw()));
     drawRows();
 }
 

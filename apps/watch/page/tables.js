@@ -37,7 +37,8 @@ const TABLES = {
         trend('Last minute'), DELAY, column('Clock', 'clock_difference_s', 'number', clockDifference), DISK_FREE, SNAPSHOT_AGE,
         MATTER]},
     programs: {title: 'Applications', rows: sourcesWith('application'), limit: 20, columns: [
-        column('Name', 'name', 'name'), STATE, count('Live replicas', 'replicas'), count('Standbys', 'standbys'),
+        column('Name', 'name', 'name'), STATE, count('Live replicas', 'replicas'),
+        {...count('Parked', 'parked'), isShown: rows => rows.some(row => row.parked)}, count('Standbys', 'standbys'),
         count('Diverged', 'diverged'), column('Version', 'lowest_version', 'number', versions), count('Messages behind', 'lag'),
         SNAPSHOT_AGE,
         ...[count('Canaries', 'canaries'), count('Compared', 'canary_outputs'), count('Differences', 'canary_differences')].map(ofCanaries),

@@ -50,9 +50,10 @@ bool counts_as_error(health::Kind kind) {
 }
 
 std::uint8_t signs_for_peers(const MemberHealth& own) {
-    return static_cast<std::uint8_t>(
-        (own.is_disk_low ? kSignDiskLow : 0) | (own.lacks_ingress ? kSignLacksIngress : 0) |
-        (own.is_sought ? kSignSought : 0) | (own.is_in_memory || own.ran_in_memory ? kSignRanInMemory : 0));
+    return static_cast<std::uint8_t>((own.is_disk_low ? kSignDiskLow : 0) |
+                                     (own.lacks_ingress ? kSignLacksIngress : 0) |
+                                     (own.is_sought ? kSignSought : 0) | (own.is_stopped ? kSignStopped : 0) |
+                                     (own.is_in_memory || own.ran_in_memory ? kSignRanInMemory : 0));
 }
 
 }  // namespace

@@ -34,6 +34,7 @@ class FaultJudge {
         } else if (facts_.keeps_restarting) {
             stop("ends again and again before it has caught up");
         }
+        name_parked();
         return std::move(verdict_);
     }
 
@@ -43,6 +44,18 @@ class FaultJudge {
     }
     static bool is_untried(const Fault& fault) {
         return fault.failure == Failure::kDies && !fault.was_retried;
+    }
+
+    /// The status has no other place for them.
+    void name_parked() {
+        if (verdict_.troubles.empty()) {
+            return;
+        }
+        health::Trouble& trouble = verdict_.troubles.back();
+        trouble.with("several", verdict_.signs.parked > 1 ? std::to_string(verdict_.signs.parked) : "");
+        for (const Attendance* each : facts_.faulty) {
+            trouble.when(std::string(kParkedFigure) + each->replica, is_parked(each));
+        }
     }
 
     /// Returns a sound replica that is beyond the call, or null.

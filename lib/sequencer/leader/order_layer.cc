@@ -4,6 +4,7 @@
 #include <string>
 
 #include "cluster/state_machine.h"
+#include "cluster_member/client_connects.h"
 #include "cluster_member/member_counters.h"
 #include "sequencer/leader/counters.h"
 #include "sequencer/leader/options.h"
@@ -22,7 +23,10 @@ std::string why_no_sequencer(const cluster::Layer& layer) {
 class DisabledLayer final : public OrderLayer {
   public:
     explicit DisabledLayer(const cluster::LayerPorts& ports)
-        : options_(ports.options), client_(ports.client), member_state_(ports.state) {}
+        : options_(ports.options),
+          client_(ports.client),
+          member_state_(ports.state),
+          leads_(ports.leadership.is_ours) {}
 
     [[nodiscard]] std::int64_t log_needed_from() const override {
         return limits_own_log() ? claims().released().position : OrderLayer::log_needed_from();
@@ -36,7 +40,8 @@ class DisabledLayer final : public OrderLayer {
         if (applied().index() == 0) {
             return {};
         }
-        return {{health::Kind::kSequencerDisabled, std::to_string(options_.id)}};
+        return {health::Trouble{health::Kind::kSequencerDisabled, std::to_string(options_.id)}.when(
+            "follows", !leads_)};
     }
     void update_counters(Instant /*now*/) override {
         if (applied().index() == 0) {
@@ -58,6 +63,7 @@ class DisabledLayer final : public OrderLayer {
     const cluster::MemberOptions& options_;
     Client& client_;
     const cluster::StateMachine& member_state_;
+    const bool& leads_;
     client::PendingCounter counter_;
 };
 

@@ -22,6 +22,7 @@
 #include "sequencer/leader/order_layer.h"
 #include "sequencer/leader/retention_desk.h"
 #include "sequencer/leader/retention_status.h"
+#include "sequencer/leader/service_troubles.h"
 #include "sequencer/leader/status.h"
 #include "sequencer/leader/switch_status.h"
 #include "sequencer/leader/unchecked.h"
@@ -142,6 +143,10 @@ class SequencerLayer final : public OrderLayer {
         }
         std::ranges::move(leader_.troubles(), std::back_inserter(all));
         return all;
+    }
+
+    [[nodiscard]] health::Troubles derived_troubles(Instant now) const override {
+        return service_troubles(applied(), claims(), leader_, log_extent(), now);
     }
 
     [[nodiscard]] std::uint8_t state_for_peers() const override {

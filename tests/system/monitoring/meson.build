@@ -8,3 +8,6 @@ trouble_peer = executable('trouble_peer', 'trouble_peer.cc', dependencies: [exam
 system_env.set('TROUBLE_PEER', trouble_peer.full_path())
 test('system troubles', system_python, args: files('troubles.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, sequencer_peer, trouble_peer], timeout: 300, kwargs: patient)
+system_env.set('STEP_SERVICE', step_service.full_path())
+test('system verdict', system_python, args: files('verdict.py'), env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, book_exe, step_service], timeout: 300, kwargs: patient)

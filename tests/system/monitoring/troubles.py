@@ -121,18 +121,14 @@ class Troubles(SequencerTest):
             peer.stop()
             await_that(lambda: name not in status(self.leader.driver_dir), 'its end', 30)
 
-    def test_two_in_one_row_count_as_two(self):
+    def test_top_begins_with_the_cause_and_keeps_the_other_troubles(self):
         self.members(3)
         self.assertEqual(run([FULMAR, 'cluster', 'suspend', '--dir', self.leader.driver_dir]).returncode, 0)
         await_that(lambda: len({member.status()['position'] for member in self.cluster.members}) == 1, 'equal logs', 30)
         next(member for member in self.cluster.members if member is not self.leader).process.stop()
         words = [FULMAR, 'top', '--dir', self.leader.driver_dir, '--once']
-
-        def is_counted():
-            rows = [row for row in json_lines(run([*words, '--json']).stdout) if row['severity'] in ('warning', 'critical')]
-            count = sum(len(row.get('troubles', [row])) for row in rows)
-            return count > len(rows) and run(words).stdout.startswith(f'{count} problems')
-        await_that(is_counted, 'a count of the troubles', 30)
+        await_that(lambda: re.match(r'Stopped for .*: the cluster is suspended: .*\n(.*\n)+.*it is suspended.*; the next failure',
+                                    run(words).stdout), 'the cause, and two troubles in one row', 30)
 
     def test_a_follower_knows_what_becomes_of_inputs(self):
         self.members(3, sequencer={'enabled': True, 'away-max': '200ms'})

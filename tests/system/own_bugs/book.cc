@@ -38,6 +38,7 @@
 #include <vector>
 
 #include "apps/examples/example.h"
+#include "drivers/secret_file/credentials.h"
 #include "fulmar/running_hash.h"
 #include "fulmar/sequencer.h"
 #include "fulmar/waiter.h"
@@ -274,7 +275,12 @@ int run_gateway(int argc, char** argv) {
     command.require("--members", options.sequencer.members, "0=host:port,1=host:port,...");
     command.add("--name", options.name, "The gateway's name");
     command.add("--application", options.application, "The only application that gets the requests");
+    std::string login;
+    command.add("--credentials-file", login, "Who logs in");
     command.parse(argc, argv);
+    if (!login.empty()) {
+        options.sequencer.credentials = drivers::read_credentials(login).value();
+    }
     stop_on_signal();
     auto client = connect(dir, "book gateway");
     if (!client) {

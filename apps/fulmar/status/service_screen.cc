@@ -1,0 +1,98 @@
+#include "apps/fulmar/status/service_screen.h"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "apps/fulmar/status/service_json.h"
+#include "apps/fulmar/top_screen.h"
+#include "base/units.h"
+
+namespace fulmar::cli {
+namespace {
+
+using nlohmann::ordered_json;
+
+struct JsonColumn {
+    const char* title;
+    const char* key;
+};
+
+/// A key's name says which unit its value has.
+std::string json_cell(const ordered_json& value, std::string_view key) {
+    if (value.is_null() || value.is_string()) {
+        std::string text = value.is_null() ? "-" : value.get<std::string>();
+        std::ranges::replace(text, '_', key == "state" ? ' ' : '_');
+        return text;
+    }
+    const auto number = value.get<std::int64_t>();
+    return key.starts_with("bytes") ? base::size_text(number)
+           : key.ends_with("_ns")   ? base::duration_text(nanoseconds(number))
+                                    : std::to_string(number);
+}
+
+Table json_table(
+    const ordered_json& rows, std::string_view alignment, const std::vector<JsonColumn>& columns) {
+    std::vector<std::string> cells(columns.size());
+    std::ranges::transform(columns, cells.begin(), &JsonColumn::title);
+    Table table(alignment, cells);
+    for (const ordered_json& row : rows) {
+        std::ranges::transform(columns, cells.begin(),
+            [&row](const JsonColumn& each) { return json_cell(row[each.key], each.key); });
+        table.add(cells, metrics::Severity::kNone, "");
+    }
+    return table;
+}
+
+std::string cluster_sentence(const ordered_json& cluster) {
+    std::string text = cluster["name"].is_null() ? "" : cluster["name"].get<std::string>() + ": ";
+    const int bearable = cluster["failures_bearable"];
+    text += cluster["leader"].is_null()
+                ? "no member leads"
+                : fmt::format("member {} leads, and the cluster can bear {}", cluster["leader"].get<int>(),
+                      bearable > 0 ? base::count_text(bearable, "failure") : "no failure");
+    if (!cluster["index"].is_null()) {
+        text += fmt::format("; index {}, {} a second, {}", cluster["index"].get<std::uint64_t>(),
+            base::count_text(cluster["messages_per_s"].get<std::int64_t>(), "message"),
+            base::count_text(cluster["gateways"].get<int>(), "gateway"));
+    }
+    if (cluster["leader"] != cluster["view_of"]) {
+        text += fmt::format("; this is the view of member {}", cluster["view_of"].get<int>());
+    }
+    return text;
+}
+
+}  // namespace
+
+std::vector<std::string> service_lines(const ServiceView& view, const Screen& screen) {
+    std::vector<std::string> lines = verdict_lines(view.verdict, view.reader, screen);
+    const auto append = [&lines](const std::vector<std::string>& more) {
+        lines.insert(lines.end(), more.begin(), more.end());
+    };
+    for (const health::Trouble& other : view.verdict.others) {
+        append(screen.wrapped("also: " + words_for(other, view.reader).text));
+    }
+    if (!view.member) {
+        return lines;
+    }
+    const ordered_json all = service_json(view);
+    lines.emplace_back();
+    append(screen.wrapped(cluster_sentence(all["cluster"])));
+    for (const Table& table :
+        {json_table(all["members"], "<~<>",
+             {{"member", "id"}, {"address", "address"}, {"state", "state"}, {"behind", "bytes_behind"}}),
+            json_table(all["applications"], "~<>>?>>>>",
+                {{"application", "name"}, {"state", "state"}, {"live", "live"}, {"parked", "parked"},
+                    {"diverged", "diverged"}, {"standbys", "standbys"}, {"version", "version"},
+                    {"behind", "messages_behind"}, {"snapshot", "snapshot_age_ns"}}),
+            json_table(all["backups"], "~>>",
+                {{"backup", "name"}, {"behind", "bytes_behind"}, {"last report", "report_age_ns"}})}) {
+        if (table.size() > 0) {
+            lines.emplace_back();
+            append(table.lines({.width = screen.width, .has_colour = screen.has_colour}));
+        }
+    }
+    return lines;
+}
+
+}  // namespace fulmar::cli

@@ -1,0 +1,175 @@
+#include "apps/fulmar/status/service_watch.h"
+
+#include <algorithm>
+
+#include "apps/fulmar/cluster/member_troubles.h"
+#include "apps/fulmar/cluster/operator_line.h"
+#include "apps/fulmar/cluster/remote_line.h"
+#include "apps/fulmar/cluster/tool_client.h"
+#include "apps/fulmar/cluster_option.h"
+#include "apps/fulmar/sequencer/order_troubles.h"
+#include "fulmar/client.h"
+#include "health/trouble_list.h"
+
+namespace fulmar::cli {
+namespace {
+
+/// A follower's own view is good enough, so its leader gets little time.
+constexpr double kLeaderDetour_s = 1;
+
+bool is_silence(const Error& error) {
+    return error.message.starts_with("no member answers") || error.message.starts_with("no answer came") ||
+           error.message.find("has stopped answering") != std::string::npos;
+}
+
+bool is_led_by_another(const MemberStatus& status) {
+    return status->get<"leaderId">() >= 0 && status->get<"leaderId">() != status->get<"memberId">();
+}
+
+health::Cause silence_as_cause(const std::string& text) {
+    return {health::Trouble{}.with("text", text).with("kind", "no_answer"), true};
+}
+
+bool is_out_of_room(const health::Trouble& trouble) {
+    return trouble.kind == health::Kind::kLogFull || trouble.figures.contains("holds");
+}
+
+/// Without a login, a command goes by way of this machine's member if there is one.
+health::Powers powers_of(const StatusOptions& options, const health::Trouble& told, std::string_view verb) {
+    if (options.login.credentials_file.empty()) {
+        const auto local = OperatorLine::open_instead_of_login(options.common, verb, options.login);
+        return local && *local != nullptr ? health::Powers::kClusterVerbs : health::Powers::kQuestions;
+    }
+    return told.figures.contains("remote")   ? health::Powers::kClusterVerbs
+           : told.figures.contains("admins") ? health::Powers::kSequencerVerbs
+                                             : health::Powers::kQuestions;
+}
+
+/// Returns nothing if the member refuses the question, since it is no sequencer.
+Result<std::optional<OrderStatus>> order_if_any(MemberLine& line) {
+    FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kSequencer, 0));
+    if (!sbe::Decoder<sequencer::SequencerAnswer>::decode(bytes)) {
+        return std::optional<OrderStatus>();
+    }
+    FULMAR_TRY(order, view_order(line));
+    return std::optional(std::move(order));
+}
+
+/// A cluster file's driver may be that of a member which has just ended. The tool then starts its own.
+Result<std::unique_ptr<MemberLine>> open_by_any_driver(StatusOptions options, std::string_view verb) {
+    const auto* const file = cluster_in_use();
+    if (file != nullptr && options.common.dir == file->driver_dir) {
+        if (is_driver_running(file->driver_dir)) {
+            if (auto line = open_line(options, verb); line || is_silence(line.error())) {
+                return line;
+            }
+        }
+        options.common.dir = default_directory();
+    }
+    return open_line(options, verb);
+}
+
+}  // namespace
+
+Status ServiceWatch::open() {
+    FULMAR_TRY(line, open_by_any_driver(options_, verb_.get_name()));
+    line_ = std::move(line);
+    if (options_.is_remote()) {
+        return Done{};
+    }
+    FULMAR_TRY(own, line_->status());
+    local_dir_ = reader_of(options_, own).dir;
+    if (is_led_by_another(own) && !is_leader_closed_) {
+        auto onward = open_remote_line({.dir = local_dir_}, verb_.get_name(),
+            {.addresses = {.members = health_in(own).addresses}, .timeout_s = kLeaderDetour_s});
+        is_leader_closed_ = !onward && !is_silence(onward.error());
+        if (onward) {
+            if (const auto told = (*onward)->status(); told && (*told)->get<"isServing">() != 0) {
+                line_ = *std::move(onward);
+            }
+        }
+    }
+    return Done{};
+}
+
+health::Reader ServiceWatch::reader_for(const MemberStatus& status) const {
+    if (!options_.is_remote()) {
+        return {.dir = local_dir_};
+    }
+    health::Reader reader = reader_of(options_, status);
+    const auto* const file = cluster_in_use();
+    std::vector<std::string>& options = reader.options.emplace();
+    const auto repeat = [&options](const char* name, const std::string& value) {
+        if (!value.empty()) {
+            options.insert(options.end(), {name, value});
+        }
+    };
+    if (file == nullptr) {
+        repeat("--members", options_.login.addresses.members);
+    } else if (std::ranges::count(verb_.parse_order(), verb_.get_option("--cluster")) > 0) {
+        repeat("--cluster", file->path);
+    }
+    if (file == nullptr || file->credentials_file != options_.login.credentials_file) {
+        repeat("--credentials-file", options_.login.credentials_file);
+    }
+    repeat("--channel", options_.login.addresses.channel);
+    if (options_.common.dir != default_directory() &&
+        (file == nullptr || file->driver_dir != options_.common.dir)) {
+        repeat("--dir", options_.common.dir);
+    }
+    return reader;
+}
+
+Result<ServiceView> ServiceWatch::ask() {
+    if (line_ == nullptr) {
+        FULMAR_TRY_VOID(open());
+    }
+    FULMAR_TRY(order, order_if_any(*line_));
+    FULMAR_TRY(member, line_->status());
+    health::Troubles troubles = troubles_in(member);
+    if (order) {
+        mark_parked(*order, troubles);
+        troubles = order_troubles(*order, std::move(troubles));
+        // One look cannot tell a lasting hold from the short ones under load. The member can.
+        if (std::ranges::none_of(troubles, is_out_of_room)) {
+            std::erase_if(troubles, [](const auto& each) { return each.kind == health::Kind::kInputsHeld; });
+        }
+    }
+    const auto told = health::decode_cause(member->data<"troubles">());
+    ServiceView view{verdict_of(std::move(troubles), told), reader_for(member), member, std::move(order)};
+    if (options_.is_remote() && view.verdict.cause) {
+        view.reader.powers = powers_of(options_, told.value_or(health::Cause{}).trouble, verb_.get_name());
+    }
+    if (options_.is_remote() && is_led_by_another(member)) {
+        view.verdict = {
+            silence_as_cause("member " + std::to_string(member->get<"leaderId">()) +
+                             " leads, but does not answer here: check the network to its address")};
+    }
+    return view;
+}
+
+Result<ServiceView> ServiceWatch::look() {
+    const auto is_settled = [](const Result<ServiceView>& view) {
+        return view && view->member && (*view->member)->get<"isServing">() != 0;
+    };
+    const bool is_line_old = line_ != nullptr;
+    Result<ServiceView> view = ask();
+    // The leader may have changed since the line was opened, or its driver may have ended.
+    const bool is_misled = view && view->member && options_.is_remote() && is_led_by_another(*view->member);
+    if (!is_settled(view) && (is_line_old || is_misled || (!view && is_driver_end(view.error())))) {
+        line_.reset();
+        view = ask();
+    }
+    if (!is_settled(view)) {
+        line_.reset();
+    }
+    if (stop_requested()) {
+        return fail(ErrorCode::kGeneric, "interrupted");
+    }
+    if (!view && (is_silence(view.error()) || is_driver_end(view.error()))) {
+        return ServiceView{.verdict = {silence_as_cause(view.error().message)}};
+    }
+    return view;
+}
+
+}  // namespace fulmar::cli

@@ -1,0 +1,42 @@
+/// Asks a cluster's leader how the service is, or else the member that knows most.
+/// threads: one owner.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "apps/fulmar/cluster/member_line.h"
+#include "apps/fulmar/sequencer/view.h"
+#include "health/verdict.h"
+
+namespace fulmar::cli {
+
+struct ServiceView {
+    health::Verdict verdict{};
+    health::Reader reader{};
+    std::optional<MemberStatus> member{};  ///< It is empty if no member answers.
+    std::optional<OrderStatus> order{};    ///< It is empty for a plain cluster too.
+};
+
+class ServiceWatch {
+  public:
+    /// `verb` has parsed the options, and outlives this.
+    ServiceWatch(StatusOptions options, const CLI::App& verb) : options_(std::move(options)), verb_(verb) {}
+
+    /// Silence is a verdict.  errors: a wrong option, a refused login, or a signal.
+    [[nodiscard]] Result<ServiceView> look();
+
+  private:
+    [[nodiscard]] Status open();
+    [[nodiscard]] Result<ServiceView> ask();
+    [[nodiscard]] health::Reader reader_for(const MemberStatus& status) const;
+
+    const StatusOptions options_;
+    const CLI::App& verb_;
+    std::unique_ptr<MemberLine> line_;
+    std::string local_dir_;  // of the member that --dir leads to
+    bool is_leader_closed_ = false;
+};
+
+}  // namespace fulmar::cli

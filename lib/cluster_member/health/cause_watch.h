@@ -1,0 +1,43 @@
+/// Finds the cause among a member's troubles, remembers since when it has been there, and shows it in a
+/// counter (lib/decisions/0103).
+/// threads: the member's.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "client/pending_counter.h"
+#include "cluster_member/options.h"
+#include "health/verdict.h"
+
+namespace fulmar::cluster {
+
+class CauseWatch {
+  public:
+    CauseWatch(const MemberOptions& options, Client& client) : options_(options), client_(client) {}
+
+    [[nodiscard]] bool is_due(Instant now) const { return now >= look_at_; }
+    void look(Instant now, health::Troubles troubles);
+    /// Keeps the counter current between two looks.
+    void publish(Instant now);
+
+    [[nodiscard]] const std::optional<health::Cause>& cause() const { return cause_; }
+
+  private:
+    using Onsets = std::map<std::pair<health::Kind, std::string>, Instant>;  // by kind and subject
+
+    const MemberOptions& options_;
+    Client& client_;
+    Instant look_at_{};
+    Onsets onsets_;
+    std::optional<health::Cause> cause_;
+    Instant since_{};
+    std::string label_;
+    // A label cannot change, so a new counter takes over. The old one stays until then.
+    client::PendingCounter counter_;
+    client::PendingCounter successor_;
+};
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,194 @@
+#include "health/verdict.h"
+
+#include <algorithm>
+#include <array>
+#include <tuple>
+#include <utility>
+
+#include "base/units.h"
+
+namespace fulmar::health {
+namespace {
+
+/// When a trouble stops the service.
+enum class Stops : std::uint8_t {
+    kAlways,
+    kIf,          ///< It has the figure.
+    kUnless,      ///< It lacks the figure.
+    kWithInputs,  ///< Gateways' messages are held or refused.
+};
+
+struct Stop {
+    Kind kind;
+    Stops when = Stops::kAlways;
+    std::string_view figure{};
+};
+
+/// Each of these hides those after it, so the first one that applies is the cause.
+constexpr auto kStops = std::to_array<Stop>({
+    {Kind::kSuperseded},
+    {Kind::kNeedsRecovery},
+    {Kind::kRemoved, Stops::kIf, "own"},
+    {Kind::kNoQuorum},
+    {Kind::kNoLeader},
+    {Kind::kSuspended},
+    {Kind::kSequencerDisabled, Stops::kUnless, "follows"},
+    {Kind::kDiskAtReserve, Stops::kWithInputs},
+    {Kind::kLogFull, Stops::kWithInputs},
+    {Kind::kThrows, Stops::kUnless, "mild"},
+    {Kind::kCannotLoad, Stops::kUnless, "mild"},
+    {Kind::kHangs, Stops::kUnless, "mild"},
+    {Kind::kHeld, Stops::kUnless, "optional"},
+    {Kind::kAway, Stops::kUnless, "mild"},
+    {Kind::kStalled, Stops::kUnless, "optional"},
+    {Kind::kHandingOver, Stops::kWithInputs},
+    {Kind::kStarting, Stops::kUnless, "mild"},
+    {Kind::kReplicaParked, Stops::kWithInputs},
+    {Kind::kApplicationBehind, Stops::kWithInputs},
+    {Kind::kOther, Stops::kIf, "leader"},
+    {Kind::kInputsRefused},
+    {Kind::kInputsHeld},
+});
+
+bool is_one_of(const Trouble& trouble, std::initializer_list<Kind> kinds) {
+    return std::ranges::count(kinds, trouble.kind) > 0;
+}
+
+bool is_about_inputs(const Trouble& trouble) {
+    return is_one_of(trouble, {Kind::kInputsRefused, Kind::kInputsHeld});
+}
+
+bool does_stop(const Trouble& trouble, bool are_inputs_stopped) {
+    const auto* const row = std::ranges::find(kStops, trouble.kind, &Stop::kind);
+    if (row == kStops.end()) {
+        return false;
+    }
+    switch (row->when) {
+        case Stops::kAlways: break;
+        case Stops::kIf: return trouble.figures.contains(row->figure);
+        case Stops::kUnless: return !trouble.figures.contains(row->figure);
+        case Stops::kWithInputs: return are_inputs_stopped;
+    }
+    return true;
+}
+
+/// Whether `other` ends when `cause` does, or cannot be judged until then.
+bool explains(const Trouble& cause, const Trouble& other) {
+    using enum Kind;
+    const bool is_same_subject = cause.subject == other.subject;
+    const bool needs_leader = is_one_of(other, {kNoSpareVoter, kCatchingUp, kMemberBehind, kClientsLost,
+                                                   kAway, kStarting, kStalled, kApplicationBehind});
+    switch (cause.kind) {
+        case kSuperseded: return other.kind != kSuperseded;
+        case kNeedsRecovery:
+            return needs_leader || is_one_of(other, {kNoQuorum, kNoLeader, kLostDisk, kRestarted});
+        case kNoQuorum: return needs_leader || is_one_of(other, {kNoLeader, kUnreachable});
+        case kNoLeader: return needs_leader;
+        case kSuspended: return is_one_of(other, {kStarting, kStalled, kApplicationBehind});
+        case kUnreachable:
+        case kLostDisk:
+        case kRestarted:
+            return other.kind == kNoSpareVoter ||
+                   (is_same_subject && is_one_of(other, {kCatchingUp, kMemberBehind}));
+        case kCatchingUp:
+            return other.kind == kNoSpareVoter || (is_same_subject && other.kind == kMemberBehind);
+        case kRemoved: return other.kind == kNoSpareVoter;
+        case kDiskAtReserve: return is_one_of(other, {kDiskLow, kRetentionShortened});
+        case kLogFull:
+            return other.kind == kRetentionShortened ||
+                   (is_same_subject && is_one_of(other, {kClaimHigh, kClaimNearLimit, kNeedsSnapshot}));
+        case kThrows:
+        case kHangs:
+        case kCannotLoad:
+            return is_same_subject && !cause.figures.contains("mild") &&
+                   is_one_of(other, {kAway, kStarting, kStalled, kApplicationBehind});
+        case kReplicaParked:
+            return is_same_subject && cause.figures.contains("beside") &&
+                   is_one_of(other, {kAway, kStarting});
+        case kHeld: return is_same_subject && is_one_of(other, {kDiverged, kSnapshotsDisputed});
+        case kAway:
+            return other.kind == kClientsLost || (is_same_subject && cause.figures.contains("snapshot") &&
+                                                     is_one_of(other, {kDiverged, kSnapshotsDisputed}));
+        default: return false;
+    }
+}
+
+/// Returns a text such as `members 1 and 2`, or an empty one.
+std::string unreachable_in(const Troubles& troubles) {
+    std::vector<std::string> ids;
+    for (const Trouble& each : troubles) {
+        if (each.kind == Kind::kUnreachable) {
+            ids.push_back(each.subject);
+        }
+    }
+    std::string text;
+    for (std::size_t i = 0; i < ids.size(); ++i) {
+        text += i == 0 ? (ids.size() == 1 ? "member " : "members ") : i + 1 == ids.size() ? " and " : ", ";
+        text += ids[i];
+    }
+    return text;
+}
+
+/// Puts the member's own cause first. It gets the figures that only the reader has.
+void put_first(Trouble told, Troubles& troubles) {
+    const auto same = std::ranges::find_if(troubles,
+        [&told](const Trouble& each) { return each.kind == told.kind && each.subject == told.subject; });
+    if (same != troubles.end()) {
+        same->figures.erase("mild");
+        told.figures.merge(same->figures);
+        troubles.erase(same);
+    }
+    troubles.insert(troubles.begin(), std::move(told));
+}
+
+}  // namespace
+
+Verdict verdict_of(Troubles troubles, const std::optional<Cause>& told) {
+    if (told) {
+        put_first(told->trouble, troubles);
+    }
+    const bool are_inputs_stopped = std::ranges::any_of(troubles, is_about_inputs);
+    const std::string missing = unreachable_in(troubles);
+    std::vector<Cause> roots;
+    for (const Trouble& each : troubles) {
+        const bool is_told = told && &each == &troubles.front();
+        const bool stops = is_told ? told->stops : does_stop(each, are_inputs_stopped);
+        if ((stops || each.severity() >= Severity::kWarning) &&
+            std::ranges::none_of(troubles, [&each](const Trouble& other) { return explains(other, each); })) {
+            roots.push_back({each, stops, is_told ? told->age : std::nullopt});
+            roots.back()
+                .trouble.when("root", true)
+                .with("missing", each.kind == Kind::kNoQuorum ? missing : "");
+        }
+    }
+    std::ranges::stable_sort(roots, {}, [](const Cause& each) {
+        const auto* const row =
+            each.stops ? std::ranges::find(kStops, each.trouble.kind, &Stop::kind) : kStops.end();
+        return std::tuple(!each.stops, row, -static_cast<int>(each.trouble.severity()), each.trouble.kind);
+    });
+    Verdict verdict;
+    for (Cause& each : roots) {
+        if (!verdict.cause) {
+            verdict.cause = std::move(each);
+        } else if (!is_about_inputs(each.trouble) && !each.trouble.figures.contains("leader")) {
+            verdict.others.push_back(std::move(each.trouble));
+        }
+    }
+    return verdict;
+}
+
+std::string headline_of(const Verdict& verdict) {
+    if (!verdict.cause) {
+        return "No problems";
+    }
+    const std::optional<Duration>& age = verdict.cause->age;
+    return (verdict.cause->stops ? "Stopped" : "At risk") +
+           (age ? " for " + (*age < seconds(1) ? "less than 1 s" : base::duration_text(*age)) : "");
+}
+
+std::string line_of(const Verdict& verdict, const Reader& reader) {
+    return headline_of(verdict) +
+           (verdict.cause ? ": " + words_for(verdict.cause->trouble, reader).text : "");
+}
+
+}  // namespace fulmar::health

@@ -1,0 +1,37 @@
+/// Answers "does the service work?" with one cause among a cluster's troubles (lib/decisions/0103).
+/// threads: values and pure functions.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "fulmar/time.h"
+#include "health/trouble.h"
+
+namespace fulmar::health {
+
+/// The trouble to deal with first.
+struct Cause {
+    Trouble trouble;
+    bool stops = false;             ///< Otherwise it only endangers the service.
+    std::optional<Duration> age{};  ///< Only a member knows it, since nobody else is always watching.
+
+    bool operator==(const Cause&) const = default;
+};
+
+struct Verdict {
+    std::optional<Cause> cause{};
+    Troubles others{};  ///< those that follow from no other trouble, the most severe first
+
+    [[nodiscard]] bool is_stopped() const { return cause && cause->stops; }
+};
+
+/// `told` is the cause that a member has found itself. It may know more than its reader.
+[[nodiscard]] Verdict verdict_of(Troubles troubles, const std::optional<Cause>& told = {});
+
+/// Returns `No problems`, or a text such as `Stopped for 12.0 s`.
+[[nodiscard]] std::string headline_of(const Verdict& verdict);
+/// Returns the headline, the cause and its remedy as one line.
+[[nodiscard]] std::string line_of(const Verdict& verdict, const Reader& reader);
+
+}  // namespace fulmar::health

@@ -1,0 +1,201 @@
+"""`fulmar status`, `top` and /statusz give one verdict, and `fulmar report` tells no secret."""
+import json
+import os
+import pathlib
+import re
+import shlex
+import signal
+import sys
+
+from harness import FULMAR, await_that, json_lines, main, run, udp_port
+from metrics import read
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'own_bugs'))
+from book_rig import BookTest  # noqa: E402
+
+STAMP = r'\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z'
+
+
+def without_age(line):
+    return re.sub(r' for (less than 1|[\d.]+) s:', ' for AGE:', line, count=1)
+
+
+class Verdict(BookTest):
+    def serve(self, count, *login, **settings):
+        """Starts members that have pages."""
+        self.pages = [f'127.0.0.1:{udp_port()}' for _ in range(count)]
+        self.members(count, **settings)
+        for member in self.cluster.members:
+            member.process.stop()
+        for member in self.cluster.members:
+            self.restart(member)
+        self.remote = ['--members', self.cluster.ingress(), *login]
+        self.passes('--wait', '--whole')
+        self.leader = self.cluster.leader()
+        self.followers = [member for member in self.cluster.members if member is not self.leader]
+
+    def restart(self, member):
+        self.cluster.start(member, http=self.pages[member.id])
+
+    def passes(self, *args):
+        done = run([FULMAR, 'status', *self.remote, *args], 60)
+        self.assertEqual(done.returncode, 0, done.output())
+        return done.stdout
+
+    def await_line(self, words, status):
+        """Returns the screen of the first check that begins with the words."""
+        def check():
+            done = run([FULMAR, 'status', '--check', *self.remote])
+            return done if without_age(done.stdout).startswith(words) else None
+        done = await_that(check, words, 30)
+        self.assertEqual(done.returncode, status, done.output())
+        return done.stdout
+
+    def paste(self, *where):
+        remedy = run([FULMAR, 'status', *where]).stdout.split('`')[1]
+        done = run([FULMAR, *shlex.split(remedy)[1:]], 60)
+        self.assertEqual(done.returncode, 0, f'{remedy}: {done.output()}')
+        return remedy
+
+    def await_probe(self, member, status, words):
+        def is_so():
+            answer = read(f'http://{self.pages[member.id]}/statusz')
+            return answer[0] == status and words in answer[1]
+        await_that(is_so, f'{status} and {words!r} at member {member.id}', 30)
+
+    def test_members_of_a_plain_cluster_fail_one_by_one(self):
+        self.serve(3, sequencer={'enabled': False}, services=['kv'])
+        self.assertRegex(self.passes('--check'), r'^No problems\n\nmember \d leads, and the cluster can bear 1 failure\n')
+        first, second = self.followers
+        view = json.loads(run([FULMAR, 'status', '--json', '--dir', first.driver_dir]).stdout)['cluster']
+        self.assertEqual(view['view_of'], self.leader.id)
+        self.assertEqual(run([FULMAR, 'cluster', 'suspend', '--dir', first.driver_dir]).returncode, 0)
+        self.await_line('Stopped for AGE: the cluster is suspended', 1)
+        self.assertIn('--dir', self.paste(*self.remote))  # These members have no admins.
+        first.kill()
+        self.assertNotIn('also', self.await_line(f'At risk for AGE: member {first.id} cannot be reached: start it', 0))
+        self.assertEqual(run([FULMAR, 'status', '--whole', *self.remote]).returncode, 1)
+        self.await_probe(second, 200, 'At risk')
+
+        second.kill()
+        cause = f'too few members are left to go on, since members {first.id} and {second.id} cannot be reached'
+        screen = self.await_line(f'Stopped for AGE: {cause}', 1)
+        self.assertNotIn('also', screen)
+        self.await_probe(self.leader, 503, cause)
+        for where in (['--dir', self.leader.driver_dir], self.remote):
+            top = run([FULMAR, 'top', '--once', *where]).stdout
+            self.assertEqual(without_age(top).splitlines()[0], without_age(screen).splitlines()[0])
+        verdict = json.loads(self.passes('--json'))['verdict']
+        self.assertEqual((verdict['state'], verdict['cause']['name']), ('stopped', 'no_quorum'))
+        self.assertGreater(verdict['cause']['age_s'], 1)
+
+        self.leader.kill()
+        done = run([FULMAR, 'status', '--wait', '--timeout', '500ms', *self.remote])
+        self.assertEqual((done.returncode, done.stdout[:26]), (1, 'Stopped: no member answers'), done.output())
+        waiting = self.start([FULMAR, 'status', '--wait', '--whole', *self.remote])
+        for member in self.cluster.members:
+            self.restart(member)
+        self.assertEqual((waiting.wait(60), waiting.stdout[:12]), (0, 'No problems\n'), waiting.output())
+
+    def test_an_application_fails_and_its_remedy_is_pasted(self):
+        login = ['--credentials-file', self.login('operator')]
+        self.serve(3, *login, sequencer={'away-max': '200ms'}, admins=['operator'],
+                   **{'credentials-file': login[1], 'remote-commands': True})
+        replicas = [self.live(name, *login, bug='throws') for name in 'ab']
+        desk = self.gateway('desk', *login)
+        self.assertEqual(desk.ask(5), 'position 5')
+        self.passes('--wait', '--live', 'book=2')
+        done = run([FULMAR, 'status', '--live', 'book=3', *self.remote])
+        self.assertEqual((done.returncode, done.stderr), (1, "fulmar status: 'book' has 2 of 3 live replicas\n"))
+
+        for replica in replicas:
+            replica.child.send_signal(signal.SIGSTOP)
+        self.await_probe(self.leader, 503, "'book' has stopped handling messages")
+        self.await_probe(self.followers[0], 503, f'member {self.leader.id} leads, and reports that the service has stopped')
+        self.assertEqual(read(f'http://{self.pages[self.leader.id]}/readyz')[0], 200)
+        for replica in replicas:
+            replica.child.send_signal(signal.SIGCONT)
+        self.await_probe(self.followers[0], 200, 'No problems')
+
+        index = desk.index(desk.post('odd'))
+        for name, replica in zip('ab', replicas):
+            replica.wait()
+            self.await_error(self.begin(name, *login, bug='throws'), 'is parked')
+        line = f"Stopped for AGE: 'book' throws at index {index} in on_message (bad request): pass that event with"
+        await_that(lambda: json.loads(self.passes('--json'))['applications'][0]['parked'] == 2, 'two parked replicas', 30)
+        screen = self.await_line(line, 1)
+        self.assertNotIn('also', screen)
+        top = run([FULMAR, 'top', '--once', '--dir', self.leader.driver_dir]).stdout
+        self.assertTrue(without_age(top).startswith(line), top)
+        self.assertRegex(top, r'\nbook +away +0 +2 ')
+        self.assertEqual(len(re.findall(r'replica +[ab] +is parked', self.do('status'))), 2)
+
+        cluster_file = pathlib.Path(self.scratch, 'my cluster.toml')
+        cluster_file.write_text('name = "prod"\ncredentials-file = "operator"\n[members]\n' +
+                                ''.join(f'{each.id} = "{each.address}"\n' for each in self.cluster.members))
+        screen = run([FULMAR, 'status'], env={'FULMAR_CLUSTER': str(cluster_file)}).stdout
+        self.assertIn(f'`fulmar sequencer skip book {index}`', screen)
+        self.paste('--cluster', cluster_file)
+        self.assertEqual(run([FULMAR, 'cluster', 'suspend', *self.remote]).returncode, 0)
+        self.await_line('Stopped for AGE: the cluster is suspended', 1)
+        self.assertNotIn('--dir', self.paste(*self.remote))
+        self.assertTrue(self.passes('--wait', '--live', 'book=2').startswith('No problems'))
+
+    def test_wrong_conditions_are_usage_errors(self):
+        for wish in ('book', 'book=0', '=1', 'book=x'):
+            self.assertEqual(run([FULMAR, 'status', '--live', wish]).returncode, 2, wish)
+
+    def test_a_report_has_no_secret_and_works_while_the_cluster_is_down(self):
+        secrets = {'key': '5e' * 32, 'login': 'planted-login', 'service': 'planted-option', 'driver': '987654321',
+                   'environment': 'planted-variable', 'message': 'planted-message', 'exception': 'bad request'}
+        files = {'key': secrets['key'], 'logins': f'book {secrets["login"]}', 'login': f'book {secrets["login"]}'}
+        for name, text in files.items():
+            files[name] = pathlib.Path(self.scratch, name)
+            files[name].touch(0o600)
+            files[name].write_text(text + '\n')
+        login = ['--credentials-file', files['login']]
+        self.members(1, sequencer={'away-max': '200ms'}, services=[f'{os.environ["STEP_SERVICE"]}?1 {secrets["service"]}'],
+                     **{'key-file': str(files['key']), 'credentials-file': str(files['logins']),
+                        'driver-settings': [f'timer-interval={secrets["driver"]}ns']})
+        replica = self.live('a', *login, bug='throws')
+        desk = self.gateway('desk', *login)
+        desk.ask(f'1 {secrets["message"]}')
+        desk.post('odd')
+        replica.wait()
+        self.await_error(self.begin('a', *login, bug='throws'), 'is parked')
+        here = ['--dir', self.leader.driver_dir]
+        await_that(lambda: secrets['exception'] in run([FULMAR, 'errors', *here]).stdout, 'the error', 30)
+
+        def report(name, *where):
+            path = pathlib.Path(self.scratch, name)
+            done = run([FULMAR, 'report', path, *where], env={'TOKEN': secrets['environment']})
+            self.assertEqual(done.returncode, 0, done.output())
+            self.assertEqual([kind for kind, secret in secrets.items() if secret in path.read_text()], [], path.read_text())
+            told = json.loads(path.read_text())
+            self.assertIn('sequencer.away-max = 200ms', told['driver']['settings'])
+            self.assertRegex(str(told['driver']['errors']), r'throws at index \d+ in on_message')
+            return told
+        self.assertEqual(report('up', *here)['status']['verdict']['cause']['name'], 'throws')
+        before = pathlib.Path(self.scratch, 'up').read_text()
+        self.assertEqual(run([FULMAR, 'report', f'{self.scratch}/up', *here]).returncode, 1)
+        self.assertEqual(pathlib.Path(self.scratch, 'up').read_text(), before)
+
+        self.leader.process.stop()
+        files['key'].unlink()
+        self.assertEqual(run([self.leader.program, '--config', self.cluster.configure(self.leader)]).returncode, 1)
+        cluster_file = pathlib.Path(self.scratch, 'cluster.toml')
+        cluster_file.write_text(f'name = "prod"\ndriver-dir = "{self.leader.driver_dir}"\n[members]\n0 = "{self.leader.address}"\n')
+        down = report('down', '--cluster', cluster_file, '--timeout', '300ms')
+        self.assertEqual(down['status']['verdict']['cause']['name'], 'no_answer')
+        self.assertIn(str(files['key']), down['driver']['last_failure'])
+
+    def test_lines_get_the_time_and_json_stays_json(self):
+        self.members(1, timestamps=True)
+        self.assertRegex(self.leader.process.stdout, rf'^({STAMP} .*\n)+')
+        self.assertRegex(self.live('a', '--timestamps').stdout, rf'^{STAMP} live at index')
+        replica = self.begin('b', '--timestamps', '--json')
+        self.assertRegex(json_lines(replica.await_line('"index"'))[0]['time'], STAMP)
+
+
+if __name__ == '__main__':
+    main()

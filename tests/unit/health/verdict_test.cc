@@ -1,0 +1,96 @@
+#include "health/verdict.h"
+
+#include <doctest/doctest.h>
+
+#include "health/application_signs.h"
+#include "health/cause_label.h"
+#include "health/member_health.h"
+#include "health/trouble_list.h"
+
+namespace fulmar::health::test {
+
+TEST_CASE("verdict: a lost quorum is one cause that names the missing members") {
+    cluster::MemberHealth health{
+        .id = 0, .standing = cluster::Standing::kVoter, .peers = {{1}, {2}}, .voters = 3};
+    health.lacks_ring = true;
+    Troubles found = troubles_of(health);
+    found.insert(found.end(), {{Kind::kAway, "bank"}, {Kind::kInputsRefused}});
+    const Verdict verdict = verdict_of(found);
+    CHECK(
+        line_of(verdict, {}) ==
+        "Stopped: too few members are left to go on, since members 1 and 2 cannot be reached: start what is "
+        "down, or check the network");
+    REQUIRE(verdict.others.size() == 1);
+    CHECK(verdict.others.front().kind == Kind::kRingMissing);
+}
+
+TEST_CASE("verdict: what only endangers the service does not stop it") {
+    using sequencer::ApplicationState;
+    const auto headline = [](const sequencer::ApplicationSigns& signs) {
+        return headline_of(verdict_of(troubles_of(signs)));
+    };
+    for (const ApplicationState state :
+        {ApplicationState::kAway, ApplicationState::kHeld, ApplicationState::kStalled}) {
+        CHECK(headline({.name = "a", .state = state, .is_awaited = true}) == "Stopped");
+        CHECK(headline({.name = "a", .state = state, .is_optional = true}) == "At risk");
+    }
+    CHECK(headline({.name = "a", .state = ApplicationState::kHalted, .is_awaited = true}) == "At risk");
+    CHECK(headline({.name = "a", .state = ApplicationState::kBehind, .is_awaited = true}) == "At risk");
+    CHECK(headline({.name = "a", .is_awaited = true, .is_handing_over = true}) == "No problems");
+
+    const Verdict verdict =
+        verdict_of({{Kind::kNoSpareVoter}, {Kind::kMemberBehind, "2"}, {Kind::kUnreachable, "2"}});
+    CHECK(line_of(verdict, {}).starts_with("At risk: member 2 cannot be reached: start it"));
+    CHECK(verdict.others.empty());
+}
+
+TEST_CASE("verdict: a lasting hold is blamed on what explains it") {
+    const Verdict verdict = verdict_of({{Kind::kInputsHeld}, {Kind::kHandingOver, "bank"}});
+    CHECK(line_of(verdict, {}).starts_with("Stopped: 'bank' is handing over"));
+    CHECK(verdict.others.empty());
+}
+
+TEST_CASE("verdict: each cause that stops the service has a remedy") {
+    for (const KindRow& row : table()) {
+        const Verdict verdict = verdict_of({{row.kind, "1"}});
+        if (verdict.is_stopped()) {
+            CHECK_MESSAGE(line_of(verdict, {}).find(": ", sizeof "Stopped: ") != std::string::npos, row.name);
+        }
+    }
+}
+
+TEST_CASE("verdict: a member's cause reaches the status and the counters, and older readers skip it") {
+    const Cause told{
+        Trouble{Kind::kThrows, "a b"}.with("index", 7).with("fault", "throws (x=1)").when("skippable", true),
+        true, seconds(3)};
+    const Troubles listed{{Kind::kThrows, "a b"}, {Kind::kAway, "a b"}};
+    std::vector<std::byte> bytes = encode_troubles(listed, 1024);
+    CHECK_FALSE(decode_cause(bytes));
+    std::ranges::copy(encode_cause(told), std::back_inserter(bytes));
+    CHECK(decode_troubles(bytes) == listed);
+    CHECK(
+        line_of(verdict_of(listed, decode_cause(bytes)), {}) ==
+        "Stopped for 3.0 s: 'a b' throws (x=1): pass that event with `fulmar sequencer skip 'a b' 7`, or correct "
+        "the build");
+
+    CHECK(cause_in_label("name" + label_of(told, 100) + " - memberId=0") == Cause{told.trouble, true});
+    const Cause cut = cause_in_label(label_of(told, 45)).value_or(Cause{});
+    CHECK(cut.trouble.figures.contains("skippable"));
+    CHECK_FALSE(cut.trouble.figures.contains("fault"));
+    CHECK_FALSE(cause_in_label("\tstops\t"));
+}
+
+TEST_CASE("verdict: a remedy goes the reader's way to the cluster, if its verb can") {
+    using Commands = std::vector<std::string>;
+    Reader reader{.dir = "/shm", .options = Commands{"--cluster", "my prod"}};
+    CHECK(words_for({Kind::kSuspended}, reader).commands == Commands{"fulmar cluster resume --dir /shm"});
+    reader.powers = Powers::kClusterVerbs;
+    CHECK(words_for({Kind::kSuspended}, reader).commands ==
+          Commands{"fulmar cluster resume --cluster 'my prod'"});
+    CHECK(words_for({Kind::kRingMissing, "0"}, reader).commands == Commands{"fulmar errors --dir /shm"});
+    reader.options = Commands{};
+    CHECK(words_for(Trouble{Kind::kClaimHigh, "b"}.with("members", "0=a:1"), reader).commands ==
+          Commands{"fulmar backup retire b"});
+}
+
+}  // namespace fulmar::health::test
