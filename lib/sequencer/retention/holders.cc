@@ -111,6 +111,18 @@ class ClaimFinder {
         }
     }
 
+    /// Whether each switch to this version was cancelled or undone.
+    [[nodiscard]] static bool was_cancelled(const Rules& rules, std::uint32_t version) {
+        const auto is_given_up = [version](const RuleChange& each) {
+            return each.to == version && (each.kind == ChangeKind::kCancelled || each.is_abandoned);
+        };
+        const auto has_served = [version](const RuleChange& each) {
+            return each.is_switch() && (each.to == version || each.from == version);
+        };
+        return std::ranges::any_of(rules.changes(), is_given_up) &&
+               std::ranges::none_of(rules.changes(), has_served);
+    }
+
     void add_version(
         const ClaimedApplication& application, const VersionUse& use, bool is_required, bool is_former) {
         const LastSnapshots last = last_snapshots(at_, application, use.version);
@@ -127,7 +139,11 @@ class ClaimFinder {
                                                                              : HolderKind::kOptional;
         const std::int64_t position = last.older.value_or(last.newest.value_or(start));
         Claim& claim = add(kind, application.name,
-            (is_former ? "former version " : "version ") + std::to_string(use.version), position);
+            (!is_former                                         ? "version "
+                : was_cancelled(application.rules, use.version) ? "cancelled version "
+                                                                : "former version ") +
+                std::to_string(use.version),
+            position);
         claim.is_quiet = is_former;
         if (is_attended) {
             claim.watched = last.newest.value_or(start);

@@ -23,6 +23,19 @@ TEST_CASE("way back: the former version keeps its log until its successor has an
     CHECK(at.released() > first);
 }
 
+TEST_CASE("way back: a version whose hand-over was cancelled is not called former") {
+    RetentionScene at;
+    Attendance& engine = at.start("engine", "a");
+    at.keep(engine);
+    Attendance& next = at.start("engine", "b", ReplicaRole::kStandby, 2);
+    for (const ChangeKind kind : {ChangeKind::kBegun, ChangeKind::kCancelled}) {
+        at.put(rule_entry({}, engine.application, "engine", {kind, 1, 2, at.here().index, at.end, at.end}));
+    }
+    at.stop(next);
+    at.serve(engine, 40);
+    CHECK(std::ranges::count(at.retention.view().holders, "cancelled version 2", &LogHolder::detail) == 1);
+}
+
 TEST_CASE("way back: a snapshot of the parked place outlasts hand-overs that are cancelled or undone") {
     RetentionScene at;
     Attendance& engine = at.start("engine", "a");
