@@ -90,6 +90,9 @@ def try_libraries(debian, step):
     step('all by CMake', lambda: debian.do('cmake -S /user -B /tmp/made && cmake --build /tmp/made'))
     for name in ('driver', 'sequencer'):
         step(f'its {name}', lambda: debian.do(f'/tmp/made/{name}', 'fulmar'), 'hello')
+    shutil.copy(f'{ROOT}/tests/install/first_answer.sh', f'{debian.root}/user')
+    step('first answer', lambda: debian.do('bash /user/first_answer.sh', 'daemon'),
+         'all replicas computed the same', 'alice has 100')
 
 
 def try_sources(debian, step):

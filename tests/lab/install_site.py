@@ -6,19 +6,20 @@ from server import Server, make_disk
 from vm import install_modules
 
 ADDRESSES = ['10.0.0.10', '10.0.0.11', '10.0.0.12']
-# Three emulated processors that share real ones would hold elections all the time. A member takes these from its environment.
-KERNEL_SETTINGS = 'systemd.setenv=FULMAR_NODE_ELECTION_TIMEOUT=10s systemd.setenv=FULMAR_NODE_HEARTBEAT_INTERVAL=500ms'
+# Emulated processors would hold elections all the time, and take long to fill large buffers. A member reads these from its
+# environment.
+KERNEL_SETTINGS = ' '.join(f'systemd.setenv=FULMAR_NODE_{setting}' for setting in (
+    'ELECTION_TIMEOUT=10s', 'HEARTBEAT_INTERVAL=500ms', 'SESSION_TIMEOUT=60s', 'LOG_TERM_LENGTH=1m', 'SEGMENT_LENGTH=1m'))
 PACKAGES = ('g++', 'make', 'pkg-config', 'kmod', 'iproute2', 'openssh-client', 'openssh-server')
 # The second build is the same program with another version.
 PREPARE = r'''
 cd /root
 fulmar new bank
 cd bank
-make bank teller
-mkdir v2
-sed 's/("bank", 1,/("bank", 2,/' bank.cc >v2/bank.cc
-grep -q '"bank", 2,' v2/bank.cc
-g++ -I. v2/bank.cc -o v2/bank $(pkg-config --cflags --libs fulmar)
+make CXXFLAGS=
+cp -R ../bank ../v2
+sed -i 's|version=\*/1|version=*/2|' ../v2/bank.cc
+make -C ../v2 CXXFLAGS= bank
 ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519
 cp /root/.ssh/id_ed25519.pub /root/.ssh/authorized_keys
 echo "10.0.0.* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >/root/.ssh/known_hosts
@@ -28,7 +29,7 @@ JOIN = 'modprobe virtio_net; ip address add %s/24 dev eth0; ip link set eth0 up'
 OPERATOR = '''
 cd /root/bank
 export FULMAR_CLUSTER=$PWD/prod
-settled() { fulmar status --wait --whole --live bank=3 --timeout 300; }
+settled() { timeout 300 sh -c 'until fulmar sequencer status --timeout 60 | grep "3 live"; do sleep 1; done'; }
 send() { fulmar send --timeout 120 "$1"; }
 '''
 STEPS = (
@@ -45,7 +46,7 @@ install teller /usr/local/bin
 runuser -u fulmar -- /usr/local/bin/teller --cluster /etc/fulmar/prod/teller.toml "alice 1"
 ''', 'alice has 101'),
     ("a host's folder on another host", '''
-! prod/host1/install
+if prod/host1/install; then exit 1; fi
 ''', 'is of another host or cluster'),
     ('new key and login of a site', '''
 member=$(systemctl show --property MainPID fulmar-node@prod)
@@ -60,7 +61,7 @@ settled
 send "alice 1"
 ''', 'fulmar-replica@prod.bank is restarted', 'alice has 102'),
     ('hand-over on a site', '''
-fulmar site application prod v2/bank --beside v2
+fulmar site application prod ../v2/bank --beside v2
 prod/deploy
 until [ "$(fulmar sequencer status | grep -c "for a switch to version 2")" = 3 ]; do sleep 1; done
 fulmar sequencer switch bank --to 2 --timeout 300
@@ -115,7 +116,7 @@ def play_site(debian, step):
         for number, address in enumerate(ADDRESSES):
             # With -snapshot each machine's writes go to a file of its own.
             servers.append(stack.enter_context(Server(
-                f'{folder}/disk', ['-snapshot', *cable(number, folder)], f'net.ifnames=0 {KERNEL_SETTINGS}', 2048, 1)))
+                f'{folder}/disk', ['-snapshot', *cable(number, folder)], f'net.ifnames=0 {KERNEL_SETTINGS}', 2048)))
             servers[-1].do(JOIN % address)
         for name, script, *expected in STEPS:
             try:

@@ -35,10 +35,10 @@ def make_disk(root, image):
 class Server:
     """One start of it. The disk keeps what was written, for the next one."""
 
-    def __init__(self, image, devices=(), settings='', memory_mib=4096, cores=2):
+    def __init__(self, image, devices=(), settings='', memory_mib=4096):
         disk = ['-drive', f'file={image},format=raw,if=virtio,cache=unsafe']
         self.machine = Machine([], [*devices, *disk], settings=f'DISK=/dev/vda systemd.show_status=0 {settings}',
-                               memory_mib=memory_mib, cores=cores)
+                               memory_mib=memory_mib, cores=2)
         try:
             self._read()
             # Whatever starts by itself has started.

@@ -150,3 +150,16 @@ TEST_CASE("archive credentials: an older client that sends its file's byte-order
     const std::string mark = "\xEF\xBB\xBF";
     CHECK((*credentials)->on_connect(7, bytes(mark + "bob:builds"), Instant{}).kind == Kind::kAccept);
 }
+
+TEST_CASE("archive credentials: a challenge outlasts a new list only if its line does") {
+    Credentials credentials(*parse_credential_lines("alice land deeper\nbob builds higher\n"));
+    REQUIRE(credentials.on_connect(1, bytes("alice:land"), Instant{}).kind == Kind::kChallenge);
+    REQUIRE(credentials.on_connect(2, bytes("bob:builds"), Instant{}).kind == Kind::kChallenge);
+    CHECK_FALSE(
+        credentials.replace(*parse_credential_lines("bob builds higher\nalice land deeper\neve new\n")));
+    CHECK(credentials.replace(*parse_credential_lines("alice land deeper\n")));
+    CHECK(credentials.on_challenge_response(1, bytes("alice:deeper"), Instant{}).kind == Kind::kAccept);
+    CHECK(credentials.on_challenge_response(2, bytes("bob:higher"), Instant{}).kind == Kind::kReject);
+    CHECK(credentials.knows(bytes("alice")));
+    CHECK_FALSE(credentials.knows(bytes("bob")));
+}
