@@ -119,10 +119,11 @@ def play(this_run):
 
 
 if __name__ == '__main__':
-    # Small disks are mounts, and the other host has a cable. Nobody else should see them, and they have to end with the lab.
+    # Small disks are mounts, and the other host has a cable. They have to stay private, and to end with the lab.
     if not os.environ.get('ALARMS_HAS_OWN_MOUNTS'):
         os.environ['ALARMS_HAS_OWN_MOUNTS'] = '1'
-        os.execvp('unshare', ['unshare', *([] if IS_ROOT else ['--map-root-user']), '--mount', '--net', sys.executable, *sys.argv])
+        as_root = [] if IS_ROOT else ['--map-root-user']
+        os.execvp('unshare', ['unshare', *as_root, '--mount', '--net', sys.executable, *sys.argv])
     arguments = lab.parser(__doc__)
     arguments.add_argument('--only', metavar='NAME', action='append', choices=list(TROUBLES),
                            help='bring about only this trouble, or several if it is repeated: %(choices)s')

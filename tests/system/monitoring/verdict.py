@@ -184,7 +184,8 @@ class Verdict(BookTest):
         files['key'].unlink()
         self.assertEqual(run([self.leader.program, '--config', self.cluster.configure(self.leader)]).returncode, 1)
         cluster_file = pathlib.Path(self.scratch, 'cluster.toml')
-        cluster_file.write_text(f'name = "prod"\ndriver-dir = "{self.leader.driver_dir}"\n[members]\n0 = "{self.leader.address}"\n')
+        cluster_file.write_text(f'name = "prod"\ndriver-dir = "{self.leader.driver_dir}"\n'
+                                f'[members]\n0 = "{self.leader.address}"\n')
         down = report('down', '--cluster', cluster_file, '--timeout', '300ms')
         self.assertEqual(down['status']['verdict']['cause']['name'], 'no_answer')
         self.assertIn(str(files['key']), down['driver']['last_failure'])
