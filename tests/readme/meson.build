@@ -11,7 +11,7 @@ if get_option('b_sanitize') == 'none'
     test('readme', readme_python, args: [files('readme.py'), 'Text', 'Checkout'], is_parallel: false, kwargs: readme_options)
     test('readme programs', readme_python, args: [files('readme.py'), 'Programs'], kwargs: readme_options)
     test('readme commands', readme_python, args: [files('readme.py'), 'Commands'], priority: 1, kwargs: readme_options)
-    test('readme deployment', readme_python, args: files('deployment.py'), kwargs: readme_options)
-    # The README begins with it.
+    test('readme guide', readme_python, args: files('guide.py'), priority: 1, kwargs: readme_options)
+    # The README's first screen has it.
     test('demo', find_program('../../scripts/demo'), args: '--json', suite: 'long', timeout: 600, is_parallel: false)
 endif

@@ -37,6 +37,10 @@ def text_of(page):
     return (ROOT / page).read_text(encoding='utf-8')
 
 
+# The guide's pages, in the order of the manual's index.
+GUIDE = [f'apps/manual/{page}' for page in re.findall(r'\((guide/.*?)\)', text_of('apps/manual/README.md'))]
+
+
 def all_pages():
     folders = ('.github', 'apps', 'lib', 'perf', 'scripts', 'tests')
     return ['README.md', *sorted(str(page.relative_to(ROOT)) for folder in folders for page in (ROOT / folder).rglob('*.md'))]
@@ -50,6 +54,10 @@ def fenced(text):
 def blocks(page, language=''):
     """Returns a page's blocks of one language. Those without a language are the commands that the tests run."""
     return [content for its_language, content in fenced(text_of(page)) if its_language == language]
+
+
+def commands(block):
+    return {line.partition('#')[0].strip() for line in block.splitlines()}
 
 
 def table(page, head):
@@ -74,10 +82,10 @@ class PageTest(SystemTest):
                 os.symlink(ROOT / name, os.path.join(self.folder, name))
         os.symlink(BUILD, os.path.join(self.folder, 'build'))
 
-    def run_script(self, script):
+    def run_script(self, script, timeout=300):
         shell = self.start([*ALONE, 'bash', '-c', f'{PREPARE}cd {self.folder}\n{script}'], env={
             'HOME': self.folder, 'CCACHE_DIR': os.environ.get('CCACHE_DIR', os.path.expanduser('~/.cache/ccache'))})
-        self.assertEqual(shell.wait(300), 0, shell.output())
+        self.assertEqual(shell.wait(timeout), 0, shell.output())
         return shell
 
     def run_page(self, page, printed, prepare=''):

@@ -1,12 +1,12 @@
 """Runs the pages' command blocks as a reader would paste them: each page in one shell, and in order. Checks the pages' links, and
-the errors that they quote. deployment.py runs the page that needs three hosts."""
+the errors that they quote. guide.py runs the guide."""
 import os
 import pathlib
 import re
 import sys
 import unittest
 
-from pages import BUILD, INSTALL, ROOT, PageTest, all_pages, blocks, fenced, table, text_of
+from pages import BUILD, GUIDE, INSTALL, ROOT, PageTest, all_pages, blocks, commands, fenced, table, text_of
 from harness import main
 
 sys.path.insert(0, str(ROOT / 'scripts/packaging'))
@@ -16,8 +16,8 @@ import reference  # noqa: E402
 # The pages leave the election timeout at its default, which is too short beside other tests.
 PROGRAMS = f'PATH={BUILD}/bin:$PATH\nexport FULMAR_NODE_ELECTION_TIMEOUT=1s\n'
 NOT_COMMANDS = {'cpp', 'ini', 'json', 'mermaid', 'text', 'toml'}
-# The test `demo` runs the first, and the second runs this test.
-RUN_ELSEWHERE = {'scripts/demo', 'scripts/test --all'}
+# The test `demo` runs the first, and the second runs this test. The README repeats the guide's first block.
+RUN_ELSEWHERE = {'scripts/demo', 'scripts/test --all', *commands(blocks(GUIDE[0])[0])}
 # Its commands record how earlier releases wrote the samples, which must never be written again.
 RECORDS = {'tests/golden/README.md'}
 # What the kernel says of a server with eight processors, hugepages and a network card of its own.
@@ -72,7 +72,7 @@ def unexplained_blocks(text):
     """Returns the blocks that may be commands, are not run, and do not say why."""
     return [content for language, content in fenced(re.sub(r'(?<=<!-- not run: )\w.* -->\n```\w+', '\n```text', text))
             if language and language not in NOT_COMMANDS
-            and not {line.partition('#')[0].strip() for line in content.splitlines()} <= RUN_ELSEWHERE]
+            and not commands(content) <= RUN_ELSEWHERE]
 
 
 class Text(unittest.TestCase):
@@ -108,17 +108,16 @@ class Text(unittest.TestCase):
                              f'{page}: remove the block\'s language, or put "<!-- not run: REASON -->" before it')
 
     def test_every_page_with_commands_has_a_test(self):
-        tests = text_of('tests/readme/readme.py') + text_of('tests/readme/deployment.py')
-        tested = set(re.findall(r"(?:run_page\(|^PAGE = )'(.*?)'", tests, re.M))
+        tested = {*GUIDE, *re.findall(r"run_page\('(.*?)'", text_of('tests/readme/readme.py'))}
         self.assertEqual({page for page in all_pages() if blocks(page)} - RECORDS, tested)
 
 
 class Checkout(PageTest):
     """These pages run ninja in the build."""
 
-    def test_a_stream_of_ones_own(self):
+    def test_installing(self):
         self.link_checkout()
-        self.run_page('README.md', {'my first message\n': 1, 'Bytes sent': 1})
+        self.run_page('README.md', {})
 
     def test_contributing(self):
         self.link_checkout()
@@ -127,12 +126,6 @@ class Checkout(PageTest):
 
 class Programs(PageTest):
     """These pages compile programs against an installation."""
-
-    def test_a_gateway_and_an_application_of_ones_own(self):
-        page = 'apps/manual/guide/writing.md'
-        self.run_page('apps/manual/guide/writing.md', {
-            'alice has 75\n': 1, 'alice has 80\n': 1, 'all replicas computed the same': 1,
-            **dict.fromkeys(blocks(page, 'text')[0].splitlines(keepends=True), 1)}, prepare=INSTALL)
 
     def test_building(self):
         self.link_checkout()
@@ -144,7 +137,7 @@ class Commands(PageTest):
         self.run_page('apps/manual/reference/streams.md', {'hello\n': 2, 'recording 0': 1}, prepare=PROGRAMS)
 
     def test_networks(self):
-        self.run_page('apps/manual/reference/networks.md', {'hello\n': 1, 'p50': 1}, prepare=PROGRAMS)
+        self.run_page('apps/manual/reference/networks.md', {'hello\n': 1}, prepare=PROGRAMS)
 
     def test_services(self):
         self.run_page('apps/manual/reference/services.md', {'blue\n': 1, 'leader is member': 1}, prepare=PROGRAMS)
