@@ -57,7 +57,7 @@ TEST_CASE("service interface: version 1 has these functions in these places, and
     CHECK(place_of(&ClusterServiceContext::cancel_timer) == 5);
     CHECK(place_of(&NextContext::next) == 6);
 
-    CHECK(place_of(&SnapshotWriter::write) == 0);
+    CHECK(place_of<void (SnapshotWriter::*)(std::span<const std::byte>)>(&SnapshotWriter::write) == 0);
     CHECK(place_of(&NextWriter::next) == 1);
     CHECK(place_of(&QueryAnswer::write) == 0);
     CHECK(place_of(&NextAnswer::next) == 1);
