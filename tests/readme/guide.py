@@ -9,8 +9,9 @@ from harness import IS_ROOT, main
 
 DEPLOYING = 'apps/manual/guide/deploying.md'
 MACHINES = ['10.0.0.10', '10.0.0.11', '10.0.0.12', '10.0.0.20']
+# Each deployment copies the programs, so they are stripped.
 # The reader gives `fulmar dev` a terminal of its own. The default election timeout is too short beside other tests.
-READER = '''export CXXFLAGS=-O0 FULMAR_NODE_ELECTION_TIMEOUT=1s
+READER = '''export CXXFLAGS='-O0 -s' FULMAR_NODE_ELECTION_TIMEOUT=1s
 fulmar() {
     if [ "$1" != dev ]; then command fulmar "$@"; return; fi
     env --default-signal=INT fulmar "$@" > ../dev.log &
