@@ -114,7 +114,8 @@ class Requester {
     /// The words of the command line that were not for the requester, without the program's name.
     [[nodiscard]] const std::vector<std::string>& arguments() const;
     /// Why it has ended for good: a newer gateway has its name, an operator has halted it, or the cluster has
-    /// lost a part of its order. After EndReason::kOtherHistory even answered requests may be undone.
+    /// lost a part of its order or purged what `on_message` has missed. After EndReason::kOtherHistory even
+    /// answered requests may be undone.
     [[nodiscard]] const std::optional<Error>& error() const;
     [[nodiscard]] EndReason end_reason() const;
 

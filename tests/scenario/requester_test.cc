@@ -50,13 +50,16 @@ struct Teller final : sim::SimProcess::Life {
     Teller(Client& client, RequesterOptions options) : gateway(with_reminders(options), 1) {
         gateway.use(client, options.sequencer.channel);
     }
-    int poll(Instant now) override { return is_paused ? 0 : gateway.poll(now); }
+    int poll(Instant now) override {
+        polled_at = now;
+        return is_paused ? 0 : gateway.poll(now);
+    }
     [[nodiscard]] std::string end() const override { return ""; }
 
     /// Each letter is a request.
-    void ask(std::string_view letters) {
+    void ask(std::string_view letters, Instant deadline = Instant::never()) {
         for (const char& letter : letters) {
-            REQUIRE(gateway.request(std::as_bytes(std::span(&letter, 1)), Instant::never(),
+            REQUIRE(gateway.request(std::as_bytes(std::span(&letter, 1)), deadline,
                 [this](const Answer& answer) { answers += answer ? answer.text() : "?"; }));
         }
     }
@@ -69,6 +72,7 @@ struct Teller final : sim::SimProcess::Life {
         return options;
     }
 
+    Instant polled_at;
     bool is_paused = false;
     std::string answers;
     int reminders = 0;
@@ -172,6 +176,17 @@ TEST_CASE_FIXTURE(RequesterScene, "requester: it does not fence a successor, eve
     CHECK(handled() == "abcxy");
 }
 
+TEST_CASE_FIXTURE(RequesterScene, "requester: answers that came during a pause go before their timeouts") {
+    Teller& teller = open_teller();
+    teller.ask("abc", teller.polled_at + milliseconds(100));
+    run_for(microseconds(200));
+    teller.is_paused = true;
+    run_for(seconds(3));
+    teller.is_paused = false;
+    settle(teller);
+    CHECK(teller.answers == "abc");
+}
+
 TEST_CASE_FIXTURE(RequesterScene, "requester: those that share a name all write") {
     const std::array tellers{&open_teller(true), &open_teller(true), &open_teller(true)};
     for (Teller* each : tellers) {
@@ -179,6 +194,19 @@ TEST_CASE_FIXTURE(RequesterScene, "requester: those that share a name all write"
         settle(*each);
         CHECK(each->answers == "s");
     }
+}
+
+TEST_CASE_FIXTURE(RequesterScene, "requester: one that shares a name takes another after a pause") {
+    Teller& first = open_teller(true);
+    first.is_paused = true;
+    run_for(seconds(3));
+    Teller& second = open_teller(true);
+    first.is_paused = false;
+    first.ask("a");
+    second.ask("b");
+    settle(first);
+    settle(second);
+    CHECK(first.answers + second.answers == "ab");
 }
 
 }  // namespace

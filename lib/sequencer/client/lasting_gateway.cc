@@ -43,19 +43,31 @@ int LastingGateway::poll(Instant now) {
             ++work;
         }
     }
-    work += requests_.expire(now);
+    work += expire(now);
     requests_.rethrow();
     return work;
+}
+
+int LastingGateway::expire(Instant now) {
+    const bool has_paused = now - std::exchange(polled_at_, now) > kPause;
+    if (has_paused && !caught_up_at_ && now >= requests_.next_due()) {
+        caught_up_at_ = now + kCatchUp;
+    }
+    if (caught_up_at_ && now < *caught_up_at_ && requests_.size() > 0) {
+        return 0;
+    }
+    caught_up_at_.reset();
+    return requests_.expire(now);
 }
 
 Instant LastingGateway::next_due(Instant now) const {
     if (error_) {
         return Instant::never();
     }
-    const Instant due = !is_open_                ? now + base::kUnsteadyLook
-                        : requests_.has_unsent() ? now
-                                                 : gateway_->next_due(now);
-    return earlier(due, requests_.next_due());
+    const Instant due = !is_open_                                                ? now + base::kUnsteadyLook
+                        : requests_.has_unsent() && gateway_->writer().is_open() ? now
+                                                                                 : gateway_->next_due(now);
+    return earlier(due, caught_up_at_.value_or(requests_.next_due()));
 }
 
 std::string LastingGateway::why_closed() const {
@@ -86,10 +98,11 @@ bool LastingGateway::on_epoch(const SourceWriter::Opening& opening) {
     const bool is_previous_ours = epoch_ && opening.previous_index > epoch_->index;
     requests_.on_reopened(is_previous_ours ? opening.previous : 0);
     epoch_ = opening;
-    if (options_.on_message || requests_.awaits_answer()) {
+    names_tried_ = 0;
+    if (!std::exchange(is_replay_lost_, false) && (options_.on_message || requests_.awaits_answer())) {
         return true;
     }
-    requests_.forget_ordered();
+    requests_.forget_sent("the members no longer have that part of the log");
     forgotten_ = opening.index;
     return false;
 }
@@ -107,9 +120,11 @@ int LastingGateway::serve(Instant now) {
         bookmark_ = gateway_->bookmark();
         max_length_ = gateway_->writer().max_length();
     }
-    send_waiting();
+    // After a pause, this finds first that the session is over. Unsent requests then stay certain.
     const int work = gateway_->poll(now, handler_);
-    send_waiting();  // what callbacks have requested
+    if (gateway_->writer().is_open()) {
+        send_waiting();
+    }
     return work + gateway_->flush();
 }
 
@@ -138,27 +153,40 @@ void LastingGateway::on_gateway_end(Instant now) {
     const SourceWriter& writer = gateway_->writer();
     const Ending ending(writer.end_reason(), *writer.error());
     const bool was_answered = writer.opening().has_value();
-    unanswered_id_ = was_answered || !epoch_ ? 0 : writer.open_id();
+    const bool is_unknown = epoch_ && (!was_answered || writer.opening()->epoch != epoch_->epoch);
+    unanswered_id_ = is_unknown ? writer.open_id() : 0;
     if (std::exchange(is_open_, false)) {
         bookmark_ = gateway_->bookmark();
     }
     gateway_.reset();
-    if (ending.reason == EndReason::kNameTaken && options_.shares_name && !epoch_ &&
-        ++names_tried_ < 2 * kSharedNamesMax) {
-        // The range grows with the number of rivals, so few names are ever used.
-        const std::uint64_t range =
-            std::min(kSharedNamesMax, std::uint64_t{2} << std::min<std::uint64_t>(names_tried_, 8));
-        name_ = options_.name + "-" + std::to_string(random_.below(range));
-        return;
+    const bool has_lost_name = ending.reason == EndReason::kNameTaken || ending.reason == EndReason::kFenced;
+    if (has_lost_name && options_.shares_name && ++names_tried_ < 2 * kSharedNamesMax) {
+        return change_name(ending);
+    }
+    if (ending.reason == EndReason::kLogPurged && !options_.on_message) {
+        is_replay_lost_ = true;
+        bookmark_.reset();
     }
     const bool can_pass = ending.reason == EndReason::kDriverGone || ending.reason == EndReason::kTimedOut ||
-                          (ending.reason == EndReason::kDeclaredGone && was_answered);
+                          (ending.reason == EndReason::kDeclaredGone && was_answered) ||
+                          (ending.reason == EndReason::kLogPurged && is_replay_lost_);
     if (!can_pass || (epoch_ && !epoch_->may_reopen)) {
         return end(ending.reason == EndReason::kOtherHistory ? cut_off(name_) : ending);
     }
     last_failure_ = ending.message;
     retry_at_ = ending.reason == EndReason::kTimedOut ? now + kRetryPause : now;
     client_ = ending.reason == EndReason::kDriverGone ? nullptr : client_;
+}
+
+void LastingGateway::change_name(const Ending& why) {
+    epoch_.reset();
+    bookmark_.reset();
+    unanswered_id_ = 0;
+    // The range grows with the number of rivals, so few names are ever used.
+    const std::uint64_t range =
+        std::min(kSharedNamesMax, std::uint64_t{2} << std::min<std::uint64_t>(names_tried_, 8));
+    name_ = options_.name + "-" + std::to_string(random_.below(range));
+    requests_.forget_sent(why.message);
 }
 
 void LastingGateway::end(const Ending& ending) {

@@ -31,7 +31,7 @@ class LastingGateway {
     int poll(Instant now);
     [[nodiscard]] Instant next_due(Instant now) const;
 
-    [[nodiscard]] bool has_opened() const { return bookmark_.has_value(); }
+    [[nodiscard]] bool has_opened() const { return max_length_ != 0; }
     /// Says in one line why it has not opened yet.
     [[nodiscard]] std::string why_closed() const;
     [[nodiscard]] std::size_t open_requests() const { return requests_.size(); }
@@ -44,6 +44,11 @@ class LastingGateway {
 
     static constexpr Duration kRetryPause = milliseconds(100);
 
+    /// After so long without a poll, answers may be waiting. Timeouts then wait until those are read.
+    static constexpr Duration kPause = milliseconds(250);
+    static constexpr Duration kCatchUp = seconds(1);
+
+    [[nodiscard]] int expire(Instant now);
     void open();
     /// The leader has answered. Returns whether the feed must replay what follows the bookmark.
     [[nodiscard]] bool on_epoch(const SourceWriter::Opening& opening);
@@ -51,6 +56,8 @@ class LastingGateway {
     void send_waiting();
     void on_message(const Sequenced& message);
     void on_gateway_end(Instant now);
+    /// Begins again under another of the shared names.
+    void change_name(const Ending& why);
     void end(const Ending& ending);
 
     RequesterOptions options_;
@@ -65,8 +72,11 @@ class LastingGateway {
     std::uint64_t unanswered_id_ = 0;             // of an opening that the log may have
     std::optional<Bookmark> bookmark_;            // of the latest gateway that has begun
     std::uint64_t forgotten_ = 0;                 // No replay goes back before this index.
+    Instant polled_at_{};
+    std::optional<Instant> caught_up_at_;
     Instant retry_at_{};
     std::string last_failure_;
+    bool is_replay_lost_ = false;  // The members have purged what follows the bookmark.
     std::size_t max_length_ = 0;
     OpenRequests requests_;
     std::optional<Error> error_;

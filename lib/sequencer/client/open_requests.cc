@@ -16,8 +16,7 @@ Status OpenRequests::add(std::span<const std::byte> bytes, Instant deadline, Req
     }
     at(bytes_.add(bytes, kEverybody, 0)) = {
         .callback = std::move(callback), .deadline = deadline, .is_open = true};
-    ++open_;
-    expiry_due_ = earlier(expiry_due_, deadline);
+    expiry_due_ = ++open_ == 1 ? deadline : earlier(expiry_due_, deadline);
     return Done{};
 }
 
@@ -94,7 +93,10 @@ bool OpenRequests::awaits_answer() const {
     return false;
 }
 
-void OpenRequests::forget_ordered() {
+void OpenRequests::forget_sent(std::string_view why) {
+    for (std::uint64_t number = first_; number < unsent_; ++number) {
+        give_up(number, why);
+    }
     unseen_ = unsent_;
     drop_ended();
 }
@@ -136,7 +138,9 @@ void OpenRequests::give_up(std::uint64_t number, std::string_view why) {
     why_ = entry.place == Place::kNowhere ? "the request was not sent: "
            : entry.index != 0             ? "the request is in the order, but has no answer: "
                                           : "the request has no answer, and may still enter the order: ";
-    why_ += why.empty() ? "its time is up; see `fulmar status`" : why;
+    why_ += !why.empty()       ? why
+            : entry.index != 0 ? "the application does not answer it, or `fulmar status` says why it is slow"
+                               : "its time is up; see `fulmar status`";
     end(number, entry.place == Place::kNowhere ? Answer::Outcome::kRefused : Answer::Outcome::kTimedOut,
         std::as_bytes(std::span(why_)));
 }

@@ -45,8 +45,8 @@ class OpenRequests {
     void on_reopened(std::uint64_t sequenced);
     /// Whether the order has a request that has not ended.
     [[nodiscard]] bool awaits_answer() const;
-    /// The feed will not show what the order has so far. Call it only if awaits_answer() is false.
-    void forget_ordered();
+    /// The feed will show nothing of the requests that are sent. Those that are open end for this reason.
+    void forget_sent(std::string_view why);
 
     /// Ends the requests whose time is up. Returns how many.
     int expire(Instant now);

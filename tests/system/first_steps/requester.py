@@ -2,6 +2,7 @@
 import os
 import shutil
 import signal
+import subprocess
 
 from dev_rig import BANK, TELLER
 from harness import FULMAR, SLOW, await_that, main, run
@@ -31,19 +32,26 @@ class Requester(SequencerTest):
         return int(run([FULMAR, 'send', '--members', self.cluster.ingress(), f'{account} 0']).stdout.split()[-1])
 
     def test_each_request_ends_once_with_its_own_answer(self):
-        load = self.start([LOAD, *self.at, 'alice', '100000'])
-        for count in (5000, 20000):
-            self.await_ended(load, count)
+        load = self.start([LOAD, *self.at, 'alice', '100000'], stdin=subprocess.PIPE)
+
+        def stage(begin):
+            """Returns while the first requests of the next 25,000 are in flight."""
+            load.send(f'{begin + 25000}\n')
+            self.await_ended(load, begin + 1000)
+
+        for begin in (0, 25000):
             leader = self.cluster.leader()
+            stage(begin)
             leader.kill()
-            self.await_ended(load, count + 5000)
+            self.await_ended(load, begin + 25000)
             self.cluster.start(leader)
-        self.await_ended(load, 35000)
+        stage(50000)
         self.pause_until_gone(load)
         load.child.send_signal(signal.SIGCONT)
-        self.await_ended(load, 50000)
+        leader = self.cluster.leader()
+        stage(75000)
         self.own.kill()
-        self.cluster.leader().kill()
+        leader.kill()
         self.driver(directory=self.own.dir)
         self.assertEqual(load.wait(180), 0, load.stdout[-2000:] + load.stderr)
         self.assertIn('made 100000, wrong 0, open 0', load.stdout)

@@ -1,9 +1,12 @@
 // Makes many requests of the example bank, a hundred at a time, and checks that each ends once with its own
 // answer. Each request pays 1 into one account, so its answer says how many the bank has counted.
 // usage: teller_load [FLAGS OF A REQUESTER] ACCOUNT COUNT
+// A number on its input lets it go on to that request. At the input's end it goes on to COUNT.
 #include <chrono>
 #include <cstdio>
+#include <poll.h>
 #include <string>
+#include <unistd.h>
 
 #include "fulmar/requester.h"
 
@@ -14,8 +17,16 @@ int main(int argc, char** argv) {
     const std::uint64_t count = std::stoull(teller.arguments().at(1));
     std::uint64_t ended = 0;
     std::uint64_t wrong = 0;
+    std::uint64_t allowed = 0;
     for (std::uint64_t made = 0; ended < count && !teller.error();) {
-        for (; made < count && teller.open_requests() < kInFlight; ++made) {
+        if (pollfd input{STDIN_FILENO, POLLIN, 0}; made == allowed && ::poll(&input, 1, 0) > 0) {
+            std::string line;
+            for (char digit = 0; ::read(STDIN_FILENO, &digit, 1) == 1 && digit != '\n';) {
+                line += digit;
+            }
+            allowed = line.empty() ? count : std::stoull(line);
+        }
+        for (; made < allowed && teller.open_requests() < kInFlight; ++made) {
             const auto on_end = [&, number = made + 1](const fulmar::Answer& answer) {
                 if (++ended != number || answer.text() != account + " has " + std::to_string(number)) {
                     ++wrong;
@@ -29,7 +40,7 @@ int main(int argc, char** argv) {
             };
             (void)teller.request(account + " 1", std::chrono::minutes(2), on_end).value();
         }
-        (void)teller.poll(fulmar::seconds(1));
+        (void)teller.poll(fulmar::milliseconds(10));
     }
     std::printf("made %lu, wrong %lu, open %zu, end %s\n", ended, wrong, teller.open_requests(),
         std::string(to_string(teller.end_reason())).c_str());

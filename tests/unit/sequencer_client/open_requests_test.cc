@@ -119,7 +119,7 @@ TEST_CASE_FIXTURE(RequestScene, "open requests: what has timed out needs no repl
     ask("b");
     reopen(1);
     REQUIRE_FALSE(requests.awaits_answer());
-    requests.forget_ordered();
+    requests.forget_sent({});
     CHECK(send() == "b");
     order(20);
     CHECK(answer(20, "y"));
