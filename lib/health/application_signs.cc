@@ -74,7 +74,9 @@ health::Troubles troubles_of(const ApplicationSigns& of) {
         case ApplicationState::kRunning: break;
         case ApplicationState::kStarting: add(Kind::kStarting).when("mild", !of.is_awaited); break;
         case ApplicationState::kBehind: add(Kind::kApplicationBehind); break;
-        case ApplicationState::kStalled: add(Kind::kStalled).when("optional", of.is_optional); break;
+        case ApplicationState::kStalled:
+            add(Kind::kStalled).when("optional", of.is_optional && !of.is_awaited);
+            break;
         case ApplicationState::kHeld: add(Kind::kHeld).when("optional", !of.is_awaited); break;
         case ApplicationState::kAway:
             add(Kind::kAway)
@@ -83,7 +85,10 @@ health::Troubles troubles_of(const ApplicationSigns& of) {
                 .when("mild", !of.is_awaited);
             break;
         case ApplicationState::kHalted:
-            add(Kind::kHalted).when("standby", of.has_standby).when("idle", of.can_be_retired);
+            add(Kind::kHalted)
+                .when("standby", of.has_standby)
+                .when("idle", of.can_be_retired)
+                .when("needed", of.is_awaited);
             return found;
     }
     if (of.has_diverged && of.state != ApplicationState::kHeld) {

@@ -41,6 +41,7 @@ constexpr auto kStops = std::to_array<Stop>({
     {Kind::kHeld, Stops::kUnless, "optional"},
     {Kind::kAway, Stops::kUnless, "mild"},
     {Kind::kStalled, Stops::kUnless, "optional"},
+    {Kind::kHalted, Stops::kIf, "needed"},
     {Kind::kHandingOver, Stops::kWithInputs},
     {Kind::kStarting, Stops::kUnless, "mild"},
     {Kind::kReplicaParked, Stops::kWithInputs},

@@ -16,15 +16,21 @@ namespace {
 
 class DirectLine final : public cli::MemberLine {
   public:
-    explicit DirectLine(ClusterHost& host) : host_(host), answers_(&layer_of(host)) {}
+    explicit DirectLine(ClusterHost& host) : MemberLine({}), host_(host), answers_(&layer_of(host)) {}
 
-    Result<std::vector<std::byte>> ask(cluster::OperatorVerb verb, std::int32_t member) override {
-        const auto bytes =
-            answers_.status(host_.member()->operators(), {verb, 1, member}, host_.node().clock().now());
+    Status turn_to(std::int32_t /*member*/) override {
+        return fail(ErrorCode::kNotSupported, "it has one member");
+    }
+    [[nodiscard]] std::string with_reach(std::string advice) const override { return advice; }
+    [[nodiscard]] Instant now() const override { return host_.node().clock().now(); }
+
+  private:
+    Result<std::vector<std::byte>> ask_with(
+        cluster::OperatorVerb verb, std::int32_t member, std::span<const std::byte> /*rest*/) override {
+        const auto bytes = answers_.status(host_.member()->operators(), {verb, 1, member}, now());
         return std::vector(bytes.begin(), bytes.end());
     }
 
-  private:
     ClusterHost& host_;
     cluster::OperatorAnswers answers_;
 };

@@ -24,7 +24,7 @@ sequencer::ApplicationSigns signs_of(const SourceStatus& source, const OrderStat
                  : source.is_held ? ApplicationState::kHeld
                                   : counts.state,
         // Gateways wait only for an application that has written, or that is their own.
-        .is_awaited = (source.sequence > 0 && !versions.is_optional) ||
+        .is_awaited = (source.sequence > 0 && !versions.is_optional && !source.is_halted) ||
                       std::ranges::count(status.sources, source.id, &SourceStatus::recipient) > 0,
         .has_standby = counts.standbys > 0,
         .has_diverged = counts.diverged > 0,

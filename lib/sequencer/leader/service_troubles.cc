@@ -16,6 +16,8 @@ constexpr Duration kHoldStopsAfter = seconds(1);
 health::Troubles service_troubles(const OrderState& applied, const Claims& claims, const Leader& leader,
     const LogExtent& log, Instant now) {
     const AdmissionControl& admission = leader.admission();
+    const bool are_all_halted = std::ranges::all_of(applied.sources(),
+        [](const SourceState& each) { return each.kind != SourceKind::kGroup || each.is_halted; });
     health::Troubles found;
     for (const SourceState& source : applied.sources()) {
         if (source.kind != SourceKind::kGroup || (source.is_halted && claims.is_retired(source.name))) {
@@ -25,7 +27,7 @@ health::Troubles service_troubles(const OrderState& applied, const Claims& claim
         const bool is_optional = claimed != nullptr && claimed->rules.is_optional();
         ApplicationSigns signs{.name = source.name,
             .state = admission.state_of(source, {}),
-            .is_awaited = source.answers() && !is_optional,
+            .is_awaited = (source.answers() || are_all_halted) && !is_optional,
             .can_be_retired = log.retention != nullptr,
             .is_optional = is_optional};
         if (leader.is_leading()) {

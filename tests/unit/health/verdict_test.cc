@@ -29,12 +29,12 @@ TEST_CASE("verdict: what only endangers the service does not stop it") {
     const auto headline = [](const sequencer::ApplicationSigns& signs) {
         return headline_of(verdict_of(troubles_of(signs)));
     };
-    for (const ApplicationState state :
-        {ApplicationState::kAway, ApplicationState::kHeld, ApplicationState::kStalled}) {
+    for (const ApplicationState state : {ApplicationState::kAway, ApplicationState::kHeld,
+             ApplicationState::kStalled, ApplicationState::kHalted}) {
         CHECK(headline({.name = "a", .state = state, .is_awaited = true}) == "Stopped");
         CHECK(headline({.name = "a", .state = state, .is_optional = true}) == "At risk");
+        CHECK(headline({.name = "a", .state = state, .is_awaited = true, .is_optional = true}) == "Stopped");
     }
-    CHECK(headline({.name = "a", .state = ApplicationState::kHalted, .is_awaited = true}) == "At risk");
     CHECK(headline({.name = "a", .state = ApplicationState::kBehind, .is_awaited = true}) == "At risk");
     CHECK(headline({.name = "a", .is_awaited = true, .is_handing_over = true}) == "No problems");
 
