@@ -108,7 +108,7 @@ int run(drivers::NodeOptions options, const watch::HttpOptions& http, const std:
     if (!node) {
         return report_end(node.error(), driver_dir);
     }
-    watch::record_settings((*node)->driver_dir(), settings);
+    reloader.record(**node, settings);
     drivers::print_line("fulmar-node " + drivers::version_text());
     for (const std::string& name : unused) {
         drivers::print_line("unused setting: " + name);

@@ -1,10 +1,13 @@
 #include "apps/fulmar-node/reloader.h"
 
+#include <algorithm>
 #include <system_error>
 #include <thread>
 #include <utility>
 
 #include "apps/fulmar-node/configuration.h"
+#include "apps/fulmar-node/public_settings.h"
+#include "apps/watch/member_record.h"
 #include "drivers/output/output.h"
 
 namespace fulmar::noded {
@@ -18,7 +21,13 @@ Reloader::Read Reloader::read(int argc, char** argv) {
     if (const Status sound = complete(fresh.loader, fresh.options); !sound) {
         return {Unexpected{sound.error()}};
     }
-    return {drivers::prepare_reload(std::move(fresh.options)), std::move(values)};
+    std::vector<std::string> settings = public_settings(fresh.loader, fresh.options);
+    return {drivers::prepare_reload(std::move(fresh.options)), std::move(values), std::move(settings)};
+}
+
+void Reloader::record(const drivers::Node& node, std::vector<std::string> settings) {
+    recorded_ = std::move(settings);
+    watch::record_settings(node.driver_dir(), recorded_);
 }
 
 void Reloader::poll(drivers::Node& node, Instant now) {
@@ -39,9 +48,15 @@ void Reloader::poll(drivers::Node& node, Instant now) {
     }
     Read fresh = reading_.get();
     if (const auto lines = node.reload(std::move(fresh.reload))) {
-        daemon::tell_restart_needs(at_start_, fresh.values,
-            {"key-file", "credentials-file", "admins", "backup-clients", "remote-commands",
-                "sequencer.applications"});
+        const std::initializer_list<std::string_view> reloaded{"key-file", "credentials-file", "admins",
+            "backup-clients", "remote-commands", "sequencer.applications"};
+        daemon::tell_restart_needs(at_start_, fresh.values, reloaded);
+        for (std::size_t i = 0; i < recorded_.size(); ++i) {  // Both lists have the table's order.
+            if (std::ranges::count(reloaded, recorded_[i].substr(0, recorded_[i].find(' '))) == 0) {
+                fresh.settings.at(i) = recorded_[i];
+            }
+        }
+        record(node, std::move(fresh.settings));
         for (const std::string& line : *lines) {
             drivers::print_line("reloaded " + line);
         }

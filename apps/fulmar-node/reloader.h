@@ -15,12 +15,15 @@ class Reloader {
     Reloader(int argc, char** argv) : argc_(argc), argv_(argv) {}
 
     void set_values_at_start(daemon::SettingValues values) { at_start_ = std::move(values); }
+    /// Writes these lines of public_settings() for `fulmar report`, and keeps them current.
+    void record(const drivers::Node& node, std::vector<std::string> settings);
     void poll(drivers::Node& node, Instant now);
 
   private:
     struct Read {
         Result<drivers::NodeReload> reload;
         daemon::SettingValues values{};
+        std::vector<std::string> settings{};
     };
 
     [[nodiscard]] static Read read(int argc, char** argv);
@@ -29,6 +32,7 @@ class Reloader {
     char** const argv_;
     daemon::Hangups hangups_;
     daemon::SettingValues at_start_;
+    std::vector<std::string> recorded_;
     std::future<Read> reading_;
 };
 

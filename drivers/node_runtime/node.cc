@@ -227,9 +227,13 @@ std::vector<std::string> RunningNode::take_secrets(NodeSecrets secrets) {
 }
 
 std::optional<std::vector<std::string>> RunningNode::reload(Result<NodeReload> fresh) {
-    const Status usable =
-        fresh ? check_logins_stay(credentials_ != nullptr, !fresh->options.credentials_file.empty())
-              : Unexpected{fresh.error()};
+    Status usable = fresh
+                        ? check_logins_stay(credentials_ != nullptr, !fresh->options.credentials_file.empty())
+                        : Unexpected{fresh.error()};
+    if (usable && fresh->options.key_file.empty() && !options_.key_file.empty()) {
+        usable = fail(ErrorCode::kGeneric,
+            "the key-file can be removed only by a restart, since anybody could then impersonate a member");
+    }
     reload_alarm_->set(usable ? 0 : 1);
     if (!usable) {
         options_.member.on_error({ErrorCode::kGeneric, "nothing is reloaded: " + usable.error().message});

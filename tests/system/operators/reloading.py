@@ -82,7 +82,8 @@ class Reloading(SequencerTest):
         for name, text, words in (('credentials', '', 'names no client'), ('credentials', 'lonely\n', 'line 1'),
                                   ('credentials', 'second secret\n', "no line accepts the admin 'operator'"),
                                   ('key', 'abc', '64 hexadecimal digits'), (config, 'admins = [', 'node0.toml'),
-                                  (config, without_logins, 'only by a restart')):
+                                  (config, without_logins, 'only by a restart'),
+                                  (config, settings.replace('key-file', '# key-file'), 'key-file can be removed only')):
             with self.subTest(words):
                 self.write('credentials', LOGINS + 'second secret\n')
                 self.write(name, text)
