@@ -18,6 +18,7 @@ constexpr std::array kReadingVerbs{"status", "members", "log", "get", "verify", 
     "metrics", "errors", "loss", "streams", "channels", "history", "doctor", "sub", "list"};
 
 std::optional<drivers::ClusterFile> g_cluster;
+bool g_is_cluster_named = false;
 
 bool is_given(const CLI::Option* option) {
     return option != nullptr && option->count() > 0;
@@ -49,9 +50,10 @@ void use_cluster_file(CLI::App& verb, const std::optional<std::string>& named) {
         throw CLI::ValidationError(found.error().message);
     }
     g_cluster = *std::move(found);
+    g_is_cluster_named = named.has_value();
     if (!g_cluster) {
         if (members != nullptr && members->get_required() && !is_given(members)) {
-            throw CLI::ValidationError(std::string(drivers::kNoCluster));
+            throw CLI::ValidationError(drivers::no_cluster().message);
         }
         return;
     }
@@ -74,6 +76,9 @@ void add_cluster_options(CLI::App& app) {
     if (app.get_option_no_throw("--members") == nullptr && app.get_option_no_throw("--dir") == nullptr) {
         return;
     }
+    if (CLI::Option* const members = app.get_option_no_throw("--members")) {
+        members->option_text("TEXT");  // The help must not call it required.
+    }
     // CLI11 calls this for every verb, also without the option, and before it looks for missing options.
     const auto on_parsed = [&app](const std::string& path) {
         if (app.parsed() && !is_given(app.get_help_ptr())) {
@@ -89,6 +94,10 @@ void add_cluster_options(CLI::App& app) {
 
 const drivers::ClusterFile* cluster_in_use() {
     return g_cluster ? &*g_cluster : nullptr;
+}
+
+bool is_cluster_named() {
+    return g_is_cluster_named;
 }
 
 void announce_cluster(std::string_view verb) {

@@ -16,6 +16,9 @@ void add_cluster_options(CLI::App& app);
 /// The file that the running verb uses, or null.
 [[nodiscard]] const drivers::ClusterFile* cluster_in_use();
 
+/// Whether `--cluster` has named that file. Otherwise another command finds it by itself.
+[[nodiscard]] bool is_cluster_named();
+
 /// Names that cluster on standard error, if `verb` changes something. `verb` is such as `cluster transfer`.
 void announce_cluster(std::string_view verb);
 

@@ -1,5 +1,6 @@
 // fulmar: looks into running drivers and talks to them.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <fmt/format.h>
 #include <system_error>
@@ -59,10 +60,18 @@ Level level_of(const CLI::App& app) {
     return level;
 }
 
+/// Those of the innermost verb come first, since an unknown option there may have caused the others.
+std::vector<std::string> unknown_words(const CLI::App& app) {
+    std::vector<std::string> words = level_of(app).app->remaining();
+    std::ranges::copy(app.remaining(true), std::back_inserter(words));
+    std::erase(words, "--");
+    return words;
+}
+
 /// The word that CLI11 did not know, and the known one it was perhaps meant to be.
 std::string did_you_mean(const CLI::App& app) {
     const CLI::App& level = *level_of(app).app;
-    const std::vector<std::string> unknown = app.remaining(true);
+    const std::vector<std::string> unknown = unknown_words(app);
     if (unknown.empty()) {
         return "";
     }
@@ -117,7 +126,7 @@ int run_and_check_output(const std::string& name, const Run& run) {
 
 int usage(const CLI::App& app, const CLI::ParseError& error) {
     const std::string command = level_of(app).command;
-    const std::vector<std::string> unknown = app.remaining(true);
+    const std::vector<std::string> unknown = unknown_words(app);
     const std::string what =
         unknown.empty() ? error.what() : "unknown " + config::quoted(unknown.front()) + did_you_mean(app);
     fmt::print(stderr, "{}: {}; see {} --help\n", command, what, command);

@@ -1,3 +1,17 @@
+# These files are a library of their own, so that a change of them compiles nothing else.
+embedded_files = []
+foreach folder, names : {
+    '../examples/bank': ['bank.h', 'bank.cc', 'teller.cc', 'bank_test.cc', 'Makefile', '.gitignore'],
+    'site/files': ['backup.env', 'deploy', 'gateway-ports.txt', 'gateway.toml', 'install', 'member-ports.txt', 'member.toml', 'replica.service'],
+    '../../scripts/packaging': ['fulmar-backup@.service', 'fulmar-node@.service', 'fulmard@.service'],
+}
+    foreach name : names
+        embedded_files += folder / name
+    endforeach
+endforeach
+embedded_source = custom_target('embedded', input: embedded_files, output: 'embedded.cc',
+    command: [find_program('python3'), files('embed.py'), '@OUTPUT@', '@INPUT@'])
+embedded_lib = static_library('fulmar_embedded', embedded_source, include_directories: root_inc, override_options: ['unity=off'])
 subdir('site')
 subdir('status')
 subdir('stored')

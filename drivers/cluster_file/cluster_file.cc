@@ -23,6 +23,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kNameMax = 40;
+constexpr std::string_view kProjectDriverPrefix = "/dev/shm/fulmar-dev-";
 constexpr std::string_view kMembersTable = "members.";
 constexpr std::array<std::string_view, 4> kKeys{"name", "credentials-file", "driver-dir", "members"};
 
@@ -113,15 +114,36 @@ Result<std::optional<ClusterFile>> read_project_file() {
     if (!file.credentials_file.empty() && !resolved(file.credentials_file).string().starts_with(inside)) {
         return distrust("its credentials-file is outside its folder");
     }
-    const std::string driver = resolved(file.driver_dir);
-    if (!file.driver_dir.empty() && !driver.starts_with(inside) &&
-        !driver.starts_with(resolved(kProjectDriverPrefix).string())) {
+    std::error_code unknown;
+    if (file.driver_dir.starts_with(kProjectDriverPrefix)) {
+        // A copy of the folder still names the original's cluster.
+        if (file.driver_dir != project_driver_dir() || !fs::exists(file.driver_dir, unknown)) {
+            return fail(ErrorCode::kGeneric,
+                "`fulmar dev` is not running in this folder: start it in another terminal");
+        }
+    } else if (!file.driver_dir.empty() && !resolved(file.driver_dir).string().starts_with(inside)) {
         return distrust("its driver-dir is outside its folder");
     }
     return std::optional(std::move(file));
 }
 
 }  // namespace
+
+Error no_cluster() {
+    const std::string hiding = !variable("FULMAR_DIR").empty()  ? "FULMAR_DIR"
+                               : !variable("AERON_DIR").empty() ? "AERON_DIR"
+                                                                : "";
+    return {ErrorCode::kGeneric,
+        "no cluster is named: give --cluster FILE or --members, set FULMAR_CLUSTER, or work in the folder of `fulmar dev`" +
+            (hiding.empty() ? "" : " without " + hiding + ", which is set")};
+}
+
+std::string project_driver_dir() {
+    struct stat facts {};
+    (void)::stat(std::string(kProjectFolder).c_str(), &facts);
+    return std::string(kProjectDriverPrefix) + std::to_string(::geteuid()) + "-" +
+           std::to_string(facts.st_dev) + "-" + std::to_string(facts.st_ino);
+}
 
 Result<ClusterFile> read_cluster_file(const std::string& path) {
     if (path.empty()) {

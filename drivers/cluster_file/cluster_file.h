@@ -20,12 +20,6 @@ namespace fulmar::drivers {
 /// The file's name in a folder, and the folder of the working directory in which it is found unasked.
 inline constexpr std::string_view kClusterFileName = "cluster.toml";
 inline constexpr std::string_view kProjectFolder = ".fulmar";
-/// A file that is found unasked may name a driver outside its folder only if the path begins so.
-inline constexpr std::string_view kProjectDriverPrefix = "/dev/shm/fulmar-dev-";
-
-/// What a program says that needs a cluster and has found none.
-inline constexpr std::string_view kNoCluster =
-    "no cluster is named: give --cluster FILE or --members, set FULMAR_CLUSTER, or work in the folder of `fulmar dev`";
 
 struct ClusterFile {
     std::string path{};
@@ -47,6 +41,12 @@ struct ClusterSearch {
 /// or if the command line or the environment names the members or the driver instead.
 /// errors: kGeneric, one line with the file and what to correct.
 [[nodiscard]] Result<std::optional<ClusterFile>> find_cluster_file(const ClusterSearch& search);
+
+/// What a program says that needs a cluster and has found none.
+[[nodiscard]] Error no_cluster();
+/// Returns the directory of the driver that `fulmar dev` starts in the working directory. No other folder has
+/// the same, and it stays the same from run to run.
+[[nodiscard]] std::string project_driver_dir();
 
 /// `path` is the file or its folder.  errors: as above.
 [[nodiscard]] Result<ClusterFile> read_cluster_file(const std::string& path);

@@ -68,7 +68,7 @@ Status ConnectionFlags::find() {
     FULMAR_TRY(found, find_cluster_file({cluster, members.has_value(), dir.has_value()}));
     file = std::move(found);
     if (!file && !members) {
-        return fail(ErrorCode::kGeneric, std::string(kNoCluster));
+        return Unexpected{no_cluster()};
     }
     return Done{};
 }

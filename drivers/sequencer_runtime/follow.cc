@@ -12,6 +12,7 @@
 
 #include "drivers/driver_runtime/idle.h"
 #include "drivers/flags/flags.h"
+#include "drivers/output/escapes.h"
 #include "drivers/output/output.h"
 #include "drivers/sequencer_runtime/connection_flags.h"
 #include "drivers/sequencer_runtime/process_checker.h"
@@ -106,6 +107,12 @@ std::optional<int> run_replica(std::string_view group, std::uint32_t version, Ap
     if (is_snapshot_check()) {
         drivers::serve_check(group, version, application);
     }
+    if (argc == 2 && std::string_view(argv[1]) == "--identify") {
+        std::string line = R"({"application":)";
+        drivers::append_json_string(group, line);
+        drivers::print_line(line + R"(,"version":)" + std::to_string(version) + "}");
+        return 0;
+    }
     ClientOptions driver;
     driver.name = group;
     driver.on_error = [](const Error& error) { (void)print_error(error); };
@@ -176,6 +183,7 @@ std::optional<int> run_replica(std::string_view group, std::uint32_t version, Ap
     command.add_flag("--json", is_json, "Print index and state once a second, as JSON lines");
     command.add_flag_callback(
         "--timestamps", [] { drivers::stamp_lines(true); }, drivers::kTimestampsHelp);
+    command.footer("With --identify alone, it prints its application's name and version as JSON, and ends.");
     drivers::RehearsalFlags rehearsal(command, connection);
     if (const auto status = command.parse(argc, argv)) {
         return *status;

@@ -59,17 +59,17 @@ done
 test "$member" = "$(systemctl show --property MainPID fulmar-node@prod)"
 settled
 send "alice 1"
-''', 'fulmar-replica@prod.bank is restarted', 'alice has 102'),
+''', 'fulmar-replica@prod.bank.v1 is restarted', 'alice has 102'),
     ('hand-over on a site', '''
-fulmar site application prod ../v2/bank --beside v2
+fulmar site application prod ../v2/bank
 prod/deploy
 until [ "$(fulmar sequencer status | grep -c "for a switch to version 2")" = 3 ]; do sleep 1; done
 fulmar sequencer switch bank --to 2 --timeout 300
-fulmar site remove prod bank
+fulmar site remove prod bank.v1
 prod/deploy
 settled
 send "alice 1"
-''', 'fulmar-replica@prod.bank is removed', 'alice has 103'),
+''', 'fulmar-replica@prod.bank.v1 is removed', 'alice has 103'),
     ('restore of a site', '''
 saved=/var/lib/fulmar/fulmar-backup-prod/current
 until ssh 10.0.0.12 fulmar sequencer log --backup-dir $saved | grep -q "alice has 103"; do sleep 1; done

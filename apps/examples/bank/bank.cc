@@ -4,6 +4,6 @@
 #include <fulmar/sequencer.h>
 
 int main(int argc, char** argv) {
-    // Raise the version when a build gives other answers than the one before.
+    // Raise the version before you deploy a build that answers differently than the one in production.
     return fulmar::follow_checked<Bank>("bank", /*version=*/1, argc, argv);
 }

@@ -1,6 +1,7 @@
 #include "apps/fulmar/backup/restore_report.h"
 
 #include <cstdio>
+#include <filesystem>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
@@ -8,6 +9,7 @@
 #include "apps/fulmar/command.h"
 #include "base/printable.h"
 #include "base/units.h"
+#include "config/advice.h"
 
 namespace fulmar::cli {
 namespace {
@@ -61,6 +63,15 @@ void RestoreReport::print_plan() const {
 }
 
 std::vector<std::string> RestoreReport::next_steps() const {
+    // A folder of `fulmar init` takes all steps itself.
+    const auto site =
+        std::filesystem::path(members_.empty() ? "" : members_.front().dir).parent_path().parent_path();
+    if (std::error_code absent; !members_.empty() && members_.front().dir.ends_with("/restored") &&
+                                std::filesystem::exists(site / "deploy", absent)) {
+        return {fmt::format("Run {}. It stops all members, and starts them from these directories.",
+                    config::shell_word((site / "deploy").string())),
+            "Restart the gateways."};
+    }
     const backup::ClusterFacts& cluster = plan_.cluster;
     std::vector<std::string> members;
     members.reserve(members_.size());

@@ -6,7 +6,9 @@
 
 #include "apps/fulmar/cluster/operator_line.h"
 #include "apps/fulmar/cluster/remote_line.h"
+#include "apps/fulmar/cluster_option.h"
 #include "base/bytes.h"
+#include "health/trouble_list.h"
 
 namespace fulmar::cli {
 
@@ -86,12 +88,59 @@ Result<std::unique_ptr<MemberLine>> open_line(const StatusOptions& options, std:
     return std::unique_ptr<MemberLine>(std::move(line));
 }
 
+namespace {
+
+/// Returns the options that another command needs to reach the members as this one does.
+std::vector<std::string> options_to_repeat(const StatusOptions& given) {
+    const auto* const file = cluster_in_use();
+    std::vector<std::string> options;
+    const auto repeat = [&options](const char* name, const std::string& value) {
+        if (!value.empty()) {
+            options.insert(options.end(), {name, value});
+        }
+    };
+    if (file == nullptr) {
+        repeat("--members", given.login.addresses.members);
+    } else if (is_cluster_named()) {
+        repeat("--cluster", file->path);
+    }
+    if (file == nullptr || file->credentials_file != given.login.credentials_file) {
+        repeat("--credentials-file", given.login.credentials_file);
+    }
+    repeat("--channel", given.login.addresses.channel);
+    if (given.common.dir != default_directory() &&
+        (file == nullptr || file->driver_dir != given.common.dir)) {
+        repeat("--dir", given.common.dir);
+    }
+    return options;
+}
+
+/// Without a login, a command goes by way of this machine's member if there is one.
+health::Powers powers_of(const StatusOptions& options, const health::Trouble& told) {
+    if (options.login.credentials_file.empty()) {
+        const auto local = OperatorLine::open_instead_of_login(options.common, "status", options.login);
+        return local && *local != nullptr ? health::Powers::kClusterVerbs : health::Powers::kQuestions;
+    }
+    return told.figures.contains("remote")   ? health::Powers::kClusterVerbs
+           : told.figures.contains("admins") ? health::Powers::kSequencerVerbs
+                                             : health::Powers::kQuestions;
+}
+
+}  // namespace
+
 health::Reader reader_of(const StatusOptions& options, const MemberStatus& status) {
-    const std::string_view told = status->data<"directory">();
-    return {.dir = told.empty() ? options.common.dir : std::string(told),
-        .where =
-            options.is_remote() ? fmt::format(" on the machine of member {}", status->get<"memberId">()) : "",
-        .login = options.login.credentials_file};
+    const std::string_view dir = status->data<"directory">();
+    health::Reader reader{
+        .dir = dir.empty() ? options.common.dir : std::string(dir), .login = options.login.credentials_file};
+    if (options.is_remote()) {
+        reader.where = fmt::format(" on the machine of member {}", status->get<"memberId">());
+        reader.options = options_to_repeat(options);
+        // Only a member that tells a cause says what it takes from afar.
+        if (const auto told = health::decode_cause(status->data<"troubles">())) {
+            reader.powers = powers_of(options, told->trouble);
+        }
+    }
+    return reader;
 }
 
 std::string own_view_note(const MemberStatus& status) {

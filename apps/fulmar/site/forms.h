@@ -7,15 +7,14 @@
 #include <string_view>
 #include <utility>
 
+#include "apps/fulmar/embedded.h"
+
 namespace fulmar::site {
 
-/// Returns the file of that name, without its folder.
-[[nodiscard]] std::string_view form(std::string_view name);
-
-/// Returns it with each value in place of its `@KEY@`.
+/// Returns the file of that name, with each value in place of its `@KEY@`.
 [[nodiscard]] inline std::string filled(
     std::string_view name, std::initializer_list<std::pair<std::string_view, std::string>> values) {
-    std::string text(form(name));
+    std::string text(cli::embedded(name));
     for (const auto& [key, value] : values) {
         const std::string mark = "@" + std::string(key) + "@";
         for (std::size_t at = text.find(mark); at != std::string::npos;

@@ -4,10 +4,13 @@
 #include <cctype>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
+#include <sstream>
 #include <unistd.h>
 
 #include "apps/fulmar/site/forms.h"
 #include "config/text.h"
+#include "drivers/sequencer_runtime/tool_process.h"
 
 namespace fulmar::site {
 namespace {
@@ -33,6 +36,37 @@ Result<std::string> unit_words(const std::vector<std::string>& options) {
         words += " " + option;
     }
     return words;
+}
+
+/// Returns what follows the replica's name in a unit's command line.
+std::string options_in(const std::string& unit) {
+    constexpr std::string_view kName = " --replica ";
+    const std::size_t name = unit.find(kName);
+    const std::size_t begin =
+        name == std::string::npos ? name : unit.find_first_of(" \n", name + kName.size());
+    return begin == std::string::npos ? "" : unit.substr(begin, unit.find('\n', begin) - begin);
+}
+
+/// Returns the name and the version that a program gives to follow().
+Result<std::pair<std::string, std::uint32_t>> identify(const std::string& program) {
+    std::string printed;
+    std::error_code unknown;
+    if (const auto process =
+            drivers::ToolProcess::start({std::filesystem::absolute(program, unknown), "--identify"})) {
+        for (auto part = (*process)->read(); !part.empty(); part = (*process)->read()) {
+            printed.append(reinterpret_cast<const char*>(part.data()), part.size());
+        }
+    }
+    std::istringstream lines(printed);  // The application may print too.
+    for (std::string line; std::getline(lines, line);) {
+        auto said = nlohmann::json::parse(line, nullptr, false);
+        if (said.is_object() && said["application"].is_string() && said["version"].is_number_unsigned()) {
+            return std::pair(said["application"].get<std::string>(), said["version"].get<std::uint32_t>());
+        }
+    }
+    return fail(ErrorCode::kGeneric,
+        program +
+            " does not answer --identify: give a program that runs on this machine, and calls follow_checked()");
 }
 
 }  // namespace
@@ -71,13 +105,9 @@ std::vector<std::string> Site::hosts() const {
     return names;
 }
 
-bool Site::is_application(const std::string& application) const {
-    return folder_->has(in_etc("host0", application + ".toml"));
-}
-
 void Site::add_machine(const std::string& machine, const std::string& role, const std::string& unit) {
     folder_->write(machine + "/install", filled("install", {{"CLUSTER", name()}, {"ROLE", role}}), true);
-    folder_->write(machine + "/units/" + unit, std::string(form(unit)));
+    folder_->write(machine + "/units/" + unit, filled(unit, {}));
 }
 
 void Site::add_member(std::size_t id, const std::vector<Host>& all, const std::string& mark) {
@@ -137,41 +167,39 @@ Result<std::string> Site::put_build(const Build& build) {
         return fail(
             ErrorCode::kGeneric, build.program + " is not executable: give the application's program");
     }
-    const bool is_named = !build.application.empty();
-    const std::string application =
-        is_named ? build.application : std::filesystem::path(build.program).filename().string();
-    if (const Status plain = drivers::check_name("an application's name", application); !plain) {
-        return fail(ErrorCode::kGeneric,
-            plain.error().message +
-                (is_named ? "" : "; `fulmar site application --name` takes another one than the file's"));
-    }
-    if (!build.beside.empty()) {
-        FULMAR_TRY_VOID(drivers::check_name("a build's label", build.beside));
-    }
     FULMAR_TRY(options, unit_words(build.options));
-    if (!is_application(application)) {
-        if (!build.beside.empty()) {
-            return fail(ErrorCode::kGeneric,
-                fmt::format(
-                    "there is no application '{}' to run beside: give its name with --name", application));
-        }
+    FULMAR_TRY(identity, identify(build.program));
+    const auto& [application, version] = identity;
+    FULMAR_TRY_VOID(drivers::check_name("an application's name", application));
+    const std::string label = fmt::format(".v{}", version);
+    const std::string own = application + label;
+    const std::vector<std::string> others = builds_of(application);
+    const bool is_replaced = std::ranges::count(others, own) > 0;
+    if (others.empty()) {
         FULMAR_TRY(login, add_login(application));
         for (const std::string& host : hosts()) {
             add_client(host, application, login, "fulmar-node");
         }
         FULMAR_TRY_VOID(list_applications());
+    } else if (options.empty()) {
+        FULMAR_TRY(unit, folder_->read(unit_of("host0", others.back())));
+        options = options_in(unit);
     }
-    const std::string label = build.beside.empty() ? "" : "." + build.beside;
-    const std::string own = application + label;
     for (const std::string& host : hosts()) {
         folder_->write(fmt::format("{}/programs/{}", host, own), program, true);
-        if (!options.empty() || !folder_->has(unit_of(host, own))) {
+        if (!build.options.empty() || !is_replaced) {
             folder_->write(unit_of(host, own),
                 filled("replica.service", {{"CLUSTER", name()}, {"BUILD", own}, {"APPLICATION", application},
                                               {"REPLICA", host + label}, {"OPTIONS", options}}));
         }
     }
     return own;
+}
+
+std::vector<std::string> Site::builds_of(const std::string& application) const {
+    std::vector<std::string> builds = folder_->names_in("host0/programs");
+    std::erase_if(builds, [&](const std::string& build) { return !build.starts_with(application + "."); });
+    return builds;
 }
 
 Status Site::add_gateway(const std::string& gateway) {
@@ -197,18 +225,22 @@ Status Site::remove(const std::string& what) {
         folder_->remove(what);
         return set_login_lines(what, {});
     }
-    const std::vector<std::string> builds = folder_->names_in("host0/programs");
-    if (std::ranges::count(builds, what) == 0) {
+    const std::string application = what.substr(0, what.find('.'));
+    std::vector<std::string> removed = builds_of(application);
+    const std::size_t others = std::erase_if(
+        removed, [&](const std::string& build) { return what != application && what != build; });
+    if (removed.empty()) {
+        const std::vector<std::string> builds = folder_->names_in("host0/programs");
         return fail(ErrorCode::kGeneric,
             fmt::format("{} is neither a gateway nor a build; the builds are: {}", config::quoted(what),
                 builds.empty() ? "none" : fmt::format("{}", fmt::join(builds, ", "))));
     }
-    const auto application_of = [](const std::string& build) { return build.substr(0, build.find('.')); };
-    const std::string application = application_of(what);
-    const bool is_last = std::ranges::count(builds, application, application_of) == 1;
+    const bool is_last = others == 0;
     for (const std::string& host : hosts()) {
-        folder_->remove(fmt::format("{}/programs/{}", host, what));
-        folder_->remove(unit_of(host, what));
+        for (const std::string& build : removed) {
+            folder_->remove(fmt::format("{}/programs/{}", host, build));
+            folder_->remove(unit_of(host, build));
+        }
         if (is_last) {
             folder_->remove(in_etc(host, application + ".toml"));
             folder_->remove(in_etc(host, application + ".login"));

@@ -16,9 +16,7 @@ namespace fulmar::site {
 
 struct Build {
     std::string program;
-    std::string application{};  ///< If it is empty, it is the name of the program's file.
-    std::string beside{};       ///< the label of a build that runs beside the application's first one
-    /// If there are none, a build that is replaced keeps its own.
+    /// If there are none, the application keeps those that it has.
     std::vector<std::string> options{};
 };
 
@@ -34,10 +32,13 @@ class Site {
 
     [[nodiscard]] const std::string& name() const { return cluster_.name; }
 
-    /// Adds the build or replaces it. Returns its name: `APPLICATION` or `APPLICATION.LABEL`.
+    /// Asks the program for its application and version, and replaces the build that has the same. Another
+    /// version runs beside the others. Returns the build's name, `APPLICATION.vVERSION`.
     [[nodiscard]] Result<std::string> put_build(const Build& build);
+    [[nodiscard]] std::vector<std::string> builds_of(const std::string& application) const;
     [[nodiscard]] Status add_gateway(const std::string& gateway);
-    /// Removes a gateway or a build. An application's login goes with its last build.
+    /// Removes a gateway, a build, or all builds of an application. An application's login goes with its last
+    /// build.
     [[nodiscard]] Status remove(const std::string& what);
 
     // site_secrets.cc. Each of these takes the next step.
@@ -48,7 +49,6 @@ class Site {
     static constexpr std::size_t kKeyBytes = 32;
 
     [[nodiscard]] std::vector<std::string> hosts() const;
-    [[nodiscard]] bool is_application(const std::string& application) const;
     /// Returns the path of a file that a machine gets in /etc/fulmar/NAME.
     [[nodiscard]] std::string in_etc(const std::string& machine, const std::string& file) const {
         return machine + "/etc/" + name() + "/" + file;

@@ -112,9 +112,11 @@ Result<SiteOutcome> put_application(site::Site& site, const SiteOptions& options
     SiteOutcome outcome{fmt::format("Each host is to run {} as the service fulmar-replica@{}.{}",
                             options.build.program, site.name(), build),
         {}};
-    if (!options.build.beside.empty()) {
-        outcome.next.push_back(fmt::format("fulmar sequencer switch {} --to VERSION --cluster {}",
-            build.substr(0, build.find('.')), config::shell_word(options.dir)));
+    const std::string application = build.substr(0, build.find('.'));
+    if (site.builds_of(application).size() > 1) {
+        outcome.text += ", beside its other versions";
+        outcome.next.push_back(fmt::format("fulmar sequencer switch {} --to {} --cluster {}", application,
+            build.substr(build.find(".v") + 2), config::shell_word(options.dir)));
     }
     return outcome;
 }
@@ -199,23 +201,21 @@ Run add_site(CLI::App& app) {
         return verb;
     };
 
-    auto* application = add("application", "add an application, or replace its program", put_application);
+    auto* application = add("application", "add an application, or a new build of one", put_application);
     application->add_option("PROGRAM", options->build.program, "the program, which is copied")->required();
     application->add_option("OPTION", options->build.options,
         "the replicas' options, after --; without any, they stay as they are");
-    application->add_option("--name", options->build.application,
-        "the name that the program gives to follow(); by default, that of its file");
-    application
-        ->add_option("--beside", options->build.beside,
-            "run it beside the present build as NAME.LABEL, for a hand-over")
-        ->type_name("LABEL");
+    application->footer(
+        "The program is run to learn its name and version. It replaces the build of that version, or runs beside the\n"
+        "other versions as NAME.vVERSION.");
     add("gateway", "add a gateway's login, and a folder for its machines", add_gateway)
         ->add_option("NAME", options->name, "the name of the login")
         ->required();
     add("remove", "remove a gateway's login or an application's build", remove_from_site)
         ->footer(
-            "An application's login goes with its last build. Halt or retire it first, or gateways wait for it.")
-        ->add_option("NAME", options->name, "a gateway, an application, or APPLICATION.LABEL")
+            "`deploy` does not remove the active version, so switch to another one first, or retire the application.")
+        ->add_option(
+            "NAME", options->name, "a gateway, an application, or one of its builds, such as bank.v1")
         ->required();
     const std::string steps =
         "It takes three steps: accept the new one, use it, and drop the former one. Deploy after each.";

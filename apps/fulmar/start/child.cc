@@ -7,9 +7,11 @@
 #include <fcntl.h>
 #include <filesystem>
 #include <sstream>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <system_error>
+#include <termios.h>
 #include <unistd.h>
 #include <utility>
 
@@ -19,13 +21,27 @@ namespace fulmar::cli {
 
 namespace {
 
-/// A longer line is printed in parts. It is also the most that one read takes.  units: bytes
+/// A longer line is printed in parts. It is also about the most that one look takes.  units: bytes
 constexpr std::size_t kChildLineMax = std::size_t{64} * 1024;
 constexpr int kCannotRun = 127;
 
 bool can_run(const std::string& path) {
     std::error_code unknown;
     return ::access(path.c_str(), X_OK) == 0 && std::filesystem::is_regular_file(path, unknown);
+}
+
+/// A program flushes each line that it prints to a terminal, but not to a pipe.
+bool open_terminal(std::array<int, 2>& ends) {
+    ends[0] = ::posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC);
+    ends[1] = ::unlockpt(ends[0]) == 0 ? ::ioctl(ends[0], TIOCGPTPEER, O_RDWR | O_NOCTTY | O_CLOEXEC) : -1;
+    termios plain{};
+    if (::tcgetattr(ends[1], &plain) != 0) {
+        ::close(ends[0]);
+        return false;
+    }
+    ::cfmakeraw(&plain);
+    (void)::tcsetattr(ends[1], TCSANOW, &plain);
+    return true;
 }
 
 }  // namespace
@@ -71,7 +87,7 @@ Status Child::start() {
             options_.words[0] + " cannot be started: " + std::generic_category().message(errno));
     };
     std::array<int, 2> ends{};
-    if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
+    if (!open_terminal(ends) && ::pipe2(ends.data(), O_CLOEXEC) != 0) {
         return cannot();
     }
     const pid_t parent = ::getpid();
@@ -111,21 +127,25 @@ void Child::signal(int number) const {
 }
 
 void Child::read() {
-    if (output_ < 0) {
-        return;
-    }
-    std::array<char, kChildLineMax> part;
-    const ssize_t got = ::read(output_, part.data(), part.size());
-    unread_.append(part.data(), got > 0 ? static_cast<std::size_t>(got) : 0);
-    if (got == 0) {
-        ::close(std::exchange(output_, -1));
+    std::array<char, 4096> part{};
+    for (const std::size_t enough = unread_.size() + kChildLineMax;
+         output_ >= 0 && unread_.size() < enough;) {
+        const ssize_t got = ::read(output_, part.data(), part.size());
+        if (got > 0) {
+            unread_.append(part.data(), static_cast<std::size_t>(got));
+        } else if (got == 0 || errno == EIO) {  // A terminal says the latter at its end.
+            ::close(std::exchange(output_, -1));
+        } else {
+            return;
+        }
     }
 }
 
 std::vector<std::string> Child::take_lines() {
     read();
-    const bool is_complete = output_ < 0 || unread_.size() >= kChildLineMax;
-    const std::size_t end = is_complete ? unread_.size() : unread_.rfind('\n') + 1;
+    const std::size_t whole = unread_.rfind('\n') + 1;
+    const bool is_complete = output_ < 0 || unread_.size() - whole >= kChildLineMax;
+    const std::size_t end = is_complete ? unread_.size() : whole;
     std::istringstream text(unread_.substr(0, end));
     unread_.erase(0, end);
     std::vector<std::string> lines;

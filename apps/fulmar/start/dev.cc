@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fstream>
 #include <list>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <poll.h>
 #include <sys/wait.h>
@@ -16,7 +17,7 @@
 #include "apps/fulmar/start/child.h"
 #include "apps/fulmar/start/dev_folder.h"
 #include "apps/fulmar/start/verbs.h"
-#include "drivers/output/output.h"
+#include "base/printable.h"
 
 namespace fulmar::cli {
 
@@ -27,6 +28,7 @@ using namespace std::chrono_literals;
 
 constexpr std::array kReplicaNames{"a", "b"};
 constexpr auto kRestartPause = 1000ms;
+constexpr auto kReplayPatience = 5s;
 constexpr auto kEndPatience = 5s;
 
 struct DevOptions {
@@ -82,26 +84,39 @@ Status check_against_log(Command program, const DevFolder& folder) {
     FULMAR_TRY_VOID(replay.start());
     std::optional<int> status;
     std::string why;
-    while (!status && !stop_requested()) {
+    for (auto tell_at = DevClock::now() + kReplayPatience; !status && !stop_requested();) {
         pollfd output{replay.descriptor(), POLLIN, 0};
         (void)::poll(&output, 1, 10);
         status = replay.reap();
         for (const std::string& line : replay.take_lines()) {
             if (const auto outcome = nlohmann::json::parse(line, nullptr, false);
                 outcome.contains("first") && outcome["verdict"] == "different") {
-                why = outcome.value(
-                    "error", fmt::format("it computes something else at index {}",
-                                 outcome.value("/first/0/index"_json_pointer, std::uint64_t{0})));
+                why = outcome.contains("error")
+                          ? "fails on the log of earlier runs, since " + outcome.value("error", "")
+                          : fmt::format("disagrees with the log of earlier runs at index {}",
+                                outcome.value("/first/0/index"_json_pointer, std::uint64_t{0}));
             }
+        }
+        if (DevClock::now() >= tell_at) {
+            tell_at = DevClock::time_point::max();
+            (void)report("dev",
+                {ErrorCode::kGeneric,
+                    name +
+                        " is still replaying the log of earlier runs; if it hangs, correct it or add --fresh"});
         }
     }
     if (why.empty() && (!status || WIFEXITED(*status))) {
         return Done{};
     }
     return fail(ErrorCode::kGeneric,
-        fmt::format(
-            "{} disagrees with the log of earlier runs, since {}: add --fresh to begin again without it",
-            name, why.empty() ? "its replay " + describe_end(*status) : why));
+        fmt::format("{} {}: correct the build, or add --fresh to begin again without that log", name,
+            why.empty() ? describe_end(*status) + " on the log of earlier runs" : why));
+}
+
+/// It waits for a slow reader, since a developer wants every line.
+void print_whole(const std::string& line) {
+    (void)std::puts(base::printable(line).c_str());
+    (void)std::fflush(stdout);
 }
 
 class DevCluster {
@@ -129,6 +144,7 @@ class DevCluster {
                 member_command(node, id));
         }
         for (const Command& program : programs) {
+            builds_[program.front()] = built_at(program.front());
             for (const char* name : kReplicaNames) {
                 Command words = program;
                 words.insert(words.end(),
@@ -150,6 +166,7 @@ class DevCluster {
             if (!is_serving_ && are_daemons_ready()) {
                 look();
             }
+            watch_builds();
             await_output(is_serving_ ? 100ms : 10ms);
         }
         return Done{};
@@ -257,7 +274,30 @@ class DevCluster {
             is_serving_ = true;
             line_.reset();
             announce(live);
+            for (const SourceStatus& source : order->sources) {
+                if (source.is_group && !source.is_halted && source.replicas.empty()) {
+                    tell("dev",
+                        "'" + source.name +
+                            "' of an earlier run has no replica: name its program too, or add --fresh");
+                }
+            }
         }
+    }
+
+    void watch_builds() {
+        std::erase_if(builds_, [this](const auto& build) {
+            const bool has_changed = built_at(build.first) != build.second;
+            if (has_changed) {
+                tell("dev",
+                    build.first +
+                        " has changed: start `fulmar dev` again, so that all replicas run the new build");
+            }
+            return has_changed;
+        });
+    }
+    [[nodiscard]] static std::filesystem::file_time_type built_at(const std::string& program) {
+        std::error_code is_being_built;
+        return std::filesystem::last_write_time(program, is_being_built);
     }
 
     void announce(std::ptrdiff_t replicas) const {
@@ -266,18 +306,17 @@ class DevCluster {
             return print_object({{"ready", true}, {"cluster", folder_->cluster_file()},
                 {"members", folder_->size()}, {"replicas", replicas}, {"page", page}});
         }
-        drivers::print_line(fmt::format("ready: {} member{} and {} replicas, with the live page at {}",
+        print_whole(fmt::format("ready: {} member{} and {} replicas, with the live page at {}",
             folder_->size(), folder_->size() == 1 ? "" : "s", replicas, page));
-        drivers::print_line(
+        print_whole(
             "In another terminal in this folder, try `fulmar send TEXT` or `fulmar status`. Ctrl-C ends all.");
     }
 
     static void print_object(const nlohmann::ordered_json& object) {
-        drivers::print_line(object.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
+        print_whole(object.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
     }
     void tell(const std::string& label, const std::string& line) const {
-        is_json_ ? print_object({{"process", label}, {"line", line}})
-                 : drivers::print_line(label + " | " + line);
+        is_json_ ? print_object({{"process", label}, {"line", line}}) : print_whole(label + " | " + line);
     }
 
     void await_output(std::chrono::milliseconds at_most) const {
@@ -310,6 +349,7 @@ class DevCluster {
     const std::unique_ptr<DevFolder> folder_;
     const bool is_json_;
     std::list<Process> processes_;
+    std::map<std::string, std::filesystem::file_time_type> builds_;  // until it has told of a change
     std::unique_ptr<OperatorLine> line_;
     int asked_ = 0;  // the member at the end of that line
     bool is_serving_ = false;

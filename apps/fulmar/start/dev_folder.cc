@@ -74,9 +74,7 @@ Result<std::unique_ptr<DevFolder>> DevFolder::open(std::optional<int> size, bool
     }
     auto folder = std::make_unique<DevFolder>(path, lock);
     FULMAR_TRY_VOID(folder->take_lock());
-    // The name stays the same from run to run, so a gateway that outlives one finds the next.
-    folder->driver_dir_ =
-        fmt::format("{}{}-{:x}-{:x}", drivers::kProjectDriverPrefix, ::geteuid(), facts.st_dev, facts.st_ino);
+    folder->driver_dir_ = drivers::project_driver_dir();
     folder->remove_driver_dirs();
     FULMAR_TRY_VOID(folder->choose_size(size, is_fresh));
     FULMAR_TRY_VOID(folder->choose_ports());

@@ -9,6 +9,7 @@
 #include <limits>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "config/text.h"
@@ -146,7 +147,8 @@ class JsonEncoder {
     Status number(std::size_t at, Primitive primitive, const Input& value, std::string_view name) {
         const auto bits = bits_of(value, primitive);
         if (!bits) {
-            return needs(name, fmt::format("a number of the type {}", sbe::ir::to_string(primitive)));
+            return needs(
+                name, fmt::format("a number that fits into the type {}", sbe::ir::to_string(primitive)));
         }
         const std::size_t size = sbe::ir::size_of(primitive);
         const bool is_big_endian = schema_.schema().byte_order == sbe::ir::ByteOrder::kBigEndian;
@@ -261,14 +263,30 @@ class JsonEncoder {
 }  // namespace
 
 Result<std::vector<std::byte>> encode_json(const sbe::ResolvedSchema& schema, std::string_view json) {
-    const Input given = Input::parse(json, nullptr, false);
+    std::vector<std::set<std::string>> keys;  // of the objects around the parser's place
+    std::string repeated;
+    const auto watch_keys = [&](int /*depth*/, Input::parse_event_t event, const Input& parsed) {
+        if (event == Input::parse_event_t::object_start) {
+            keys.emplace_back();
+        } else if (event == Input::parse_event_t::object_end) {
+            keys.pop_back();
+        } else if (event == Input::parse_event_t::key &&
+                   !keys.back().insert(parsed.get<std::string>()).second) {
+            repeated = parsed.get<std::string>();
+        }
+        return true;
+    };
+    const Input given = Input::parse(json, watch_keys, false);
+    if (!repeated.empty()) {
+        return needs(repeated, "one value, and has two");
+    }
     const auto& all = schema.messages();
     const auto layout = std::ranges::find_if(
         all, [&](const sbe::BlockLayout& each) { return value_in(given, "message") == name_of_part(each); });
     if (layout == all.end()) {
         return fail(ErrorCode::kGeneric,
             fmt::format(R"({}: write {{"message":NAME,"fields":{{...}}}}, where NAME is one of {})",
-                given.is_discarded() ? "this is no JSON" : "the schema has no such message",
+                given.is_discarded() ? "this is no JSON on one line" : "the schema has no such message",
                 fmt::join(names_in(all, name_of_part<sbe::BlockLayout>), ", ")));
     }
     FULMAR_TRY_VOID(check_keys(given, "the JSON", {"message", "fields", "template_id", "version"}));

@@ -1,12 +1,7 @@
 # The verbs new, dev and send. They call the tool's shared code, so only the tool can link them.
-bank = '../../examples/bank'
-project_files = custom_target('project_files', output: 'project_files.cc',
-    input: [bank / 'bank.h', bank / 'bank.cc', bank / 'teller.cc', bank / 'bank_test.cc', bank / 'Makefile', bank / '.gitignore'],
-    command: [find_program('embed.py'), '@OUTPUT@', '@INPUT@'])
-project_files_lib = static_library('fulmar_project_files', project_files, include_directories: root_inc, override_options: ['unity=off'])
 start_deps = [sequencer_runtime_dep, sequencer_leader_dep, stored_dep, cli11_dep]
 start_lib = static_library('fulmar_start', 'child.cc', 'dev.cc', 'dev_folder.cc', 'json_sbe.cc', 'new.cc', 'send.cc',
-    link_with: project_files_lib,
+    link_with: embedded_lib,
     include_directories: [lib_inc, root_inc],
     dependencies: start_deps,
     override_options: lightly_optimized)

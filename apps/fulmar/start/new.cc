@@ -7,7 +7,7 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
-#include "apps/fulmar/start/project_files.h"
+#include "apps/fulmar/embedded.h"
 #include "apps/fulmar/start/verbs.h"
 #include "config/text.h"
 #include "drivers/cluster_file/cluster_file.h"
@@ -16,6 +16,9 @@ namespace fulmar::cli {
 
 namespace {
 
+/// They are in apps/examples/bank.
+constexpr std::array kProjectFiles{
+    "bank.h", "bank.cc", "teller.cc", "bank_test.cc", "Makefile", ".gitignore"};
 /// The build file uses these for something else.
 constexpr std::array kTakenNames{"all", "check", "clean", "teller", "makefile", "gnumakefile"};
 
@@ -53,9 +56,9 @@ Result<std::vector<std::string>> write_project(const std::string& name) {
                    : fmt::format("the folder {} cannot be made: {}", name, error.message()));
     }
     std::vector<std::string> written;
-    for (const ProjectFile& file : project_files()) {
-        const std::string path = name + "/" + renamed(file.name, name);
-        if (!(std::ofstream(path) << renamed(file.text, name) << std::flush)) {
+    for (const char* file : kProjectFiles) {
+        const std::string path = name + "/" + renamed(file, name);
+        if (!(std::ofstream(path) << renamed(embedded(file), name) << std::flush)) {
             std::filesystem::remove_all(name, error);
             return fail(ErrorCode::kGeneric, path + " cannot be written: make room on the disk");
         }

@@ -108,7 +108,7 @@ class Sender {
             (void)requester_->poll(kSignalLook);
         }
         return answer_.value_or(without_answer(
-            Answer::Outcome::kTimedOut, "interrupted, and the request may still enter the order"));
+            Answer::Outcome::kTimedOut, "interrupted, and the request may take effect all the same"));
     }
 
     /// Returns null without a schema, and if the schema does not describe the answer.
@@ -189,7 +189,7 @@ Result<std::optional<sbe::ResolvedSchema>> read_send_schema(const std::string& p
 
 Run add_send(CLI::App& app) {
     auto options = std::make_shared<SendOptions>();
-    auto* verb = app.add_subcommand("send", "send a request to an application, and print its answer");
+    auto* verb = app.add_subcommand("send", "send a request to an application, and print its first answer");
     verb->add_option("REQUEST", options->words, "the text; by default each line of the input is a request");
     verb->add_option("--to", options->application, "the application, if the cluster has several");
     verb->add_option("--schema", options->schema,

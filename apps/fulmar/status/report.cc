@@ -118,7 +118,8 @@ int write_report(const ReportFlags& flags, const CLI::App& verb) {
     if (file != nullptr && !file->driver_dir.empty() && dir == default_directory()) {
         dir = file->driver_dir;
     }
-    all["driver"] = driver_part(dir);
+    // The programs of `fulmar dev` have a driver of their own, beside those of its members.
+    all["driver"] = driver_part(dir == drivers::project_driver_dir() ? dir + "-0" : dir);
 
     const std::string path = flags.file.empty() ? fmt::format("fulmar-report-{:%Y%m%d-%H%M%S}.json",
                                                       fmt::gmtime(std::time(nullptr)))

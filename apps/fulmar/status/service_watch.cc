@@ -34,17 +34,6 @@ bool is_out_of_room(const health::Trouble& trouble) {
     return trouble.kind == health::Kind::kLogFull || trouble.figures.contains("holds");
 }
 
-/// Without a login, a command goes by way of this machine's member if there is one.
-health::Powers powers_of(const StatusOptions& options, const health::Trouble& told, std::string_view verb) {
-    if (options.login.credentials_file.empty()) {
-        const auto local = OperatorLine::open_instead_of_login(options.common, verb, options.login);
-        return local && *local != nullptr ? health::Powers::kClusterVerbs : health::Powers::kQuestions;
-    }
-    return told.figures.contains("remote")   ? health::Powers::kClusterVerbs
-           : told.figures.contains("admins") ? health::Powers::kSequencerVerbs
-                                             : health::Powers::kQuestions;
-}
-
 /// Returns nothing if the member refuses the question, since it is no sequencer.
 Result<std::optional<OrderStatus>> order_if_any(MemberLine& line) {
     FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kSequencer, 0));
@@ -92,34 +81,6 @@ Status ServiceWatch::open() {
     return Done{};
 }
 
-health::Reader ServiceWatch::reader_for(const MemberStatus& status) const {
-    if (!options_.is_remote()) {
-        return {.dir = local_dir_};
-    }
-    health::Reader reader = reader_of(options_, status);
-    const auto* const file = cluster_in_use();
-    std::vector<std::string>& options = reader.options.emplace();
-    const auto repeat = [&options](const char* name, const std::string& value) {
-        if (!value.empty()) {
-            options.insert(options.end(), {name, value});
-        }
-    };
-    if (file == nullptr) {
-        repeat("--members", options_.login.addresses.members);
-    } else if (std::ranges::count(verb_.parse_order(), verb_.get_option("--cluster")) > 0) {
-        repeat("--cluster", file->path);
-    }
-    if (file == nullptr || file->credentials_file != options_.login.credentials_file) {
-        repeat("--credentials-file", options_.login.credentials_file);
-    }
-    repeat("--channel", options_.login.addresses.channel);
-    if (options_.common.dir != default_directory() &&
-        (file == nullptr || file->driver_dir != options_.common.dir)) {
-        repeat("--dir", options_.common.dir);
-    }
-    return reader;
-}
-
 Result<ServiceView> ServiceWatch::ask() {
     if (line_ == nullptr) {
         FULMAR_TRY_VOID(open());
@@ -136,10 +97,9 @@ Result<ServiceView> ServiceWatch::ask() {
         }
     }
     const auto told = health::decode_cause(member->data<"troubles">());
-    ServiceView view{verdict_of(std::move(troubles), told), reader_for(member), member, std::move(order)};
-    if (options_.is_remote() && view.verdict.cause) {
-        view.reader.powers = powers_of(options_, told.value_or(health::Cause{}).trouble, verb_.get_name());
-    }
+    ServiceView view{verdict_of(std::move(troubles), told),
+        options_.is_remote() ? reader_of(options_, member) : health::Reader{.dir = local_dir_}, member,
+        std::move(order)};
     if (options_.is_remote() && is_led_by_another(member)) {
         view.verdict = {
             silence_as_cause("member " + std::to_string(member->get<"leaderId">()) +

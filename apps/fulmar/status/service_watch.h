@@ -30,7 +30,6 @@ class ServiceWatch {
   private:
     [[nodiscard]] Status open();
     [[nodiscard]] Result<ServiceView> ask();
-    [[nodiscard]] health::Reader reader_for(const MemberStatus& status) const;
 
     const StatusOptions options_;
     const CLI::App& verb_;

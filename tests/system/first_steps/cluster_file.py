@@ -25,7 +25,7 @@ class ClusterFile(DevTest):
         self.assertEqual(self.assert_works(STATUS).stderr, '')
         self.assert_works([TOOL, 'stat'])
         for variable in ('FULMAR_DIR', 'AERON_DIR'):
-            self.assert_refused(run([TELLER, 'a 1'], env={variable: self.scratch}), 1, 'no cluster is named')
+            self.assert_refused(run([TELLER, 'a 1'], env={variable: self.scratch}), 1, 'no cluster is named', variable)
         self.assert_refused(run([TOOL, 'send', '--dir', self.scratch, 'a 1']), 2, 'no cluster is named')
         self.enter('elsewhere')
         self.assert_refused(run([TOOL, 'send', 'a 1']), 2, 'no cluster is named')

@@ -1,12 +1,14 @@
 """fulmar new and fulmar dev."""
 import os
 import pathlib
+import shutil
 import signal
 import socket
+import sys
 import urllib.request
 
 from dev_rig import BANK, BOOK, TELLER, TOOL, DevTest
-from harness import await_that, main, run
+from harness import await_that, json_lines, main, run
 
 
 def is_running(pid):
@@ -77,13 +79,27 @@ class Dev(DevTest):
         dev.stop()
         for bug in ('twice', 'clock', 'throws', 'aborts'):
             changed = self.begin_dev('--', BOOK, env={'BUG': bug})
-            self.assert_refused(changed, 1, 'disagrees', '--fresh')
+            self.assert_refused(changed, 1, 'log of earlier runs', '--fresh')
         dev = self.dev('--', BOOK)
         self.assertEqual(self.send('1'), 'position 6\n')
         dev.stop()
         self.assert_refused(self.begin_dev('--', BOOK, env={'BUG': 'twice', 'VERSION': '2'}), 1, 'disagrees', '--fresh')
         self.dev('--fresh', '--', BOOK, env={'BUG': 'twice', 'VERSION': '2'})
         self.assertEqual(self.send('1'), 'position 1\n')
+
+    def test_a_stopped_one_and_a_copy_of_its_folder_say_what_to_start(self):
+        dev = self.dev('--', BANK)
+        self.assertIn('"has_member":true', run([TOOL, 'report', '--json']).stdout)
+        shutil.copytree('.fulmar', '../copy/.fulmar', ignore=shutil.ignore_patterns('member*'))
+        self.assert_refused(run(['env', '-C', '../copy', TOOL, 'send', 'a 1']), 2, '`fulmar dev` is not running')
+        dev.stop()
+        self.assert_refused(run([TELLER, 'a 1']), 1, '`fulmar dev` is not running')
+
+    def test_what_a_program_prints_comes_at_once_and_whole(self):
+        program = 'import os, sys\nfor n in range(30000): print("line", n)\nos.execv(sys.argv[1], sys.argv[1:])'
+        dev = self.dev('--', sys.executable, '-c', program, BANK)
+        printed = [each['line'] for each in json_lines(dev.stdout) if each.get('process', '').endswith(' a')]
+        self.assertEqual(printed[:30000], [f'line {n}' for n in range(30000)])
 
     def test_what_is_no_replica_gets_one_line(self):
         self.assert_refused(self.begin_dev('--', './bank'), 1, 'make')

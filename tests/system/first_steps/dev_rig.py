@@ -46,4 +46,4 @@ class DevTest(SystemTest):
 
     def shared_memory(self):
         folder = os.stat('.fulmar')
-        return glob.glob(f'/dev/shm/fulmar-dev-*-{folder.st_dev:x}-{folder.st_ino:x}*')
+        return glob.glob(f'/dev/shm/fulmar-dev-*-{folder.st_dev}-{folder.st_ino}*')

@@ -2,11 +2,12 @@
 import json
 import os
 import pathlib
+import re
 import signal
 import subprocess
 
 from dev_rig import BANK, BOOK, TOOL, DevTest
-from harness import json_lines, main, run
+from harness import await_that, json_lines, limit, main, run
 
 GOLDEN = pathlib.Path(__file__).resolve().parents[2] / 'golden/sbe'
 
@@ -46,7 +47,7 @@ class Send(DevTest):
         replicas = [pid for pid, words in self.children_of(dev).items() if words[0] == BANK]
         for pid in replicas:
             os.kill(pid, signal.SIGSTOP)
-        late = run([TOOL, 'send', '--to', 'bank', '--json', '--timeout', '3', 'alice 1'])
+        late = run([TOOL, 'send', '--to', 'bank', '--json', '--timeout', limit(4), 'alice 1'])
         for pid in replicas:
             os.kill(pid, signal.SIGCONT)
         self.assertEqual((late.returncode, json.loads(late.stdout)['outcome'], json.loads(late.stdout)['in_order']), (4, 'timed_out', True))
@@ -54,6 +55,8 @@ class Send(DevTest):
         self.assertEqual(run([TOOL, 'sequencer', 'halt', 'bank']).returncode, 0)
         refused = run([TOOL, 'send', '--to', 'bank', 'alice 1'])
         self.assertEqual(refused.returncode, 3, refused.output())
+        self.assertEqual(run([TOOL, 'sequencer', 'halt', 'book']).returncode, 0)
+        await_that(lambda: re.match('Stopped.* is halted', run([TOOL, 'status']).stdout), 'nobody answers, which is no mere risk')
 
     def test_json_becomes_the_bytes_that_the_stock_encoder_writes(self):
         self.dev('--', BANK)
@@ -72,7 +75,7 @@ class Send(DevTest):
 
     def test_bad_json_is_not_sent(self):
         pathlib.Path('cluster.toml').write_text('name = "none"\n[members]\n0 = "127.0.0.1:1"\n')
-        for text, words in (('{', 'no JSON'), ('{"message":"Nope"}', 'Fields, Nested'), ('{"message":"Nested"}', "'orderId' needs"),
+        for text, words in (('{', 'no JSON'), ('{"fields":{"a":1,"a":2}}', 'has two'), ('{"message":"Nope"}', 'Fields, Nested'), ('{"message":"Nested"}', "'orderId' needs"),
                             ('{"message":"Nested","fields":{"orderId":-1}}', 'uint64'),
                             ('{"message":"Nested","fields":{"orderId":1,"txt":""}}', "no field 'txt'"),
                             ('{"message":"OnlyData","fields":{"payload":"xy"}}', 'hexadecimal'),

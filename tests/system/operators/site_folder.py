@@ -1,10 +1,9 @@
 """`fulmar init` writes a site's folder, `fulmar site` changes it, and both refuse bad input without a trace.
 
-tests/readme/deployment.py and `scripts/lab install` run such a folder."""
+tests/readme/guide.py and `scripts/lab install` run such a folder."""
 import json
 import os
 import pathlib
-import shutil
 import subprocess
 import tomllib
 
@@ -19,7 +18,13 @@ class SiteFolder(SystemTest):
         self.top = pathlib.Path(self.scratch, "a blank and a ' quote")
         self.top.mkdir()
         self.site = self.top / 'prod'
-        self.bank = shutil.copy('/bin/true', self.top / 'bank')
+        self.bank = self.program('bank')
+
+    def program(self, application, version=1):
+        path = self.top / f'build of {application} {version}'.replace('/', '')
+        path.write_text(f"#!/bin/sh\necho starting\necho '{json.dumps({'application': application, 'version': version})}'\n")
+        path.chmod(0o755)
+        return path
 
     def init(self, *args):
         return run([FULMAR, 'init', '--out', self.site, *args])
@@ -69,7 +74,7 @@ class SiteFolder(SystemTest):
             texts = ''.join(path.read_text() for path in (self.site / machine).rglob('*') if path.is_file())
             self.assertEqual([name for name, secret in secrets.items() if secret in texts], [machine])
         for path, content in self.files().items():
-            self.assertNotRegex(content or b'' if path.name != 'bank' else b'', b'@[A-Z_]+@', path)
+            self.assertNotRegex(content or b'', b'@[A-Z_]+@', path)
 
     def test_bad_input_gets_one_line_and_changes_nothing(self):
         before = self.files()
@@ -85,13 +90,12 @@ class SiteFolder(SystemTest):
         self.assert_refused(self.try_change('rotate-key'), 1, 'is no site')
 
         self.make()
+        teller, odd = self.program('teller'), self.program('../x')
         before = self.files()
         self.assert_refused(self.init('prod', 'a'), 1, 'exists')
         for words, *args in (('name', 'gateway', '../x'), ('already', 'gateway', 'bank'), ('neither', 'remove', '../prod/teller'),
                              ('neither', 'remove', 'backup'), ('no login', 'rotate-login', 'nobody'),
-                             ('already', 'application', self.bank, '--name', 'teller'),
-                             ('label', 'application', self.bank, '--beside', 'a/b'),
-                             ('beside', 'application', self.bank, '--name', 'other', '--beside', 'v2'),
+                             ('already', 'application', teller), ('name', 'application', odd), ('identify', 'application', '/bin/true'),
                              ('unit', 'application', self.bank, '--', '--build', '%h $x')):
             with self.subTest(args):
                 self.assert_refused(self.try_change(*args), 1, words)
@@ -100,17 +104,25 @@ class SiteFolder(SystemTest):
 
     def test_applications_come_and_go(self):
         self.make()
-        self.change('application', self.bank, '--name', 'ledger', '--', '--start', 'now')
-        self.change('application', self.bank, '--name', 'ledger')
-        self.assertIn(' --start now\n', (self.site / 'host1/units/fulmar-replica@prod.ledger.service').read_text())
-        self.change('application', self.bank, '--beside', 'v2')
-        self.change('remove', 'bank')
-        self.assertEqual(sorted(os.listdir(self.site / 'host1/programs')), ['bank.v2', 'ledger'])
+        self.change('application', self.program('ledger'), '--', '--start', 'now')
+        for version in (1, 2):
+            self.change('application', self.program('ledger', version))
+            self.assertIn(' --start now\n', (self.site / f'host1/units/fulmar-replica@prod.ledger.v{version}.service').read_text())
+        self.change('application', self.program('bank', 2))
+        self.change('remove', 'bank.v1')
+        self.assertEqual(sorted(os.listdir(self.site / 'host1/programs')), ['bank.v2', 'ledger.v1', 'ledger.v2'])
         self.assertEqual(self.settings()['sequencer']['applications'], ['bank', 'ledger'])
         for name in ('bank.v2', 'ledger', 'teller'):
             self.change('remove', name)
         self.assertEqual(self.settings()['sequencer']['applications'], [])
         self.assertEqual([name for name, _ in self.for_members('logins')], ['admin', 'backup'])
+
+    def test_no_host_is_left_out(self):
+        self.make()
+        (self.site / 'host1/machines').write_bytes(b'admin@10.0.0.11')
+        self.assertIn('== host1 on admin@10.0.0.11\n', self.deploy().stdout)
+        (self.site / 'host1/machines').write_bytes(b'')
+        self.assert_refused(self.deploy(), 1, 'host1/machines is empty')
 
     def test_a_secret_changes_in_three_steps_that_are_each_deployed(self):
         self.make()

@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""Writes the C++ source that returns the files of `fulmar init` by their names.
+"""Writes the C++ source that returns files by their names.
 
 usage: embed.py OUT FILE...
 """
 import pathlib
 import sys
 
-SOURCE = '''#include "apps/fulmar/site/forms.h"
+SOURCE = '''#include "apps/fulmar/embedded.h"
 
-std::string_view fulmar::site::form(std::string_view name) {
+std::string_view fulmar::cli::embedded(std::string_view name) {
 %s    return {};
 }
 '''
