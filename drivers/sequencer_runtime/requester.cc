@@ -2,6 +2,7 @@
 #include "fulmar/requester.h"
 
 #include <algorithm>
+#include <poll.h>
 #include <unistd.h>
 #include <utility>
 
@@ -14,6 +15,23 @@
 #include "sequencer/client/lasting_gateway.h"
 
 namespace fulmar {
+
+namespace {
+
+/// Runs a function at the end of a scope, which a callback's exception may leave.
+template <class Function>
+class Finally {
+  public:
+    explicit Finally(Function function) : function_(std::move(function)) {}
+    ~Finally() { function_(); }
+    Finally(const Finally&) = delete;
+    Finally& operator=(const Finally&) = delete;
+
+  private:
+    Function function_;
+};
+
+}  // namespace
 
 class Requester::Core {
   public:
@@ -73,8 +91,13 @@ class Requester::Core {
         return result_;
     }
 
-    int poll(Duration wait) {
-        return poll(after(wait), [](int work) { return work > 0; });
+    int poll(Duration wait, int descriptor) {
+        waiter_.watch(descriptor);
+        const Finally forget([&] { waiter_.forget(descriptor); });
+        return poll(after(wait), [descriptor](int work) {
+            pollfd input{descriptor, POLLIN, 0};
+            return work > 0 || (descriptor >= 0 && ::poll(&input, 1, 0) > 0);
+        });
     }
 
     std::vector<std::string> arguments;
@@ -113,7 +136,7 @@ class Requester::Core {
             driver_failure_ = connected ? std::nullopt : std::optional(connected.error());
         }
         is_polling_ = true;
-        const std::unique_ptr<bool, void (*)(bool*)> scope(&is_polling_, [](bool* flag) { *flag = false; });
+        const Finally leave([this] { is_polling_ = false; });
         return gateway_.poll(now);
     }
 
@@ -189,8 +212,8 @@ const Answer& Requester::call(Request request, Timeout timeout) {
 Status Requester::request(Request request, Timeout timeout, Callback callback) {
     return core_->request(request.bytes, timeout.length, std::move(callback));
 }
-int Requester::poll(Timeout wait) {
-    return core_->poll(wait.length);
+int Requester::poll(Timeout wait, int descriptor) {
+    return core_->poll(wait.length, descriptor);
 }
 std::size_t Requester::open_requests() const {
     return core_->gateway().open_requests();

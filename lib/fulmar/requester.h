@@ -107,7 +107,8 @@ class Requester {
     Status request(Request request, Timeout timeout, Callback callback);
     /// Sends, receives, and calls callbacks. Without work it waits for some, up to `wait`. Returns the amount
     /// of work done. An idle requester need not be polled, unless it has `on_message`.
-    int poll(Timeout wait = Duration{});
+    /// The wait also ends when `descriptor` is readable, such as the program's socket or its epoll instance.
+    int poll(Timeout wait = Duration{}, int descriptor = -1);
 
     /// The number of requests that have not ended.
     [[nodiscard]] std::size_t open_requests() const;

@@ -277,6 +277,8 @@ TEST_CASE_FIXTURE(EagerScene, "eager: a death in a message that is not committed
         std::optional<sequencer::EventPage> left;
         dying.application.on_call = [&] { left = *dying.core.services().page; };
         (void)time_until(&Asker::answered);
+        REQUIRE(
+            run_until([&] { return left.has_value(); }, seconds(1)));  // Another replica may answer first.
         dying.application.on_call = {};
         left.value().recover();
         CHECK(left->is_blank() == (machine == leader()));

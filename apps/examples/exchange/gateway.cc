@@ -1,6 +1,7 @@
 // Takes orders from its input, a line each, and prints what becomes of them. At the end of the input it goes
 // on until none of its orders is open; the exchange cancels those of a gateway that ends earlier.
 #include <set>
+#include <unistd.h>
 
 #include "apps/examples/exchange/input_lines.h"
 #include "apps/examples/exchange/messages.h"
@@ -17,8 +18,8 @@ using fulmar::drivers::print_line;
 namespace {
 
 constexpr fulmar::Duration kPatience = fulmar::seconds(60);
-/// It looks at its input this often.
-constexpr fulmar::Duration kInputLook = fulmar::milliseconds(10);
+/// It notices Ctrl-C within this time.
+constexpr fulmar::Duration kWaitMax = fulmar::milliseconds(100);
 
 class OrderDesk {
   public:
@@ -97,7 +98,7 @@ int main(int argc, char** argv) {
         if (line && !line->empty()) {
             desk.place(*requester, *line, account);
         }
-        (void)requester->poll(line ? fulmar::Duration{} : kInputLook);
+        (void)requester->poll(line ? fulmar::Duration{} : kWaitMax, input.has_ended() ? -1 : STDIN_FILENO);
         if (requester->error()) {
             return failed(*requester->error());
         }

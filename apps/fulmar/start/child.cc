@@ -52,8 +52,8 @@ Result<std::string> find_program(const std::string& name) {
                              : fail(ErrorCode::kGeneric,
                                    config::quoted(name) + " is no program: build it first, with `make`");
     }
-    const char* const path =
-        std::getenv("PATH");  // NOLINT(concurrency-mt-unsafe): nothing sets the environment
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing sets the environment
+    const char* const path = std::getenv("PATH");
     std::istringstream folders(path == nullptr ? "" : path);
     for (std::string folder; std::getline(folders, folder, ':');) {
         if (std::string found = std::filesystem::path(folder.empty() ? "." : folder) / name; can_run(found)) {
@@ -78,8 +78,7 @@ Child::~Child() {
 Status Child::start() {
     std::vector<char*> words;
     for (const std::string& word : options_.words) {
-        words.push_back(
-            const_cast<char*>(word.c_str()));  // NOLINT(cppcoreguidelines-pro-type-const-cast): execv's type
+        words.push_back(const_cast<char*>(word.c_str()));  // execv changes none.
     }
     words.push_back(nullptr);
     const auto cannot = [&] {
@@ -107,7 +106,7 @@ Status Child::start() {
         }
         ::_exit(kCannotRun);
     }
-    const Status started = process < 0 ? Status(cannot()) : Done{};
+    Status started = process < 0 ? Status(cannot()) : Done{};
     ::close(ends[1]);
     if (!started) {
         ::close(ends[0]);

@@ -358,8 +358,8 @@ class DevCluster {
 
 void warn_of_environment() {
     for (const char* name : {"FULMAR_CLUSTER", "FULMAR_DIR", "AERON_DIR"}) {
-        if (const char* value = std::getenv(name);
-            value != nullptr && *value != 0) {  // NOLINT(concurrency-mt-unsafe): nothing sets it
+        // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing sets the environment
+        if (const char* value = std::getenv(name); value != nullptr && *value != 0) {
             (void)report("dev",
                 {ErrorCode::kGeneric, fmt::format("{0} is set, so other commands will not find this cluster: "
                                                   "`unset {0}` for them, or give them --cluster .fulmar",

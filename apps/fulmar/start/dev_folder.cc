@@ -50,7 +50,7 @@ Status write_private(const std::string& path, const std::string& text) {
     const int file = ::open(part.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     const bool is_written = file >= 0 && ::write(file, text.data(), text.size()) == std::ssize(text) &&
                             ::rename(part.c_str(), path.c_str()) == 0;
-    const Status written = is_written ? Status(Done{}) : cannot_use(path);
+    Status written = is_written ? Status(Done{}) : cannot_use(path);
     ::close(file);
     return written;
 }

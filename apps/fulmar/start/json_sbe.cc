@@ -31,6 +31,7 @@ Unexpected<Error> needs(std::string_view name, const std::string& what) {
 template <class Range, class Name>
 std::vector<std::string_view> names_in(const Range& range, Name name) {
     std::vector<std::string_view> names;
+    names.reserve(range.size());
     for (const auto& each : range) {
         names.emplace_back(std::invoke(name, each));
     }
