@@ -39,10 +39,12 @@ class ClusterFile(DevTest):
         self.assert_refused(run([*STATUS, '--members', members, '--cluster', self.file]), 2, 'give one')
 
     def test_as_people_save_it(self):
-        for data in (('\ufeff' + self.text.replace('\n', '  # note\r\n')).encode(), self.text.encode('utf-16'), self.text.strip().encode()):
+        for data in (('\ufeff' + self.text.replace('\n', '  # note\r\n')).encode(),
+                     self.text.encode('utf-16'), self.text.strip().encode()):
             self.file.write_bytes(data)
             self.assert_works(STATUS)
-        for text, words in ((self.text.replace('name', 'nmae'), "did you mean 'name'"), ('id = 0\n' + self.text, "not a member's"),
+        for text, words in ((self.text.replace('name', 'nmae'), "did you mean 'name'"),
+                            ('id = 0\n' + self.text, "not a member's"),
                             (self.text.replace('"dev"', 'dev'), 'in quotes'), ('', 'no name'), ('name = "x"\n', 'no members'),
                             ('name = "x"\nmembers = "0=a:1"\n', 'a table'), (self.text + 'login = "x"\n', 'host:port')):
             self.file.write_text(text)
@@ -52,8 +54,8 @@ class ClusterFile(DevTest):
         outside = pathlib.Path('secret')
         outside.write_text('dev x\n')
         os.symlink(outside.resolve(), '.fulmar/link')
-        for old, new, words in (('127.0.0.1', '192.0.2.1', 'loopback'), ('"login"', '"../secret"', 'outside'), ('"login"', '"link"', 'outside'),
-                                ('/dev/shm/fulmar-dev-', '/dev/shm/', 'outside')):
+        for old, new, words in (('127.0.0.1', '192.0.2.1', 'loopback'), ('"login"', '"../secret"', 'outside'),
+                                ('"login"', '"link"', 'outside'), ('/dev/shm/fulmar-dev-', '/dev/shm/', 'outside')):
             self.file.write_text(self.text.replace(old, new))
             self.assert_refused(run(STATUS), 2, words, '--cluster')
 

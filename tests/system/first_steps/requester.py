@@ -17,7 +17,8 @@ class Requester(SequencerTest):
         self.members(3, **{'session-timeout': f'{3 * SLOW:.0f}s'})
         self.own = self.driver(directory=f'{self.scratch}/own')
         self.at = ['--members', self.cluster.ingress(), '--dir', self.own.dir]
-        self.banks = [self.start([BANK, '--members', self.cluster.ingress(), '--dir', self.clients.dir, '--replica', name]) for name in 'ab']
+        bank = [BANK, '--members', self.cluster.ingress(), '--dir', self.clients.dir]
+        self.banks = [self.start([*bank, '--replica', name]) for name in 'ab']
         for replica in self.banks:
             replica.await_line('live')
 
@@ -77,7 +78,8 @@ class Requester(SequencerTest):
             replica.child.send_signal(signal.SIGSTOP)
         for epoch, request in ((2, 'alice 10'), (3, 'bob 5')):
             teller = self.start([TELLER, *self.at, request])
-            await_that(lambda: {'epoch': epoch, 'sequence': 1}.items() <= self.source('teller').items(), 'the request is in the order')
+            wanted = {'epoch': epoch, 'sequence': 1}
+            await_that(lambda: wanted.items() <= self.source('teller').items(), 'the request is in the order')
         for replica in self.banks:
             replica.child.send_signal(signal.SIGCONT)
         self.assertEqual((teller.wait(60), teller.stdout), (0, 'bob has 5\n'))

@@ -33,7 +33,8 @@ class Send(DevTest):
         for account in ('bob', 'carol'):
             for sender in senders:
                 sender.send(f'{account} 1\n')
-            self.assertEqual(sorted(sender.await_line(account, 60) for sender in senders), [f'{account} has {n}\n' for n in range(1, 7)])
+            self.assertEqual(sorted(sender.await_line(account, 60) for sender in senders),
+                             [f'{account} has {n}\n' for n in range(1, 7)])
 
     def test_the_exit_status_tells_the_ends_apart(self):
         dev = self.dev('--', BANK, '--', BOOK)
@@ -50,7 +51,8 @@ class Send(DevTest):
         late = run([TOOL, 'send', '--to', 'bank', '--json', '--timeout', limit(4), 'alice 1'])
         for pid in replicas:
             os.kill(pid, signal.SIGCONT)
-        self.assertEqual((late.returncode, json.loads(late.stdout)['outcome'], json.loads(late.stdout)['in_order']), (4, 'timed_out', True))
+        told = json.loads(late.stdout)
+        self.assertEqual((late.returncode, told['outcome'], told['in_order']), (4, 'timed_out', True))
         self.assertEqual(self.send('--to', 'bank', 'alice 1'), 'alice has 2\n')
         self.assertEqual(run([TOOL, 'sequencer', 'halt', 'bank']).returncode, 0)
         refused = run([TOOL, 'send', '--to', 'bank', 'alice 1'])
@@ -75,7 +77,8 @@ class Send(DevTest):
 
     def test_bad_json_is_not_sent(self):
         pathlib.Path('cluster.toml').write_text('name = "none"\n[members]\n0 = "127.0.0.1:1"\n')
-        for text, words in (('{', 'no JSON'), ('{"fields":{"a":1,"a":2}}', 'has two'), ('{"message":"Nope"}', 'Fields, Nested'), ('{"message":"Nested"}', "'orderId' needs"),
+        for text, words in (('{', 'no JSON'), ('{"fields":{"a":1,"a":2}}', 'has two'),
+                            ('{"message":"Nope"}', 'Fields, Nested'), ('{"message":"Nested"}', "'orderId' needs"),
                             ('{"message":"Nested","fields":{"orderId":-1}}', 'uint64'),
                             ('{"message":"Nested","fields":{"orderId":1,"txt":""}}', "no field 'txt'"),
                             ('{"message":"OnlyData","fields":{"payload":"xy"}}', 'hexadecimal'),

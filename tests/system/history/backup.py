@@ -18,7 +18,8 @@ from network import Loopback  # noqa: E402
 
 PEER = os.environ['STATE_PEER']
 GOLDEN = ROOT / 'tests/golden/backup'
-CHECK_CHAIN = re.search(r'^check_chain\(\).*?^\)$', (ROOT / 'apps/manual/reference/backup.md').read_text(encoding='utf-8'), re.M | re.S)[0]
+PAGE = (ROOT / 'apps/manual/reference/backup.md').read_text(encoding='utf-8')
+CHECK_CHAIN = re.search(r'^check_chain\(\).*?^\)$', PAGE, re.M | re.S)[0]
 
 
 def change_byte(path, at):

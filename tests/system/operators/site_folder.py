@@ -95,7 +95,8 @@ class SiteFolder(SystemTest):
         self.assert_refused(self.init('prod', 'a'), 1, 'exists')
         for words, *args in (('name', 'gateway', '../x'), ('already', 'gateway', 'bank'), ('neither', 'remove', '../prod/teller'),
                              ('neither', 'remove', 'backup'), ('no login', 'rotate-login', 'nobody'),
-                             ('already', 'application', teller), ('name', 'application', odd), ('identify', 'application', '/bin/true'),
+                             ('already', 'application', teller), ('name', 'application', odd),
+                             ('identify', 'application', '/bin/true'),
                              ('unit', 'application', self.bank, '--', '--build', '%h $x')):
             with self.subTest(args):
                 self.assert_refused(self.try_change(*args), 1, words)
@@ -107,7 +108,8 @@ class SiteFolder(SystemTest):
         self.change('application', self.program('ledger'), '--', '--start', 'now')
         for version in (1, 2):
             self.change('application', self.program('ledger', version))
-            self.assertIn(' --start now\n', (self.site / f'host1/units/fulmar-replica@prod.ledger.v{version}.service').read_text())
+            unit = self.site / f'host1/units/fulmar-replica@prod.ledger.v{version}.service'
+            self.assertIn(' --start now\n', unit.read_text())
         self.change('application', self.program('bank', 2))
         self.change('remove', 'bank.v1')
         self.assertEqual(sorted(os.listdir(self.site / 'host1/programs')), ['bank.v2', 'ledger.v1', 'ledger.v2'])
