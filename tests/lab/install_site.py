@@ -1,4 +1,6 @@
-"""The deployment of `fulmar init` on three servers with systemd. No file of it is edited."""
+"""The deployment of `fulmar init` on three servers with systemd. No file of it is edited.
+
+Each installation takes over a minute on emulated processors. So tests/readme/guide.py has the longer procedures."""
 import contextlib
 import tempfile
 
@@ -11,15 +13,11 @@ ADDRESSES = ['10.0.0.10', '10.0.0.11', '10.0.0.12']
 KERNEL_SETTINGS = ' '.join(f'systemd.setenv=FULMAR_NODE_{setting}' for setting in (
     'ELECTION_TIMEOUT=10s', 'HEARTBEAT_INTERVAL=500ms', 'SESSION_TIMEOUT=60s', 'LOG_TERM_LENGTH=1m', 'SEGMENT_LENGTH=1m'))
 PACKAGES = ('g++', 'make', 'pkg-config', 'kmod', 'iproute2', 'openssh-client', 'openssh-server')
-# The second build is the same program with another version.
 PREPARE = r'''
 cd /root
 fulmar new bank
 cd bank
 make CXXFLAGS=
-cp -R ../bank ../v2
-sed -i 's|version=\*/1|version=*/2|' ../v2/bank.cc
-make -C ../v2 CXXFLAGS= bank
 ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519
 cp /root/.ssh/id_ed25519.pub /root/.ssh/authorized_keys
 echo "10.0.0.* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >/root/.ssh/known_hosts
@@ -48,47 +46,20 @@ runuser -u fulmar -- /usr/local/bin/teller --cluster /etc/fulmar/prod/teller.tom
     ("a host's folder on another host", '''
 if prod/host1/install; then exit 1; fi
 ''', 'is of another host or cluster'),
-    ('new key and login of a site', '''
+    ('reload on a site', '''
 member=$(systemctl show --property MainPID fulmar-node@prod)
-for step in 1 2 3; do
-    fulmar site rotate-key prod
-    rm prod/undeployed
-    fulmar site rotate-login prod bank
-    prod/deploy
-done
+systemctl reload fulmar-node@prod
+until journalctl --unit fulmar-node@prod | grep "reloaded clients"; do sleep 1; done
 test "$member" = "$(systemctl show --property MainPID fulmar-node@prod)"
-settled
-send "alice 1"
-''', 'fulmar-replica@prod.bank.v1 is restarted', 'alice has 102'),
-    ('hand-over on a site', '''
-fulmar site application prod ../v2/bank
-prod/deploy
-until [ "$(fulmar sequencer status | grep -c "for a switch to version 2")" = 3 ]; do sleep 1; done
-fulmar sequencer switch bank --to 2 --timeout 300
-fulmar site remove prod bank.v1
-prod/deploy
-settled
-send "alice 1"
-''', 'fulmar-replica@prod.bank.v1 is removed', 'alice has 103'),
-    ('restore of a site', '''
-saved=/var/lib/fulmar/fulmar-backup-prod/current
-until ssh 10.0.0.12 fulmar sequencer log --backup-dir $saved | grep -q "alice has 103"; do sleep 1; done
-scp -rq 10.0.0.12:$saved saved
-send "alice 1000"
-fulmar backup restore saved --to end --member 0=prod/host0/restored --member 1=prod/host1/restored --member 2=prod/host2/restored
-prod/deploy
-settled
-send "alice 1"
-until ssh 10.0.0.12 "ls $saved/*.piece"; do sleep 1; done
-''', 'alice has 1103', 'the log is restored', 'the former backup is', 'alice has 104'),
+''', 'reloaded clients'),
     ('halt on a site', '''
-replica=$(systemctl show --property MainPID fulmar-replica@prod.bank.v2)
+replica=$(systemctl show --property MainPID fulmar-replica@prod.bank.v1)
 fulmar sequencer halt bank --timeout 120
 fulmar cluster shutdown 1 --timeout 120
 until [ "$(ssh 10.0.0.11 systemctl is-active fulmar-node@prod)" = inactive ]; do sleep 1; done
-test "$replica" = "$(systemctl show --property MainPID fulmar-replica@prod.bank.v2)"
+test "$replica" = "$(systemctl show --property MainPID fulmar-replica@prod.bank.v1)"
 fulmar sequencer status --timeout 120
-systemctl is-enabled fulmar-node@prod fulmar-replica@prod.bank.v2 fulmard@prod
+systemctl is-enabled fulmar-node@prod fulmar-replica@prod.bank.v1 fulmard@prod
 ''', 'gone, halted'))
 
 
