@@ -47,7 +47,7 @@ struct RemindingReplica final : sim::SimProcess::Life {
 };
 
 struct Teller final : sim::SimProcess::Life {
-    Teller(Client& client, RequesterOptions options) : gateway(with_reminders(options), 1) {
+    Teller(Client& client, const RequesterOptions& options) : gateway(with_reminders(options), 1) {
         gateway.use(client, options.sequencer.channel);
     }
     int poll(Instant now) override {
