@@ -8,7 +8,8 @@ import subprocess
 from dataclasses import dataclass, field
 
 SECTION = re.compile(r"^(\w[\w ,']*):$")
-ENTRY = re.compile(r'^  (\S.*?)(?:(?:\s{2,}|(?<= VALUE) )(.*))?$')
+# One blank alone follows a long entry, which ends with VALUE or with the options that it excludes.
+ENTRY = re.compile(r'^  (\S.*?Excludes:(?: --\S+)+(?= [a-z])|\S.*?(?=\s{2}|(?<= VALUE) |$))\s*(.+)?$')
 
 
 @dataclass
