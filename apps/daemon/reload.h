@@ -1,4 +1,4 @@
-/// What the daemons that read their configuration again on SIGHUP have in common (lib/decisions/0101).
+/// Helpers for the daemons that reload their configuration on SIGHUP (lib/decisions/0101).
 /// threads: one.
 #pragma once
 

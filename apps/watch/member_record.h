@@ -1,5 +1,5 @@
-/// What a member leaves in its driver's directory for `fulmar report`: its version and settings at its last
-/// start, and the last error that has ended it or prevented its start.
+/// A member leaves a record in its driver's directory for `fulmar report`. The record holds its version, its
+/// settings, and the last error that has ended it or prevented its start.
 /// threads: any.  errors: none, since a member works without the record.
 #pragma once
 

@@ -12,7 +12,7 @@
 
 namespace fulmar::cli {
 
-/// Returns the path of a program as a shell finds it.  errors: there is none, or it cannot be run.
+/// Looks a program up as a shell does.  errors: it is missing or not executable.
 [[nodiscard]] Result<std::string> find_program(const std::string& name);
 
 class Child {

@@ -327,7 +327,7 @@ class DevCluster {
         (void)::poll(outputs.data(), outputs.size(), static_cast<int>(at_most.count()));
     }
 
-    /// What does not end in time is killed when its object is destroyed.
+    /// A process that does not end in time is killed by its destructor.
     void end_all(Role role) {
         const auto is_left = [role](const Process& each) {
             return each.role == role && each.child.is_running();

@@ -1,4 +1,4 @@
-/// What `fulmar status` shows, as JSON.
+/// Writes the output of `fulmar status` as JSON.
 /// threads: pure functions.
 #pragma once
 
