@@ -43,21 +43,24 @@ root_inc = include_directories('.')
 # A project that has this one as a subproject gets libraries alone, and the driver where its dependencies are installed.
 is_part = meson.is_subproject()
 drivers_option = get_option('drivers')
-apps_option = get_option('apps').disable_auto_if(is_part or drivers_option.disabled())
+dpdk_option = get_option('dpdk')
+lacks_dpdk = drivers_option.disabled() or dpdk_option.disabled()
+apps_option = get_option('apps').disable_auto_if(is_part or lacks_dpdk)
 with_apps = apps_option.allowed()
 with_tests = get_option('tests').disable_auto_if(not with_apps).allowed()
-if (with_apps and drivers_option.disabled()) or (with_tests and not with_apps)
-    error('the programs need the drivers, and the tests need the programs: disable them as well, with -Dapps=disabled -Dtests=disabled')
+if (with_apps and lacks_dpdk) or (with_tests and not with_apps)
+    error('the programs need the drivers with DPDK, and the tests need the programs: disable them as well, with -Dapps=disabled -Dtests=disabled')
 endif
 
 threads_dep = dependency('threads')
 pugixml_dep = dependency('pugixml', required: true)
 cli11_dep = dependency('CLI11', required: with_apps)
-tomlpp_dep = dependency('tomlplusplus', required: false)
-with_drivers = false
-if drivers_option.allowed()
+driver_required = drivers_option.allowed() and (with_apps or drivers_option.enabled() or dpdk_option.enabled() or not is_part)
+tomlpp_dep = dependency('tomlplusplus', required: driver_required)
+with_drivers = drivers_option.allowed() and tomlpp_dep.found()
+with_dpdk = false
+if not lacks_dpdk
     # DPDK, hwloc and libnuma reach pmd_glue and its users only.
-    driver_required = with_apps or drivers_option.enabled() or not is_part
     dpdk_dep = dependency('libdpdk', include_type: 'system', required: driver_required)
     if dpdk_dep.found()
         # The bus of virtual devices is among DPDK's drivers, which libdpdk does not name.
@@ -68,8 +71,7 @@ if drivers_option.allowed()
     hwloc_dep = dependency('hwloc', required: driver_required)
     numa_dep = dependency('numa', required: driver_required)
     fmt_dep = dependency('fmt', required: driver_required)
-    tomlpp_dep = dependency('tomlplusplus', required: driver_required)
-    with_drivers = dpdk_dep.found() and hwloc_dep.found() and numa_dep.found() and fmt_dep.found() and tomlpp_dep.found()
+    with_dpdk = with_drivers and dpdk_dep.found() and hwloc_dep.found() and numa_dep.found() and fmt_dep.found()
 endif
 if with_apps
     json_dep = dependency('nlohmann_json', required: true)

@@ -12,7 +12,9 @@ if with_drivers
     subdir('packet_fault')
     subdir('port_owner')
     subdir('packet_udp')
-    subdir('packet_dpdk')
+    if with_dpdk
+        subdir('packet_dpdk')
+    endif
     subdir('driver_runtime')
 endif
 if with_apps

@@ -1,15 +1,25 @@
+# Which thread runs where. A driver without DPDK needs this too.
+placement_lib = static_library('fulmar_placement', 'cpu_claims.cc', 'kernel_cpus.cc', 'placement.cc',
+    include_directories: [lib_inc, root_inc],
+    dependencies: [base_dep, threads_dep],
+    build_by_default: not is_part)
+placement_dep = declare_dependency(link_with: placement_lib, include_directories: [lib_inc, root_inc], dependencies: base_dep)
+if not with_dpdk
+    subdir_done()
+endif
+
 # The only rte_*, hwloc and libnuma includes outside drivers/packet_dpdk.
 pmd_glue_lib = static_library('fulmar_pmd_glue',
-    'buffer_pool.cc', 'card_clock.cc', 'control_thread.cc', 'cpu_claims.cc', 'device.cc', 'device_args.cc', 'device_control.cc',
+    'buffer_pool.cc', 'card_clock.cc', 'control_thread.cc', 'device.cc', 'device_args.cc', 'device_control.cc',
     'device_presence.cc', 'device_reset.cc', 'device_set_up.cc',
     'eal.cc', 'extended_stats.cc', 'flow_rules.cc', 'frame_queue.cc', 'group_filter.cc', 'hugepages.cc', 'interface_check.cc',
-    'interrupt_thread.cc', 'isolation.cc', 'kernel_frames.cc', 'log_capture.cc', 'memif_pages.cc', 'pci_check.cc', 'placement.cc',
-    'probe_failure.cc', 'region_guard.cc', 'runtime_dir.cc', 'steering.cc', 'telemetry.cc', 'xdp_queue.cc', 'xdp_sockets.cc',
+    'interrupt_thread.cc', 'isolation.cc', 'kernel_frames.cc', 'log_capture.cc', 'memif_pages.cc', 'pci_check.cc',
+    'probe_failure.cc', 'region_guard.cc', 'runtime_dir.cc', 'steering.cc', 'telemetry.cc', 'topology.cc', 'xdp_queue.cc', 'xdp_sockets.cc',
     include_directories: [lib_inc, root_inc],
-    dependencies: [base_dep, dpdk_dep, hwloc_dep, numa_dep, fmt_dep, threads_dep],
+    dependencies: [placement_dep, dpdk_dep, hwloc_dep, numa_dep, fmt_dep, threads_dep],
     build_by_default: not is_part)
 # This links DPDK. A target that includes DPDK's headers adds dpdk_dep, whose flags need another precompiled header.
 pmd_glue_dep = declare_dependency(
     link_with: pmd_glue_lib,
     include_directories: [lib_inc, root_inc],
-    dependencies: [base_dep, hwloc_dep, numa_dep, fmt_dep, threads_dep])
+    dependencies: [placement_dep, hwloc_dep, numa_dep, fmt_dep, threads_dep])

@@ -3,12 +3,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
-#include <fmt/format.h>
-#include <fstream>
-#include <hwloc.h>
-#include <memory>
-#include <numa.h>
-#include <numaif.h>
 #include <pthread.h>
 #include <sched.h>
 #include <system_error>
@@ -19,39 +13,13 @@ namespace {
 
 constexpr int kCpuMax = 4095;
 
-struct TopologyDelete {
-    void operator()(hwloc_topology_t topology) const { ::hwloc_topology_destroy(topology); }
-};
-using Topology = std::unique_ptr<std::remove_pointer_t<hwloc_topology_t>, TopologyDelete>;
-
-Topology load_topology() {
-    hwloc_topology_t topology = nullptr;
-    if (::hwloc_topology_init(&topology) != 0) {
-        return nullptr;
-    }
-    Topology owned(topology);
-    return ::hwloc_topology_load(topology) == 0 ? std::move(owned) : nullptr;
-}
-
-/// The kernel's own list; empty on most machines.
-std::vector<int> isolated_cpus() {
-    std::ifstream file("/sys/devices/system/cpu/isolated");
-    std::string text;
-    std::getline(file, text);
-    if (text.empty()) {
-        return {};
-    }
-    auto list = parse_cpu_list(text);
-    return list ? std::move(list).value() : std::vector<int>{};
-}
-
 bool contains(std::span<const int> list, int value) {
     return std::find(list.begin(), list.end(), value) != list.end();
 }
 
 Unexpected<Error> bad_list(std::string_view part) {
     return fail(ErrorCode::kGeneric,
-        fmt::format("'{}' is not a processor or a range of processors: write --cpus 2,4-6", part));
+        "'" + std::string(part) + "' is not a processor or a range of processors: write --cpus 2,4-6");
 }
 
 bool parse_number(std::string_view text, int& value) {
@@ -97,9 +65,8 @@ Result<std::vector<CpuInfo>> listed_cpus(std::span<const int> list, std::span<co
         const auto found =
             std::find_if(cpus.begin(), cpus.end(), [&](const CpuInfo& cpu) { return cpu.cpu == number; });
         if (found == cpus.end()) {
-            return fail(ErrorCode::kGeneric,
-                fmt::format(
-                    "--cpus names processor {}, which this process may not use: see taskset -p $$", number));
+            return fail(ErrorCode::kGeneric, "--cpus names processor " + std::to_string(number) +
+                                                 ", which this process may not use: see taskset -p $$");
         }
         chosen.push_back(*found);
     }
@@ -107,32 +74,6 @@ Result<std::vector<CpuInfo>> listed_cpus(std::span<const int> list, std::span<co
 }
 
 }  // namespace
-
-Result<std::vector<CpuInfo>> usable_cpus() {
-    const auto topology = load_topology();
-    if (topology == nullptr) {
-        return fail(ErrorCode::kGeneric, "cannot read the processor topology");
-    }
-    cpu_set_t allowed;
-    CPU_ZERO(&allowed);
-    ::sched_getaffinity(0, sizeof allowed, &allowed);
-    const auto isolated = isolated_cpus();
-    std::vector<CpuInfo> cpus;
-    std::vector<int> affinity;
-    for (hwloc_obj_t unit = nullptr;
-         (unit = ::hwloc_get_next_obj_by_type(topology.get(), HWLOC_OBJ_PU, unit)) != nullptr;) {
-        const int number = static_cast<int>(unit->os_index);
-        if (CPU_ISSET(unit->os_index, &allowed)) {
-            affinity.push_back(number);
-        }
-        const auto* core = ::hwloc_get_ancestor_obj_by_type(topology.get(), HWLOC_OBJ_CORE, unit);
-        const int node = unit->nodeset != nullptr ? ::hwloc_bitmap_first(unit->nodeset) : 0;
-        cpus.push_back({number, core != nullptr ? static_cast<int>(core->logical_index) : number,
-            std::max(node, 0), contains(isolated, number)});
-    }
-    std::sort(cpus.begin(), cpus.end(), [](const CpuInfo& a, const CpuInfo& b) { return a.cpu < b.cpu; });
-    return usable_cpus(cpus, affinity);
-}
 
 std::vector<CpuInfo> usable_cpus(std::span<const CpuInfo> machine, std::span<const int> affinity) {
     const bool is_default = std::ranges::all_of(
@@ -165,7 +106,8 @@ Result<std::vector<int>> parse_cpu_list(std::string_view text) {
         }
         for (int cpu = first; cpu <= last; ++cpu) {
             if (contains(list, cpu)) {
-                return fail(ErrorCode::kGeneric, fmt::format("processor {} is listed twice in --cpus", cpu));
+                return fail(
+                    ErrorCode::kGeneric, "processor " + std::to_string(cpu) + " is listed twice in --cpus");
             }
             list.push_back(cpu);
         }
@@ -174,11 +116,6 @@ Result<std::vector<int>> parse_cpu_list(std::string_view text) {
         }
         text.remove_prefix(comma + 1);
     }
-}
-
-Result<Plan> plan_placement(const PlacementRequest& request) {
-    FULMAR_TRY(cpus, usable_cpus());
-    return plan_placement(request, cpus);
 }
 
 Result<Plan> plan_placement(const PlacementRequest& request, std::span<const CpuInfo> cpus) {
@@ -241,9 +178,10 @@ Result<Plan> claim_placement(const PlacementRequest& request, std::vector<CpuInf
 std::string Plan::to_text() const {
     std::string text;
     for (const auto& assignment : assignments) {
-        text += assignment.cpu < 0 ? fmt::format("{}: any cpu\n", assignment.role)
-                                   : fmt::format("{}: cpu {} node {}{}\n", assignment.role, assignment.cpu,
-                                         assignment.numa_node, assignment.exclusive ? " exclusive" : "");
+        text += assignment.role + (assignment.cpu < 0 ? ": any cpu\n"
+                                                      : ": cpu " + std::to_string(assignment.cpu) + " node " +
+                                                            std::to_string(assignment.numa_node) +
+                                                            (assignment.exclusive ? " exclusive\n" : "\n"));
     }
     return text;
 }
@@ -254,28 +192,10 @@ Status pin_this_thread(int cpu) {
     CPU_SET(static_cast<std::size_t>(cpu), &set);
     const int result = ::pthread_setaffinity_np(::pthread_self(), sizeof set, &set);
     if (result != 0) {
-        return fail(ErrorCode::kGeneric,
-            fmt::format("cannot run on processor {}: {}", cpu, std::generic_category().message(result)));
+        return fail(ErrorCode::kGeneric, "cannot run on processor " + std::to_string(cpu) + ": " +
+                                             std::generic_category().message(result));
     }
     return Done{};
-}
-
-int numa_node_of(int cpu) {
-    return cpu < 0 || ::numa_available() < 0 ? -1 : ::numa_node_of_cpu(cpu);
-}
-
-PreferredMemory::PreferredMemory(int numa_node) {
-    int policy = MPOL_DEFAULT;
-    if (numa_node >= 0 && ::get_mempolicy(&policy, nullptr, 0, nullptr, 0) == 0 && policy == MPOL_DEFAULT) {
-        ::numa_set_preferred(numa_node);
-        is_set_ = true;
-    }
-}
-
-PreferredMemory::~PreferredMemory() {
-    if (is_set_) {
-        (void)::set_mempolicy(MPOL_DEFAULT, nullptr, 0);
-    }
 }
 
 }  // namespace fulmar::pmd_glue

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/statistic.h"
+#include "drivers/driver_runtime/hardware.h"
 #include "drivers/driver_runtime/idle.h"
-#include "pmd_glue/eal.h"
 #include "pmd_glue/placement.h"
 
 namespace fulmar::drivers {
@@ -37,7 +37,7 @@ Status AgentRunner::prepare() const {
     if (options_.cpu >= 0) {
         FULMAR_TRY_VOID(pmd_glue::pin_this_thread(options_.cpu));
     }
-    if (options_.polls_devices && !pmd_glue::adopt_data_thread()) {
+    if (options_.polls_devices && !hardware()->adopt_data_thread()) {
         return fail(ErrorCode::kGeneric, "too many threads poll devices in this process");
     }
     return Done{};

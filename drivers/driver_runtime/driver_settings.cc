@@ -5,8 +5,10 @@
 #include <unistd.h>
 
 #include "config/duration.h"
+#include "config/port_spec.h"
 #include "config/size.h"
 #include "config/text.h"
+#include "drivers/driver_runtime/hardware.h"
 #include "drivers/driver_runtime/version.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "layout/log_buffer.h"
@@ -64,13 +66,28 @@ Status check_rest(const DriverSettings& s) {
     return Done{};
 }
 
+Status check_needs_no_dpdk(const DriverSettings& s) {
+    const std::string why =
+        "needs DPDK, and this program's driver has only kernel sockets; use port=udp, run fulmard, or link fulmar-driver";
+    if (!s.bypass.address.empty()) {
+        return refuse("dpdk-address", s.bypass.address, why);
+    }
+    for (const std::string& port : s.ports) {
+        FULMAR_TRY(spec, config::parse_port_spec(port));
+        if (!spec.has_kernel_stack()) {
+            return refuse("port", port, why);
+        }
+    }
+    return Done{};
+}
+
 void choose_port(DriverSettings& s) {
     if (s.ports != DriverSettings().ports) {
         s.notes.push_back("unused setting: dpdk-address=" + s.bypass.address + ": port=" + s.ports.front() +
                           " takes precedence");
         return;
     }
-    const BypassChoice choice = choose_bypass_port(s.bypass, pmd_glue::pci_nics());
+    const BypassChoice choice = choose_bypass_port(s.bypass, hardware()->cards());
     if (choice.port.empty()) {
         s.notes.push_back(choice.note);
     } else {
@@ -82,6 +99,9 @@ void choose_port(DriverSettings& s) {
 
 Status check(const DriverSettings& s) {
     FULMAR_TRY_VOID(check_lengths(s));
+    if (hardware() == nullptr) {
+        FULMAR_TRY_VOID(check_needs_no_dpdk(s));
+    }
     return check_rest(s);
 }
 

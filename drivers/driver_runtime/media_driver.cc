@@ -15,7 +15,7 @@
 #include "config/text.h"
 #include "drivers/client_runtime/lanes.h"
 #include "drivers/driver_runtime/agent_runner.h"
-#include "drivers/driver_runtime/driver_telemetry.h"
+#include "drivers/driver_runtime/hardware.h"
 #include "drivers/driver_runtime/inline_directory.h"
 #include "drivers/driver_runtime/port_factory.h"
 #include "drivers/driver_runtime/small_memory.h"
@@ -28,8 +28,6 @@
 #include "drivers/workers/worker_threads.h"
 #include "fulmar/client.h"
 #include "net/fault_spec.h"
-#include "pmd_glue/eal.h"
-#include "pmd_glue/placement.h"
 
 extern char** environ;
 
@@ -131,8 +129,8 @@ class RunningDriver final : public MediaDriver {
     std::function<void(const std::string&)> on_notice_;
     OpenPorts ports_;
     std::unique_ptr<agent::DriverCore> core_;
-    std::unique_ptr<agent::DriverCore> lender_;               // the core after close(), while it must stay
-    std::unique_ptr<pmd_glue::TelemetryCommands> telemetry_;  // none: no port is a device
+    std::unique_ptr<agent::DriverCore> lender_;  // the core after close(), while it must stay
+    Hardware::Scope telemetry_;                  // none: no port is a device
     ThreadingPlan plan_;
     std::vector<std::unique_ptr<AgentRunner>> runners_;  // those of the plan first
     std::string dir_;
@@ -163,7 +161,8 @@ Status RunningDriver::start(DriverSettings settings) {
                          ports_.numa_node));
     plan_ = std::move(plan);
     // For cnc.dat and the agents' queues. The threads that start here inherit it, and they make the logs.
-    const pmd_glue::PreferredMemory near_agents(plan_.memory_node);
+    const Hardware::Scope near_agents =
+        plan_.memory_node < 0 ? nullptr : hardware()->prefer_memory(plan_.memory_node);
     settings.threading = aeron_name(plan_.mode);
     notes.insert(notes.end(), ports_.notes.begin(), ports_.notes.end());
 
@@ -209,7 +208,7 @@ Status RunningDriver::start(DriverSettings settings) {
     core_ = std::move(core);
     register_lane(dir_, std::move(lane));
     if (ports_.has_devices) {
-        telemetry_ = make_driver_telemetry(core_->cnc(), ports_.ports);
+        telemetry_ = hardware()->serve_telemetry(core_->cnc(), ports_.ports);
     }
     describe(notes);
     if (!core_->bells_trouble().empty()) {
@@ -228,7 +227,7 @@ int RunningDriver::poll_first(Instant now) {
     if (!inline_ || core_ == nullptr) {
         return 0;
     }
-    (void)(ports_.has_devices && pmd_glue::adopt_data_thread());
+    (void)(ports_.has_devices && hardware()->adopt_data_thread());
     owner_.take_over();
     polled_ = core_.get();
     polled_at_depth_ = base::fork_depth;

@@ -12,13 +12,25 @@ driver_version_lib = static_library('fulmar_driver_version', driver_version,
     include_directories: [lib_inc, root_inc],
     build_by_default: not is_part)
 driver_runtime_deps = [agent_dep, settings_dep, port_dep, memory_map_dep, packet_udp_dep, packet_fault_dep,
-    pmd_glue_dep, bare_client_dep, workers_dep, threads_dep]
+    placement_dep, bare_client_dep, workers_dep, threads_dep]
 driver_runtime_lib = static_library('fulmar_driver_runtime',
-    'agent_runner.cc', 'bypass_port.cc', 'driver_setting_table.cc', 'driver_settings.cc', 'driver_telemetry.cc', 'inline_directory.cc', 'loss_interceptors.cc', 'media_driver.cc',
+    'agent_runner.cc', 'bypass_port.cc', 'driver_setting_table.cc', 'driver_settings.cc', 'inline_directory.cc', 'loss_interceptors.cc', 'media_driver.cc',
     'port_factory.cc', 'privileges.cc', 'signals.cc', 'small_memory.cc', 'system_resolver.cc', 'table_resolver.cc', 'threading.cc',
     link_whole: driver_version_lib,
     include_directories: [lib_inc, root_inc],
-    dependencies: [driver_runtime_deps, packet_dpdk_dep],
+    dependencies: driver_runtime_deps,
     build_by_default: not is_part)
-bare_driver_dep = declare_dependency(link_with: driver_runtime_lib, include_directories: [lib_inc, root_inc], dependencies: driver_runtime_deps)
-driver_runtime_dep = declare_dependency(dependencies: [bare_driver_dep, client_runtime_dep])
+
+# A program links one of the two definitions of hardware.h.
+no_hardware_lib = static_library('fulmar_no_hardware', 'no_hardware.cc',
+    include_directories: [lib_inc, root_inc],
+    build_by_default: not is_part)
+socket_driver_dep = declare_dependency(link_with: [driver_runtime_lib, no_hardware_lib], dependencies: [driver_runtime_deps, client_runtime_dep])
+if with_dpdk
+    dpdk_hardware_lib = static_library('fulmar_dpdk_hardware', 'dpdk_hardware.cc', 'driver_telemetry.cc',
+        dependencies: [driver_runtime_deps, pmd_glue_dep, packet_dpdk_dep],
+        build_by_default: not is_part)
+    bare_driver_dep = declare_dependency(link_with: [driver_runtime_lib, dpdk_hardware_lib], include_directories: [lib_inc, root_inc],
+        dependencies: [driver_runtime_deps, pmd_glue_dep])
+    driver_runtime_dep = declare_dependency(dependencies: [bare_driver_dep, client_runtime_dep])
+endif

@@ -4,6 +4,8 @@
 #include <initializer_list>
 #include <utility>
 
+#include "drivers/driver_runtime/hardware.h"
+#include "pmd_glue/kernel_cpus.h"
 #include "pmd_glue/placement.h"
 
 namespace fulmar::drivers {
@@ -66,7 +68,10 @@ Result<pmd_glue::Plan> place(const DriverSettings& settings, std::vector<std::st
         FULMAR_TRY(cpus, pmd_glue::parse_cpu_list(settings.cpus));
         request.cpus = std::move(cpus);
     }
-    FULMAR_TRY(usable, pmd_glue::usable_cpus());
+    if (hardware() == nullptr) {
+        return pmd_glue::claim_placement(request, pmd_glue::usable_of(pmd_glue::online_cpus()), claims);
+    }
+    FULMAR_TRY(usable, hardware()->usable_cpus());
     return pmd_glue::claim_placement(request, std::move(usable), claims);
 }
 
@@ -155,8 +160,8 @@ Result<ThreadingPlan> plan_threading(const DriverSettings& settings, bool one_ne
             out.description += " WARNING: another driver has that cpu";
         }
         // The last role is the receiver's or includes it, and the receiver writes most.
-        if (numa_node < 0 && thread.cpu >= 0) {
-            out.memory_node = pmd_glue::numa_node_of(thread.cpu);
+        if (numa_node < 0 && thread.cpu >= 0 && hardware() != nullptr) {
+            out.memory_node = hardware()->numa_node_of(thread.cpu);
         }
     }
     return out;

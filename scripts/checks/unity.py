@@ -81,7 +81,7 @@ def sources_of_targets(build: pathlib.Path) -> list[list[str]]:
 
 def libraries_of_odd_size() -> list[str]:
     size = int(re.findall(r'-Dunity_size=(\d+)', (ROOT / 'scripts/build').read_text())[0])
-    taken_in = re.findall(r'link_whole: \[(.*?)\]', (ROOT / 'scripts/packaging/meson.build').read_text(), re.S)
+    taken_in = re.findall(r'(?:link_whole:|_libs =) \[(.*?)\]', (ROOT / 'scripts/packaging/meson.build').read_text(), re.S)
     whole = set(re.findall(r'\b(\w+)_lib\b', ' '.join(taken_in)))
     found = []
     for file in sorted(ROOT.glob('*/**/meson.build')):

@@ -28,12 +28,23 @@ if cli11_dep.found()
         libraries: ['-L${libdir}', '-lfulmar_sequencer'])
 endif
 
+if with_drivers
+    driver_libs = [driver_runtime_lib, settings_lib, toml_keys_lib, agent_lib, transport_lib, net_lib, packet_fault_lib, packet_udp_lib,
+        port_owner_lib, placement_lib, workers_lib]
+    fulmar_socket_driver_lib = static_library('fulmar_socket_driver', link_whole: [driver_libs, no_hardware_lib],
+        build_by_default: not is_part, install: not is_part)
+    meson.override_dependency('fulmar-socket-driver', declare_dependency(link_with: fulmar_socket_driver_lib, dependencies: fulmar_part))
+    pkgconfig.generate(
+        name: 'fulmar-socket-driver',
+        description: 'Media driver of Fulmar on kernel sockets, to run inside a program',
+        requires: 'fulmar = ' + meson.project_version(),
+        libraries: ['-L${libdir}', '-lfulmar_socket_driver'])
+endif
+
 # As DPDK names them to the linker. Its own flags for the compiler are left out, as no public header includes one of DPDK's.
 driver_links = []
-if with_drivers
-    fulmar_driver_lib = static_library('fulmar_driver',
-        link_whole: [driver_runtime_lib, settings_lib, toml_keys_lib, agent_lib, transport_lib, net_lib, packet_dpdk_lib, packet_fault_lib, packet_udp_lib, port_owner_lib, pmd_glue_lib,
-            workers_lib],
+if with_dpdk
+    fulmar_driver_lib = static_library('fulmar_driver', link_whole: [driver_libs, dpdk_hardware_lib, packet_dpdk_lib, pmd_glue_lib],
         build_by_default: not is_part, install: not is_part)
     driver_links = run_command(find_program('pkg-config'), '--libs', 'libdpdk', 'hwloc', 'numa', 'fmt', check: true).stdout().strip().split(' ') + ['-lrte_bus_vdev']
     meson.override_dependency('fulmar-driver', declare_dependency(link_with: fulmar_driver_lib, link_args: driver_links, dependencies: fulmar_part))

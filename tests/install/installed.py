@@ -15,6 +15,7 @@ BUILD = os.environ['FULMAR_BUILD']
 # What the releases installed.
 RELEASES = [os.path.join(HERE, f'../golden/{name}/installed_headers.txt')
             for name in ('release', 'release-579fdcf', 'release-f94f2fc1')]
+RUNTIME = {'libc', 'libm', 'libstdc++', 'libgcc_s'}
 
 
 class Installed(SystemTest):
@@ -50,8 +51,24 @@ class Installed(SystemTest):
     def test_cmake(self):
         build = os.path.join(self.scratch, 'build')
         self.output_of(['cmake', '-S', USER, '-B', build, f'-DCMAKE_PREFIX_PATH={self.prefix}'])
-        self.output_of(['cmake', '--build', build, '--target', 'driver'])
+        self.output_of(['cmake', '--build', build, '--target', 'driver', 'socket_driver'])
         self.assertEqual(self.output_of([os.path.join(build, 'driver')]), 'hello\n')
+        self.assertEqual(self.output_of(['env', '-C', self.scratch, os.path.join(build, 'socket_driver')]), 'hello\n')
+
+    def libraries_of(self, file):
+        return {line.split('.so')[0].strip() for line in self.output_of(['ldd', file]).splitlines() if '=>' in line}
+
+    def test_the_driver_on_sockets_needs_no_dpdk(self):
+        program = os.path.join(self.scratch, 'socket_driver')
+        self.output_of(['g++', '-I', USER, os.path.join(USER, 'socket_driver.cc'), '-o', program, '-Wl,--no-as-needed',
+                        *self.flags('fulmar-socket-driver')])
+        self.assertEqual(self.libraries_of(program), RUNTIME | {'libpugixml'})
+        for settings in ([], ['threading=dedicated', f'cpus={max(os.sched_getaffinity(0))}']):
+            self.assertEqual(self.output_of(['env', '-C', self.scratch, program, *settings]), 'hello\n')
+        for setting in ('port=af_packet:eth0,ip=10.0.0.1/24', 'dpdk-address=10.0.0.1/24'):
+            refused = run(['env', '-C', self.scratch, program, setting])
+            self.assertEqual(refused.returncode, 1, refused.output())
+            self.assertRegex(refused.stdout, rf'\A{setting.split("=")[0]}=.*: needs DPDK, .* link fulmar-driver\n\Z')
 
     def test_lines_that_ask_for_the_first_releases_find_this_one(self):
         def has(*words):

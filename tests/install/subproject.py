@@ -58,9 +58,10 @@ class Subproject(SystemTest):
         self.assertEqual(self.output_of([f'{build}/client'], env={'FULMAR_DIR': self.dir}), 'first\nhello\n')
         with open(f'{project}/subprojects/fulmar/lib/fulmar/probe.h', 'w', encoding='ascii') as file:
             file.write(PROBE % 'changed')
-        self.output_of(['ninja', '-C', build, 'client', 'driver', 'sequencer'])
+        self.output_of(['ninja', '-C', build, 'client', 'driver', 'socket_driver', 'sequencer'])
         self.assertEqual(self.output_of([f'{build}/client'], env={'FULMAR_DIR': self.dir}), 'changed\nhello\n')
         self.assertEqual([self.output_of([f'{build}/{name}']) for name in ('driver', 'sequencer')], ['hello\n', 'hello\n'])
+        self.assertEqual(self.output_of(['env', '-C', self.scratch, f'{build}/socket_driver']), 'hello\n')
 
 
 if __name__ == '__main__':

@@ -14,7 +14,7 @@ CLIENT = {'drivers/client_runtime', 'drivers/memory_map', 'lib/archive_client', 
 PROJECT = """project('user', 'cpp', default_options: 'cpp_std=c++20')
 subproject('fulmar')
 executable('client', 'main.cc', dependencies: dependency('fulmar'))
-foreach part : ['driver', 'sequencer']
+foreach part : ['driver', 'socket-driver', 'sequencer']
     executable(part, 'main.cc', dependencies: dependency('fulmar-' + part), build_by_default: false)
 endforeach
 """
@@ -43,7 +43,24 @@ class SubprojectParts(SystemTest):
         self.assertEqual({os.path.dirname(source) for source in by_default}, CLIENT)
         self.assertEqual(by_default, self.compiled('client'))
         self.assertIn('pmd_glue/eal.cc', self.compiled('driver'))
+        self.assertEqual({source for source in self.compiled('socket-driver') if re.search('pmd_glue|dpdk', source)},
+                         {'pmd_glue/cpu_claims.cc', 'pmd_glue/kernel_cpus.cc', 'pmd_glue/placement.cc'})
         self.assertIn('lib/sequencer/client/gateway.cc', self.compiled('sequencer'))
+
+    def test_the_libraries_are_configured_without_dpdk(self):
+        """pkg-config knows only the libraries that the manual names for this."""
+        modules = pathlib.Path(self.scratch, 'modules')
+        modules.mkdir()
+        for name in ('pugixml', 'CLI11', 'tomlplusplus'):
+            (modules / f'{name}.pc').symlink_to(self.output_of('pkg-config', '--path', name).strip())
+        self.output_of('env', f'PKG_CONFIG_LIBDIR={modules}', 'CMAKE=none', 'meson', 'setup', '-Ddpdk=disabled',
+                       f'{self.scratch}/build', ROOT)
+        commands = self.output_of('ninja', '-C', f'{self.scratch}/build', '-t', 'commands', 'all')
+        self.assertIn('libfulmar_socket_driver.a', commands)
+        sources = [pathlib.Path(self.scratch, 'build', name) for name in re.findall(r' -c (\S+)', commands)]
+        self.assertGreater(len(sources), 100)
+        self.assertEqual([source for source in sources if source.exists() and
+                          re.search(r'#include <(rte_|hwloc|numa|fmt/)', source.read_text(encoding='utf-8'))], [])
 
 
 if __name__ == '__main__':
