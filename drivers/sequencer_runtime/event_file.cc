@@ -25,11 +25,17 @@
 namespace fulmar::drivers {
 namespace {
 
+/// The file must outlive a crash, and the directory of a driver inside this process does not.
+bool ends_with_process(const std::string& driver_dir) {
+    return find_lane(driver_dir) ||
+           (driver_dir + "-").starts_with("/dev/shm/fulmar-" + std::to_string(::getpid()) + "-");
+}
+
 class EventFile final : public sequencer::EventMemory {
   public:
     explicit EventFile(const std::string& driver_dir)
         : driver_dir_(driver_dir),
-          stem_((find_lane(driver_dir) ? "/dev/shm/fulmar-" : driver_dir + "/") + "replica-" +
+          stem_((ends_with_process(driver_dir) ? "/dev/shm/fulmar-" : driver_dir + "/") + "replica-" +
                 std::to_string(::geteuid()) + "-") {}
     ~EventFile() override;
     EventFile(const EventFile&) = delete;

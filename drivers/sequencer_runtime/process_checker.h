@@ -28,6 +28,6 @@ class ProcessChecker final : public sequencer::SnapshotChecker {
     EndReason& reason, std::unique_ptr<sequencer::SnapshotChecker> checker);
 [[nodiscard]] ReplayOutcome replay_checked(std::string_view group, std::uint32_t version,
     Application& application, const ReplayOptions& options, sequencer::SnapshotChecker* checker,
-    std::string* migration = nullptr);
+    std::string* migration = nullptr, const std::function<bool()>& gives_up = {});
 
 }  // namespace fulmar::drivers

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <climits>
 #include <csignal>
 #include <fcntl.h>
 #include <fstream>
@@ -19,6 +20,12 @@ namespace {
 constexpr const char* kRunningBinary = "/proc/self/exe";
 constexpr int kNotExecuted = 127;
 constexpr std::size_t kPipeCapacity = std::size_t{64} * 1024;
+
+/// The command line may have relative paths, such as an interpreter's script, and the program may move on.
+const std::array<char, PATH_MAX> first_directory = [] {
+    std::array<char, PATH_MAX> path{};
+    return ::getcwd(path.data(), path.size()) != nullptr ? path : std::array<char, PATH_MAX>{};
+}();
 
 struct Launch {
     std::vector<char*> arguments;
@@ -40,6 +47,7 @@ void become_copy(const Launch& launch) {
     (void)::setpriority(PRIO_PROCESS, 0, launch.nice);
     const rlimit none{};
     (void)::setrlimit(RLIMIT_CORE, &none);
+    [[maybe_unused]] const int stays_if_gone = ::chdir(first_directory.data());
     int next = 0;
     for (const int descriptor : launch.descriptors) {
         (void)::dup2(descriptor, next++);

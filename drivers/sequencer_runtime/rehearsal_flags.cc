@@ -46,11 +46,11 @@ RehearsalFlags::RehearsalFlags(Flags& command, ConnectionFlags& connection) {
 }
 
 int RehearsalFlags::run_replay(std::string_view group, std::uint32_t version, Application& application,
-    sequencer::SnapshotChecker* checker) const {
+    sequencer::SnapshotChecker* checker, const std::function<bool()>& gives_up) const {
     const Status can_decode = decoding().check();
     std::string migration;
     const ReplayOutcome outcome =
-        can_decode ? replay_checked(group, version, application, replay_, checker, &migration)
+        can_decode ? replay_checked(group, version, application, replay_, checker, &migration, gives_up)
                    : ReplayOutcome{.error = can_decode.error()};
     if (outcome.error) {
         print_error_line(outcome.error->message);

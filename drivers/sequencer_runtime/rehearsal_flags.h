@@ -26,7 +26,7 @@ class RehearsalFlags {
     [[nodiscard]] Decoding decoding() const { return {replay_.tool, schema_}; }
     /// Replays, prints the outcome, and returns the exit status.
     [[nodiscard]] int run_replay(std::string_view group, std::uint32_t version, Application& application,
-        sequencer::SnapshotChecker* checker) const;
+        sequencer::SnapshotChecker* checker, const std::function<bool()>& gives_up) const;
 
   private:
     ReplayOptions replay_;

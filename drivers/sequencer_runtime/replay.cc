@@ -60,7 +60,8 @@ ReplayOutcome replay(
 }
 
 ReplayOutcome drivers::replay_checked(std::string_view group, std::uint32_t version, Application& application,
-    const ReplayOptions& options, sequencer::SnapshotChecker* checker, std::string* migration) {
+    const ReplayOptions& options, sequencer::SnapshotChecker* checker, std::string* migration,
+    const std::function<bool()>& gives_up) {
     sequencer::TapePlayer player(group, version, application, options);
     player.rehearsal().replica().compare_by_time([] {
         return Instant{std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count()};
@@ -82,7 +83,10 @@ ReplayOutcome drivers::replay_checked(std::string_view group, std::uint32_t vers
         return {.error = tool.error()};
     }
     while (player.wants_more()) {
-        if (const auto bytes = (*tool)->read(); !bytes.empty()) {
+        const auto bytes = (*tool)->read();
+        if (gives_up && gives_up()) {
+            player.abort({ErrorCode::kGeneric, "the replay was stopped before the log's end"});
+        } else if (!bytes.empty()) {
             player.take(bytes);
         } else {
             player.abort({ErrorCode::kGeneric,

@@ -7,11 +7,9 @@
 #include <utility>
 
 #include "client/inherited.h"
-#include "drivers/client_runtime/route_search.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/sequencer_runtime/connection_flags.h"
-#include "drivers/sequencer_runtime/start.h"
-#include "fulmar/waiter.h"
+#include "drivers/sequencer_runtime/lasting_client.h"
 #include "sequencer/client/lasting_gateway.h"
 
 namespace fulmar {
@@ -36,15 +34,13 @@ class Finally {
 class Requester::Core {
   public:
     explicit Core(RequesterOptions options)
-        : driver_(options.driver),
+        : client_(options.driver),
           sequencer_(options.sequencer),
           gateway_(std::move(options),
-              static_cast<std::uint64_t>(now().ns) * static_cast<std::uint64_t>(::getpid())) {
-        driver_.own_thread = true;  // It keeps the client alive between two calls.
-    }
+              static_cast<std::uint64_t>(now().ns) * static_cast<std::uint64_t>(::getpid())) {}
 
-    [[nodiscard]] Client& client() const { return *client_; }
-    [[nodiscard]] bool has_client() const { return client_ != nullptr; }
+    [[nodiscard]] Client& client() const { return *client_.get(); }
+    [[nodiscard]] bool has_client() const { return client_.get() != nullptr; }
     [[nodiscard]] const sequencer::LastingGateway& gateway() const { return gateway_; }
 
     Status await_opening(const std::function<bool()>& gives_up) {
@@ -92,8 +88,8 @@ class Requester::Core {
     }
 
     int poll(Duration wait, int descriptor) {
-        waiter_.watch(descriptor);
-        const Finally forget([&] { waiter_.forget(descriptor); });
+        client_.waiter().watch(descriptor);
+        const Finally forget([&] { client_.waiter().forget(descriptor); });
         return poll(after(wait), [descriptor](int work) {
             pollfd input{descriptor, POLLIN, 0};
             return work > 0 || (descriptor >= 0 && ::poll(&input, 1, 0) > 0);
@@ -122,10 +118,10 @@ class Requester::Core {
             const int done = poll_once(begin);
             work += done;
             if (is_done(work) || begin >= deadline || gateway_.error()) {
-                waiter_.idle(1);
+                client_.waiter().idle(1);
                 return work;
             }
-            waiter_.idle(done, earlier(deadline, gateway_.next_due(begin)));
+            client_.waiter().idle(done, earlier(deadline, gateway_.next_due(begin)));
         }
     }
 
@@ -141,24 +137,14 @@ class Requester::Core {
     }
 
     Status connect() {
-        if (!client_ || client_->is_closed()) {
-            FULMAR_TRY_VOID(drivers::probe_driver(driver_.dir));
-            FULMAR_TRY(client, Client::connect(driver_));
-            waiter_ = Waiter(*client);
-            client_ = std::move(client);
-        }
-        FULMAR_TRY(channel, sequencer_.channel == kLocalChannel
-                                ? drivers::channel_for_members(*client_, sequencer_.members)
-                                : Result<std::string>(sequencer_.channel));
-        gateway_.use(*client_, std::move(channel));
+        FULMAR_TRY(channel, client_.connect_for(sequencer_));
+        gateway_.use(client(), std::move(channel));
         return Done{};
     }
 
     drivers::SystemClock clock_;
-    ClientOptions driver_;
+    drivers::LastingClient client_;
     const SequencerOptions sequencer_;
-    std::unique_ptr<Client> client_;
-    Waiter waiter_;
     sequencer::LastingGateway gateway_;
     std::optional<Error> driver_failure_;
     Instant look_at_{};

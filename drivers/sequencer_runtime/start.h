@@ -7,23 +7,25 @@
 #include <memory>
 #include <string>
 
-#include "fulmar/client.h"
-#include "fulmar/result.h"
-#include "fulmar/sequencer.h"
+#include "drivers/sequencer_runtime/lasting_client.h"
 
 namespace fulmar::drivers {
 
-/// Looks whether a driver runs in this directory, without waiting. An empty one stands for the default.
-[[nodiscard]] Status probe_driver(const std::string& dir);
-/// Whether the driver or the members' names may yet come, after this error.
-[[nodiscard]] inline bool is_worth_waiting(const Error& error) {
-    return error.code == ErrorCode::kResourceTemporarilyUnavailable || error.code == ErrorCode::kUnknownHost;
-}
+class StartAttempts {
+  public:
+    static constexpr Duration kPause = milliseconds(100);
 
-/// Connects to the driver. If `sequencer` has the default channel, this chooses one that reaches the members.
-/// Returns null once `gives_up` returns true.
-/// errors: those that waiting does not fix.
-[[nodiscard]] Result<std::unique_ptr<Client>> await_start(
+    /// Returns whether the client is connected. `sequencer` then has a channel that reaches the members.
+    /// errors: those that waiting does not fix.
+    [[nodiscard]] Result<bool> attempt(LastingClient& client, SequencerOptions& sequencer);
+
+  private:
+    int failures_ = 0;
+    std::string reported_;
+};
+
+/// Repeats the attempts. Returns null once `gives_up` returns true.
+[[nodiscard]] Result<std::shared_ptr<Client>> await_start(
     ClientOptions driver, SequencerOptions& sequencer, const std::function<bool()>& gives_up);
 
 }  // namespace fulmar::drivers

@@ -96,6 +96,16 @@ void Waiter::Core::forget(int descriptor) {
     }
 }
 
+void Waiter::Core::forget_watched() {
+    end_delegated_sleep();
+    withdraw({});
+    for (const port::Readable& each : nap_.descriptors) {
+        shared_->blocker->forget(each.descriptor);
+    }
+    nap_.descriptors.clear();
+    watched_.clear();
+}
+
 void Waiter::Core::idle(int work, Instant deadline) {
     if (prepare(work, deadline)) {
         end_sleep(shared_->blocker->block(nap_.descriptors, nap_.until - slept_at_));

@@ -39,6 +39,8 @@ class Waiter::Core {
     void watch(std::unique_ptr<wake::Watched> watched);
     void watch(int descriptor);
     void forget(int descriptor);
+    /// Drops the clients and drivers. The descriptor and the wakers stay.
+    void forget_watched();
 
     void idle(int work, Instant deadline);
     [[nodiscard]] bool may_block(int work, Instant deadline);

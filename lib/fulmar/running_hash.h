@@ -38,6 +38,8 @@ class RunningHash {
     [[nodiscard]] constexpr std::uint64_t value() const { return sum_; }
 
   private:
+    friend struct RunningHashSteps;  // The C library offers them one by one.
+
     static constexpr std::uint64_t kSeed = 0x6a09'e667'f3bc'c908;
 
     [[nodiscard]] static constexpr std::uint64_t mix(std::uint64_t hash, std::uint64_t word) {

@@ -29,7 +29,7 @@ struct SequencerFlags {
         });
     }
     /// Waits for the driver, as an observer waits for the cluster. Null: Ctrl-C came first.
-    [[nodiscard]] fulmar::Result<std::unique_ptr<fulmar::Client>> await_driver(const char* name) {
+    [[nodiscard]] fulmar::Result<std::shared_ptr<fulmar::Client>> await_driver(const char* name) {
         driver.name = name;
         return fulmar::drivers::await_start(driver, sequencer, [] { return !fulmar::examples::running; });
     }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/plant.h"
+#include "sequencer/application/abandoned.h"
 #include "sequencer/application/comparison.h"
 #include "sequencer/order/batch.h"
 
@@ -111,6 +112,12 @@ void Replica::deliver_guarded(Sequenced& message) {
 }
 
 void Replica::on_throw() {
+    try {
+        throw;
+    } catch (const Abandoned& why) {
+        return stop(EndReason::kOther, cause_, why.what());
+    } catch (...) {  // NOLINT(bugprone-empty-catch): the rest handles it
+    }
     const std::string what = describe_exception();
     note_throw(what);
     stop(EndReason::kApplicationFailed, cause_, "it " + what);

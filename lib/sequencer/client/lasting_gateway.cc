@@ -5,13 +5,15 @@
 
 #include "base/looks.h"
 #include "sequencer/client/ends.h"
+#include "sequencer/order/everybody.h"
 
 namespace fulmar::sequencer {
 
-LastingGateway::LastingGateway(RequesterOptions options, std::uint64_t seed)
+LastingGateway::LastingGateway(RequesterOptions options, std::uint64_t seed, const Resumption& resumption)
     : options_(std::move(options)),
       random_(seed),
-      name_(options_.name + (options_.shares_name ? "-0" : "")) {}
+      name_(options_.name + (options_.shares_name ? "-0" : "")),
+      resumption_(resumption) {}
 
 void LastingGateway::use(Client& client, std::string channel) {
     client_ = &client;
@@ -19,7 +21,7 @@ void LastingGateway::use(Client& client, std::string channel) {
 }
 
 Status LastingGateway::request(
-    std::span<const std::byte> bytes, Instant deadline, Requester::Callback callback) {
+    std::span<const std::byte> bytes, Instant deadline, Requester::Callback callback, Awaits awaits) {
     if (error_) {
         return Unexpected{*error_};
     }
@@ -28,7 +30,11 @@ Status LastingGateway::request(
                                              " bytes, and the log takes " + std::to_string(max_length_) +
                                              ": send it in parts");
     }
-    return requests_.add(bytes, deadline, std::move(callback));
+    if (awaits == Awaits::kAnswer && options_.application == kEveryApplication) {
+        return fail(ErrorCode::kNotSupported,
+            "a gateway that writes to everybody cannot tell which reply is the answer: name one application");
+    }
+    return requests_.add(bytes, deadline, std::move(callback), awaits);
 }
 
 int LastingGateway::poll(Instant now) {
@@ -83,11 +89,14 @@ void LastingGateway::open() {
         .needs_free_name = options_.shares_name && !epoch_,
         .after = epoch_,
         .open_id = unanswered_id_};
+    const Resumption place =
+        has_opened() ? Resumption{bookmark_ ? std::max(bookmark_->index, forgotten_) + 1 : 0, bookmark_}
+                     : resumption_;
     gateway_ = std::make_unique<Gateway::Core>(*client_,
         GatewayOptions{.sequencer = options_.sequencer,
             .name = name_,
-            .from = bookmark_ ? std::max(bookmark_->index, forgotten_) + 1 : 0,
-            .bookmark = bookmark_,
+            .from = place.from,
+            .bookmark = place.bookmark,
             .waits_for_cluster = true,
             .application = options_.application},
         terms, [this](const SourceWriter::Opening& opening) { return on_epoch(opening); });
@@ -112,13 +121,18 @@ int LastingGateway::serve(Instant now) {
         if (!gateway_->begin(now)) {
             return 0;
         }
-        if (const auto& survived = gateway_->survived(); survived && survived->is_history_changed) {
+        const auto& survived = gateway_->survived();
+        if (!has_opened()) {
+            beginning_ = {epoch_->index, epoch_->epoch > 1 ? epoch_->previous_index : 0, survived};
+        } else if (survived && survived->is_history_changed) {
             gateway_->end(cut_off(name_));
             return 0;
         }
         is_open_ = true;
         bookmark_ = gateway_->bookmark();
-        max_length_ = gateway_->writer().max_length();
+        if (std::exchange(max_length_, gateway_->writer().max_length()) == 0) {
+            return 1;  // Its owner learns of the opening, and of its place, before any message.
+        }
     }
     // After a pause, this finds first that the session is over. Unsent requests then stay certain.
     const int work = gateway_->poll(now, handler_);
@@ -139,7 +153,7 @@ void LastingGateway::send_waiting() {
 }
 
 void LastingGateway::on_message(const Sequenced& message) {
-    if (message.from == epoch_->id) {
+    if (message.from == epoch_->id && message.index > beginning_.index) {
         return requests_.on_own(message);
     }
     const bool is_reply =

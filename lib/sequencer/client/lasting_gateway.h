@@ -16,8 +16,21 @@ namespace fulmar::sequencer {
 
 class LastingGateway {
   public:
+    using Awaits = OpenRequests::Awaits;
+    /// As in GatewayOptions, for the first opening. on_message then also gets the name's earlier messages.
+    struct Resumption {
+        std::uint64_t from;
+        std::optional<Bookmark> bookmark;
+    };
+    /// What the first opening has found.
+    struct Beginning {
+        std::uint64_t index = 0;     ///< of the opening
+        std::uint64_t previous = 0;  ///< The order has no earlier gateway's message after this index.
+        std::optional<Gateway::Survived> survived{};
+    };
+
     /// The seed chooses among shared names.
-    LastingGateway(RequesterOptions options, std::uint64_t seed);
+    LastingGateway(RequesterOptions options, std::uint64_t seed, const Resumption& resumption = {});
 
     /// False at first, and after the driver has ended. The former client may then be destroyed.
     [[nodiscard]] bool has_client() const { return client_ != nullptr; }
@@ -25,8 +38,8 @@ class LastingGateway {
     void use(Client& client, std::string channel);
 
     /// Call it only after has_opened().  errors: as Requester::request().
-    [[nodiscard]] Status request(
-        std::span<const std::byte> bytes, Instant deadline, Requester::Callback callback);
+    [[nodiscard]] Status request(std::span<const std::byte> bytes, Instant deadline,
+        Requester::Callback callback, Awaits awaits = Awaits::kAnswer);
     /// It throws what a callback has thrown.
     int poll(Instant now);
     [[nodiscard]] Instant next_due(Instant now) const;
@@ -35,6 +48,15 @@ class LastingGateway {
     /// Says in one line why it has not opened yet.
     [[nodiscard]] std::string why_closed() const;
     [[nodiscard]] std::size_t open_requests() const { return requests_.size(); }
+    [[nodiscard]] std::size_t max_length() const { return max_length_; }
+    [[nodiscard]] SourceId id() const { return epoch_ ? epoch_->id : kEverybody; }
+    [[nodiscard]] const Beginning& beginning() const { return beginning_; }
+    /// The place after the last message that it has read. In a callback, that includes present().
+    [[nodiscard]] Bookmark bookmark() const {
+        return is_open_ ? gateway_->bookmark() : bookmark_.value_or(Bookmark{});
+    }
+    /// In a callback: the message that it is reading, or null. A timeout may come with a later message.
+    [[nodiscard]] const Sequenced* present() const { return present_; }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
     [[nodiscard]] EndReason end_reason() const { return end_reason_; }
 
@@ -66,7 +88,14 @@ class LastingGateway {
     std::uint64_t names_tried_ = 0;
     Client* client_ = nullptr;
     std::unique_ptr<Gateway::Core> gateway_;
-    const Gateway::Handler handler_ = [this](const Sequenced& message) { on_message(message); };
+    const Gateway::Handler handler_ = [this](const Sequenced& message) {
+        present_ = &message;
+        on_message(message);
+        present_ = nullptr;
+    };
+    const Sequenced* present_ = nullptr;
+    const Resumption resumption_;
+    Beginning beginning_;
     bool is_open_ = false;                        // gateway_ has begun
     std::optional<SourceWriter::Opening> epoch_;  // the latest of this requester
     std::uint64_t unanswered_id_ = 0;             // of an opening that the log may have

@@ -5,7 +5,8 @@
 
 namespace fulmar::sequencer {
 
-Status OpenRequests::add(std::span<const std::byte> bytes, Instant deadline, Requester::Callback callback) {
+Status OpenRequests::add(
+    std::span<const std::byte> bytes, Instant deadline, Requester::Callback callback, Awaits awaits) {
     const std::uint64_t held = bytes_.next() - first_;
     if (held >= Gateway::kOpenMessagesMax || bytes_.bytes() >= Gateway::kOpenBytesMax) {
         return fail(ErrorCode::kResourceTemporarilyUnavailable,
@@ -15,7 +16,7 @@ Status OpenRequests::add(std::span<const std::byte> bytes, Instant deadline, Req
         grow();
     }
     at(bytes_.add(bytes, kEverybody, 0)) = {
-        .callback = std::move(callback), .deadline = deadline, .is_open = true};
+        .callback = std::move(callback), .deadline = deadline, .awaits = awaits, .is_open = true};
     expiry_due_ = ++open_ == 1 ? deadline : earlier(expiry_due_, deadline);
     return Done{};
 }
@@ -52,6 +53,8 @@ void OpenRequests::on_own(const Sequenced& message) {
     seen.index = message.is_refused ? 0 : message.index;
     if (message.is_refused) {
         end(number, Answer::Outcome::kRefused, message.bytes);
+    } else if (seen.awaits == Awaits::kOrder) {
+        end(number, Answer::Outcome::kAnswered, message.bytes);
     }
     drop_ended();
 }

@@ -24,9 +24,12 @@ namespace fulmar::sequencer {
 
 class OpenRequests {
   public:
+    /// What ends a request in the usual way. Both count as Answer::Outcome::kAnswered.
+    enum class Awaits : std::uint8_t { kAnswer, kOrder };
+
     /// errors: a limit on messages in flight is reached.
-    [[nodiscard]] Status add(
-        std::span<const std::byte> bytes, Instant deadline, Requester::Callback callback);
+    [[nodiscard]] Status add(std::span<const std::byte> bytes, Instant deadline, Requester::Callback callback,
+        Awaits awaits = Awaits::kAnswer);
     /// The number that have not ended.
     [[nodiscard]] std::size_t size() const { return open_; }
 
@@ -78,6 +81,7 @@ class OpenRequests {
         std::uint64_t sequence = 0;
         std::uint64_t index = 0;
         Place place = Place::kUnsent;
+        Awaits awaits = Awaits::kAnswer;
         bool is_open = false;
     };
 

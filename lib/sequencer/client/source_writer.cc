@@ -8,6 +8,7 @@
 #include "fulmar/sbe/dispatch.h"
 #include "sequencer/client/ends.h"
 #include "sequencer/order/eager_schema.h"
+#include "sequencer/order/everybody.h"
 #include "sequencer/order/group_copies.h"
 
 namespace fulmar::sequencer {
@@ -265,7 +266,7 @@ void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
             "the order no longer has the opening of '" + options_.name +
                 "': the cluster was recovered, restored or replaced; start this process again"});
     }
-    if (recipient_ == kEverybody && needs_recipient()) {
+    if (recipient_ == kEverybody && needs_recipient() && options_.application != kEveryApplication) {
         return end({EndReason::kRefused,
             "'" + options_.name +
                 "' cannot write to one application alone, because the leader is of an older version: upgrade the members" +

@@ -1,6 +1,7 @@
 // How a sequencer's leader keeps applications apart: their own gateways, their list, and their loops.
 #include "base/printable.h"
 #include "sequencer/leader/leader.h"
+#include "sequencer/order/everybody.h"
 #include "sequencer/order/refusal.h"
 
 namespace fulmar::sequencer {
@@ -75,7 +76,8 @@ Status Leader::admit_application(const sbe::Decoder<Opened>& opening, std::span<
     if (!wish || wish->get<"afterEpoch">() != 0) {
         return Done{};
     }
-    FULMAR_TRY(application, find_recipient(wish->data<"application">()));
+    const std::string_view name = wish->data<"application">();
+    FULMAR_TRY(application, name == kEveryApplication ? Result<SourceId>(kEverybody) : find_recipient(name));
     const bool may_reopen = history_ != nullptr && history_->level >= cluster::Level::kRepair;
     const cluster::SessionId session = opening.get<"clusterSessionId">();
     sessions_.post<Recipient>(session, [&](auto& message) {

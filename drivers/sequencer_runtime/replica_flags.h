@@ -1,0 +1,72 @@
+/// The command line of a program that runs one application.
+/// threads: one.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "config/settings.h"
+#include "drivers/flags/flags.h"
+#include "drivers/sequencer_runtime/connection_flags.h"
+#include "drivers/sequencer_runtime/rehearsal_flags.h"
+#include "fulmar/sequencer.h"
+#include "sequencer/client/snapshot_checker.h"
+
+namespace fulmar::drivers {
+
+/// Whether a replica checks its snapshots if no flag says so.
+enum class SnapshotChecks : std::uint8_t {
+    kOff,
+    kOn,
+    kImpossible,  ///< The hash is computed from the snapshot, so a check would prove nothing.
+};
+
+class ReplicaFlags {
+  public:
+    /// `build` is the default of `--build`.
+    ReplicaFlags(std::string_view group, SnapshotChecks checks, std::string build);
+
+    /// Returns the exit status if the program must end, after it has printed the help or the mistake.
+    [[nodiscard]] std::optional<int> parse(std::span<const std::string> arguments);
+
+    // ---- after parse()
+
+    /// It is not for a replay.  errors: the login or the schema cannot be read.
+    [[nodiscard]] Result<FollowerOptions> apply(ClientOptions& driver) const;
+    /// It is null if snapshots are not checked.
+    [[nodiscard]] std::unique_ptr<sequencer::SnapshotChecker> checker() const;
+    [[nodiscard]] const RehearsalFlags& rehearsal() const { return *rehearsal_; }
+    [[nodiscard]] config::IdleStrategy idle() const;
+    [[nodiscard]] bool is_json() const { return is_json_; }
+    /// The exit status after a halt, or nothing if the process must outlive it.
+    [[nodiscard]] std::optional<int> halt_status() const;
+
+  private:
+    static constexpr int kNotGiven = -1;
+
+    void add_snapshot_flags();
+    void add_role_flags();
+
+    const SnapshotChecks checks_;
+    Flags command_;
+    ConnectionFlags connection_;
+    std::optional<RehearsalFlags> rehearsal_;
+    FollowerOptions options_;
+    std::int64_t timeout_s_ = 0;
+    std::int64_t interval_s_ = 60;
+    std::int64_t check_timeout_s_ = 30;
+    std::string start_ = "oldest";
+    std::string idle_ = "wake";
+    int halt_status_ = kNotGiven;
+    bool wants_checks_ = false;
+    bool wants_no_checks_ = false;
+    bool is_standby_ = false;
+    bool runs_beside_ = false;
+    bool is_json_ = false;
+};
+
+}  // namespace fulmar::drivers

@@ -1,0 +1,179 @@
+#include "drivers/sequencer_runtime/replica_program.h"
+
+#include <stdexcept>
+#include <utility>
+
+#include "drivers/output/escapes.h"
+#include "drivers/output/output.h"
+#include "drivers/sequencer_runtime/process_checker.h"
+
+namespace fulmar::drivers {
+namespace {
+
+int print_failure(const Error& error) {
+    print_error_line(error.message);
+    return 1;
+}
+
+/// Stands for an application whose constructor has thrown, so that its replica tells the leader.
+class Unconstructed final : public Application {
+  public:
+    /// It ends after so long even if its version is not active, so that a supervisor tries again.
+    static constexpr Duration kLife = seconds(3);
+
+    explicit Unconstructed(std::string why) : why_(std::move(why)) {}
+
+    [[nodiscard]] std::optional<std::uint32_t> oldest_version() const override { refuse(); }
+    void on_message(const Sequenced&, Turn&) override { refuse(); }
+    bool take_snapshot(SnapshotWriter&, std::size_t) override { refuse(); }
+    Status load_snapshot(std::span<const std::byte>, std::uint32_t) override { refuse(); }
+    [[nodiscard]] std::uint64_t state_hash() const override { refuse(); }
+
+  private:
+    [[noreturn]] void refuse() const { throw std::runtime_error(why_); }
+
+    const std::string why_;
+};
+
+}  // namespace
+
+ReplicaProgram::ReplicaProgram(Options options) : options_(std::move(options)) {}
+
+std::optional<int> ReplicaProgram::begin(Application& application, SnapshotChecks checks) {
+    application_ = &application;
+    if (is_snapshot_check()) {
+        serve_check(options_.group, options_.version, application);
+    }
+    if (options_.arguments.size() == 2 && options_.arguments[1] == "--identify") {
+        std::string line = R"({"application":)";
+        append_json_string(options_.group, line);
+        print_line(line + R"(,"version":)" + std::to_string(options_.version) + "}");
+        return 0;
+    }
+    flags_.emplace(options_.group, checks, options_.build);
+    if (const auto status = flags_->parse(options_.arguments)) {
+        return status;
+    }
+    if (flags_->rehearsal().is_replay()) {
+        return flags_->rehearsal().run_replay(options_.group, options_.version, application,
+            flags_->checker().get(), [this] { return is_stopped(); });
+    }
+    ClientOptions& driver = client_.options();
+    auto options = flags_->apply(driver);
+    if (!options) {
+        return print_failure(options.error());
+    }
+    follower_options_ = *std::move(options);
+    driver.name = options_.group;
+    driver.on_error = [](const Error& error) { (void)print_failure(error); };
+    follower_options_.sequencer.on_error = driver.on_error;
+    follower_options_.on_progress = print_error_line;
+    start_output();
+    if (const Status chosen = options_.choose_driver ? options_.choose_driver(driver.dir) : Done{}; !chosen) {
+        return print_failure(chosen.error());
+    }
+    if (!follower_options_.waits_for_cluster) {
+        end_at_ = client_.waiter().now() + follower_options_.sequencer.connect_timeout;
+    }
+    return std::nullopt;
+}
+
+std::optional<int> ReplicaProgram::begin_unconstructed(const std::string& why) {
+    print_error_line("the constructor of '" + options_.group + "' threw: " + why);
+    stand_in_ = std::make_unique<Unconstructed>(why);
+    return begin(*stand_in_, SnapshotChecks::kOn);
+}
+
+std::optional<int> ReplicaProgram::poll() {
+    work_ = 0;
+    if (is_stopped()) [[unlikely]] {
+        if (follower_) {
+            lines_->finish();
+            follower_->close();
+        }
+        return leave(0);
+    }
+    const Instant now = client_.waiter().now();
+    if (!follower_) [[unlikely]] {
+        return now >= attempt_at_ ? start(now) : std::nullopt;
+    }
+    if (now >= end_at_) [[unlikely]] {
+        return leave(1);
+    }
+    work_ = follower_->poll(now);
+    if (follower_->error()) [[unlikely]] {
+        return on_failure();
+    }
+    lines_->update(now);
+    polled_at_ = now;
+    return std::nullopt;
+}
+
+void ReplicaProgram::wait(Instant deadline) {
+    if (follower_) [[likely]] {
+        idle_->idle(work_, client_.waiter(),
+            work_ > 0 ? polled_at_ : earlier(deadline, follower_->next_due(polled_at_)));
+    } else if (!is_stopped()) {
+        client_.waiter().idle(0, earlier(deadline, attempt_at_));
+    }
+}
+
+void ReplicaProgram::stop() {
+    is_stopped_.store(true, std::memory_order_relaxed);  // relaxed: a flag alone
+    waker_.wake();
+}
+
+std::optional<int> ReplicaProgram::start(Instant now) {
+    if (now >= end_at_) {
+        return leave(print_failure(
+            {ErrorCode::kGeneric, "no media driver, or no route to the members, within --connect-timeout"}));
+    }
+    attempt_at_ = now + StartAttempts::kPause;
+    const Result<bool> is_connected = attempts_.attempt(client_, follower_options_.sequencer);
+    if (!is_connected || !*is_connected) {
+        return is_connected ? std::nullopt : leave(print_failure(is_connected.error()));
+    }
+    EndReason refusal = EndReason::kNone;
+    auto follower = join_checked(*client_.get(), std::move(follower_options_), refusal, flags_->checker());
+    if (!follower) {
+        return leave(print_failure(follower.error()));
+    }
+    follower_ = *std::move(follower);
+    follower_->add(options_.group, options_.version, *application_);
+    lines_.emplace(*follower_, options_.group, flags_->is_json(), flags_->rehearsal().decoding());
+    idle_.emplace(flags_->idle(), microseconds(100));
+    end_at_ = stand_in_ ? client_.waiter().now() + Unconstructed::kLife : Instant::never();
+    work_ = 1;
+    return std::nullopt;
+}
+
+std::optional<int> ReplicaProgram::on_failure() {
+    lines_->finish();
+    const EndReason reason = follower_->end_reason();
+    if (reason != EndReason::kDriverGone) {  // the client's on_error has printed that one
+        (void)print_failure(*follower_->error());
+    }
+    if (reason == EndReason::kOtherHistory || reason == EndReason::kMustRestart) {
+        return leave(kRestartStatus);
+    }
+    if (reason != EndReason::kHalted && reason != EndReason::kRetired) {
+        return leave(1);
+    }
+    // A start ends a halt, and many supervisors restart a process after any exit status. So a halted one may
+    // stay. It leaves its driver, whose end must not end it either.
+    const std::optional<int> status = leave(flags_->halt_status());
+    if (!status) {
+        print_error_line("this process does nothing until it is stopped or restarted");
+    }
+    return status;
+}
+
+std::optional<int> ReplicaProgram::leave(std::optional<int> status) {
+    lines_.reset();
+    follower_.reset();
+    client_.disconnect();
+    attempt_at_ = Instant::never();
+    return status;
+}
+
+}  // namespace fulmar::drivers
