@@ -17,6 +17,9 @@ if with_drivers
     endif
     subdir('driver_runtime')
 endif
+if with_drivers and cli11_dep.found()
+    subdir('bindings')
+endif
 if with_apps
     subdir('packet_loop')
     subdir('storage_memory')

@@ -26,6 +26,7 @@ subdir('system')
 foreach topic : ['cluster', 'endings', 'history', 'operators', 'own_bugs', 'monitoring', 'readers', 'settings', 'writers', 'first_steps']
     subdir('system' / topic)
 endforeach
+subdir('bindings')
 subdir('release')
 subdir('install')
 subdir('lint')

@@ -49,7 +49,7 @@ typedef struct fulmar_error {
 
 /* The calling thread's last error. It is never NULL, and is valid until that thread's next error. */
 const fulmar_error* fulmar_last_error(void);
-/* The library's release, such as "0.3.0". */
+/* The library's release, such as "0.2.0". */
 const char* fulmar_version(void);
 
 /* ---- messages */
@@ -97,7 +97,7 @@ typedef struct fulmar_batch {
 } fulmar_batch;
 
 /* A timeout that never ends. Other negative timeouts are invalid. */
-#define FULMAR_FOREVER ((int64_t)-1)
+#define FULMAR_FOREVER INT64_C(-1)
 
 /* ---- a client: the connection to a media driver, and the waiting of one loop */
 
@@ -139,13 +139,14 @@ typedef struct fulmar_gateway_state {
     size_t size;
     size_t max_length;      /* of a message, in bytes */
     uint64_t open_messages; /* taken, and not yet ended */
-    /* The index of the last message in the order from earlier gateways of this name, or 0. What they have
-     * sent after it is not in the order, and never will be. */
+    uint64_t index;         /* Poll has returned all up to this index. */
+    /* The order has no message of an earlier gateway of this name after this index, and never gets one. So a
+     * replay has shown them all when `index` has reached it. It is 0 for a new name. */
     uint64_t previous;
     /* With a bookmark: the last index of that run that the cluster still has. It is the bookmark's, unless
      * is_history_changed says that the cluster was recovered or restored since. */
     uint64_t survived;
-    fulmar_bookmark bookmark; /* the place after all that poll has returned */
+    fulmar_bookmark bookmark; /* the place after `index` */
     uint16_t id;
     uint8_t is_history_changed;
 } fulmar_gateway_state;
@@ -159,7 +160,8 @@ typedef struct fulmar_gateway_state {
  *   receives     true: poll also returns each FULMAR_MESSAGE to this gateway or to everybody
  *   bookmark     the text of an earlier run's bookmark; it receives all that follows that place
  *   from         it receives from this index on */
-fulmar_status fulmar_gateway_open(fulmar_client* client, const char* const* options, fulmar_gateway** gateway);
+fulmar_status fulmar_gateway_open(
+    fulmar_client* client, const char* const* options, fulmar_gateway** gateway);
 /* It does not wait. Messages that have not ended may still enter the order. */
 void fulmar_gateway_close(fulmar_gateway* gateway);
 /* Takes a request, which the next poll sends. It ends with the application's first reply. `number`, which
@@ -275,7 +277,8 @@ int fulmar_follow(const fulmar_factory* factory, int argc, const char* const* ar
 
 /* The same in steps, for a program that keeps its signals and its loop. argv[0] is the program's name.
  *
- *     while (fulmar_replica_poll(replica, &status) == FULMAR_OK) fulmar_replica_wait(replica, FULMAR_FOREVER);
+ *     while (fulmar_replica_poll(replica, &status) == FULMAR_OK) fulmar_replica_wait(replica,
+ * FULMAR_FOREVER);
  */
 fulmar_status fulmar_replica_open(
     const fulmar_factory* factory, int argc, const char* const* argv, fulmar_replica** replica);
@@ -338,7 +341,8 @@ typedef struct fulmar_cluster fulmar_cluster;
 /* Waits until the client's members have accepted the session.
  *
  *   term-length  of its streams, such as 8m; a message is at most an eighth of it; default: 1m */
-fulmar_status fulmar_cluster_open(fulmar_client* client, const char* const* options, fulmar_cluster** cluster);
+fulmar_status fulmar_cluster_open(
+    fulmar_client* client, const char* const* options, fulmar_cluster** cluster);
 void fulmar_cluster_close(fulmar_cluster* cluster);
 /* Takes a command, which the service applies once. It stays open until its reply or the session's end. */
 fulmar_status fulmar_cluster_send(fulmar_cluster* cluster, const void* data, size_t length, uint64_t* number);

@@ -1,0 +1,85 @@
+/// An Application that calls a C program's table.
+/// threads: one.  errors: a failed callback becomes an exception.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "fulmar/application.h"
+#include "fulmar/c.h"
+
+namespace fulmar::c {
+
+/// A checked copy of a caller's factory.
+struct Factory {
+    /// errors: it raises.
+    explicit Factory(const fulmar_factory* given);
+
+    fulmar_factory table;
+    std::string name;
+    std::string build;
+};
+
+/// What the owner of some applications learns of their calls.
+struct Observer {
+    /// Receives the lines of a failure after the first.
+    std::function<void(std::string_view lines)> on_trace;
+    /// If it is set, it receives each state hash and each record of a snapshot.
+    std::function<void(std::span<const std::byte>)> on_state{};
+    /// FULMAR_NO_MEMORY or FULMAR_INTERRUPTED, once a callback has returned that.
+    fulmar_status abandoned = FULMAR_OK;
+};
+
+class TableApplication final : public Application {
+  public:
+    /// The observer outlives it.  errors: it throws a std::exception.
+    TableApplication(const Factory& factory, Observer& observer);
+    ~TableApplication() override;
+    TableApplication(const TableApplication&) = delete;
+    TableApplication& operator=(const TableApplication&) = delete;
+
+    [[nodiscard]] bool has_own_hash() const { return table_.state_hash != nullptr; }
+
+    void on_message(const Sequenced& message, Turn& turn) override;
+    void on_timer(std::uint64_t timer, Turn& turn) override;
+    void on_source(const SequencerSource& source, SourceEvent event, Turn& turn) override;
+    void on_skipped(const Sequenced& message, Turn& turn) override;
+    void on_live(std::uint64_t index) override;
+    void on_version(std::uint32_t version) override;
+    bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) override;
+    Result<bool> take_older_snapshot(
+        std::uint32_t version, SnapshotWriter& writer, std::size_t bytes_wanted) override;
+    Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) override;
+    [[nodiscard]] std::uint64_t state_hash() const override;
+    [[nodiscard]] std::optional<std::uint64_t> running_hash() const override;
+    [[nodiscard]] std::optional<std::uint32_t> oldest_version() const override;
+    [[nodiscard]] std::optional<std::uint64_t> hash_interval() const override;
+
+  private:
+    /// Calls the callback, unless it is null, with the arguments and a handle of the turn.
+    template <class Callback, class... Arguments>
+    void in_turn(Callback callback, Turn& turn, Arguments... arguments);
+    /// Calls write(writer's handle, is_complete).
+    template <class Write>
+    [[nodiscard]] Result<bool> with_writer(SnapshotWriter& writer, Write&& write) const;
+    [[nodiscard]] bool write_state(SnapshotWriter& writer, std::size_t bytes_wanted) const;
+    [[nodiscard]] std::uint64_t hash_of_records() const;
+
+    void check(fulmar_status status) const {
+        if (status != FULMAR_OK) [[unlikely]] {
+            throw_failure(status);
+        }
+    }
+    [[noreturn, gnu::cold]] void throw_failure(fulmar_status status) const;
+    /// Returns the failure's first line.  errors: it throws if the process cannot go on.
+    [[nodiscard]] std::string explain(fulmar_status status) const;
+
+    Observer& observer_;
+    void* self_ = nullptr;
+    fulmar_application table_{};
+    mutable std::uintptr_t last_handle_;  // Each call gets a new one, so a kept one is recognised.
+};
+
+}  // namespace fulmar::c

@@ -1,0 +1,39 @@
+/// The media driver that a process starts for itself when it has no other (lib/decisions/0115).
+/// threads: any.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "fulmar/driver.h"
+
+namespace fulmar::c {
+
+class OwnDriver {
+  public:
+    /// Returns null if `dir` or the environment names a driver, or if one runs in the default directory.
+    /// Otherwise it starts this process's driver unless that runs, and sets `dir`.
+    [[nodiscard]] static Result<std::shared_ptr<OwnDriver>> unless_found(std::string& dir);
+
+    explicit OwnDriver(std::unique_ptr<MediaDriver> driver) : driver_(std::move(driver)) {}
+    ~OwnDriver() { end(); }
+    OwnDriver(const OwnDriver&) = delete;
+    OwnDriver& operator=(const OwnDriver&) = delete;
+
+    /// The driver must deliver what this closed publication has taken, before it ends.
+    void owe(std::int64_t publication);
+    /// The process's exit calls it too, since the directory would stay otherwise.
+    void end();
+
+  private:
+    void deliver();
+
+    const std::unique_ptr<MediaDriver> driver_;
+    std::mutex mutex_;
+    std::vector<std::int64_t> owed_;
+};
+
+}  // namespace fulmar::c
