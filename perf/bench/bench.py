@@ -26,7 +26,7 @@ import wires  # noqa: E402
 from hosts import Failed, Host, through_ssh  # noqa: E402
 from page import PERCENTILES, duration, page, rate, remarks  # noqa: E402
 from programs import Figures, Programs  # noqa: E402
-from published import publish  # noqa: E402
+from published import markdown, publish  # noqa: E402
 from rows import Ratio, Row  # noqa: E402
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
@@ -102,6 +102,7 @@ def parse() -> argparse.Namespace:
     arguments.add_argument('--list', action='store_true', help='name the rows, and measure nothing')
     arguments.add_argument('--out', type=pathlib.Path, default=pathlib.Path('bench'), metavar='DIR', help='default: bench')
     arguments.add_argument('--publish', action='store_true', help='also rewrite the measured rows in perf/README.md')
+    arguments.add_argument('--markdown', action='store_true', help='also print the measured rows as a table')
     arguments.add_argument('--json', action='store_true', help='print only the result, as JSON')
     two = arguments.add_argument_group('two machines')
     two.add_argument('--hosts', type=pair, metavar='A,B', help='as ssh takes them; A sends, and B answers')
@@ -117,6 +118,7 @@ def parse() -> argparse.Namespace:
             (options.runs is not None and options.runs < 1, '--runs: at least 1'),
             (not 0 < options.seconds <= 600, '--seconds: more than 0, and at most 600'),
             (options.publish and options.quick, '--publish needs whole runs; leave out --quick, and choose rows with --only'),
+            (options.markdown and options.json, '--json prints only JSON; leave out --markdown'),
             (not options.hosts and (options.port or options.addresses), '--port and --addresses need --hosts A,B'),
             (len(options.port) > 2, "--port: give one for both machines, or A's and then B's"),
             (len(options.port) == 1 and wires.address_of(options.port[0]),
@@ -130,7 +132,7 @@ def rows_of_one_machine(programs: Programs) -> list[Row]:
     loopback = wires.sockets((programs.here, programs.here), ('127.0.0.1', '127.0.0.1'))
     return [*catalogue.relay_rows(programs, loopback), *catalogue.ipc_rows(programs), *catalogue.archive_rows(programs),
             *catalogue.cluster_rows(programs), *catalogue.sequencer_rows(programs), *catalogue.separate_process_rows(programs),
-            *catalogue.full_book_rows(programs)]
+            *catalogue.language_rows(programs), *catalogue.full_book_rows(programs)]
 
 
 def rows_here(options: argparse.Namespace) -> tuple[Programs, list[Row]]:
@@ -208,6 +210,8 @@ def main() -> int:
     if options.publish and not result['pass']:
         print('scripts/bench: the rows that failed are unchanged in perf/README.md; fix them, and repeat them with --only',
               file=sys.stderr)
+    if options.markdown:
+        print(f'\n{markdown(result["rows"])}')
     print(json.dumps(result) if options.json else f'{options.out}/index.html has the curves, {options.out}/results.json each run')
     return 0 if result['pass'] else 1
 

@@ -81,6 +81,10 @@ def _lines(row: dict[str, Any], runs: str) -> list[Line]:
     return lines
 
 
+def markdown(rows: list[dict[str, Any]]) -> str:
+    return _format({f'{row["subject"]}: {row["name"]}': _lines(row, str(row['runs'])) for row in rows})
+
+
 def _rewrite(text: str, subject: str, change: Callable[[str], str]) -> str:
     return BLOCK.sub(lambda block: f'{block[1]}\n{change(block["text"])}\n{block[4]}' if block['subject'] == subject
                      else block[0], text)

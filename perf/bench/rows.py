@@ -4,8 +4,10 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 import functools
+import json
 from collections.abc import Callable, Mapping, Sequence
 
+from hosts import Failed
 from programs import Figures, Programs
 from wires import Wire, with_fault
 
@@ -268,6 +270,29 @@ def separate_process_rows(programs: Programs) -> list[Row]:
                    dict(zip((FULMAR, 'a bare chain of relays'), _of_one_run(run))), is_quick=rate == 200,
                    picture='separate-processes' if (durability, rate) == ('memory', 200) else None)
     return [row(durability, rate) for durability in ('memory', 'quorum') for rate in (200, 4000)]
+
+
+def language_rows(programs: Programs) -> list[Row]:
+    """Each side has the other party in C++. A language whose binding is not built is left out."""
+    built = []
+    with contextlib.suppress(Failed):
+        built = json.loads(programs.here.ask('cat', programs.here.program('perf/languages/programs.json')))
+    missing = [language for language in ('C', 'Java', 'Python') if language.lower() not in built]
+
+    def side(*arguments: str) -> Side:
+        def run() -> Figures:
+            found = _lab(programs, 'languages.py', *arguments, '--seconds', f'{2 * programs.seconds:g}')
+            return {**found, 'rate_msgs_per_s': found['rate'], 'rate_target': 'max'}
+        return run
+
+    def row(name: str, party: str, words: dict[str, str]) -> Row:
+        words = {title: word for title, word in words.items() if title.split()[0] not in missing}
+        return Row('languages', name, f'scripts/lab languages --{party} {"|".join(words.values())}', True,
+                   {title: side(f'--{party}', word) for title, word in words.items()}, is_quick=False, runs=3,
+                   ratios=[Ratio(f'{title} to C++', title, 'C++', 'rate') for title in ('C', 'Java') if title in words])
+    return [row('a gateway', 'gateway', {'C++': 'cpp', "C++'s plain Gateway": 'plain', 'C': 'c', 'Java': 'java',
+                                         'Python': 'python', 'Python with asyncio': 'asyncio'}),
+            row('an application', 'application', {'C++': 'cpp', 'C': 'c', 'Java': 'java', 'Python': 'python'})]
 
 
 def full_book_rows(programs: Programs) -> list[Row]:

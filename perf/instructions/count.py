@@ -45,6 +45,10 @@ RECORDED_BYTES = 288
 
 def run_callgrind(options: list[str], out: str, command: list[str]) -> int:
     """Has callgrind write the file `out`, and returns the number that the program prints."""
+    return int(output_under_callgrind(options, out, command))
+
+
+def output_under_callgrind(options: list[str], out: str, command: list[str]) -> str:
     # Meson has the C library fill what it allocates, which would be counted.
     plain = {name: value for name, value in os.environ.items() if name != 'MALLOC_PERTURB_'}
     # callgrind counts the one instruction of a long copy once for each byte, so the library is to use its loop.
@@ -53,7 +57,7 @@ def run_callgrind(options: list[str], out: str, command: list[str]) -> int:
                          capture_output=True, text=True, check=False)
     if run.returncode != 0:
         sys.exit(f'{" ".join(command)} failed under callgrind:\n{run.stderr}')
-    return int(run.stdout)
+    return run.stdout
 
 
 def callgrind(look_at: str, command: list[str]) -> tuple[int, dict[str, int]]:

@@ -1,0 +1,181 @@
+"""A sequencer with the replicas and gateways of tally.cc, in each language.
+
+TALLY_CPP, TALLY_C, TALLY_PYTHON and TALLY_JAVA hold the commands, with tabs between their words. A language whose
+binding is not built has none.
+"""
+import collections
+import contextlib
+import itertools
+import json
+import os
+import resource
+import signal
+import struct
+import subprocess
+
+from harness import FULMAR, await_that, json_lines, run
+from sequencer_rig import SequencerTest
+from cluster import PATIENT  # sequencer_rig has put it on the path
+
+COMMANDS = {language: os.environ[variable].split('\t') for language in ('cpp', 'c', 'python', 'java')
+            if (variable := f'TALLY_{language.upper()}') in os.environ}
+LANGUAGES = list(COMMANDS)
+BINDINGS = [language for language in LANGUAGES if language != 'cpp']
+# Each gateway's name, with its language and its verb.
+GATEWAYS = {language: (language, 'gateway') for language in LANGUAGES}
+if 'python' in LANGUAGES:
+    GATEWAYS['asyncio'] = ('python', 'asyncio')
+DIFFERENCES = ('has computed another', 'has a different')
+
+Line = collections.namedtuple('Line', 'kind index bookmark data')
+Cells = collections.namedtuple('Cells', 'count digest messages timers sources refusals skips switches')
+
+resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+
+
+def cells_of(answer):
+    return Cells(*struct.unpack('<8Q', answer[-64:]))
+
+
+class Gateway:
+    """One name, through all its processes."""
+
+    def __init__(self, test, name):
+        self.test, self.name = test, name
+        self.requests = []
+        self.batches = 0
+        self.kept = []  # the lines of earlier processes
+        self.open()
+
+    def open(self, *bookmark):
+        language, verb = GATEWAYS[self.name]
+        self.batches = 0
+        self.process = self.test.start([*COMMANDS[language], verb, self.name, self.test.cluster.ingress(),
+                                        self.test.clients.dir, *bookmark], stdin=subprocess.PIPE)
+
+    def previous(self):
+        return int(self.process.await_line('open', 60).split()[1])
+
+    def post(self, letters):
+        """Has it request one message for each letter, all at once."""
+        batch = [f'{letter}-{self.name}-{len(self.requests) + number}' for number, letter in enumerate(letters)]
+        self.requests += batch
+        self.batches += 1
+        self.process.send(' '.join(batch) + '\n')
+
+    def await_sent(self):
+        await_that(lambda: self.process.stdout.count('sent\n') == self.batches, f'{self.name} sends', 60, self.process)
+
+    def lines(self):
+        words = (line.split(' ') for line in self.process.stdout.splitlines())
+        new = [Line(each[0], int(each[1]), each[2], bytes.fromhex(each[3])) for each in words if len(each) == 4]
+        return self.kept + new
+
+    def await_answers(self):
+        """Returns the cells of the last answer."""
+        last = f' {self.requests[-1].encode().hex()}'
+        await_that(lambda: last in self.process.stdout, f'the answers to {self.name}', 60, self.process)
+        return cells_of(next(line for line in reversed(self.lines()) if line.data.startswith(self.requests[-1].encode())
+                             and line.kind != 'earlier').data)
+
+    def ask(self, letters):
+        self.post(letters)
+        return self.await_answers()
+
+    def resume_after(self, line):
+        """Kills it, forgets what it has received after that line, and starts it again from the line's bookmark."""
+        self.process.kill()
+        self.kept = [each for each in self.lines() if each.index <= line.index]
+        self.open(line.bookmark)
+
+
+class JudgeTest(SequencerTest):
+    def serve(self, members=1, **sequencer):
+        self.members(members, **PATIENT, **{'log-term-length': '1m', 'segment-length': '1m'},
+                     sequencer={'enabled': True, 'away-max': '600s', **sequencer})
+        self.replicas = {}
+        self.gateways = []
+        self.sound = []  # all replicas that must not differ
+
+    def begin(self, language, *flags, name=None, has_driver=True, **settings):
+        """Starts a replica. `settings` are the variables of tally.cc, in lower case."""
+        place = ['--members', self.cluster.ingress(), *(['--dir', self.clients.dir] if has_driver else [])]
+        replica = self.start([*COMMANDS[language], *place, '--replica', name or language, *flags],
+                             env={key.upper(): str(value) for key, value in settings.items()})
+        if settings.get('fault') == 'crashes':
+            replica.child.signals.add(signal.SIGABRT)
+        if settings.get('fault') not in ('answers', 'drifts'):
+            self.sound.append(replica)
+        return replica
+
+    def live(self, languages, *flags, **settings):
+        """Starts a replica of each language side by side, in place of those that run."""
+        self.stop(languages)
+        started = {language: self.begin(language, *flags, **settings) for language in languages}
+        for replica in started.values():
+            replica.await_line('live at index', 60)
+            replica.await_line('on_live')
+        self.replicas.update(started)
+        return list(started.values())
+
+    def stop(self, languages):
+        ending = [self.replicas.pop(language) for language in list(languages) if language in self.replicas]
+        running = [replica for replica in ending if replica.poll() is None]
+        for replica in running:
+            replica.child.send_signal(signal.SIGTERM)
+        for replica in running:
+            self.assertEqual(replica.wait(), 0, replica.output())
+
+    def open(self, names):
+        self.gateways = [Gateway(self, name) for name in names]
+        for gateway in self.gateways:
+            gateway.previous()
+        return self.gateways
+
+    def post(self, batches=4):
+        for gateway, _ in itertools.product(self.gateways, range(batches)):
+            gateway.post('atsalata')
+
+    def work(self, batches=4):
+        """Has each gateway make requests of all kinds, and checks that the replicas agree on them."""
+        self.post(batches)
+        for gateway in self.gateways:
+            gateway.await_answers()
+        index = self.tally()['index']
+
+        def has_applied():
+            for replica in self.replicas.values():
+                self.assertIsNone(replica.poll(), replica.output())
+            tally = self.tally()
+            applied = {replica['name']: replica['applied'] or 0 for replica in tally['replicas']}
+            return tally if all(applied.get(name, 0) >= index for name in self.replicas) else None
+        tally = await_that(has_applied, f'{list(self.replicas)} at index {index}', 60)
+        said = [replica.output() for replica in self.sound if any(words in replica.stderr for words in DIFFERENCES)]
+        self.assertEqual((said, tally['diverged'], tally['held']), ([], 0, False))
+
+    def pass_an_interval(self):
+        """A batch takes 22 indexes, and the replicas compare their hashes after each 1,024."""
+        self.work(1024 // 22 // len(self.gateways) + 1)
+
+    @contextlib.contextmanager
+    def under_load(self):
+        self.post()
+        yield
+        self.work()
+
+    def tool(self, *words):
+        return run([FULMAR, 'sequencer', *words, '--dir', self.cluster.leader().driver_dir], 120)
+
+    def do(self, *words):
+        done = self.tool(*words)
+        self.assertEqual(done.returncode, 0, done.output())
+        return done.stdout
+
+    def tally(self):
+        return self.source('tally', self.cluster.leader())
+
+    def log(self):
+        return json_lines(self.do('log', '--members', self.cluster.ingress(), '--end', '--json'))
+
+    def await_error(self, process, text):
+        await_that(lambda: text in process.stderr, f'an error with {text!r}', 60, process)
