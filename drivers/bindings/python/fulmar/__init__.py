@@ -1,0 +1,42 @@
+"""Applications and gateways for Fulmar's sequencer, and clients for its clusters and streams.
+
+An Application is a deterministic state machine. follow() runs one replica of it, and bench() tests it in memory.
+A Gateway or an AsyncGateway brings requests in from outside:
+
+    with fulmar.Gateway("teller") as teller:
+        print(teller.call(b"alice 100").data)
+
+Messages are bytes, and Schema encodes typed ones. Timeouts are seconds. Notices go to the logger "fulmar".
+"""
+import importlib
+from typing import TYPE_CHECKING
+
+from ._application import Application, Source, SourceEvent
+from ._blocking import Cluster, Gateway
+from ._errors import DivergedError, EndedError, Error, RefusedError, TimedOutError
+from ._hash import RunningHash
+from ._native import VERSION, Message, Turn, is_snapshot_check
+from ._replica import follow
+from ._session import Pending
+from ._streams import Publication, Subscription
+
+__version__ = VERSION
+__all__ = [
+    'Application', 'AsyncGateway', 'BenchOutcome', 'Cluster', 'DivergedError', 'EndedError', 'Error', 'Gateway', 'Message',
+    'Pending', 'Publication', 'RefusedError', 'RunningHash', 'Source', 'SourceEvent', 'Subscription',
+    'TimedOutError', 'Turn', 'bench', 'follow', 'is_snapshot_check']
+
+if TYPE_CHECKING:
+    from ._async_gateway import AsyncGateway
+    from ._bench import BenchOutcome, bench
+else:
+    # These take long to import, and most programs need none of them.
+    _LAZY = {'AsyncGateway': '._async_gateway', 'BenchOutcome': '._bench', 'bench': '._bench'}
+
+    def __getattr__(name: str) -> object:
+        if name not in _LAZY:
+            raise AttributeError(f'module {__name__!r} has no attribute {name!r}')
+        return getattr(importlib.import_module(_LAZY[name], __name__), name)
+
+    def __dir__() -> list[str]:
+        return [*globals(), *_LAZY]

@@ -1,0 +1,136 @@
+"""A client of the C library with one object on it, and its fate at exit and after fork()."""
+import atexit
+import contextlib
+import math
+import os
+import queue
+import threading
+import time
+from collections.abc import Callable, Iterator
+
+from . import _native
+
+Bytes = bytes | bytearray | memoryview
+Path = str | os.PathLike[str]
+
+#: No sleep is longer, so that a close by another thread is noticed.
+SLEEP_MAX = 0.1
+#: True in a child process of bench(), which imports the user's program.
+is_bench_child = False
+
+_open: set['Connection'] = set()
+
+
+def refuse_in_bench(what: str) -> None:
+    if is_bench_child:
+        raise RuntimeError(f'bench() imports this module again, which would repeat its {what}: '
+                           'put that under `if __name__ == "__main__":`, or move the class to a module of its own')
+
+
+def options(**values: Path | int | None) -> tuple[bytes, ...]:
+    """Returns the library's form of those that are given."""
+    def text(name: str, value: Path | int) -> bytes:
+        if not isinstance(value, (int, str, bytes, os.PathLike)):
+            raise TypeError(f'{name} must be a str, not {type(value).__name__!r}')
+        return os.fsencode(str(value).lower() if isinstance(value, int) else value)
+
+    return tuple(name.replace('_', '-').encode() + b'=' + text(name, value)
+                 for name, value in values.items() if value is not None and value is not False)
+
+
+def duration(seconds: float | None) -> str | None:
+    return None if seconds is None else f'{math.ceil(seconds * 1000)}ms'
+
+
+class Deadline:
+    """The end of a timeout in seconds, where None never ends."""
+
+    def __init__(self, timeout: float | None) -> None:
+        if timeout is not None and not timeout >= 0:
+            raise ValueError(f'a timeout must be 0 or more seconds, or None, not {timeout!r}')
+        self._end = math.inf if timeout is None else time.monotonic() + timeout
+
+    def left(self, at_most: float = 1e9) -> float:
+        return min(max(self._end - time.monotonic(), 0.0), at_most)
+
+
+class Connection:
+    """It stays open until release(), or until the interpreter exits."""
+
+    def __init__(self, what: str, close: Callable[[int], None], client_options: tuple[bytes, ...]) -> None:
+        refuse_in_bench(what)
+        self.what = what
+        self.handle = 0
+        self.is_closed = False
+        self.is_inherited = False
+        self._close = close
+        self.client = _native.client_open(client_options)
+        _open.add(self)
+
+    def _connect(self, open_object: Callable[[int], int]) -> None:
+        """Blocks until the object is open. A release() by another thread ends that."""
+        with self.released_on_error():
+            self.handle = open_object(self.client)
+            self.descriptor = _native.client_descriptor(self.client)
+            if self.is_closed:
+                raise self.closed_error()
+
+    def connect_in_thread(self, open_object: Callable[[int], int], on_done: Callable[[Exception | None], object]) -> None:
+        """Leaves the caller free for signals, or for its event loop."""
+        def run() -> None:
+            try:
+                self._connect(open_object)
+            except Exception as error:
+                on_done(error)
+            else:
+                on_done(None)
+
+        threading.Thread(target=run, name=f'fulmar {self.what}', daemon=True).start()
+
+    def connect_interruptibly(self, open_object: Callable[[int], int]) -> None:
+        done: queue.SimpleQueue[Exception | None] = queue.SimpleQueue()
+        with self.released_on_error():
+            self.connect_in_thread(open_object, done.put)
+            if error := done.get():
+                raise error
+
+    @contextlib.contextmanager
+    def released_on_error(self) -> Iterator[None]:
+        try:
+            yield
+        except BaseException:
+            self.release()
+            raise
+
+    def closed_error(self) -> ValueError:
+        if self.is_inherited:
+            return ValueError(f'this {self.what} belongs to the parent process: open another one after fork()')
+        return ValueError(f'this {self.what} is closed: open another one')
+
+    def release(self) -> None:
+        """Closes at once. Any thread may call it, any number of times."""
+        self.is_closed = True
+        self._close(self.handle)
+        _native.client_close(self.client)
+        _open.discard(self)
+
+    def close_at_exit(self) -> None:
+        self.release()
+
+    def disown(self) -> None:
+        self.is_closed = self.is_inherited = True
+
+
+@atexit.register
+def _close_all() -> None:
+    with contextlib.ExitStack() as closing:  # It goes on after a KeyboardInterrupt.
+        for connection in list(_open):
+            closing.callback(connection.close_at_exit)
+
+
+def _disown_all() -> None:
+    while _open:
+        _open.pop().disown()
+
+
+os.register_at_fork(after_in_child=_disown_all)

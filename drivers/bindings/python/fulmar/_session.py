@@ -1,0 +1,295 @@
+"""Hands what the polls of a gateway or a cluster session return to those who wait for it.
+
+Nothing here takes a lock. Each step on shared data is one operation under the interpreter's lock, so a signal handler, a
+KeyboardInterrupt or a fork() can come between any two.
+"""
+import collections
+import contextlib
+import logging
+import os
+import queue
+import select
+import sys
+import threading
+import weakref
+from collections.abc import Callable
+from typing import Protocol
+
+from . import _native
+from ._connection import SLEEP_MAX, Bytes, Connection, Deadline
+from ._errors import EndedError, RefusedError, TimedOutError
+from ._native import Message
+
+# Values of fulmar_kind.
+_ANSWERED, _SEQUENCED, _REFUSED, _TIMED_OUT, _NOTICE = 1, 2, 3, 4, 6
+
+#: Seconds for which a close waits for the next open message to end.
+PATIENCE = 10.0
+#: The same after Ctrl-C or a cancellation.
+SHORT_PATIENCE = 0.5
+
+log = logging.getLogger('fulmar')
+
+
+class Future(Protocol):
+    """What Pending and asyncio.Future have in common."""
+
+    def cancelled(self) -> bool: ...
+    def set_result(self, message: Message, /) -> None: ...
+    def set_exception(self, error: Exception, /) -> None: ...
+
+
+Submit = Callable[[int, Bytes, float | None, dict[int, Future], Future], bool]
+
+
+class _Failure:
+    """Logs an error that nobody has asked for."""
+
+    def __init__(self, error: Exception) -> None:
+        self.error = error
+        self.is_seen = False
+
+    def __del__(self) -> None:
+        if not self.is_seen:
+            log.warning('a message has failed, and nobody has asked for its result: %s', self.error)
+
+
+class Pending:
+    """A message that is under way. If it fails and nobody calls result(), the failure is logged."""
+
+    __slots__ = ('_session', '_end', '_is_abandoned')
+
+    def __init__(self, session: 'Session') -> None:
+        self._session = session
+        self._end: Message | _Failure | None = None
+        self._is_abandoned = False
+
+    def done(self) -> bool:
+        """True if result() would not wait."""
+        return self._end is not None
+
+    def result(self, timeout: float | None = None) -> Message:
+        """Waits for the answer. After Gateway.send(), the result has the message's own index instead.
+
+        It raises RefusedError or TimedOutError. After the `timeout` of this call, result() may be called again.
+        """
+        if self._end is None and not self._session.wait(self.done, Deadline(timeout)):
+            raise TimedOutError(f'no answer within {timeout} s; the message is not withdrawn, and may still take effect')
+        end = self._end
+        if isinstance(end, Message):
+            return end
+        if end is None:
+            raise self._session.closed_error()
+        end.is_seen = True
+        raise end.error
+
+    def cancelled(self) -> bool:
+        """True if the call() that made it was interrupted."""
+        return self._is_abandoned
+
+    def set_result(self, message: Message, /) -> None:
+        """Only the gateway calls this."""
+        self._end = message
+
+    def set_exception(self, error: Exception, /) -> None:
+        """Only the gateway calls this."""
+        self._end = _Failure(error)
+
+
+class Session(Connection):
+    """One thread at a time calls pump(): the session's own, that of an event loop, or the one that closes it."""
+
+    def __init__(self, what: str, poll: Callable[[int], list[Message]], close: Callable[[int], None],
+                 client_options: tuple[bytes, ...], receives: bool, backlog: int = sys.maxsize) -> None:
+        self._poll = poll
+        self._backlog = backlog
+        self._thread: threading.Thread | None = None
+        self._bell, self._ringer = os.pipe2(os.O_CLOEXEC | os.O_NONBLOCK)
+        # Closing them any earlier could let another thread write to a reused descriptor.
+        for descriptor in self._bell, self._ringer:
+            weakref.finalize(self, os.close, descriptor).atexit = False
+        self.receives = receives
+        self.received: collections.deque[Message] = collections.deque()
+        #: The open messages, by number.
+        self.futures: dict[int, Future] = {}
+        #: Each is called after any change that somebody may wait for.
+        self.sleepers: set[Callable[[None], object]] = set()
+        self.error: Exception | None = None
+        self.is_closing = False
+        #: True from a wake() to the next pump().
+        self.is_due = False
+        #: True while so much is received that the rest has to stay in the cluster.
+        self.is_paused = False
+        super().__init__(what, close, client_options)
+
+    # ---- polling
+
+    def pump(self) -> bool:
+        """Polls once. Returns true if the next poll can wait for the descriptor, or for wake()."""
+        self.is_due = False
+        self.is_paused = len(self.received) >= self._backlog and not self.futures
+        if self.is_paused:
+            return True
+        try:
+            if batch := self._poll(self.handle):
+                self._deliver(batch)
+                self._notify()
+            return _native.client_may_block(self.client)
+        except Exception as error:
+            if not self.is_closed:
+                self.error = error
+                log.warning('the %s has ended: %s', self.what, error)
+                self._fail_open(str(error))
+            return True
+
+    def _deliver(self, batch: list[Message]) -> None:
+        take = self.futures.pop
+        for message in batch:
+            kind = message._kind
+            if kind == _ANSWERED or kind == _SEQUENCED:
+                future = take(message._number, None)
+                if future is not None and not future.cancelled():
+                    future.set_result(message)
+                elif kind == _ANSWERED and self.receives:
+                    self.received.append(message)
+            elif kind == _REFUSED:
+                self._fail(message._number, RefusedError(message.data.decode(errors='replace')))
+            elif kind == _TIMED_OUT:
+                self._fail(message._number, TimedOutError(message.data.decode(errors='replace'), message.cause))
+            elif kind == _NOTICE:
+                log.warning('%s', message.data.decode(errors='replace'))
+            elif self.receives:
+                self.received.append(message)
+
+    def _fail(self, number: int, error: Exception) -> None:
+        future = self.futures.get(number)
+        if future is not None and future.cancelled():
+            log.warning('a message has failed after its call was cancelled: %s', error)
+        elif future is not None:
+            future.set_exception(error)
+        self.futures.pop(number, None)  # Only now may wait() see that nothing is open.
+
+    def _fail_open(self, why: str) -> None:
+        for number in list(self.futures):
+            self._fail(number, TimedOutError(f'{why}; the message is not withdrawn, and may still take effect'))
+        self._notify()
+
+    def _notify(self) -> None:
+        for wake in list(self.sleepers):
+            wake(None)
+
+    def _round(self, timeout: float) -> None:
+        if self.pump() and not self.is_due and not self.is_over():
+            waiter = select.poll()
+            waiter.register(self._bell, select.POLLIN)
+            if not self.is_paused:
+                waiter.register(self.descriptor, select.POLLIN)
+            if (self._bell, select.POLLIN) in waiter.poll(timeout * 1000):
+                with contextlib.suppress(BlockingIOError):
+                    os.read(self._bell, 4096)
+
+    def start_thread(self) -> None:
+        def serve() -> None:
+            while not self.is_closing and not self.is_over():
+                self._round(SLEEP_MAX)
+
+        thread = threading.Thread(target=serve, name=f'fulmar {self.what}', daemon=True)
+        thread.start()
+        self._thread = thread
+
+    def wake(self) -> None:
+        """Has the session's thread poll again."""
+        self.is_due = True
+        with contextlib.suppress(BlockingIOError):
+            os.write(self._ringer, b'.')
+
+    # ---- waiting
+
+    def is_over(self) -> bool:
+        return self.is_closed or self.error is not None
+
+    def end_error(self) -> Exception:
+        if isinstance(self.error, EndedError):  # An exception that is raised again would collect tracebacks.
+            return EndedError(str(self.error), self.error.reason)
+        return self.error or self.closed_error()
+
+    def wait(self, is_ready: Callable[[], object], deadline: Deadline) -> bool:
+        """Blocks until is_ready(), or until the session is over. Returns false at the deadline."""
+        changes: queue.SimpleQueue[None] = queue.SimpleQueue()
+        try:
+            self.sleepers.add(changes.put)
+            while not is_ready() and (not self.is_over() or (self.futures and not self.is_inherited)):
+                if not (left := deadline.left()):
+                    return False
+                with contextlib.suppress(queue.Empty):
+                    changes.get(timeout=left)
+            return True
+        finally:
+            self.sleepers.discard(changes.put)
+
+    def submit_again(self, submit: Submit, data: Bytes, timeout: float | None, deadline: Deadline, future: Future) -> bool:
+        """Returns false while the back pressure lasts."""
+        if self.is_closing or self.is_over():
+            raise self.end_error()
+        return submit(self.handle, data, timeout and deadline.left(), self.futures, future)
+
+    def take_received(self) -> Message | None:
+        if not self.receives:
+            raise ValueError(f'this {self.what} receives only answers: open it with receives=True')
+        try:
+            return self.received.popleft()
+        except IndexError:
+            if self.is_over() and not self.received:
+                raise self.end_error() from None
+            return None
+
+    def must_resume(self) -> bool:
+        return self.is_paused and not self.is_due and len(self.received) <= self._backlog // 2
+
+    # ---- closing
+
+    def close(self, patience: float | None) -> None:
+        """Polls until the open messages have ended, or until none has for so long."""
+        deadline = Deadline(patience)
+        if self.is_closing or self.is_closed:
+            return
+        try:
+            self.is_closing = True
+            if self._thread is not None and self._thread is not threading.current_thread():
+                self.wake()
+                self._thread.join()
+            self._drain(deadline, patience)
+        finally:
+            self.release()
+
+    def _drain(self, deadline: Deadline, patience: float | None) -> None:
+        while (count := len(self.futures)) and not self.is_over() and deadline.left():
+            self._round(deadline.left(SLEEP_MAX))
+            if len(self.futures) < count:
+                deadline = Deadline(patience)
+
+    def release(self) -> None:
+        try:
+            super().release()
+        finally:
+            self._fail_open(f'the {self.what} was closed before the answer')
+
+    def forget_loop(self) -> None:
+        """An event loop that has ended can take no results."""
+        self.sleepers.clear()
+        self.futures.update((number, Pending(self)) for number in list(self.futures))
+
+    def close_at_exit(self) -> None:
+        if self._thread is None:
+            self.forget_loop()
+        self.is_closing = False  # Whoever has begun to close it will not finish.
+        self.close(patience_after(getattr(sys, 'last_value', None)))
+
+    def disown(self) -> None:
+        super().disown()
+        self.is_closing = True
+        self.received.clear()
+
+
+def patience_after(error: BaseException | None) -> float:
+    return PATIENCE if error is None or isinstance(error, (Exception, SystemExit)) else SHORT_PATIENCE

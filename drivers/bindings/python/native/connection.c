@@ -1,0 +1,240 @@
+/* Clients, and the gateways, cluster sessions and streams on them. */
+#include "native.h"
+
+static PyObject* handle_or_raise(fulmar_status status, void* handle) {
+    return status == FULMAR_OK ? PyLong_FromVoidPtr(handle) : raise_status(status);
+}
+
+/* ---- a client */
+
+static PyObject* client_open(PyObject* Py_UNUSED(module), PyObject* tuple) {
+    const char** options = to_strings(tuple);
+    if (options == NULL) {
+        return NULL;
+    }
+    fulmar_client* client = NULL;
+    PyThreadState* thread = PyEval_SaveThread();
+    const fulmar_status status = fulmar_client_open(options, &client);
+    PyEval_RestoreThread(thread);
+    PyMem_Free(options);
+    return handle_or_raise(status, client);
+}
+
+static PyObject* client_close(PyObject* Py_UNUSED(module), PyObject* handle) {
+    fulmar_client* client = PyLong_AsVoidPtr(handle);
+    PyThreadState* thread = PyEval_SaveThread();
+    fulmar_client_close(client);
+    PyEval_RestoreThread(thread);
+    Py_RETURN_NONE;
+}
+
+static PyObject* client_descriptor(PyObject* Py_UNUSED(module), PyObject* handle) {
+    int descriptor = -1;
+    const fulmar_status status = fulmar_client_descriptor(PyLong_AsVoidPtr(handle), &descriptor);
+    return status == FULMAR_OK ? PyLong_FromLong(descriptor) : raise_status(status);
+}
+
+static PyObject* client_may_block(PyObject* Py_UNUSED(module), PyObject* handle) {
+    int may_block = 0;
+    const fulmar_status status = fulmar_client_may_block(PyLong_AsVoidPtr(handle), &may_block);
+    return status == FULMAR_OK ? PyBool_FromLong(may_block) : raise_status(status);
+}
+
+/* ---- what its objects have in common */
+
+/* Appends a batch to a list. No Python code runs meanwhile, so no other thread can poll or close its object.
+ */
+static PyObject* append_batch(PyObject* list, fulmar_status status, const fulmar_batch* batch) {
+    if (status != FULMAR_OK) {
+        Py_DECREF(list);
+        return raise_status(status);
+    }
+    for (size_t i = 0; list != NULL && i < batch->count; ++i) {
+        PyObject* message = new_message(batch->messages[i]);
+        if (message == NULL || PyList_Append(list, message) < 0) {
+            Py_CLEAR(list);
+        }
+        Py_XDECREF(message);
+    }
+    return list;
+}
+
+/* The list is made before the poll, because that may start a garbage collection. */
+#define DEFINE_POLL(object)                                                                    \
+    static PyObject* object##_poll(PyObject* Py_UNUSED(module), PyObject* handle) {            \
+        PyObject* list = PyList_New(0);                                                        \
+        if (list == NULL) {                                                                    \
+            return NULL;                                                                       \
+        }                                                                                      \
+        const fulmar_batch* batch = NULL;                                                      \
+        const fulmar_status status = fulmar_##object##_poll(PyLong_AsVoidPtr(handle), &batch); \
+        return append_batch(list, status, batch);                                              \
+    }
+
+/* It keeps the interpreter's lock, or it could free a batch that another thread is copying. It does not wait,
+ * because its client is closed later. */
+#define DEFINE_CLOSE(object)                                                         \
+    static PyObject* object##_close(PyObject* Py_UNUSED(module), PyObject* handle) { \
+        fulmar_##object##_close(PyLong_AsVoidPtr(handle));                           \
+        Py_RETURN_NONE;                                                              \
+    }
+
+#define DEFINE_OPEN_WITH_OPTIONS(object)                                                                   \
+    static PyObject* object##_open(PyObject* Py_UNUSED(module), PyObject* const* args, Py_ssize_t count) { \
+        const char** options = has_arguments("open", count, 2) ? to_strings(args[1]) : NULL;               \
+        if (options == NULL) {                                                                             \
+            return NULL;                                                                                   \
+        }                                                                                                  \
+        fulmar_client* client = PyLong_AsVoidPtr(args[0]);                                                 \
+        fulmar_##object* opened = NULL;                                                                    \
+        PyThreadState* thread = PyEval_SaveThread();                                                       \
+        const fulmar_status status = fulmar_##object##_open(client, options, &opened);                     \
+        PyEval_RestoreThread(thread);                                                                      \
+        PyMem_Free(options);                                                                               \
+        return handle_or_raise(status, opened);                                                            \
+    }
+
+#define DEFINE_OPEN_WITH_CHANNEL(object)                                                          \
+    static PyObject* object##_open(PyObject* Py_UNUSED(module), PyObject* args) {                 \
+        PyObject* handle = NULL;                                                                  \
+        const char* channel = NULL;                                                               \
+        int stream_id = 0;                                                                        \
+        if (!PyArg_ParseTuple(args, "Osi", &handle, &channel, &stream_id)) {                      \
+            return NULL;                                                                          \
+        }                                                                                         \
+        fulmar_client* client = PyLong_AsVoidPtr(handle);                                         \
+        fulmar_##object* opened = NULL;                                                           \
+        PyThreadState* thread = PyEval_SaveThread();                                              \
+        const fulmar_status status = fulmar_##object##_open(client, channel, stream_id, &opened); \
+        PyEval_RestoreThread(thread);                                                             \
+        return handle_or_raise(status, opened);                                                   \
+    }
+
+DEFINE_OPEN_WITH_OPTIONS(gateway)
+DEFINE_OPEN_WITH_OPTIONS(cluster)
+DEFINE_OPEN_WITH_CHANNEL(publication)
+DEFINE_OPEN_WITH_CHANNEL(subscription)
+DEFINE_POLL(gateway)
+DEFINE_POLL(cluster)
+DEFINE_POLL(subscription)
+DEFINE_CLOSE(gateway)
+DEFINE_CLOSE(cluster)
+DEFINE_CLOSE(publication)
+DEFINE_CLOSE(subscription)
+
+/* ---- sending */
+
+static bool to_timeout(PyObject* seconds, int64_t* timeout_ns) {
+    const double value = seconds == Py_None ? HUGE_VAL : PyFloat_AsDouble(seconds);
+    if (value >= 0) {
+        *timeout_ns = value < 1e9 ? (int64_t)(value * 1e9) : FULMAR_FOREVER;
+        return true;
+    }
+    if (!PyErr_Occurred()) {
+        PyErr_Format(PyExc_ValueError, "a timeout must be 0 or more seconds, or None, not %R", seconds);
+    }
+    return false;
+}
+
+typedef enum { GATEWAY_REQUEST, GATEWAY_SEND, CLUSTER_SEND, CLUSTER_READ } Submission;
+
+/* Takes (handle, data, timeout, futures, future), and returns False under back pressure. It stores the future
+ * under the message's number itself, so that neither a polling thread nor a KeyboardInterrupt comes between.
+ */
+static PyObject* submit(Submission kind, PyObject* const* args, Py_ssize_t count) {
+    int64_t timeout_ns = 0;
+    Py_buffer view;
+    if (!has_arguments("submit", count, 5) || !to_timeout(args[2], &timeout_ns) ||
+        !to_bytes(args[1], &view)) {
+        return NULL;
+    }
+    void* handle = PyLong_AsVoidPtr(args[0]);
+    const size_t length = (size_t)view.len;
+    uint64_t number = 0;
+    fulmar_status status = FULMAR_OK;
+    switch (kind) {
+        case GATEWAY_REQUEST:
+            status = fulmar_gateway_request(handle, view.buf, length, timeout_ns, &number);
+            break;
+        case GATEWAY_SEND: status = fulmar_gateway_send(handle, view.buf, length, timeout_ns, &number); break;
+        case CLUSTER_SEND: status = fulmar_cluster_send(handle, view.buf, length, &number); break;
+        case CLUSTER_READ: status = fulmar_cluster_read(handle, view.buf, length, &number); break;
+    }
+    release_bytes(&view);
+    if (status != FULMAR_OK) {
+        return status == FULMAR_BACK_PRESSURED ? Py_NewRef(Py_False) : raise_status(status);
+    }
+    PyObject* key = PyLong_FromUnsignedLongLong(number);
+    const bool is_stored = key != NULL && PyDict_SetItem(args[3], key, args[4]) == 0;
+    Py_XDECREF(key);
+    return is_stored ? Py_NewRef(Py_True) : NULL;
+}
+
+static PyObject* gateway_request(PyObject* Py_UNUSED(module), PyObject* const* args, Py_ssize_t count) {
+    return submit(GATEWAY_REQUEST, args, count);
+}
+
+static PyObject* gateway_send(PyObject* Py_UNUSED(module), PyObject* const* args, Py_ssize_t count) {
+    return submit(GATEWAY_SEND, args, count);
+}
+
+static PyObject* cluster_send(PyObject* Py_UNUSED(module), PyObject* const* args, Py_ssize_t count) {
+    return submit(CLUSTER_SEND, args, count);
+}
+
+static PyObject* cluster_read(PyObject* Py_UNUSED(module), PyObject* const* args, Py_ssize_t count) {
+    return submit(CLUSTER_READ, args, count);
+}
+
+/* Returns the position, or a text that says why the message must wait. */
+static PyObject* publication_offer(PyObject* Py_UNUSED(module), PyObject* const* args, Py_ssize_t count) {
+    Py_buffer view;
+    if (!has_arguments("offer", count, 2) || !to_bytes(args[1], &view)) {
+        return NULL;
+    }
+    uint64_t position = 0;
+    const fulmar_status status =
+        fulmar_publication_offer(PyLong_AsVoidPtr(args[0]), view.buf, (size_t)view.len, &position);
+    release_bytes(&view);
+    if (status == FULMAR_BACK_PRESSURED || status == FULMAR_NOT_CONNECTED) {
+        return PyUnicode_DecodeFSDefault(fulmar_last_error()->text);
+    }
+    return status == FULMAR_OK ? PyLong_FromUnsignedLongLong(position) : raise_status(status);
+}
+
+static PyObject* gateway_state(PyObject* Py_UNUSED(module), PyObject* handle) {
+    const fulmar_gateway_state* state = NULL;
+    const fulmar_status status = fulmar_gateway_get_state(PyLong_AsVoidPtr(handle), &state);
+    if (status != FULMAR_OK) {
+        return raise_status(status);
+    }
+    return Py_BuildValue("inKKKNN", (int)state->id, (Py_ssize_t)state->max_length,
+        (unsigned long long)state->index, (unsigned long long)state->previous,
+        (unsigned long long)state->survived, PyBool_FromLong(state->is_history_changed),
+        from_bookmark(&state->bookmark));
+}
+
+PyMethodDef connection_functions[] = {
+    {"client_open", client_open, METH_O, NULL},
+    {"client_close", client_close, METH_O, NULL},
+    {"client_descriptor", client_descriptor, METH_O, NULL},
+    {"client_may_block", client_may_block, METH_O, NULL},
+    {"gateway_open", FAST(gateway_open), NULL},
+    {"gateway_close", gateway_close, METH_O, NULL},
+    {"gateway_request", FAST(gateway_request), NULL},
+    {"gateway_send", FAST(gateway_send), NULL},
+    {"gateway_poll", gateway_poll, METH_O, NULL},
+    {"gateway_state", gateway_state, METH_O, NULL},
+    {"cluster_open", FAST(cluster_open), NULL},
+    {"cluster_close", cluster_close, METH_O, NULL},
+    {"cluster_send", FAST(cluster_send), NULL},
+    {"cluster_read", FAST(cluster_read), NULL},
+    {"cluster_poll", cluster_poll, METH_O, NULL},
+    {"publication_open", publication_open, METH_VARARGS, NULL},
+    {"publication_close", publication_close, METH_O, NULL},
+    {"publication_offer", FAST(publication_offer), NULL},
+    {"subscription_open", subscription_open, METH_VARARGS, NULL},
+    {"subscription_close", subscription_close, METH_O, NULL},
+    {"subscription_poll", subscription_poll, METH_O, NULL},
+    {0},
+};
