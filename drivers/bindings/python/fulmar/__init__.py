@@ -23,15 +23,16 @@ from ._streams import Publication, Subscription
 __version__ = VERSION
 __all__ = [
     'Application', 'AsyncGateway', 'BenchOutcome', 'Cluster', 'DivergedError', 'EndedError', 'Error', 'Gateway', 'Message',
-    'Pending', 'Publication', 'RefusedError', 'RunningHash', 'Source', 'SourceEvent', 'Subscription',
+    'Pending', 'Publication', 'Record', 'RefusedError', 'RunningHash', 'Schema', 'Source', 'SourceEvent', 'Subscription',
     'TimedOutError', 'Turn', 'bench', 'follow', 'is_snapshot_check']
 
 if TYPE_CHECKING:
     from ._async_gateway import AsyncGateway
     from ._bench import BenchOutcome, bench
+    from .sbe import Record, Schema
 else:
     # These take long to import, and most programs need none of them.
-    _LAZY = {'AsyncGateway': '._async_gateway', 'BenchOutcome': '._bench', 'bench': '._bench'}
+    _LAZY = {'AsyncGateway': '._async_gateway', 'BenchOutcome': '._bench', 'bench': '._bench', 'Record': '.sbe', 'Schema': '.sbe'}
 
     def __getattr__(name: str) -> object:
         if name not in _LAZY:

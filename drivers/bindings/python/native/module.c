@@ -1,7 +1,6 @@
 /* The module itself. Its types are global, so only the main interpreter can use it. */
 #include "native.h"
 
-#pragma weak fulmar_schema_layout
 static PyObject* schema_layout(PyObject* Py_UNUSED(module), PyObject* path) {
     PyObject* encoded = NULL;
     if (!PyUnicode_FSConverter(path, &encoded)) {

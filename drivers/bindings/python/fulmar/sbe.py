@@ -1,0 +1,276 @@
+"""Typed messages in Simple Binary Encoding (SBE), from a schema's XML file.
+
+The C library checks the schema and lays it out. The classes here turn that layout into calls of `struct`.
+"""
+from __future__ import annotations
+
+import functools
+import json
+import operator
+import os
+from collections.abc import Mapping
+from typing import Any, Final
+
+from . import _native
+from ._sbe_fields import Fields, Format, Layout, Text
+
+__all__ = ['Record', 'Schema']
+
+# A message's length does not bound the number of entries that take no bytes.
+_EMPTY_ENTRIES_MAX: Final = 65534
+_CODECS_KEPT: Final = 1024
+
+
+class Record(dict[str, Any]):
+    """The fields of a decoded message, in the schema's order."""
+
+    __slots__ = ('name', 'version', 'length')
+
+    name: str
+    """The message's name in the schema."""
+    version: int
+    """The schema's version at the sender."""
+    length: int
+    """The number of bytes that were read. Any that follow are not of this message, or of a newer version."""
+
+    def __repr__(self) -> str:
+        return f'{self.name}({super().__repr__()})'
+
+
+class Schema:
+    """Encodes and decodes the messages of one schema. Threads may share it.
+
+    >>> orders = Schema("orders.xml")
+    >>> order = orders.decode(orders.encode("NewOrder", {"id": 7, "side": "Buy"}))
+    >>> order.name, order["side"]
+    ('NewOrder', 'Buy')
+
+    A composite is a dict, and a group is a list of dicts. An enum is its value's name, and a set is a list of
+    names. A number stands for a name that the schema lacks. Text is a str, and other data is bytes.
+    None stands for a null value, and for a field that the sender's version does not have.
+    """
+
+    def __init__(self, path: str | os.PathLike[str]) -> None:
+        """Reads the file and its includes. Raises ValueError, with the file and line, if that fails."""
+        self._path = os.fspath(path)
+        layout: Layout = json.loads(_native.schema_layout(self._path))
+        self.id: Final[int] = layout['id']
+        self.version: Final[int] = layout['version']
+        self._byte_order = '>' if layout['byte_order'] == 'big' else '<'
+        self._header = _Header(layout['header'], 'header', Format(self._byte_order, self.version))
+        self._by_name: dict[str, Layout] = {message['name']: message for message in layout['messages']}
+        self._by_id: dict[int, Layout] = {message['id']: message for message in layout['messages']}
+        self._block = functools.lru_cache(_CODECS_KEPT)(self._make_block)
+        self._encoder = functools.lru_cache(_CODECS_KEPT)(self._make_encoder)
+        self._decoder = functools.lru_cache(_CODECS_KEPT)(self._make_decoder)
+        for name in self._by_name:
+            self._block(name, self.version)  # An unknown character encoding fails here, not at the first message.
+
+    def __repr__(self) -> str:
+        return f'Schema({self._path!r})'
+
+    def encode(self, name: str, fields: Mapping[str, Any] | None = None, *, version: int | None = None) -> bytes:
+        """Returns a message with its header. Equal fields give equal bytes.
+
+        Optional fields, constants, groups and data may be left out. `version` names an older one to write.
+        Raises ValueError or TypeError with the name of the field that is missing, unknown or does not fit.
+        """
+        header, block = self._encoder(name, self.version if version is None else version)
+        return header + block.write({} if fields is None else fields)
+
+    def decode(self, data: bytes | bytearray | memoryview) -> Record:
+        """Returns the message at the beginning of `data`, which may be of an older or a newer version.
+
+        Raises ValueError with the name of the part that is cut short or wrong.
+        """
+        if type(data) is not bytes:
+            data = bytes(memoryview(data))
+        at = self._header.size
+        block, length, version = self._decoder(data[:at])
+        record = Record()
+        block.read(data, at, length, record)
+        at += length
+        if block.tails:
+            cursor = _Cursor(data, at)
+            block.read_tails(cursor, record)
+            at = cursor.at
+        record.name, record.version, record.length = block.path, version, at
+        return record
+
+    def _make_block(self, name: str, version: int) -> _Block:
+        return _Block(self._by_name[name], name, Format(self._byte_order, version))
+
+    def _make_encoder(self, name: str, version: int) -> tuple[bytes, _Block]:
+        if name not in self._by_name:
+            raise ValueError(f'{self._path} has no message {name!r}: it has {", ".join(self._by_name)}')
+        message = self._by_name[name]
+        if not message['since_version'] <= version <= self.version:
+            raise ValueError(f'{name} has no version {version}: give {message["since_version"]} to {self.version}')
+        block = self._block(name, version)
+        header = {'blockLength': block.size, 'templateId': message['id'], 'schemaId': self.id, 'version': version}
+        return self._header.write(header), block
+
+    def _make_decoder(self, data: bytes) -> tuple[_Block, int, int]:
+        header = self._header.take(_Cursor(data, 0))
+        if header['schemaId'] != self.id:
+            raise ValueError(f'header.schemaId is {header["schemaId"]}, but {self._path} has the id {self.id}')
+        if header['templateId'] not in self._by_id:
+            raise ValueError(f'header.templateId is {header["templateId"]}, which is no message of {self._path}')
+        name, version = self._by_id[header['templateId']]['name'], header['version']
+        return self._block(name, min(version, self.version)), header['blockLength'], version
+
+
+def _cut_short(path: str, length: int, left: int) -> ValueError:
+    return ValueError(f'{path} is cut short: it needs {length} bytes, and {left} are left')
+
+
+def _block_length(layout: Layout, version: int) -> int:
+    """A block has grown with its fields, unless the schema reserves room behind them."""
+    ends = [(field['offset'] + field['size'], field['since_version']) for field in layout['fields']]
+    length: int = layout['block_length']
+    if any(end == length for end, _ in ends):
+        length = max((end for end, since in ends if since <= version), default=0)
+    return length
+
+
+class _Cursor:
+    """The place in a message that is being decoded."""
+
+    __slots__ = ('data', 'at', 'empty_entries')
+
+    def __init__(self, data: bytes, at: int) -> None:
+        self.data = data
+        self.at = at
+        self.empty_entries = 0
+
+    def advance(self, length: int, path: str) -> int:
+        """Returns the place before the step."""
+        at = self.at
+        if length > len(self.data) - at:
+            raise _cut_short(path, length, len(self.data) - at)
+        self.at = at + length
+        return at
+
+
+class _Header(Fields):
+    """The lengths and counts before a message, a group or data."""
+
+    def __init__(self, layout: Layout, path: str, form: Format) -> None:
+        super().__init__(sorted(layout['fields'], key=operator.itemgetter('offset')), path, form, layout['size'])
+
+    def take(self, cursor: _Cursor) -> dict[str, Any]:
+        header: dict[str, Any] = {}
+        self.unpack(cursor.data, cursor.advance(self.size, self.path), header)
+        return header
+
+
+class _Block(Fields):
+    """A message or an entry of a group: fields, then groups, then data."""
+
+    def __init__(self, layout: Layout, path: str, form: Format) -> None:
+        super().__init__(layout['fields'], path, form, _block_length(layout, form.version))
+        self.tails: list[_Tail] = [*(_Group(group, path, form) for group in layout['groups']),
+                                   *(_Data(data, path, form) for data in layout['data'])]
+        self.known = dict.fromkeys([*self.known, *(tail.name for tail in self.tails)]).keys()
+
+    def read(self, data: bytes, at: int, length: int, into: dict[str, Any]) -> None:
+        if length > len(data) - at:
+            raise _cut_short(self.path, length, len(data) - at)
+        if length < self.end:
+            path, end = next((path, end) for path, end in self.ends if end > length)
+            raise ValueError(f'{path} is cut short: it ends at byte {end} of a block of {length}')
+        self.unpack(data, at, into)
+
+    def read_tails(self, cursor: _Cursor, into: dict[str, Any]) -> None:
+        for tail in self.tails:
+            into[tail.name] = tail.read(cursor)
+
+    def write(self, fields: Any) -> bytes:
+        block = Fields.write(self, fields)
+        if not self.tails:
+            return block
+        return b''.join([block, *(tail.write(fields.get(tail.name)) for tail in self.tails)])
+
+
+class _Tail:
+    """A group or data. It follows a block, and has a header with its length."""
+
+    def __init__(self, layout: Layout, parent: str, form: Format) -> None:
+        self.name: str = layout['name']
+        self.path = f'{parent}.{self.name}'
+        self.version = form.version
+        self.is_present: bool = layout['since_version'] <= form.version
+        self.header = _Header(layout['header'], self.path, form)
+
+    def read(self, cursor: _Cursor) -> Any:
+        raise NotImplementedError
+
+    def write(self, value: Any) -> bytes:
+        raise NotImplementedError
+
+    def write_absent(self, value: Any) -> bytes:
+        if value:
+            raise ValueError(f'{self.path} is not in version {self.version}: leave it out')
+        return b''
+
+
+class _Group(_Tail):
+    def __init__(self, layout: Layout, parent: str, form: Format) -> None:
+        super().__init__(layout, parent, form)
+        self.entry = _Block(layout, self.path, form)
+        self.has_tails = any(tail.is_present for tail in self.entry.tails)
+
+    def read(self, cursor: _Cursor) -> list[dict[str, Any]]:
+        if not self.is_present:
+            return []
+        header = self.header.take(cursor)
+        length, count = header['blockLength'], header['numInGroup']
+        if length == 0 and not self.has_tails:
+            cursor.empty_entries += count
+        if count < 0 or cursor.empty_entries > _EMPTY_ENTRIES_MAX:
+            raise ValueError(f'{self.path} cannot have {count} entries of {length} bytes')
+        entries = []
+        for _ in range(count):
+            entry: dict[str, Any] = {}
+            self.entry.read(cursor.data, cursor.at, length, entry)
+            cursor.at += length
+            self.entry.read_tails(cursor, entry)
+            entries.append(entry)
+        return entries
+
+    def write(self, value: Any) -> bytes:
+        if not self.is_present:
+            return self.write_absent(value)
+        entries = () if value is None else value
+        if not isinstance(entries, (list, tuple)):
+            raise TypeError(f'{self.path} needs a list of dicts, not {type(value).__name__}')
+        header = self.header.write({'blockLength': self.entry.size, 'numInGroup': len(entries)})
+        return header + b''.join(map(self.entry.write, entries))
+
+
+class _Data(_Tail):
+    def __init__(self, layout: Layout, parent: str, form: Format) -> None:
+        super().__init__(layout, parent, form)
+        is_text = 'character_encoding' in layout or layout['primitive'] == 'char'
+        self.text = Text(layout, self.path) if is_text else None
+
+    def read(self, cursor: _Cursor) -> str | bytes | None:
+        if not self.is_present:
+            return None
+        length = self.header.take(cursor)['length']
+        at = cursor.advance(length, self.path)
+        data = cursor.data[at:at + length]
+        return data if self.text is None else self.text.decode(data)
+
+    def write(self, value: Any) -> bytes:
+        if not self.is_present:
+            return self.write_absent(value)
+        if value is None:
+            data = b''
+        elif self.text is not None:
+            data = self.text.encode(value)
+        elif isinstance(value, (bytes, bytearray, memoryview)):
+            data = bytes(value)
+        else:
+            raise TypeError(f'{self.path} needs bytes, not {type(value).__name__}')
+        return self.header.write({'length': len(data)}) + data
