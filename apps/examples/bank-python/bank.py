@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 """One replica of the application. `python3 bank.py --help` lists its options.
 
 An application is a class that receives requests and answers them. It runs as several replicas, which must all

@@ -126,6 +126,17 @@ Status Folder::commit() const {
     });
 }
 
+Status Folder::with_program(const std::string& name, std::string_view bytes,
+    const std::function<Status(const fs::path&)>& use) const {
+    std::error_code unknown;
+    const fs::path root = fs::absolute(root_, unknown);
+    return with_scratch(
+        fs::exists(root, unknown) ? root : root.parent_path(), [&](const fs::path& scratch) -> Status {
+            FULMAR_TRY_VOID(write_synced(scratch / name, bytes, 0700));
+            return use(scratch / name);
+        });
+}
+
 Status Folder::create() const {
     return with_scratch(
         root_.has_parent_path() ? root_.parent_path() : ".", [this](const fs::path& scratch) -> Status {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -32,6 +33,10 @@ class Folder {
     [[nodiscard]] Status commit() const;
     /// Makes the folder with all its files in one step.  errors: also if something has its name.
     [[nodiscard]] Status create() const;
+
+    /// Gives `use` a program that is alone in a new folder, in or beside this one, and removes it again.
+    [[nodiscard]] Status with_program(const std::string& name, std::string_view bytes,
+        const std::function<Status(const std::filesystem::path&)>& use) const;
 
   private:
     struct File {

@@ -4,13 +4,10 @@
 #include <cctype>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <nlohmann/json.hpp>
-#include <sstream>
-#include <unistd.h>
 
+#include "apps/fulmar/site/executable.h"
 #include "apps/fulmar/site/forms.h"
 #include "config/text.h"
-#include "drivers/sequencer_runtime/tool_process.h"
 
 namespace fulmar::site {
 namespace {
@@ -45,28 +42,6 @@ std::string options_in(const std::string& unit) {
     const std::size_t begin =
         name == std::string::npos ? name : unit.find_first_of(" \n", name + kName.size());
     return begin == std::string::npos ? "" : unit.substr(begin, unit.find('\n', begin) - begin);
-}
-
-/// Returns the name and the version that a program gives to follow().
-Result<std::pair<std::string, std::uint32_t>> identify(const std::string& program) {
-    std::string printed;
-    std::error_code unknown;
-    if (const auto process =
-            drivers::ToolProcess::start({std::filesystem::absolute(program, unknown), "--identify"})) {
-        for (auto part = (*process)->read(); !part.empty(); part = (*process)->read()) {
-            printed.append(reinterpret_cast<const char*>(part.data()), part.size());
-        }
-    }
-    std::istringstream lines(printed);  // The application may print too.
-    for (std::string line; std::getline(lines, line);) {
-        auto said = nlohmann::json::parse(line, nullptr, false);
-        if (said.is_object() && said["application"].is_string() && said["version"].is_number_unsigned()) {
-            return std::pair(said["application"].get<std::string>(), said["version"].get<std::uint32_t>());
-        }
-    }
-    return fail(ErrorCode::kGeneric,
-        program +
-            " does not answer --identify: give a program that runs on this machine, and calls follow_checked()");
 }
 
 }  // namespace
@@ -162,14 +137,9 @@ Status Site::list_applications() {
 }
 
 Result<std::string> Site::put_build(const Build& build) {
-    FULMAR_TRY(program, read_whole_file(build.program));
-    if (::access(build.program.c_str(), X_OK) != 0) {
-        return fail(
-            ErrorCode::kGeneric, build.program + " is not executable: give the application's program");
-    }
     FULMAR_TRY(options, unit_words(build.options));
-    FULMAR_TRY(identity, identify(build.program));
-    const auto& [application, version] = identity;
+    FULMAR_TRY(executable, read_executable(build.program, *folder_));
+    const auto& [program, application, version] = executable;
     FULMAR_TRY_VOID(drivers::check_name("an application's name", application));
     const std::string label = fmt::format(".v{}", version);
     const std::string own = application + label;

@@ -170,7 +170,7 @@ Run add_init(CLI::App& app) {
             "HOST", options->hosts, "1, 3 or 5 addresses or names, each with :PORT if that is not 20000")
         ->required();
     verb->add_option("--application", options->programs,
-            "a program that each host runs as a replica; it may be repeated")
+            "a program, Python script or jar that each host runs as a replica; it may be repeated")
         ->type_name("PROGRAM")
         ->allow_extra_args(false);
     verb->add_option(
@@ -202,7 +202,10 @@ Run add_site(CLI::App& app) {
     };
 
     auto* application = add("application", "add an application, or a new build of one", put_application);
-    application->add_option("PROGRAM", options->build.program, "the program, which is copied")->required();
+    application
+        ->add_option(
+            "PROGRAM", options->build.program, "the program, Python script, zipapp or jar, which is copied")
+        ->required();
     application->add_option("OPTION", options->build.options,
         "the replicas' options, after --; without any, they stay as they are");
     application->footer(

@@ -6,6 +6,7 @@ import os
 import pathlib
 import subprocess
 import tomllib
+import zipapp
 
 from harness import FULMAR, SystemTest, main, run
 
@@ -118,6 +119,23 @@ class SiteFolder(SystemTest):
             self.change('remove', name)
         self.assertEqual(self.settings()['sequencer']['applications'], [])
         self.assertEqual([name for name, _ in self.for_members('logins')], ['admin', 'backup'])
+
+    def test_a_script_must_run_alone_and_a_zipapp_gets_its_interpreter(self):
+        self.make()
+        source = self.top / 'source'
+        source.mkdir()
+        (source / 'rules.py').write_text(f"print('{json.dumps({'application': 'ledger', 'version': 3})}')")
+        script = source / '__main__.py'
+        script.write_text('import rules')
+        self.assert_refused(self.try_change('application', script), 1, '#!/usr/bin/env python3')
+        script.write_text('#!/usr/bin/env python3\nimport rules')
+        before = self.files()
+        refused = self.try_change('application', script)
+        self.assertRegex(refused.stderr, "No module named 'rules'\n.*python3 -m zipapp")
+        self.assertEqual((refused.returncode, self.files()), (1, before))
+        zipapp.create_archive(source, self.top / 'ledger.pyz')
+        self.change('application', self.top / 'ledger.pyz')
+        self.assertIn('ledger', run([self.site / 'host2/programs/ledger.v3']).stdout)
 
     def test_no_host_is_left_out(self):
         self.make()
