@@ -1,27 +1,41 @@
 #!/usr/bin/env python3
-"""Writes the C++ source that returns files by their names.
+"""Writes the C++ source of apps/fulmar/embedded.h.
 
 usage: embed.py OUT FILE...
 """
+import keyword
 import pathlib
 import sys
 
-SOURCE = '''#include "apps/fulmar/embedded.h"
+SOURCE = '''#include <algorithm>
+
+#include "apps/fulmar/embedded.h"
+
+std::span<const fulmar::cli::EmbeddedFile> fulmar::cli::embedded_files() {
+    static constexpr EmbeddedFile kFiles[] = {
+%s    };
+    return kFiles;
+}
 
 std::string_view fulmar::cli::embedded(std::string_view name) {
-%s    return {};
+    const auto found = std::ranges::find(embedded_files(), name, &EmbeddedFile::name);
+    return found == embedded_files().end() ? "" : found->text;
+}
+
+bool fulmar::cli::is_taken_in_python(std::string_view name) {
+    static constexpr std::string_view kTaken[] = {%s};
+    return std::ranges::count(kTaken, name) > 0;
 }
 '''
-CASE = '''    if (name == "%s") {
-        return R"form(%s)form";
-    }
+FILE = '''        {"%s", "%s", R"form(%s)form"},
 '''
 
 
 def main() -> None:
     files = [pathlib.Path(name) for name in sys.argv[2:]]
-    cases = ''.join(CASE % (file.name, file.read_text(encoding='utf-8')) for file in files)
-    pathlib.Path(sys.argv[1]).write_text(SOURCE % cases, encoding='utf-8')
+    table = ''.join(FILE % (file.parent.name, file.name, file.read_text(encoding='utf-8')) for file in files)
+    taken = sorted({*keyword.kwlist, *getattr(sys, 'stdlib_module_names', ())})
+    pathlib.Path(sys.argv[1]).write_text(SOURCE % (table, ', '.join(f'"{name}"' for name in taken)), encoding='utf-8')
 
 
 if __name__ == '__main__':

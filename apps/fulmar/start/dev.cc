@@ -10,12 +10,14 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <poll.h>
+#include <set>
 #include <sys/wait.h>
 
 #include "apps/fulmar/cluster/operator_line.h"
 #include "apps/fulmar/sequencer/view.h"
 #include "apps/fulmar/start/child.h"
 #include "apps/fulmar/start/dev_folder.h"
+#include "apps/fulmar/start/program.h"
 #include "apps/fulmar/start/verbs.h"
 #include "base/printable.h"
 
@@ -30,6 +32,7 @@ constexpr std::array kReplicaNames{"a", "b"};
 constexpr auto kRestartPause = 1000ms;
 constexpr auto kReplayPatience = 5s;
 constexpr auto kEndPatience = 5s;
+constexpr std::size_t kEarlyLinesMax = 1000;
 
 struct DevOptions {
     std::optional<int> size;
@@ -41,17 +44,17 @@ struct DevOptions {
 /// A program and its arguments.
 using Command = std::vector<std::string>;
 
-Result<std::vector<Command>> commands_in(const std::vector<std::string>& words) {
-    std::vector<Command> commands;
+Result<std::vector<Program>> programs_in(const std::vector<std::string>& words) {
+    std::vector<Program> programs;
     for (auto begin = words.begin(); begin != words.end();) {
         const auto end = std::find(begin, words.end(), "--");
         if (begin != end) {
-            FULMAR_TRY(program, find_program(*begin));
-            commands.emplace_back(begin, end).front() = program;
+            FULMAR_TRY(program, program_of({begin, end}));
+            programs.push_back(std::move(program));
         }
         begin = end == words.end() ? end : end + 1;
     }
-    return commands;
+    return programs;
 }
 
 /// Prefers the daemon that was installed or built with this tool.
@@ -75,12 +78,13 @@ std::string describe_end(int status) {
 
 /// Replays the earlier runs with this build. That changes nothing, whereas replicas that differ would leave
 /// their application held.
-Status check_against_log(Command program, const DevFolder& folder) {
-    const std::string name = program.front();
+Status check_against_log(const Program& program, const DevFolder& folder) {
+    const std::string& name = program.name;
+    Command words = program.words;
     std::error_code unknown;
-    program.insert(program.end(),
+    words.insert(words.end(),
         {"--replay", folder.data_of(0), "--tool", std::filesystem::read_symlink("/proc/self/exe", unknown)});
-    Child replay({std::move(program), SIGKILL});
+    Child replay({std::move(words), SIGKILL});
     FULMAR_TRY_VOID(replay.start());
     std::optional<int> status;
     std::string why;
@@ -113,6 +117,19 @@ Status check_against_log(Command program, const DevFolder& folder) {
             why.empty() ? describe_end(*status) + " on the log of earlier runs" : why));
 }
 
+/// Python colours its errors, since it writes to a terminal.
+std::string without_colours(std::string line) {
+    for (std::size_t at = 0; (at = line.find("\x1b[", at)) != std::string::npos;) {
+        const std::size_t end = line.find_first_not_of("0123456789;", at + 2);
+        if (end != std::string::npos && line[end] == 'm') {
+            line.erase(at, end + 1 - at);
+        } else {
+            ++at;
+        }
+    }
+    return line;
+}
+
 /// It waits for a slow reader, since a developer wants every line.
 void print_whole(const std::string& line) {
     (void)std::puts(base::printable(line).c_str());
@@ -132,7 +149,7 @@ class DevCluster {
     DevCluster(const DevCluster&) = delete;
     DevCluster& operator=(const DevCluster&) = delete;
 
-    Status plan(const std::vector<Command>& programs) {
+    Status plan(const std::vector<Program>& programs) {
         FULMAR_TRY(driver, find_daemon("fulmard"));
         FULMAR_TRY(node, find_daemon("fulmar-node"));
         add_daemon(Role::kDriver, "the driver", folder_->path() + "/driver.log",
@@ -143,14 +160,19 @@ class DevCluster {
             add_daemon(Role::kMember, fmt::format("member {}", id), folder_->data_of(id) + ".log",
                 member_command(node, id));
         }
-        for (const Command& program : programs) {
-            builds_[program.front()] = built_at(program.front());
+        for (const Program& program : programs) {
+            for (const std::string& file : program.files) {
+                builds_[file] = {built_at(file), true};
+            }
+            for (const std::string& file : program.neighbours) {
+                builds_.try_emplace(file, Build{built_at(file), false});
+            }
             for (const char* name : kReplicaNames) {
-                Command words = program;
+                Command words = program.words;
                 words.insert(words.end(),
                     {"--cluster", folder_->cluster_file(), "--replica", name, "--no-await-switch"});
                 const std::string label =
-                    std::filesystem::path(program.front()).filename().string() + " " + name;
+                    std::filesystem::path(program.name).filename().string() + " " + name;
                 processes_.emplace_back(Role::kReplica, label, Child::Options{std::move(words), SIGKILL});
             }
         }
@@ -183,8 +205,15 @@ class DevCluster {
         Child child;
         std::ofstream log;  ///< A daemon's lines go there.
         std::string last_line;
+        /// A replica that cannot start says the same at each try, and only the first is shown.
+        std::set<std::string> early_lines;
+        bool has_ended = false;
         bool is_ready = false;
         DevClock::time_point start_at{};
+    };
+    struct Build {
+        std::filesystem::file_time_type written_at;
+        bool is_surely_used = false;
     };
 
     [[nodiscard]] Command member_command(const std::string& node, int id) const {
@@ -230,20 +259,28 @@ class DevCluster {
         }
         if (!is_serving_ && ++early_ends_ > 2 * std::ssize(processes_)) {
             return fail(ErrorCode::kGeneric,
-                fmt::format(
-                    "{} {} again and again before it was live: it must be a program that calls follow_checked(){}",
-                    process.label, describe_end(*status),
+                fmt::format("{} {} again and again before it was live: {}{}", process.label,
+                    describe_end(*status),
+                    process.early_lines.empty()
+                        ? "it must call follow_checked() in C++, or follow() in Python or Java"
+                        : "correct what it has printed above",
                     folder_->had_data() ? "; if the old data is the cause, add --fresh" : ""));
         }
         process.start_at = DevClock::now() + (is_serving_ ? kRestartPause : kRestartPause / 10);
-        tell(process.label, describe_end(*status) + ", and is started again");
+        if (!std::exchange(process.has_ended, true) || is_serving_) {
+            tell(process.label, describe_end(*status) + ", and is started again");
+        }
         return Done{};
     }
 
     void take_lines(Process& process) {
         for (std::string& line : process.child.take_lines()) {
             if (process.role == Role::kReplica) {
-                tell(process.label, line);
+                const bool is_repeated = !is_serving_ && process.early_lines.size() < kEarlyLinesMax &&
+                                         !process.early_lines.insert(line).second && process.has_ended;
+                if (!is_repeated) {
+                    tell(process.label, without_colours(std::move(line)));
+                }
             } else {
                 process.log << line << std::endl;
                 process.is_ready = process.is_ready || line.starts_with("ready");
@@ -285,12 +322,15 @@ class DevCluster {
     }
 
     void watch_builds() {
-        std::erase_if(builds_, [this](const auto& build) {
-            const bool has_changed = built_at(build.first) != build.second;
-            if (has_changed) {
+        bool has_told = false;  // A compiler changes many classes at once.
+        std::erase_if(builds_, [&](const auto& each) {
+            const auto& [file, build] = each;
+            const bool has_changed = built_at(file) != build.written_at;
+            if (has_changed && !(file.ends_with(".class") && std::exchange(has_told, true))) {
                 tell("dev",
-                    build.first +
-                        " has changed: start `fulmar dev` again, so that all replicas run the new build");
+                    fmt::format(
+                        "{} has changed: {}start `fulmar dev` again, so that all replicas run the new build",
+                        file, build.is_surely_used ? "" : "if the application imports it, "));
             }
             return has_changed;
         });
@@ -349,7 +389,7 @@ class DevCluster {
     const std::unique_ptr<DevFolder> folder_;
     const bool is_json_;
     std::list<Process> processes_;
-    std::map<std::string, std::filesystem::file_time_type> builds_;  // until it has told of a change
+    std::map<std::string, Build> builds_;  // by file, until it has told of a change
     std::unique_ptr<OperatorLine> line_;
     int asked_ = 0;  // the member at the end of that line
     bool is_serving_ = false;
@@ -370,9 +410,9 @@ void warn_of_environment() {
 
 Status run_dev(const DevOptions& options) {
     watch_signals();
-    FULMAR_TRY(programs, commands_in(options.words));
+    FULMAR_TRY(programs, programs_in(options.words));
     FULMAR_TRY(folder, DevFolder::open(options.size, options.is_fresh));
-    for (const Command& program : folder->had_data() ? programs : std::vector<Command>()) {
+    for (const Program& program : folder->had_data() ? programs : std::vector<Program>()) {
         FULMAR_TRY_VOID(check_against_log(program, *folder));
     }
     warn_of_environment();
@@ -388,7 +428,7 @@ Run add_dev(CLI::App& app) {
     auto* verb = app.add_subcommand(
         "dev", "run a sequencer and two replicas of your application on this machine, until Ctrl-C");
     verb->add_option("PROGRAM", options->words,
-        "after --, the application and its arguments; a further -- begins another one");
+        "after --, the application and its arguments, such as ./bank, python3 bank.py or java -jar bank.jar; a further -- begins another one");
     verb->add_option_function<int>(
             "--size", [options](int size) { options->size = size; },
             "the number of members: 1 at first, and then as before")

@@ -1,6 +1,7 @@
 // fulmar new: a folder with an application, a gateway, their test and a build file.
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
@@ -16,11 +17,26 @@ namespace fulmar::cli {
 
 namespace {
 
-/// They are in apps/examples/bank.
-constexpr std::array kProjectFiles{
-    "bank.h", "bank.cc", "teller.cc", "bank_test.cc", "Makefile", ".gitignore"};
-/// The build file uses these for something else.
-constexpr std::array kTakenNames{"all", "check", "clean", "teller", "makefile", "gnumakefile"};
+struct Language {
+    std::string_view name;
+    std::string_view example;  ///< its folder in apps/examples
+    /// In both of these, the example's names are replaced as in its files.
+    std::string_view contents;
+    std::string_view next;
+};
+
+constexpr std::array kLanguages{
+    Language{"cpp", "bank", "an application (bank.h), a gateway (teller.cc) and a test (make check)",
+        "    make\n    fulmar dev -- ./bank\n"},
+    Language{"python", "bank-python",
+        "an application (bank.py), a gateway (teller.py) and a test (python3 -m unittest)",
+        "    fulmar dev -- python3 bank.py\n"},
+    Language{"java", "bank-java",
+        "an application (Bank.java), a gateway (Teller.java) and a test (java -cp bank.jar BankTest)",
+        "    sh build.sh\n    fulmar dev -- java -jar bank.jar\n"},
+};
+/// The Makefile uses these for something else.
+constexpr std::array kMakeNames{"all", "check", "clean", "makefile", "gnumakefile"};
 
 /// Turns `order-book` into `OrderBook`.
 std::string class_name(std::string_view name) {
@@ -34,20 +50,59 @@ std::string class_name(std::string_view name) {
     return out;
 }
 
-/// The example is called `bank`, and its class `Bank`.
-std::string renamed(std::string_view text, const std::string& name) {
-    constexpr std::size_t kLength = std::string_view("bank").size();
-    std::string out;
-    while (!text.empty()) {
-        const bool is_name = text.starts_with("bank");
-        const bool is_class = text.starts_with("Bank");
-        out += is_name ? name : is_class ? class_name(name) : std::string(1, text.front());
-        text.remove_prefix(is_name || is_class ? kLength : 1);
+/// What takes the place of the example's names.
+struct ProjectNames {
+    std::string application;  ///< of "bank" with its quotes
+    std::string file;         ///< of any other `bank`
+    std::string type;         ///< of `Bank`
+
+    [[nodiscard]] std::string applied_to(std::string_view text) const {
+        const std::array<std::pair<std::string_view, std::string>, 3> changes{
+            {{"\"bank\"", '"' + application + '"'}, {"bank", file}, {"Bank", type}}};
+        std::string out;
+        while (!text.empty()) {
+            const auto* change =
+                std::ranges::find_if(changes, [&](const auto& each) { return text.starts_with(each.first); });
+            out += change == changes.end() ? text.substr(0, 1) : change->second;
+            text.remove_prefix(change == changes.end() ? 1 : change->first.size());
+        }
+        return out;
     }
-    return out;
+};
+
+bool example_has_word(const Language& language, std::string_view word) {
+    const auto is_letter = [](char each) {
+        return std::isalnum(static_cast<unsigned char>(each)) != 0 || each == '_';
+    };
+    for (const EmbeddedFile& file : embedded_files()) {
+        const std::string text = file.folder == language.example ? fmt::format(" {} ", file.text) : "";
+        for (std::size_t at = text.find(word); at != std::string::npos; at = text.find(word, at + 1)) {
+            if (!is_letter(text[at - 1]) && !is_letter(text[at + word.size()])) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
-Result<std::vector<std::string>> write_project(const std::string& name) {
+/// A class or a module gets a suffix if it would hide another one.
+ProjectNames names_for(const std::string& name, const Language& language) {
+    ProjectNames names{name, name, class_name(name)};
+    const bool is_python = language.name == "python";
+    if (is_python) {
+        names.file = config::to_lower(name);
+        std::ranges::replace(names.file, '-', '_');
+        names.file += names.file == "fulmar" || is_taken_in_python(names.file) ? "_app" : "";
+    }
+    if (language.name != "cpp" && names.type != "Bank" &&
+        (example_has_word(language, names.type) || (is_python && is_taken_in_python(names.type)))) {
+        names.type += "App";
+    }
+    return names;
+}
+
+Result<std::vector<std::string>> write_project(const ProjectNames& names, const Language& language) {
+    const std::string& name = names.application;
     std::error_code error;
     if (!std::filesystem::create_directory(name, error)) {
         const bool exists = !error || error == std::errc::file_exists;
@@ -56,38 +111,50 @@ Result<std::vector<std::string>> write_project(const std::string& name) {
                    : fmt::format("the folder {} cannot be made: {}", name, error.message()));
     }
     std::vector<std::string> written;
-    for (const char* file : kProjectFiles) {
-        const std::string path = name + "/" + renamed(file, name);
-        if (!(std::ofstream(path) << renamed(embedded(file), name) << std::flush)) {
+    for (const EmbeddedFile& file : embedded_files()) {
+        if (file.folder != language.example) {
+            continue;
+        }
+        const std::string path = name + "/" + names.applied_to(file.name);
+        if (!(std::ofstream(path) << names.applied_to(file.text) << std::flush)) {
             std::filesystem::remove_all(name, error);
             return fail(ErrorCode::kGeneric, path + " cannot be written: make room on the disk");
+        }
+        if (file.text.starts_with("#!")) {
+            // The new folder has the bits that the user's umask allows.
+            std::filesystem::permissions(path,
+                std::filesystem::status(name, error).permissions() & std::filesystem::perms::all, error);
         }
         written.push_back(path);
     }
     return written;
 }
 
-int run_new(const std::string& name, bool is_json) {
-    if (const Status valid = drivers::check_name("an application's name", name); !valid) {
+Status check_project_name(const std::string& name, const Language& language) {
+    FULMAR_TRY_VOID(drivers::check_name("an application's name", name));
+    const std::string lower = config::to_lower(name);
+    if (lower == "teller" || (language.name == "cpp" && std::ranges::count(kMakeNames, lower) > 0)) {
+        return fail(
+            ErrorCode::kGeneric, fmt::format("the new project's {} needs the name '{}': choose another one",
+                                     lower == "teller" ? "gateway" : "build file", name));
+    }
+    return Done{};
+}
+
+int run_new(const std::string& name, const Language& language, bool is_json) {
+    if (const Status valid = check_project_name(name, language); !valid) {
         return report("new", valid.error(), kExitUsage);
     }
-    if (std::ranges::find(kTakenNames, config::to_lower(name)) != kTakenNames.end()) {
-        return report("new",
-            {ErrorCode::kGeneric,
-                "the new project's build file needs the name '" + name + "': choose another one"},
-            kExitUsage);
-    }
-    const auto files = write_project(name);
+    const ProjectNames names = names_for(name, language);
+    const auto files = write_project(names, language);
     if (!files) {
         return report("new", files.error());
     }
     if (is_json) {
         print_json({{"pass", true}, {"folder", name}, {"files", *files}});
     } else {
-        fmt::print(
-            "{0}/ has an application ({0}.h), a gateway (teller.cc) and a test (make check). Next:\n"
-            "    cd {0}\n    make\n    fulmar dev -- ./{0}\n",
-            name);
+        fmt::print("{0}/ has {1}. Next:\n    cd {0}\n{2}", name, names.applied_to(language.contents),
+            names.applied_to(language.next));
     }
     return kExitPass;
 }
@@ -99,9 +166,18 @@ Run add_new(CLI::App& app) {
         "new", "make a folder with an application, a gateway, their test and a build file");
     auto name = std::make_shared<std::string>();
     verb->add_option("NAME", *name, "the name of the application and of its folder")->required();
+    std::vector<std::string> languages;
+    std::ranges::transform(kLanguages, std::back_inserter(languages),
+        [](const Language& each) { return std::string(each.name); });
+    auto language = std::make_shared<std::string>(languages.front());
+    verb->add_option("--language", *language, "the language of its files")
+        ->transform(CLI::IsMember(languages, CLI::ignore_case))
+        ->capture_default_str();
     const auto* json = verb->add_flag("--json")->description("one JSON object");
     verb->footer("The application keeps accounts, and is there to be changed. Nothing is overwritten.");
-    return [name, json] { return run_new(*name, json->count() > 0); };
+    return [name, language, json] {
+        return run_new(*name, *std::ranges::find(kLanguages, *language, &Language::name), json->count() > 0);
+    };
 }
 
 }  // namespace fulmar::cli

@@ -101,6 +101,24 @@ class Dev(DevTest):
         printed = [each['line'] for each in json_lines(dev.stdout) if each.get('process', '').endswith(' a')]
         self.assertEqual(printed[:30000], [f'line {n}' for n in range(30000)])
 
+    def test_a_script_is_named_and_watched(self):
+        script, module = pathlib.Path('bank.py'), pathlib.Path('rules.py')
+        script.write_text(f'import os, sys\nprint("\\033[1;31mred\\033[0m")\nos.execv({BANK!r}, sys.argv)')
+        module.touch()
+        dev = self.dev('--', sys.executable, '-X', 'dev', 'bank.py')
+        self.assertIn({'process': 'bank.py b', 'line': 'red'}, json_lines(dev.stdout))
+        for file, advice in ((module, 'if the application imports it, start'), (script, 'start')):
+            os.utime(file, (0, 0))
+            dev.await_line(f'{file} has changed: {advice}')
+
+    def test_a_script_that_cannot_start_shows_its_error_once_for_each_replica(self):
+        self.assert_refused(self.begin_dev('--', sys.executable, 'bank.py'), 1, 'bank.py', 'is not there')
+        self.assert_refused(self.begin_dev('--', 'true', '--', 'bank.py'), 1, 'bank.py', 'is not there')
+        pathlib.Path('bank.py').write_text('import fulmer')
+        dev = self.begin_dev('--', 'bank.py')
+        self.assert_refused(dev, 1, 'bank.py', 'printed above')
+        self.assertEqual(dev.stdout.count("No module named 'fulmer'"), 2)
+
     def test_what_is_no_replica_gets_one_line(self):
         self.assert_refused(self.begin_dev('--', './bank'), 1, 'make')
         self.assertEqual(os.listdir('.'), [])
