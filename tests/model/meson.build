@@ -10,6 +10,7 @@ model_tests = {
     'arrivals': [[], [shadow_inc, lib_inc], []],
     'checker': [[], [lib_inc], []],
     'doorbell': [[], [shadow_inc, lib_inc], []],
+    'handle': [[], [lib_inc], []],
     'job': [[], [lib_inc], []],
     'ring': [[], [lib_inc], []],
     'shm': [files('../../lib/ring/shm_broadcast.cc', '../../lib/ring/shm_mpsc_ring.cc'), [shadow_inc, lib_inc], []],

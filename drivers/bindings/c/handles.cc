@@ -9,48 +9,61 @@
 
 namespace fulmar::c {
 
-/// A pin counts itself and then reads the handle. A close changes the handle and then reads the count. All
-/// four are seq_cst, so either the pin sees the close, or the close sees the pin. They also order the plain
-/// fields, which are written only while no pin can see a valid handle.
 struct alignas(64) Pin::Slot {
-    std::atomic<std::uintptr_t> handle = 0;
-    std::atomic<std::uint32_t> pins = 0;
+    BasicSlot<std::atomic> state;
     Object* object = nullptr;
-    std::uintptr_t uses = 0;
     int fork_depth = 0;
 };
 
 namespace {
 
+/// A handle is `opening * kSlots + place`.
 constexpr std::uintptr_t kSlots = 4096;
-/// Values of Slot::handle. A valid one is `uses * kSlots + place`, and so is at least kSlots.
-constexpr std::uintptr_t kUnused = 0;
-constexpr std::uintptr_t kChanging = 1;
 constexpr std::chrono::microseconds kClosePause(50);
 
-std::array<Pin::Slot, kSlots> slots;
+constinit std::array<Pin::Slot, kSlots> slots;
 
-std::uintptr_t number_of(const void* handle) {
-    return reinterpret_cast<std::uintptr_t>(handle);
+Pin::Slot& slot_of(const void* handle) {
+    return slots[reinterpret_cast<std::uintptr_t>(handle) % kSlots];
+}
+
+std::uint64_t opening_of(const void* handle) {
+    return reinterpret_cast<std::uintptr_t>(handle) / kSlots;
 }
 
 std::string name_of(Kind kind) {
-    constexpr std::array kNames{
-        "client", "gateway", "cluster session", "publication", "subscription", "replica"};
+    constexpr std::array kNames{"client", "gateway", "cluster session", "publication", "subscription", "replica"};
     return kNames.at(static_cast<std::size_t>(kind));
 }
 
 }  // namespace
 
-bool Turnstile::try_enter(State& seen, State wanted) {
-    seen = State::kFree;
-    // SYNC(c.turnstile): acquire; the objects are as the last call has left them.
-    return state_.compare_exchange_strong(seen, wanted, std::memory_order_acquire, std::memory_order_relaxed);
+Pin::Pin(const void* handle, Kind kind) noexcept : opening_(opening_of(handle)), slot_(slot_of(handle)) {
+    if (slot_.state.pin(opening_) && slot_.fork_depth == base::fork_depth && slot_.object->kind() == kind) {
+        object_ = slot_.object;
+    }
 }
 
-void Turnstile::enter() {
-    for (State seen{}; !try_enter(seen, State::kCalled);) {
-        if (seen == State::kCalled) {
+Pin::~Pin() {
+    slot_.state.unpin();
+}
+
+bool Pin::is_closing() const {
+    return !slot_.state.is_open(opening_);
+}
+
+void raise_closed(const void* handle, Kind kind) {
+    if (handle == nullptr) {
+        raise_null(("the " + name_of(kind)).c_str());
+    }
+    const char* const or_inherited = base::fork_depth > 0 ? ", or belongs to the process from which this one was forked" : "";
+    raise(FULMAR_CLOSED, "the " + name_of(kind) + " is closed" + or_inherited + ": open a new one");
+}
+
+void enter(Turnstile& turnstile) {
+    using enum Turnstile::Holder;
+    for (auto holder = turnstile.try_enter(kCall); holder != kNobody; holder = turnstile.try_enter(kCall)) {
+        if (holder == kCall) {
             raise(FULMAR_BUSY,
                 "another call is using this replica, or this client or one of its objects: give each thread a client of its own");
         }
@@ -58,71 +71,35 @@ void Turnstile::enter() {
     }
 }
 
-bool Turnstile::try_enter_to_close() {
-    State seen{};
-    return try_enter(seen, State::kClosing);
-}
-
-Pin::Pin(const void* handle, Kind kind) noexcept
-    : handle_(number_of(handle)), slot_(slots[handle_ % kSlots]) {
-    slot_.pins.fetch_add(1);
-    if (handle_ >= kSlots && !is_closing() && slot_.fork_depth == base::fork_depth &&
-        slot_.object->kind() == kind) {
-        object_ = slot_.object;
-    }
-}
-
-Pin::~Pin() {
-    slot_.pins.fetch_sub(1);
-}
-
-bool Pin::is_closing() const {
-    return slot_.handle.load() != handle_;
-}
-
-void raise_closed(const void* handle, Kind kind) {
-    if (handle == nullptr) {
-        raise_null(("the " + name_of(kind)).c_str());
-    }
-    raise(FULMAR_CLOSED,
-        "the " + name_of(kind) +
-            (base::fork_depth > 0 ? " is closed, or belongs to the process from which this one was forked"
-                                  : " is closed") +
-            ": open a new one");
-}
-
 void* add_object(std::unique_ptr<Object> object) {
     for (std::uintptr_t place = 0; place < kSlots; ++place) {
         Pin::Slot& slot = slots[place];
-        if (std::uintptr_t seen = kUnused; slot.handle.compare_exchange_strong(seen, kChanging)) {
+        if (const std::uint64_t opening = slot.state.try_take(); opening != 0) {
             slot.object = object.release();
             slot.fork_depth = base::fork_depth;
-            const std::uintptr_t handle = ++slot.uses * kSlots + place;
-            slot.handle.store(handle);
-            return reinterpret_cast<void*>(handle);  // NOLINT(performance-no-int-to-ptr): it is never read
+            slot.state.open();
+            // NOLINTNEXTLINE(performance-no-int-to-ptr): nothing is read through it
+            return reinterpret_cast<void*>(opening * kSlots + place);
         }
     }
-    raise(FULMAR_FAILED,
-        "this process has 4,096 handles open, which is the limit: close those that it no longer uses");
+    raise(FULMAR_FAILED, "this process has 4,096 handles open, which is the limit: close those that it no longer uses");
 }
 
 void close_handle(const void* handle, Kind kind) {
-    Pin::Slot& slot = slots[number_of(handle) % kSlots];
+    using enum Turnstile::Holder;
+    Pin::Slot& slot = slot_of(handle);
     std::unique_ptr<Object> object;
-    {
-        const Pin pin(handle, kind);
-        std::uintptr_t seen = number_of(handle);
-        if (pin.object() == nullptr || !slot.handle.compare_exchange_strong(seen, kChanging)) {
-            return;
-        }
+    if (const Pin pin(handle, kind); pin.object() != nullptr && slot.state.try_close(opening_of(handle))) {
         object.reset(pin.object());
+    } else {
+        return;
     }
     const std::shared_ptr<Turnstile> turnstile = object->turnstile();
-    while (slot.pins.load() != 0 || !turnstile->try_enter_to_close()) {
+    while (slot.state.is_pinned() || turnstile->try_enter(kClose) != kNobody) {
         object->rouse();
         std::this_thread::sleep_for(kClosePause);
     }
-    slot.handle.store(kUnused);
+    slot.state.free();
     object.reset();
     turnstile->leave();
 }

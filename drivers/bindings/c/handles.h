@@ -1,33 +1,17 @@
 /// The handles of the C library. A handle is no address. It names a slot of a table that is never freed, and
-/// one use of that slot, so a closed handle is always recognised (lib/decisions/0114).
+/// one opening of that slot, so a closed handle is always recognised (lib/decisions/0114).
 /// threads: any. Nothing here blocks but close_handle().
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <memory>
 
 #include "drivers/bindings/c/errors.h"
+#include "drivers/bindings/c/slot.h"
 
 namespace fulmar::c {
 
 enum class Kind : std::uint8_t { kClient, kGateway, kCluster, kPublication, kSubscription, kReplica };
-
-/// Lets one call at a time at the objects that share it, and refuses a second.
-class Turnstile {
-  public:
-    /// It waits only for a close, which no caller can foresee.
-    void enter();
-    [[nodiscard]] bool try_enter_to_close();
-    void leave() { state_.store(State::kFree, std::memory_order_release); }  // SYNC(c.turnstile): release
-
-  private:
-    enum class State : std::uint8_t { kFree, kCalled, kClosing };
-
-    [[nodiscard]] bool try_enter(State& seen, State wanted);
-
-    std::atomic<State> state_ = State::kFree;
-};
 
 /// What a handle stands for.
 class Object {
@@ -64,12 +48,14 @@ class Pin {
     [[nodiscard]] bool is_closing() const;
 
   private:
-    const std::uintptr_t handle_;
+    const std::uint64_t opening_;
     Slot& slot_;
     Object* object_ = nullptr;
 };
 
 [[noreturn, gnu::cold]] void raise_closed(const void* handle, Kind kind);
+/// It waits only for a close, which no caller can foresee.  errors: it raises if another call is inside.
+void enter(Turnstile& turnstile);
 
 /// One call on an object of type T.  errors: it raises if the handle is not valid, or is in use.
 template <class T>
@@ -79,7 +65,7 @@ class Use {
         if (pin_.object() == nullptr) [[unlikely]] {
             raise_closed(handle, T::kKind);
         }
-        pin_.object()->turnstile()->enter();
+        enter(*pin_.object()->turnstile());
     }
     ~Use() { pin_.object()->turnstile()->leave(); }
     Use(const Use&) = delete;
