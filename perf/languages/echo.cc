@@ -4,8 +4,8 @@
 // usage: echo [FLAGS OF A REPLICA]
 //        echo gateway|plain MEMBERS DIR      a Requester, or a Gateway
 // For each line `WINDOW MILLISECONDS` of its input, the gateway keeps so many requests of 64 bytes open for
-// that long. It then prints the number of answers, and the nanoseconds from each poll that brought some to the
-// next. With a window of 1 those are the round trips.
+// that long. It then prints the number of answers, and the nanoseconds from each poll that brought some to
+// the next. With a window of 1 those are the round trips.
 #include <array>
 #include <chrono>
 #include <iostream>

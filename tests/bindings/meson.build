@@ -1,1 +1,2 @@
 # The C library, and the languages on it.
+subdir('c')

@@ -32,7 +32,8 @@ std::uint64_t opening_of(const void* handle) {
 }
 
 std::string name_of(Kind kind) {
-    constexpr std::array kNames{"client", "gateway", "cluster session", "publication", "subscription", "replica"};
+    constexpr std::array kNames{
+        "client", "gateway", "cluster session", "publication", "subscription", "replica"};
     return kNames.at(static_cast<std::size_t>(kind));
 }
 
@@ -56,7 +57,8 @@ void raise_closed(const void* handle, Kind kind) {
     if (handle == nullptr) {
         raise_null(("the " + name_of(kind)).c_str());
     }
-    const char* const or_inherited = base::fork_depth > 0 ? ", or belongs to the process from which this one was forked" : "";
+    const char* const or_inherited =
+        base::fork_depth > 0 ? ", or belongs to the process from which this one was forked" : "";
     raise(FULMAR_CLOSED, "the " + name_of(kind) + " is closed" + or_inherited + ": open a new one");
 }
 
@@ -82,7 +84,8 @@ void* add_object(std::unique_ptr<Object> object) {
             return reinterpret_cast<void*>(opening * kSlots + place);
         }
     }
-    raise(FULMAR_FAILED, "this process has 4,096 handles open, which is the limit: close those that it no longer uses");
+    raise(FULMAR_FAILED,
+        "this process has 4,096 handles open, which is the limit: close those that it no longer uses");
 }
 
 void close_handle(const void* handle, Kind kind) {

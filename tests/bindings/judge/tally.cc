@@ -3,8 +3,8 @@
 //
 // The application folds everything that a callback is given into a digest, and counts the calls. An answer is
 // the request, the number of its gateway's requests, and those cells. A request's first letter asks for more:
-//   t  a timer, and another that is moved and cancelled      s  a second message to the gateway, and one to all
-//   l  a message that is too long                            x  the FAULT
+//   t  a timer, and another that is moved and cancelled      s  a second message to the gateway, and one to
+//   all l  a message that is too long                            x  the FAULT
 // VERSION=2 acts as version 1 or 2. VERSION=3 has another layout, so it comes and goes by hand-over.
 // FAULT is `throws`, `crashes`, `exhausts`, `answers` or `drifts` at that request, or `forgets` in snapshots.
 // UNHASHED=1 leaves out both hashes. C++ has neither that nor `exhausts`.
@@ -114,7 +114,17 @@ class Tally final : public Application {
 
   private:
     // Answers show the cells before kHidden. Those from kGateways on count requests, by source.
-    enum Cell : Word { kDigest, kMessages, kTimers, kSources, kRefusals, kSkips, kSwitches, kHidden, kGateways };
+    enum Cell : Word {
+        kDigest,
+        kMessages,
+        kTimers,
+        kSources,
+        kRefusals,
+        kSkips,
+        kSwitches,
+        kHidden,
+        kGateways
+    };
     static constexpr Word kCells = 32;
     static constexpr Word kHighTimer = Word{1} << 63;
 

@@ -1,0 +1,51 @@
+"""The C library: its tests in C++ against real members, and the manual's programs in C."""
+import os
+import pathlib
+import re
+import signal
+import subprocess
+
+from harness import await_that, main, run, udp_port
+from sequencer_rig import Cluster, Loopback, SequencerTest
+
+TESTS, LIBRARY = os.environ['C_TESTS'], os.path.dirname(os.path.abspath(os.environ['C_LIBRARY']))
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+# A driver that happens to run in this user's default directory must not take the place of a private one.
+ALONE = {'USER': f'c-test-{os.getpid()}'}
+
+
+class C(SequencerTest):
+    def test_the_interface(self):
+        self.members()
+        services = Cluster(Loopback(), members=1, settings={'services': ['echo']})
+        self.addCleanup(services.close)
+        services.start_all()
+        services.leader()
+        done = run([TESTS, '--duration'], 300, env={**ALONE, 'SEQUENCER_MEMBERS': self.cluster.ingress(),
+                                                   'SERVICE_MEMBERS': services.ingress(), 'FREE_PORT': str(udp_port())})
+        print(done.stdout)
+        self.assertEqual(done.returncode, 0, done.output())
+
+    def test_the_programs_of_the_manual(self):
+        page = (ROOT / 'apps/manual/reference/c.md').read_text()
+        total, adder = (f'{self.scratch}/{name}' for name in ('total', 'adder'))
+        for program, text in zip((total, adder), re.findall(r'```c\n(.*?)```', page, re.S), strict=True):
+            subprocess.run(['cc', '-std=c99', '-pedantic', '-Wall', '-Wextra', '-Werror', '-xc', '-', '-o', program,
+                            f'-I{ROOT}/drivers/bindings/c', f'-L{LIBRARY}', f'-Wl,-rpath,{LIBRARY}', '-lfulmar_c'],
+                           input=text, text=True, check=True)
+        self.members(**{'session-timeout': '600s'})
+        cluster = pathlib.Path(self.scratch, 'cluster.toml')
+        cluster.write_text('name = "c"\n[members]\n0 = "%s"\n' % self.cluster.ingress().partition('=')[2])
+        env = {**ALONE, 'FULMAR_CLUSTER': str(cluster)}
+        replica = self.start([total], env=env)
+        replica.await_line('live')
+        asked = run([adder, '5', 'five', '-2'], env=env)
+        self.assertEqual((asked.returncode, asked.stdout), (0, '5\nexpected a number\n3\n'), asked.output())
+        await_that(lambda: self.source('adder')['gone'], 'its goodbye has left before its driver ended')
+        replica.child.send_signal(signal.SIGTERM)
+        self.assertEqual((replica.wait(), replica.stderr), (0, ''))
+        self.assertFalse([each for each in (replica, asked) if os.path.exists(f'/dev/shm/fulmar-{each.pid}')])
+
+
+if __name__ == '__main__':
+    main()
