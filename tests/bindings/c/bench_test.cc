@@ -85,6 +85,7 @@ TEST_CASE_FIXTURE(Bench, "c bench: a failure of each callback shows with its tra
         table.on_live = fails;
     }
     SUBCASE("on_version") {
+        factory.version = 2;
         table.oldest_version = 1;
         table.on_version = fails;
     }
@@ -195,7 +196,7 @@ TEST_CASE_FIXTURE(Bench, "c bench: wrong arguments reach no assertion") {
     }
     SUBCASE("the name of the bench's own gateway") {
         factory.name = "gateway";
-        CHECK(run() == "equal");
+        expect_difference("rename");
     }
     SUBCASE("a long input") {
         inputs[9] = {text.data(), text.size()};

@@ -2,6 +2,7 @@
 #include <array>
 #include <thread>
 
+#include "fulmar/bookmark.h"
 #include "rig.h"
 
 namespace c_test {
@@ -83,7 +84,9 @@ TEST_CASE_FIXTURE(Sequencer, "c gateway: each message ends once, in its own way"
            ends[1].cause == ends[0].index + 1));
     CHECK((ends[2].number == numbers[2] && ends[2].kind == FULMAR_ANSWERED && ends[2].text.empty()));
     // A bookmark passes no message that the program has not seen.
-    CHECK((ends[1].place == ends[0].place && called.place != text_of(state().bookmark)));
+    CHECK(fulmar::parse_bookmark(ends[1].place).value().index < ends[2].index);
+    CHECK(fulmar::parse_bookmark(called.place).value().index < ends[0].index);
+    CHECK(state().index >= called.index);
 
     const std::string too_long(state().max_length + 1, 'x');
     expect_error(fulmar_gateway_request(gateway, too_long.data(), too_long.size(), 0, nullptr),
@@ -130,8 +133,8 @@ TEST_CASE_FIXTURE(Sequencer, "c gateway: it writes to everybody, and is back pre
     REQUIRE_OK(fulmar_gateway_send(gateway, "hear", 4, FULMAR_FOREVER, nullptr));
     const auto seen = take(2);
     CHECK((seen[0].kind == FULMAR_SEQUENCED && seen[0].to == 0 && seen[1].cause == seen[0].index));
-    const std::string large(1 << 20, 'x');
-    for (int count = 0; count < 64; ++count) {
+    const std::string large(256 << 10, 'x');
+    for (int count = 0; count < 256; ++count) {
         REQUIRE_OK(fulmar_gateway_send(gateway, large.data(), large.size(), 0, nullptr));
     }
     expect_error(fulmar_gateway_send(gateway, "x", 1, 0, nullptr), FULMAR_BACK_PRESSURED, "64 MiB");
