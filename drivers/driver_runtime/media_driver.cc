@@ -309,6 +309,10 @@ void RunningDriver::close() {
         polled_ = nullptr;
         polled_at_depth_ = -1;
         register_lane(dir_, nullptr);
+        if (!inline_ && !ports_.has_devices) {
+            // A client of this process may just have offered its last words, such as a session's goodbye.
+            (void)core_->poll_network(clock_.now());
+        }
         core_->close(clock_.now());
         lender_ = std::move(core_);
     }

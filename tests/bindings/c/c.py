@@ -41,7 +41,9 @@ class C(SequencerTest):
         replica.await_line('live')
         asked = run([adder, '5', 'five', '-2'], env=env)
         self.assertEqual((asked.returncode, asked.stdout), (0, '5\nexpected a number\n3\n'), asked.output())
-        await_that(lambda: self.source('adder')['gone'], 'its goodbye has left before its driver ended')
+        for _ in range(10):  # On one core, the driver's thread has no turn between the goodbye and the driver's end.
+            await_that(lambda: self.source('adder')['gone'], 'its goodbye has left before its driver ended')
+            self.assertEqual(run(['taskset', '-c', str(min(os.sched_getaffinity(0))), adder], env=env).returncode, 0)
         replica.child.send_signal(signal.SIGTERM)
         self.assertEqual((replica.wait(), replica.stderr), (0, ''))
         self.assertFalse([each for each in (replica, asked) if os.path.exists(f'/dev/shm/fulmar-{each.pid}')])
