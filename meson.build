@@ -1,4 +1,4 @@
-project('fulmar', 'cpp',
+project('fulmar', 'cpp', 'c',
     version: '0.2.0',
     license: 'Apache-2.0',
     meson_version: '>=1.0.0',

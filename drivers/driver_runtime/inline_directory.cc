@@ -81,9 +81,15 @@ void remove_abandoned_directories(const std::string& parent, const std::string& 
 std::string new_inline_directory(const std::string& log_dir) {
     remove_abandoned_directories(kSharedMemory, log_dir);
     static std::atomic<int> count{0};
-    const int index = count.fetch_add(1, std::memory_order_relaxed);  // relaxed: a number alone
-    return std::string(kSharedMemory) + "/" + std::string(kInlinePrefix) + std::to_string(::getpid()) +
-           (index > 0 ? "-" + std::to_string(index) : "");
+    while (true) {
+        const int index = count.fetch_add(1, std::memory_order_relaxed);  // relaxed: a number alone
+        std::string dir = std::string(kSharedMemory) + "/" + std::string(kInlinePrefix) +
+                          std::to_string(::getpid()) + (index > 0 ? "-" + std::to_string(index) : "");
+        // A process with the C library has a second copy of this counter.
+        if (const auto hold = FileMemoryMap().hold_directory(dir); !hold || *hold != nullptr) {
+            return dir;
+        }
+    }
 }
 
 }  // namespace fulmar::drivers

@@ -70,6 +70,34 @@ class Installed(SystemTest):
             self.assertEqual(refused.returncode, 1, refused.output())
             self.assertRegex(refused.stdout, rf'\A{setting.split("=")[0]}=.*: needs DPDK, .* link fulmar-driver\n\Z')
 
+    def library_path(self):
+        return {'LD_LIBRARY_PATH': os.path.dirname(self.packages)}
+
+    def test_c_by_pkg_config(self):
+        program = os.path.join(self.scratch, 'stream')
+        self.output_of(['gcc', '-std=c99', '-pedantic', '-Wall', '-Wextra', '-Werror', f'{USER}/c/stream.c', '-o', program,
+                        *self.flags('fulmar-c')])
+        self.assertEqual(self.output_of([program], env=self.library_path()), 'hello\n')
+
+    @unittest.skipUnless(shutil.which('cmake'), 'cmake is missing; run scripts/setup --checks')
+    def test_c_by_cmake(self):
+        build = os.path.join(self.scratch, 'build')
+        self.output_of(['cmake', '-S', f'{USER}/c', '-B', build, f'-DCMAKE_PREFIX_PATH={self.prefix}'])
+        self.output_of(['cmake', '--build', build])
+        self.assertEqual(self.output_of([os.path.join(build, 'stream')]), 'hello\n')
+
+    def test_the_c_library_stands_alone(self):
+        library = os.path.join(os.path.dirname(self.packages), 'libfulmar_c.so.1')
+        self.assertEqual(self.libraries_of(library), RUNTIME)
+        self.assertRegex(self.output_of(['readelf', '--dynamic', library]), r'FLAGS_1.* NODELETE')
+
+    def test_a_program_may_have_the_static_libraries_and_the_c_library(self):
+        program = os.path.join(self.scratch, 'both')
+        self.output_of(['g++', '-rdynamic', f'{USER}/both.cc', '-o', program, *self.flags('fulmar-socket-driver'),
+                        *self.flags('fulmar-c')])
+        for order in ([], ['the C library starts first']):
+            self.assertEqual(self.output_of([program, *order], env=self.library_path()), 'hello\n')
+
     def test_lines_that_ask_for_the_first_releases_find_this_one(self):
         def has(*words):
             return run(['pkg-config', *words], env={'PKG_CONFIG_PATH': self.packages}).returncode == 0

@@ -3,7 +3,7 @@ if get_option('b_sanitize') == 'none'
     install_env = {'FULMARD': fulmard_exe.full_path(), 'FULMAR_BUILD': meson.project_build_root(), 'PYTHONDONTWRITEBYTECODE': '1'}
     test('system installed', isolated, args: files('installed.py'), env: install_env,
         depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, public_headers, fulmar_lib, fulmar_sequencer_lib, fulmar_driver_lib,
-            fulmar_socket_driver_lib],
+            fulmar_socket_driver_lib, fulmar_c_lib],
         timeout: 300, kwargs: side_by_side)
     test('system unpacked', isolated, args: files('unpacked.py'),
         env: install_env + {'FULMAR': fulmar_exe.full_path(), 'FULMAR_NODE': fulmar_node_exe.full_path()},

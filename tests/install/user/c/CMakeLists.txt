@@ -1,0 +1,5 @@
+cmake_minimum_required(VERSION 3.25)
+project(user C)
+find_package(fulmar CONFIG REQUIRED COMPONENTS c)
+add_executable(stream stream.c)
+target_link_libraries(stream PRIVATE fulmar::c)
