@@ -72,7 +72,7 @@ def module_of(path: str) -> str:
 
 def violations(root: pathlib.Path):
     for path in sorted(root.rglob('*')):
-        if path.suffix not in ('.h', '.cc') or any(p.startswith(('build', '.')) for p in path.relative_to(root).parts):
+        if path.suffix not in ('.h', '.c', '.cc') or any(p.startswith(('build', '.')) for p in path.relative_to(root).parts):
             continue
         relative = path.relative_to(root).as_posix()
         parts = relative.split('/')

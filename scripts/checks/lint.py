@@ -1,10 +1,15 @@
 #!/usr/bin/env python3
 """Checks new lines of scripts: new since the commit in scripts/checks/lint_base.
 
-usage: lint.py shell|python|types
+The checks of the bindings read whole files.
+
+usage: lint.py shell|python|types|package|java|rust
   shell    shellcheck on changed lines of shell scripts
   python   flake8 on changed lines of Python
   types    mypy on new Python files outside tests, all of whose functions are annotated
+  package  mypy --strict and flake8 on the Python package, with its stubs
+  java     javac -Xlint:all -Werror on the binding, its examples and its tests
+  rust     rustc's warnings and rustfmt on all Rust
 exit status: 0 nothing found, 1 findings, 77 a tool or the commit is missing
 """
 from __future__ import annotations
@@ -13,10 +18,13 @@ import pathlib
 import shlex
 import subprocess
 import sys
+import tempfile
 
 from new_lines import ROOT, Changes, Unavailable, base_commit, changes, git, is_changed, need
 
 LINE_LENGTH = 130
+PYTHON_PACKAGE = 'drivers/bindings/python/fulmar'
+JAVA_LIBRARY = 'drivers/bindings/java/'
 
 
 def scripts_of(program: str, suffix: str) -> Changes:
@@ -52,23 +60,61 @@ def python() -> int:
     return judge(scripts_of('python3', '.py'), 'flake8', f'--max-line-length={LINE_LENGTH}')
 
 
+def run(*command: str) -> int:
+    need(command[0])
+    if subprocess.run(command, cwd=ROOT, check=False).returncode == 0:
+        return 0
+    print(f'see them again with: {shlex.join(command)}')
+    return 1
+
+
+def files(pattern: str) -> list[str]:
+    return git('ls-files', '--cached', '--others', '--exclude-standard', pattern).splitlines()
+
+
 def types() -> int:
     need('mypy')
     old = set(git('ls-tree', '-r', '--name-only', base_commit()).splitlines())
-    new = [file for file in scripts_of('python3', '.py') if file not in old and not file.startswith('tests/')]
-    status = 0
+    new = [file for file in scripts_of('python3', '.py') if file not in old and not file.startswith(('tests/', PYTHON_PACKAGE))]
     # One by one: two programs may have the same name.
-    for file in sorted(new):
-        command = ['mypy', '--disallow-untyped-defs', '--ignore-missing-imports', '--follow-imports=silent',
-                   '--cache-dir=/dev/null', '--no-error-summary', file]
-        if subprocess.run(command, cwd=ROOT, check=False).returncode != 0:
-            print(f'see them again with: {shlex.join(command)}')
-            status = 1
+    return max((run('mypy', '--disallow-untyped-defs', '--ignore-missing-imports', '--follow-imports=silent',
+                    '--cache-dir=/dev/null', '--no-error-summary', file) for file in sorted(new)), default=0)
+
+
+def package() -> int:
+    flake8 = ('flake8', f'--max-line-length={LINE_LENGTH}')
+    # Stubs are written without blank lines, and with a body on the line of its name.
+    return (run('mypy', '--strict', '--cache-dir=/dev/null', '--no-error-summary', PYTHON_PACKAGE) | run(*flake8, PYTHON_PACKAGE)
+            | run(*flake8, '--extend-ignore=E30,E701', *files(f'{PYTHON_PACKAGE}/*.pyi')))
+
+
+def java() -> int:
+    # Those of tests/interop are programs for Aeron, and need its jars.
+    sources = [file for file in files('*.java') if not file.startswith('tests/interop/')]
+    library = [file for file in sources if file.startswith(JAVA_LIBRARY)]
+    with tempfile.TemporaryDirectory() as classes, tempfile.TemporaryDirectory() as others:
+        javac = ('javac', '-J-XX:TieredStopAtLevel=1', '-Xlint:all', '-Werror', '--release', '17', '-encoding', 'UTF-8')
+        status = run(*javac, '-d', classes, *library)
+        # Folder by folder: two programs may have the same name.
+        for folder in sorted({pathlib.PurePath(file).parent for file in sources if file not in library}):
+            status |= run(*javac, '-cp', classes, '-d', others,
+                          *(file for file in sources if pathlib.PurePath(file).parent == folder))
+    return status
+
+
+def rust() -> int:
+    sources = files('*.rs')
+    status = run('rustfmt', '--check', '--edition=2021', f'--config=max_width={LINE_LENGTH}', *sources)
+    with tempfile.TemporaryDirectory() as out:
+        for file in sources:
+            # A file without main() is a module, which its program brings along.
+            if 'fn main(' in (ROOT / file).read_text(encoding='utf-8'):
+                status |= run('rustc', '--edition=2021', '--deny=warnings', '--emit=metadata', '--out-dir', out, file)
     return status
 
 
 def main() -> int:
-    checks = {'shell': shell, 'python': python, 'types': types}
+    checks = {'shell': shell, 'python': python, 'types': types, 'package': package, 'java': java, 'rust': rust}
     arguments = sys.argv[1:]
     if not arguments or arguments[0] in ('-h', '--help'):
         print(__doc__)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs clang-tidy on new lines of C++, tests included: new since the commit in scripts/checks/tidy_base.
+"""Runs clang-tidy on new lines of C and C++, tests included: new since the commit in scripts/checks/tidy_base.
 
 usage: tidy.py [BUILD_DIRECTORY]       a configured one; default: build
 It begins with what was changed last, and starts nothing more after TIDY_SECONDS (200). If files are left then, the check
@@ -38,7 +38,7 @@ def sources_of(command: dict[str, str]) -> list[str]:
 def compilations(build: pathlib.Path, changed: Changes) -> dict[str, set[str]]:
     """The fewest that have all changed files in them, headers included, and which each has."""
     text = {str(path.relative_to(ROOT)): path.read_text(encoding='utf-8') for folder in unity.FOLDERS
-            for path in sorted((ROOT / folder).rglob('*')) if path.suffix in ('.cc', '.h')}
+            for path in sorted((ROOT / folder).rglob('*')) if path.suffix in ('.c', '.cc', '.h')}
     headers = unity.Headers(text)
     own: dict[str, set[str]] = {}
     all_of: dict[str, set[str]] = {}
@@ -77,7 +77,7 @@ def tidy(build: pathlib.Path) -> int:
     need('clang-tidy')
     if not (build / 'compile_commands.json').exists():
         raise Unavailable(f'{build} is not configured; run scripts/build')
-    changed = changes('.cc', '.h', base=BASE)
+    changed = changes('.c', '.cc', '.h', base=BASE)
     lines = json.dumps([{'name': file, 'lines': parts} for file, parts in changed.items()])
     end = time.monotonic() + SECONDS
     late = []

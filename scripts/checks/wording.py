@@ -56,9 +56,9 @@ def texts_of(path: pathlib.Path) -> Texts:
     source = path.read_text(errors='replace')
     if path.suffix == '.md':
         yield 1, source
-    elif path.suffix in ('.h', '.cc'):
+    elif path.suffix in ('.h', '.c', '.cc', '.java', '.rs'):
         yield from cpp_texts(source)
-    elif path.suffix == '.py' or source.startswith('#!/usr/bin/env python3'):
+    elif path.suffix in ('.py', '.pyi') or source.startswith('#!/usr/bin/env python3'):
         yield from python_texts(source)
     elif path.suffix in ('.html', '.js', '.json', '.yml') or source.startswith('#!'):
         yield 1, COMMENT_LINE.sub('', source)

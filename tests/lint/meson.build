@@ -3,7 +3,7 @@ lint_env = {'PYTHONDONTWRITEBYTECODE': '1'}
 test('lint tidy', find_program('python3'), args: [files('../../scripts/checks/tidy.py'), meson.project_build_root()],
     env: lint_env, suite: 'lint', timeout: 1200, priority: 1)
 test('lint format', find_program('../../scripts/format'), args: '--check', suite: 'lint', timeout: 300)
-foreach rule : ['shell', 'python', 'types']
+foreach rule : ['shell', 'python', 'types', 'package', 'java', 'rust']
     test('lint ' + rule, find_program('python3'), args: [files('../../scripts/checks/lint.py'), rule],
         env: lint_env, suite: 'lint', timeout: 300)
 endforeach
@@ -18,3 +18,7 @@ test('lint wording', find_program('python3'), args: files('../../scripts/checks/
 # Each test is in a tier, and few run alone.
 test('lint tiers', find_program('python3'), args: [files('../../scripts/checks/tiers.py'), meson.project_build_root()],
     env: lint_env, suite: 'lint')
+# Programs that were built for an earlier C library work with this one.
+abi_check = files('../../scripts/checks/abi.py')
+test('lint abi', find_program('python3'), args: [abi_check, fulmar_c_lib], env: lint_env, suite: 'lint', timeout: 120)
+test('lint abi plants', find_program('python3'), args: [abi_check, '--self-test'], env: lint_env, suite: 'lint', timeout: 120)

@@ -28,5 +28,5 @@ endforeach
 fulmar_pom = configure_file(input: 'fulmar.pom.in', output: 'fulmar.pom', configuration: {'VERSION': meson.project_version()})
 fulmar_jar = custom_target('fulmar.jar', input: java_sources, output: 'fulmar.jar', build_by_default: true,
     command: [find_program('make_jar.py'), '--jdk', java_home, '--strip', java_strip, '--cpu', host_machine.cpu_family(),
-        '--version', meson.project_version(), '--pom', fulmar_pom, '--license', files('../../../LICENSE'),
+        '--version', meson.project_version(), '--pom', fulmar_pom, '--license', fulmar_c_licenses,
         '--c-library', fulmar_c_lib, '--glue', java_glue, '--output', '@OUTPUT@', '@INPUT@'])

@@ -20,7 +20,7 @@ subdir('fulmar')
 alias_target('python-package', python_package)
 
 # The tag promises no range of distributions, because the libraries need the glibc and libstdc++ of the machine that built them.
-python_wheel = custom_target('wheel', input: [python_package, files('../../../LICENSE')],
+python_wheel = custom_target('wheel', input: [python_package, fulmar_c_licenses],
     output: 'fulmar_client-@0@-cp311-abi3-@1@.whl'.format(meson.project_version(), python_facts[2].underscorify()),
     command: [python_exe, '-B', files('wheel_build/pack.py'), meson.project_version(), '@OUTPUT@', '@INPUT@'],
     depend_files: files('pyproject.toml'), build_by_default: false)
