@@ -37,8 +37,8 @@ def text_of(page):
     return (ROOT / page).read_text(encoding='utf-8')
 
 
-# The guide's pages, in the order of the manual's index.
-GUIDE = [f'apps/manual/{page}' for page in re.findall(r'\((guide/.*?)\)', text_of('apps/manual/README.md'))]
+# The guide's numbered pages, in the order of the manual's index. tests/bindings runs those of other languages.
+GUIDE = [f'apps/manual/{page}' for page in re.findall(r'\n\d+\. .*?\((guide/.*?)\)', text_of('apps/manual/README.md'))]
 
 
 def all_pages():

@@ -488,7 +488,8 @@ public final class Gateway implements AutoCloseable {
     private void requireNoPoll() {
         requireOpen();
         if (isPolling) {
-            throw new IllegalStateException("the gateway '" + name + "' is in a poll: poll from one thread, and not in a handler");
+            throw new IllegalStateException(
+                    "the gateway '" + name + "' is in a poll: poll from one thread, and not in a handler");
         }
     }
 
@@ -551,11 +552,13 @@ public final class Gateway implements AutoCloseable {
         received.reserve(end, begin);
         Native.copyBatch(batch, received.address + begin);
         batch = 0;
+        List<String> notices = null;
         for (int at = begin, size; at < end; at += size) {
             size = received.sizeAt(at);
             long number = received.numberAt(at);
             if (received.kindAt(at) == NOTICE) {
-                System.getLogger("fulmar").log(System.Logger.Level.WARNING, received.textAt(at));
+                notices = notices != null ? notices : new ArrayList<>();
+                notices.add(received.textAt(at));
             } else if (!calls.isEmpty() && calls.containsKey(number)) {
                 Message answer = new Message().read(received, at);
                 answer.hasBookmark = false; // It overtakes messages that no poll has delivered.
@@ -564,6 +567,9 @@ public final class Gateway implements AutoCloseable {
                 ended += number != 0 ? 1 : 0;
                 received.keep(at, size);
             }
+        }
+        if (notices != null) { // A logger may throw, or use this gateway.
+            notices.forEach(line -> System.getLogger("fulmar").log(System.Logger.Level.WARNING, line));
         }
     }
 

@@ -1,0 +1,45 @@
+"""The jar without a cluster: the bench, and the loading of its libraries."""
+import os
+import subprocess
+import zipfile
+
+from harness import IS_ROOT, main
+from java_rig import CASES, CLASS_PATH, JAR, JavaTest
+
+
+class Alone(JavaTest):
+    def test_the_bench(self):
+        self.assertIn('testItFailsForEachTrap', self.assert_ends(self.java(*CLASS_PATH, 'BenchCases')).stdout)
+
+    def test_several_jvms_unpack_at_once(self):
+        for jvm in [self.java(*CLASS_PATH, 'Probe', '--identify') for _ in range(3)]:
+            self.assertIn('{"application":"probe","version":1}', self.assert_ends(jvm).stdout)
+
+    def test_a_jar_that_cannot_load_says_why(self):
+        self.assert_refused(self.java(*CLASS_PATH, '-Dos.arch=vax', 'Probe'), 1, 'Linux-vax', 'built on')
+        unwritable = self.java(*CLASS_PATH, '-Djava.io.tmpdir=/proc', 'Probe')
+        self.assert_refused(unwritable, 1, 'cannot unpack', '-Djava.io.tmpdir')
+
+    def test_a_noexec_folder_says_so(self):
+        unshare = ['unshare', '--mount', *([] if IS_ROOT else ['--user', '--map-root-user'])]
+        if subprocess.run([*unshare, 'true'], check=False).returncode != 0:
+            self.skipTest('this kernel gives no namespaces')
+        mounted = [*unshare, 'sh', '-c', 'mount -t tmpfs -o noexec none "$0" && exec "$@"', self.temporary]
+        self.assert_refused(self.java(*CLASS_PATH, 'Probe', prefix=mounted), 1, 'noexec', self.temporary, '-Djava.io.tmpdir')
+
+    def test_what_the_jar_holds(self):
+        with zipfile.ZipFile(JAR) as jar, open(JAR.replace('.jar', '.pom'), 'rb') as pom:
+            self.assertEqual(jar.read('META-INF/maven/fulmar/fulmar/pom.xml'), pom.read())
+            libraries = {os.path.basename(name): jar.extract(name) for name in jar.namelist() if '.so' in name}
+        # A search path that leaves the private folder would load what anybody has put into the temporary one.
+        for name, paths in (('libfulmar_jni.so', ['[$ORIGIN]']), ('libfulmar_c.so.1', [])):
+            lines = subprocess.check_output(['readelf', '--dynamic', libraries[name]], text=True).splitlines()
+            self.assertEqual([line.split()[-1] for line in lines if 'PATH)' in line], paths)
+            self.assertEqual([line for line in lines if 'librte' in line], [])
+        module = self.java('-p', JAR, '--add-modules', 'fulmar', '--enable-native-access=fulmar', '-cp', CASES,
+                           'Probe', '--identify')
+        self.assertIn('"probe"', self.assert_ends(module).stdout)
+
+
+if __name__ == '__main__':
+    main()
