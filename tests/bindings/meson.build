@@ -1,2 +1,3 @@
 # The C library, and the languages on it.
 subdir('c')
+subdir('java')
