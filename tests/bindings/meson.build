@@ -1,3 +1,4 @@
 # The C library, and the languages on it.
 subdir('c')
 subdir('java')
+subdir('python')

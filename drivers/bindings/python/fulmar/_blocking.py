@@ -90,7 +90,7 @@ class Gateway(_Blocking, BaseGateway):
             self._session.start_thread()
 
     def call(self, data: Bytes, timeout: float | None = TIMEOUT) -> Message:
-        """Sends a request, and returns the application's first reply.
+        """Sends a request, and returns the application's first reply, whose `cause` is the request's index.
 
         It raises RefusedError or TimedOutError. Neither a timeout nor Ctrl-C withdraws the request.
         """

@@ -40,6 +40,11 @@ class DivergedError(Error, AssertionError):
     """bench() has found replicas that compute differently, or a callback that raises an exception."""
 
 
+# Tracebacks show the names under which they can be caught.
+for _class in Error, RefusedError, TimedOutError, EndedError, DivergedError:
+    _class.__module__ = 'fulmar'
+
+
 def from_status(status: int, line: bytes, reason: str) -> Exception:
     text = line.decode(errors='replace')
     if status in (_TOO_LONG, _INVALID, _CLOSED) or reason == 'INVALID_OPTIONS':

@@ -2,6 +2,7 @@
 import atexit
 import contextlib
 import hashlib
+import io
 import os
 import sys
 import threading
@@ -42,6 +43,8 @@ def follow(name: str, version: int, factory: Callable[[], Application], argv: Se
             stopping.set()
             ended.wait(_EXIT_PATIENCE)
 
+    if isinstance(sys.stdout, io.TextIOWrapper):  # A supervisor reads a pipe, where print() would otherwise stay unseen.
+        sys.stdout.reconfigure(line_buffering=True)
     atexit.register(stop_at_exit)
     try:
         return _native.follow(description, words, stopping.is_set, threading.current_thread() is threading.main_thread())

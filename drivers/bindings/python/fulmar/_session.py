@@ -218,12 +218,14 @@ class Session(Connection):
         changes: queue.SimpleQueue[None] = queue.SimpleQueue()
         try:
             self.sleepers.add(changes.put)
-            while not is_ready() and (not self.is_over() or (self.futures and not self.is_inherited)):
+            while True:
+                is_final = self.is_over() and (self.is_inherited or not self.futures)  # is_ready() must see that too.
+                if is_ready() or is_final:
+                    return True
                 if not (left := deadline.left()):
                     return False
                 with contextlib.suppress(queue.Empty):
                     changes.get(timeout=left)
-            return True
         finally:
             self.sleepers.discard(changes.put)
 

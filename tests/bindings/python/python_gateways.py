@@ -1,0 +1,315 @@
+"""Both gateways, against one member and one replica."""
+import asyncio
+import gc
+import pathlib
+import selectors
+import signal
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import fulmar
+from harness import await_that, main, udp_port
+from python_rig import MemberTest, python
+
+
+def nobody():
+    return f'0=127.0.0.1:{udp_port()}'
+
+
+class Gateways(MemberTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.start_puppet()
+        cls.teller = cls.enterClassContext(fulmar.Gateway(cls.members, 'teller'))
+
+    def setUp(self):
+        super().setUp()
+        self.name = self.id().rpartition('test_')[2][:40]
+
+    def open(self, **options):
+        gateway = fulmar.Gateway(self.members, self.name, **options)
+        self.addCleanup(gateway.close, 0)
+        return gateway
+
+    def count(self, name):
+        return int(self.teller.call(f'count {name}'.encode()).data)
+
+    def run_async(self, test, **options):
+        async def with_gateway():
+            async with fulmar.AsyncGateway(self.members, self.name, **options) as gateway:
+                return await test(gateway)
+
+        return asyncio.run(with_gateway())
+
+    # ---- blocking
+
+    def test_threads_get_their_own_answers(self):
+        def ask(number):
+            words = [b'%d.%d' % (number, each) for each in range(500)]
+            under_way = [self.teller.request(b'echo ' + word) for word in words]
+            self.assertEqual(self.teller.call(bytearray(b'echo %d' % number)).data, b'%d' % number)
+            self.assertEqual([pending.result().data for pending in under_way], words)
+
+        with ThreadPoolExecutor(8) as pool:
+            list(pool.map(ask, range(16)))
+        self.assertEqual(self.teller.open_messages, 0)
+
+    def test_wrong_arguments(self):
+        self.assertRaisesRegex(TypeError, 'encode', self.teller.call, 'echo')
+        self.assertRaises(TypeError, self.teller.send, b'echo', '5s')
+        self.assertRaises(ValueError, self.teller.request, b'echo', -1)
+        self.assertRaisesRegex(ValueError, str(self.teller.max_length), self.teller.call, bytes(self.teller.max_length + 1))
+        self.assertRaisesRegex(ValueError, 'receives=True', self.teller.receive)
+        self.assertRaisesRegex(ValueError, 'receives=True', list, self.teller)
+        self.assertRaisesRegex(TypeError, 'name', fulmar.Gateway, self.members)
+        self.assertRaises(TypeError, fulmar.Gateway, [self.members], 'name')
+        self.assertRaises(ValueError, fulmar.Gateway, 'nonsense', 'name')
+        self.assertRaises(ValueError, self.open, bookmark='nonsense')
+        self.assertRaisesRegex(ValueError, 'FULMAR_CLUSTER', fulmar.Gateway, 'name')
+        longest = bytes(self.teller.max_length - 5)
+        self.assertEqual(self.teller.call(b'echo ' + longest).data, longest)
+
+    def test_a_timeout_does_not_withdraw(self):
+        pending = self.teller.request(b'mute late', timeout=2)
+        self.assertRaisesRegex(TimeoutError, 'not withdrawn', pending.result, 0)
+        with self.assertRaises(fulmar.TimedOutError) as caught:
+            pending.result()
+        self.assertGreater(caught.exception.index, 0)
+        self.assertEqual(self.count('late'), 1)
+
+    def test_a_newer_gateway_ends_the_older(self):
+        older = self.open(receives=True)
+        with self.assertLogs('fulmar'):
+            self.open()
+            with self.assertRaises(fulmar.EndedError) as caught:
+                older.receive(30)
+        self.assertEqual(caught.exception.reason, 'FENCED')
+        self.assertRaises(fulmar.EndedError, older.call, b'echo')
+
+    def test_no_cluster(self):
+        with self.assertRaises(ConnectionError) as caught:
+            fulmar.Gateway(nobody(), 'name', connect_timeout=0.1)
+        self.assertEqual(caught.exception.reason, 'TIMED_OUT')
+
+    def test_a_bookmark_resumes_after_what_was_received(self):
+        with self.open(receives=True) as first:
+            self.assertRaises(TimeoutError, first.receive, 0)
+            first.call(b'publish 4')
+            sent = first.send(b'echo reply').result()
+            seen = [first.receive(), first.receive()]
+        self.assertEqual([message.data for message in seen], [b'0', b'1'])
+        self.assertEqual(first.bookmark, seen[1].bookmark)
+        second = self.open(bookmark=first.bookmark)
+        self.assertEqual((second.survived, second.is_history_changed), (seen[1].index, False))
+        self.assertGreaterEqual(second.previous, sent.index)
+        rest = [second.receive(30) for _ in range(5)]
+        self.assertEqual([(message.data, message.is_earlier) for message in rest],
+                         [(b'2', False), (b'3', False), (b'published', False), (b'echo reply', True), (b'reply', False)])
+        await_that(lambda: second.index >= second.previous, 'it has caught up')
+
+    def test_a_slow_reader_holds_little_and_misses_nothing(self):
+        gateway = self.open(receives=True)
+        self.teller.call(b'publish 50000')
+        await_that(lambda: gateway._session.is_paused, 'it stops polling')
+        self.assertLess(len(gateway._session.received), 50000)
+        self.assertEqual([int(gateway.receive(30).data) for _ in range(50000)], list(range(50000)))
+
+    def test_back_pressure_waits(self):
+        gateway, large = self.open(), b'count ' + b'x' * 500_000
+        self.member.send_signal(signal.SIGSTOP)
+        try:
+            for _ in range(130):  # nearly 64 MiB
+                gateway.send(large, timeout=60)
+            with self.assert_ctrl_c_ends_it():
+                while True:
+                    gateway.send(large, timeout=60)
+            self.assertRaisesRegex(fulmar.RefusedError, 'not taken', gateway.send, large, timeout=0.05)
+        finally:
+            self.member.send_signal(signal.SIGCONT)
+        gateway.send(large, timeout=60).result()
+
+    def test_ctrl_c_ends_each_wait(self):
+        gateway = self.open(receives=True)
+        for wait in (lambda: fulmar.Gateway(nobody(), 'name', connect_timeout=60), lambda: gateway.call(b'mute', None),
+                     gateway.request(b'mute', None).result, gateway.receive, lambda: gateway.close(60)):
+            with self.subTest(wait), self.assert_ctrl_c_ends_it():
+                wait()
+
+    def test_closing_twice_and_from_another_thread(self):
+        gateway = self.open(receives=True)
+        with ThreadPoolExecutor(4) as pool:
+            call, reading = pool.submit(gateway.call, b'mute', None), pool.submit(list, gateway)
+            await_that(lambda: gateway.open_messages, 'the call waits')
+            list(pool.map(gateway.close, [0, 0]))
+            self.assertRaisesRegex(fulmar.TimedOutError, 'closed', call.result)
+            self.assertEqual(reading.result(), [])
+        gateway.close()
+        self.assertRaisesRegex(ValueError, 'closed', gateway.call, b'echo')
+
+    def test_a_fork(self):
+        forked = self.succeed(python('''
+            import fulmar, os, sys, unittest
+            gateway = fulmar.Gateway(sys.argv[1], "parent", receives=True)
+            pending = gateway.request(b"mute", None)
+            if os.fork() == 0:
+                for use in lambda: gateway.call(b"echo"), gateway.receive, pending.result, lambda: list(gateway):
+                    unittest.TestCase().assertRaisesRegex(ValueError, "fork", use)
+                gateway.close()
+                print(fulmar.Gateway(sys.argv[1], "child").call(b"echo child").data)
+                sys.exit()
+            assert os.wait()[1] == 0
+            print(gateway.call(b"echo parent").data)
+            gateway.close(0)
+            ''', self.members))
+        self.assertEqual(forked.stdout, "b'child'\nb'parent'\n")
+
+    def test_an_exit_with_open_handles_loses_nothing(self):
+        with self.assert_nothing_is_left():
+            ended = self.succeed(python('''
+                import asyncio, fulmar, sys, threading
+                async def main():
+                    web = await fulmar.AsyncGateway(sys.argv[1], "leaving-web")
+                    for _ in range(3000):
+                        await web.send(b"mute exit")
+                gateway = fulmar.Gateway(sys.argv[1], "leaving", receives=True)
+                threading.Thread(target=list, args=[gateway], daemon=True).start()
+                asyncio.run(main())
+                for _ in range(3000):
+                    gateway.send(b"mute exit")
+                ''', self.members))
+        self.assertEqual((ended.stderr, self.count('exit')), ('', 6000))
+
+    def test_an_exit_while_a_thread_opens(self):
+        with self.assert_nothing_is_left():
+            self.succeed(python('''
+                import contextlib, fulmar, sys, threading, time
+                def run():
+                    with contextlib.suppress(ValueError):
+                        fulmar.Gateway(sys.argv[1], "name", connect_timeout=600)
+                threading.Thread(target=run, daemon=True).start()
+                while threading.active_count() < 3:
+                    time.sleep(0.01)
+                ''', nobody()), 30)
+
+    def test_nothing_leaks(self):
+        async def asynchronously(gateway):
+            await asyncio.gather(*[await gateway.request(b'echo a') for _ in range(2000)])
+
+        def used():
+            with fulmar.Gateway(self.members, self.name, receives=True) as gateway:
+                for _ in range(2000):
+                    gateway.request(bytearray(b'echo a'))
+                    gateway.send(b'echo b')
+                    self.assertRaises(TypeError, gateway.send, 'echo')
+                self.assertEqual(len({gateway.receive().bookmark for _ in range(2000)}), 2000)
+            del gateway
+            self.run_async(asynchronously)
+            gc.collect()
+            # The driver keeps the files and sockets of closed streams for some seconds.
+            own = [entry for entry in pathlib.Path('/proc/self/fd').iterdir() if entry.is_fifo()]
+            return sys.getallocatedblocks(), len(own)
+
+        before, after = used(), used()
+        self.assertLess(after[0] - before[0], 200)
+        self.assertLessEqual(after[1], before[1])
+
+    # ---- asyncio
+
+    def test_async_calls_and_messages(self):
+        async def test(web):
+            answers = await asyncio.gather(*(web.call(b'echo %d' % number) for number in range(3000)))
+            self.assertEqual([int(answer.data) for answer in answers], list(range(3000)))
+            with self.assertRaises(TypeError):
+                await web.call('echo')
+            with self.assertRaises(ValueError):
+                await web.send(bytes(web.max_length + 1))
+            with self.assertRaises(fulmar.TimedOutError):
+                await web.call(b'mute', 0.05)
+            with self.assertRaises(TimeoutError):
+                await web.receive(0)
+            self.teller.call(b'publish 50000')
+            while not web._session.is_paused:
+                await asyncio.sleep(0.01)
+            numbers = []
+            async for message in web:
+                numbers.append(int(message.data))
+                if len(numbers) == 50000:
+                    await web.close()
+            self.assertEqual(numbers, list(range(50000)))
+
+        self.run_async(test, receives=True)
+
+    def test_async_a_cancelled_call_loses_nothing(self):
+        async def test(web):
+            call = asyncio.create_task(web.call(b'add cancelled'))
+            await asyncio.sleep(0)
+            call.cancel()
+            self.assertEqual((await web.call(b'add cancelled')).data, b'2')
+            self.assertEqual((await web.receive(30)).data, b'1')
+            self.assertTrue(call.cancelled())
+
+        self.run_async(test, receives=True)
+
+    def test_async_ctrl_c_ends_each_wait(self):
+        async def opening():
+            await fulmar.AsyncGateway(nobody(), 'name', connect_timeout=60)
+
+        async def closing(web):
+            await web.request(b'mute', None)
+            await web.close(60)
+
+        with self.assert_ctrl_c_ends_it():
+            asyncio.run(opening())
+        for wait in lambda web: web.call(b'mute', None), lambda web: web.receive(), closing:
+            with self.subTest(wait), self.assert_ctrl_c_ends_it():
+                self.run_async(wait, receives=True)
+
+    def test_async_other_loops(self):
+        async def test(web):
+            with self.assertRaisesRegex(RuntimeError, 'another event loop'):
+                await asyncio.to_thread(asyncio.run, web.call(b'echo'))
+            answer = await web.request(b'echo last')
+            await asyncio.to_thread(asyncio.run, web.close())
+            self.assertEqual(answer.result().data, b'last')
+            with self.assertRaisesRegex(ValueError, 'closed'):
+                await web.call(b'echo')
+
+        async def left_open():
+            web = await fulmar.AsyncGateway(self.members, self.name)
+            await web.send(b'mute loop')
+            return web
+
+        self.run_async(test)
+        asyncio.run(asyncio.run(left_open()).close())
+        self.assertEqual(self.count('loop'), 1)
+        self.assertRaisesRegex(ValueError, 'not open', asyncio.run, fulmar.AsyncGateway('name').call(b''))
+
+    def test_async_an_idle_gateway_seldom_wakes(self):
+        class Selector(selectors.DefaultSelector):
+            rounds = sleeps = 0
+
+            def select(self, timeout=None):
+                self.rounds += 1
+                self.sleeps += timeout != 0
+                return super().select(timeout)
+
+        async def idle():
+            async with fulmar.AsyncGateway(self.members, self.name) as web:
+                await web.call(b'echo')
+                selector.rounds = selector.sleeps = 0
+                began = time.monotonic()
+                await asyncio.sleep(2)
+                return [count / (time.monotonic() - began) for count in (selector.sleeps, selector.rounds)]
+
+        selector = Selector()
+        with asyncio.Runner(loop_factory=lambda: asyncio.SelectorEventLoop(selector)) as runner:
+            wakes, rounds = runner.run(idle())
+        print(f'an idle gateway wakes {wakes:.0f} times a second, for {rounds:.0f} rounds of the loop', file=sys.stderr)
+        self.assertLessEqual(wakes, 300)
+        self.assertLessEqual(rounds, 3 * 300)
+
+
+if __name__ == '__main__':
+    main()

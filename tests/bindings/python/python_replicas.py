@@ -1,0 +1,151 @@
+"""follow(): its signals, its exit statuses, its failures, and the check of its snapshots."""
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import time
+import venv
+
+import fulmar
+from harness import FULMAR, await_that, main, run, udp_port
+from python_rig import HERE, MemberTest, python
+
+PUPPET = [sys.executable, HERE / 'puppet.py']
+
+
+class Replicas(MemberTest):
+    def setUp(self):
+        super().setUp()
+        self.name = self.id().rpartition('test_')[2][:40]
+
+    def replica(self, program=PUPPET, **options):
+        replica = self.start([*program, self.name, '--members', self.members], **options)
+        replica.await_line('live')
+        return replica
+
+    def gateway(self):
+        gateway = fulmar.Gateway(self.members, 'to-' + self.name, application=self.name)
+        self.addCleanup(gateway.close, 0)
+        return gateway
+
+    def test_flags(self):
+        self.assertIn('--canary', self.succeed([*PUPPET, 'name', '--help']).stdout)
+        self.assertEqual(run([*PUPPET, 'name', '--nonsense']).returncode, 2)
+        self.assertRaises(TypeError, fulmar.follow, 'name', 1, 'no factory')
+        self.assertRaises(ValueError, fulmar.follow, 'name', -1, dict)
+
+    def test_signals_end_it_between_events(self):
+        for number in signal.SIGINT, signal.SIGTERM:
+            with self.subTest(number), self.assert_nothing_is_left():
+                replica = self.replica()
+                with fulmar.Gateway(self.members, 'sleeper', application=self.name) as gateway:
+                    before = replica.stdout.count('sleeping')
+                    gateway.send(b'sleep 0.5')
+                    await_that(lambda: replica.stdout.count('sleeping') > before, 'it is in the callback')
+                    replica.child.send_signal(number)
+                    self.assertEqual((replica.wait(), replica.stderr), (0, ''))
+
+    def test_threads_run_and_ctrl_c_works_while_it_waits(self):
+        for members in self.members, f'0=127.0.0.1:{udp_port()}':
+            replica = self.start([*PUPPET, self.name, '--members', members], stdin=subprocess.PIPE)
+            await_that(lambda: 'live' in replica.stdout or replica.stderr, 'it waits', 30, replica)
+            replica.send('hello\n')
+            replica.await_line('thread: hello')
+            replica.child.stdin.close()
+            replica.child.send_signal(signal.SIGINT)
+            self.assertEqual(replica.wait(), 0, replica.output())
+
+    def test_another_ctrl_c_ends_a_callback_that_hangs(self):
+        def has_ended():
+            replica.child.send_signal(signal.SIGINT)
+            time.sleep(0.3)
+            return replica.poll() is not None
+
+        replica = self.replica()
+        self.gateway().send(b'sleep 600')
+        replica.await_line('sleeping')
+        await_that(has_ended, 'it ends')
+        self.assertIn('KeyboardInterrupt', replica.stderr)
+        self.assertNotIn('skip', replica.stderr)
+
+    def test_an_exception_can_be_skipped(self):
+        replica = self.replica()
+        pending = self.gateway().request(b'throw', 60)
+        self.assertEqual(replica.wait(), 1)
+        self.assertRegex(replica.stderr, r'(?s)Traceback.*in do_throw')
+        status = await_that(lambda: 'skip' in (text := self.status()) and text, 'the status names the event')
+        self.assertRegex(status, r"KeyError: 'unlucky' \(puppet.py:\d+\)")
+        self.control('skip', self.name, re.search(rf'skip {self.name} (\d+)', status)[1])
+        self.replica()
+        self.assertEqual(pending.result().data, b'skipped')
+
+    def test_a_refusal_is_raised_or_logged(self):
+        self.replica()
+        gateway = self.gateway()
+        self.control('retire', self.name, '--give-up')
+        self.assertRaises(fulmar.RefusedError, gateway.call, b'echo')
+        with self.assertLogs('fulmar') as logged:
+            gateway.send(b'echo')
+            gateway.close()
+        self.assertIn('nobody has asked for its result', logged.output[-1])
+
+    def status(self):
+        return run([FULMAR, 'sequencer', 'status', '--dir', self.member.driver_dir]).stdout
+
+    def test_no_memory_is_no_witness(self):
+        replica = self.replica()
+        self.gateway().send(b'exhaust')
+        self.assertNotEqual(replica.wait(), 0)
+        self.assertIn('memory', replica.stderr)
+        self.assertNotIn(f'skip {self.name}', replica.stderr + self.status())
+
+    def test_the_check_runs_a_package_in_its_environment(self):
+        """Both are named by relative paths, and the program changes its directory."""
+        self.enter_scratch()
+        os.mkdir('package')
+        shutil.copy(HERE / 'puppet.py', 'package/__main__.py')
+        venv.create('environment', symlinks=True)
+        checks = self.write('checks', '')
+        for number, program in enumerate([['-m', 'package'], ['package/__main__.py']], 1):
+            replica = self.replica(['environment/bin/python', *program], env={'CHECKS': checks})
+            with self.gateway() as gateway:
+                self.assertEqual(int(gateway.call(b'add one').data), number)
+            self.control('snapshot', self.name)
+            self.assertEqual(checks.read_text(), f'{self.scratch}/environment\n' * number)
+            self.assertEqual(replica.stop(), 0)
+
+    def test_on_a_thread(self):
+        with self.assert_nothing_is_left():
+            ended = self.succeed(python('''
+                import fulmar, sys, threading
+                sys.path.append(sys.argv[2])
+                from puppet import Puppet
+                def follow(**options):
+                    print("status", fulmar.follow("threaded", 1, Puppet, ["--members", sys.argv[1]], **options))
+                class Puppet(Puppet):
+                    def on_live(self, index): live.release()
+                live, stop = threading.Semaphore(0), threading.Event()
+                first = threading.Thread(target=follow, kwargs={"stop": stop})
+                first.start()
+                live.acquire()
+                stop.set()
+                first.join()
+                threading.Thread(target=follow, daemon=True).start()
+                live.acquire()
+                ''', self.members, HERE))
+        self.assertIn('status 0', ended.stdout)
+
+    def test_the_build_covers_imported_sources(self):
+        def build(rules):
+            self.write('rules.py', rules)
+            return self.succeed([sys.executable, script]).stdout
+
+        script = self.write('script.py', 'import fulmar._replica, rules; print(fulmar._replica._build())')
+        self.assertEqual(build('limit = 1'), build('limit = 1'))
+        self.assertNotEqual(build('limit = 1'), build('limit = 2'))
+
+
+if __name__ == '__main__':
+    main()

@@ -1,0 +1,66 @@
+"""Streams, and the client of a cluster's service."""
+from concurrent.futures import ThreadPoolExecutor
+
+import fulmar
+from harness import main, udp_port
+from python_rig import MemberTest, PythonTest, python
+
+
+class Streams(PythonTest):
+    def setUp(self):
+        super().setUp()
+        self.channel = f'aeron:udp?endpoint=127.0.0.1:{udp_port()}|term-length=1m'
+
+    def test_whole_messages_arrive_in_order_under_back_pressure(self):
+        messages = [b'%d' % number * (number % 50 * 100) for number in range(1000)]
+        with (fulmar.Subscription(self.channel, 7) as subscription, fulmar.Publication(self.channel, 7) as publication,
+              ThreadPoolExecutor(1) as pool):
+            positions = pool.submit(list, map(publication.offer, messages))
+            received = [subscription.receive(30) for _ in messages]
+        self.assertEqual([message.data for message in received], messages)
+        self.assertEqual(received[-1].index, positions.result()[-1])
+
+    def test_errors_and_waits(self):
+        self.assertRaises(ValueError, fulmar.Publication, 'nonsense', 7)
+        with fulmar.Publication(self.channel, 7) as publication, fulmar.Subscription('aeron:ipc', 8) as subscription:
+            self.assertRaisesRegex(TimeoutError, 'subscriber', publication.offer, b'', 0.05)
+            self.assertRaises(TimeoutError, subscription.receive, 0.05)
+            self.assertRaises(TypeError, publication.offer, 'text')
+            self.assertRaises(ValueError, publication.offer, bytes(1 << 20))
+            for wait in lambda: publication.offer(b'', None), subscription.receive:
+                with self.assert_ctrl_c_ends_it():
+                    wait()
+            with ThreadPoolExecutor(2) as pool:
+                offer, reading = pool.submit(publication.offer, b'', None), pool.submit(list, subscription)
+                publication.close()
+                subscription.close()
+                self.assertRaisesRegex(ValueError, 'closed', offer.result)
+                self.assertEqual(reading.result(), [])
+
+    def test_an_exit_with_an_open_publication_loses_nothing(self):
+        with self.assert_nothing_is_left(), fulmar.Subscription(self.channel, 7) as subscription:
+            self.succeed(python('''
+                import fulmar, sys
+                publication = fulmar.Publication(sys.argv[1], 7)
+                for number in range(100):
+                    publication.offer(b"%d" % number)
+                ''', self.channel))
+            self.assertEqual([int(subscription.receive(30).data) for _ in range(100)], list(range(100)))
+
+
+class Service(MemberTest):
+    SETTINGS = {'services': ['echo']}
+
+    def test_commands_and_questions(self):
+        with fulmar.Cluster(self.members) as cluster:
+            under_way = [cluster.request(b'%d' % number) for number in range(20000)]
+            self.assertEqual(cluster.call(b'command').data, b'command')
+            self.assertEqual(cluster.read(b'question').data, b'question')
+            self.assertEqual([int(pending.result().data) for pending in under_way], list(range(20000)))
+            self.assertRaises(TypeError, cluster.call, 'text')
+            self.assertRaises(ValueError, cluster.call, bytes(1 << 20))
+        self.assertRaises(ValueError, cluster.call, b'')
+
+
+if __name__ == '__main__':
+    main()
