@@ -218,7 +218,7 @@ void BenchGroup::finish(std::size_t replica, const BenchLog& log) {
         take_snapshot(processes_[replica], log);
     }
     const auto last = std::ranges::find(snapshots_, processes_[replica].read, &Snapshot::read);
-    if (finding_.empty() && processes_[replica].hashes.running && last != snapshots_.end()) {
+    if (finding_.empty() && last != snapshots_.end()) {  // A short run may have loaded none yet.
         launch(replica, build_for(version_at(INT64_MAX)), version_at(last->position), &*last, log);
     }
 }

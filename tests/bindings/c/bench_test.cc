@@ -50,6 +50,8 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(Bench, "c bench: it finds a clock and a forgotten field") {
     table.load_snapshot = [](void*, const std::uint8_t*, std::size_t, std::uint32_t) { return FULMAR_OK; };
     expect_difference("snapshot");
+    settings.input_count = 1;
+    expect_difference("snapshot");
     table = Echo::table();
     table.on_message = [](void*, const fulmar_message*, fulmar_turn* turn) {
         const auto now = std::chrono::steady_clock::now();

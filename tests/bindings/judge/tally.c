@@ -305,8 +305,11 @@ int main(int argc, char** argv) {
         .running_hash = is_hashed ? running_hash : NULL,
         .hash_interval = 1024,
         .oldest_version = own_version() == 2 ? 1 : 0};
-    const fulmar_factory factory = {
-        .size = sizeof factory, .name = "tally", .version = own_version(), .create = create, .context = &table};
+    const fulmar_factory factory = {.size = sizeof factory,
+        .name = "tally",
+        .version = own_version(),
+        .create = create,
+        .context = &table};
     setvbuf(stdout, NULL, _IOLBF, 0);
     if (argc <= 4 || strcmp(argv[1], "gateway") != 0) {
         return fulmar_follow(&factory, argc, (const char* const*)argv);
