@@ -11,6 +11,8 @@ unit_groups += {
     },
     'drivers processes': {'files': files('sleep_test.cc'), 'deps': [driver_runtime_dep]},
     'drivers threads': {'files': files('packet_relay_test.cc'), 'deps': [port_dep, ring_dep], 'suites': ['threads']},
+    'drivers handles': {'files': files('c_handles_test.cc'), 'with': files('../../../drivers/bindings/c/errors.cc', '../../../drivers/bindings/c/handles.cc'),
+        'deps': [base_dep, declare_dependency(include_directories: fulmar_c_inc, link_with: driver_version_lib)], 'suites': ['threads']},
     'drivers output': {'files': files('line_writer_test.cc'), 'deps': [output_dep], 'suites': ['threads']},
     'drivers call engine': {'files': files('call_engine_test.cc'), 'deps': [storage_file_dep]},
     'drivers workers': {'files': files('workers_test.cc'), 'deps': [port_dep, storage_file_dep], 'suites': ['threads']},
