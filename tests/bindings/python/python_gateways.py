@@ -181,6 +181,21 @@ class Gateways(MemberTest):
                 ''', self.members))
         self.assertEqual((ended.stderr, self.count('exit')), ('', 6000))
 
+    def test_a_worker_that_ends_with_open_handles_loses_nothing(self):
+        script = self.write('workers.py', '''
+            import fulmar, multiprocessing, sys
+            def work(members):
+                gateway = fulmar.Gateway(members, "worker", shares_name=True)
+                for _ in range(3000):
+                    gateway.send(b"mute worker")
+            if __name__ == "__main__":
+                for method in "fork", "spawn":
+                    multiprocessing.get_context(method).Process(target=work, args=sys.argv[1:]).start()
+            ''')
+        with self.assert_nothing_is_left():
+            ended = self.succeed([sys.executable, script, self.members])
+        self.assertEqual((ended.stderr, self.count('worker')), ('', 6000))
+
     def test_an_exit_while_a_thread_opens(self):
         with self.assert_nothing_is_left():
             self.succeed(python('''

@@ -1,9 +1,11 @@
 """A client of the C library with one object on it, and its fate at exit and after fork()."""
 import atexit
 import contextlib
+import functools
 import math
 import os
 import queue
+import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -39,7 +41,7 @@ def options(**values: Path | int | None) -> tuple[bytes, ...]:
 
 
 def duration(seconds: float | None) -> str | None:
-    return None if seconds is None else f'{math.ceil(seconds * 1000)}ms'
+    return None if seconds is None else f'{math.ceil(min(seconds, 1e8) * 1000)}ms'
 
 
 class Deadline:
@@ -66,6 +68,7 @@ class Connection:
         self._close = close
         self.client = _native.client_open(client_options)
         _open.add(self)
+        _watch_worker(os.getpid())
 
     def _connect(self, open_object: Callable[[int], int]) -> None:
         """Blocks until the object is open. A release() by another thread ends that."""
@@ -126,6 +129,25 @@ def _close_all() -> None:
     with contextlib.ExitStack() as closing:  # It goes on after a KeyboardInterrupt.
         for connection in list(_open):
             closing.callback(connection.close_at_exit)
+
+
+@functools.cache
+def _watch_worker(process: int) -> None:
+    """A forked worker of multiprocessing ends without atexit. It runs only its own finalizers."""
+    def close_after_threads() -> None:
+        for thread in threading.enumerate():
+            if not thread.daemon and thread is not threading.current_thread():
+                thread.join()
+        _close_all()
+
+    def finalize() -> None:
+        if threading.main_thread().is_alive():  # Older Pythons join the worker's threads only after this.
+            threading.Thread(target=close_after_threads, daemon=False).start()
+        else:
+            _close_all()
+
+    if 'multiprocessing.util' in sys.modules and sys.modules['multiprocessing'].parent_process():
+        sys.modules['multiprocessing.util'].Finalize(None, finalize, exitpriority=0)
 
 
 def _disown_all() -> None:

@@ -2,28 +2,28 @@
 #include "native.h"
 
 enum {
-    ON_MESSAGE,
-    ON_TIMER,
-    ON_SOURCE,
-    ON_REFUSED,
-    ON_SKIPPED,
-    ON_LIVE,
-    ON_VERSION,
-    SAVE,
-    SAVE_OLDER,
-    LOAD,
-    STATE_HASH,
-    RUNNING_HASH,
-    CALLBACK_COUNT
+    kOnMessage,
+    kOnTimer,
+    kOnSource,
+    kOnRefused,
+    kOnSkipped,
+    kOnLive,
+    kOnVersion,
+    kSave,
+    kSaveOlder,
+    kLoad,
+    kStateHash,
+    kRunningHash,
+    kCallbackCount
 };
 
-static const char* const callback_names[CALLBACK_COUNT] = {"on_message", "on_timer", "on_source",
+static const char* const callback_names[kCallbackCount] = {"on_message", "on_timer", "on_source",
     "on_refused", "on_skipped", "on_live", "on_version", "save", "save_older", "load", "state_hash",
     "running_hash"};
 
 typedef struct {
     Run* run;
-    PyObject* callbacks[CALLBACK_COUNT]; /* None if the application lacks one */
+    PyObject* callbacks[kCallbackCount]; /* None if the application lacks one */
     fulmar_application table;
 } Instance;
 
@@ -121,28 +121,28 @@ static fulmar_status handle_event(Instance* instance, int callback, PyObject* ev
 
 static fulmar_status on_message(void* self, const fulmar_message* message, fulmar_turn* turn) {
     Instance* instance = begin_callback(self);
-    return handle_event(instance, ON_MESSAGE, new_message(message), turn);
+    return handle_event(instance, kOnMessage, new_message(message), turn);
 }
 
 static fulmar_status on_refused(void* self, const fulmar_message* message, fulmar_turn* turn) {
     Instance* instance = begin_callback(self);
-    return handle_event(instance, ON_REFUSED, new_message(message), turn);
+    return handle_event(instance, kOnRefused, new_message(message), turn);
 }
 
 static fulmar_status on_skipped(void* self, const fulmar_message* message, fulmar_turn* turn) {
     Instance* instance = begin_callback(self);
-    return handle_event(instance, ON_SKIPPED, new_message(message), turn);
+    return handle_event(instance, kOnSkipped, new_message(message), turn);
 }
 
 static fulmar_status on_timer(void* self, uint64_t timer, fulmar_turn* turn) {
     Instance* instance = begin_callback(self);
-    return handle_event(instance, ON_TIMER, PyLong_FromUnsignedLongLong(timer), turn);
+    return handle_event(instance, kOnTimer, PyLong_FromUnsignedLongLong(timer), turn);
 }
 
 static fulmar_status on_source(void* self, uint16_t source, const char* name, size_t name_length,
     fulmar_source_event event, fulmar_turn* turn) {
     Instance* instance = begin_callback(self);
-    return handle_event(instance, ON_SOURCE,
+    return handle_event(instance, kOnSource,
         Py_BuildValue("iy#i", (int)source, name_length > 0 ? name : "", (Py_ssize_t)name_length, (int)event),
         turn);
 }
@@ -153,11 +153,11 @@ static fulmar_status tell_number(void* self, int callback, unsigned long long nu
 }
 
 static fulmar_status on_live(void* self, uint64_t index) {
-    return tell_number(self, ON_LIVE, index);
+    return tell_number(self, kOnLive, index);
 }
 
 static fulmar_status on_version(void* self, uint32_t version) {
-    return tell_number(self, ON_VERSION, version);
+    return tell_number(self, kOnVersion, version);
 }
 
 static fulmar_status save_part(void* self, int callback, uint32_t version, fulmar_writer* writer,
@@ -170,17 +170,17 @@ static fulmar_status save_part(void* self, int callback, uint32_t version, fulma
 }
 
 static fulmar_status take_snapshot(void* self, fulmar_writer* writer, size_t bytes_wanted, int* is_complete) {
-    return save_part(self, SAVE, 0, writer, bytes_wanted, is_complete);
+    return save_part(self, kSave, 0, writer, bytes_wanted, is_complete);
 }
 
 static fulmar_status take_older_snapshot(
     void* self, uint32_t version, fulmar_writer* writer, size_t bytes_wanted, int* is_complete) {
-    return save_part(self, SAVE_OLDER, version, writer, bytes_wanted, is_complete);
+    return save_part(self, kSaveOlder, version, writer, bytes_wanted, is_complete);
 }
 
 static fulmar_status load_snapshot(void* self, const uint8_t* record, size_t length, uint32_t version) {
     Instance* instance = begin_callback(self);
-    return end_callback(instance->run, PyObject_CallFunction(instance->callbacks[LOAD], "y#I", record,
+    return end_callback(instance->run, PyObject_CallFunction(instance->callbacks[kLoad], "y#I", record,
                                            (Py_ssize_t)length, (unsigned)version));
 }
 
@@ -198,15 +198,15 @@ static fulmar_status ask_hash(void* self, int callback, uint64_t* hash) {
 }
 
 static fulmar_status state_hash(void* self, uint64_t* hash) {
-    return ask_hash(self, STATE_HASH, hash);
+    return ask_hash(self, kStateHash, hash);
 }
 
 static fulmar_status running_hash(void* self, uint64_t* hash) {
-    return ask_hash(self, RUNNING_HASH, hash);
+    return ask_hash(self, kRunningHash, hash);
 }
 
 static void free_instance(Instance* instance) {
-    for (int i = 0; i < CALLBACK_COUNT; ++i) {
+    for (int i = 0; i < kCallbackCount; ++i) {
         Py_XDECREF(instance->callbacks[i]);
     }
     PyMem_Free(instance);
@@ -226,7 +226,7 @@ static bool read_setting(PyObject* adapter, const char* name, uint64_t* value) {
 }
 
 static bool fill_instance(Instance* instance, PyObject* adapter) {
-    for (int i = 0; i < CALLBACK_COUNT; ++i) {
+    for (int i = 0; i < kCallbackCount; ++i) {
         if ((instance->callbacks[i] = PyObject_GetAttrString(adapter, callback_names[i])) == NULL) {
             return false;
         }
@@ -236,16 +236,16 @@ static bool fill_instance(Instance* instance, PyObject* adapter) {
         .on_message = on_message,
         .take_snapshot = take_snapshot,
         .load_snapshot = load_snapshot,
-        .state_hash = IF_DEFINED(STATE_HASH, state_hash),
+        .state_hash = IF_DEFINED(kStateHash, state_hash),
         .destroy = destroy_instance,
-        .on_timer = IF_DEFINED(ON_TIMER, on_timer),
-        .on_source = IF_DEFINED(ON_SOURCE, on_source),
-        .on_refused = IF_DEFINED(ON_REFUSED, on_refused),
-        .on_skipped = IF_DEFINED(ON_SKIPPED, on_skipped),
-        .on_live = IF_DEFINED(ON_LIVE, on_live),
-        .on_version = IF_DEFINED(ON_VERSION, on_version),
-        .take_older_snapshot = IF_DEFINED(SAVE_OLDER, take_older_snapshot),
-        .running_hash = IF_DEFINED(RUNNING_HASH, running_hash)};
+        .on_timer = IF_DEFINED(kOnTimer, on_timer),
+        .on_source = IF_DEFINED(kOnSource, on_source),
+        .on_refused = IF_DEFINED(kOnRefused, on_refused),
+        .on_skipped = IF_DEFINED(kOnSkipped, on_skipped),
+        .on_live = IF_DEFINED(kOnLive, on_live),
+        .on_version = IF_DEFINED(kOnVersion, on_version),
+        .take_older_snapshot = IF_DEFINED(kSaveOlder, take_older_snapshot),
+        .running_hash = IF_DEFINED(kRunningHash, running_hash)};
 #undef IF_DEFINED
     return read_setting(adapter, "hash_interval", &instance->table.hash_interval) &&
            read_setting(adapter, "oldest_version", &instance->table.oldest_version);

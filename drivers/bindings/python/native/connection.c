@@ -136,7 +136,7 @@ static bool to_timeout(PyObject* seconds, int64_t* timeout_ns) {
     return false;
 }
 
-typedef enum { GATEWAY_REQUEST, GATEWAY_SEND, CLUSTER_SEND, CLUSTER_READ } Submission;
+typedef enum { kGatewayRequest, kGatewaySend, kClusterSend, kClusterRead } Submission;
 
 /* Takes (handle, data, timeout, futures, future), and returns False under back pressure. It stores the future
  * under the message's number itself, so that neither a polling thread nor a KeyboardInterrupt comes between.
@@ -153,12 +153,12 @@ static PyObject* submit(Submission kind, PyObject* const* args, Py_ssize_t count
     uint64_t number = 0;
     fulmar_status status = FULMAR_OK;
     switch (kind) {
-        case GATEWAY_REQUEST:
+        case kGatewayRequest:
             status = fulmar_gateway_request(handle, view.buf, length, timeout_ns, &number);
             break;
-        case GATEWAY_SEND: status = fulmar_gateway_send(handle, view.buf, length, timeout_ns, &number); break;
-        case CLUSTER_SEND: status = fulmar_cluster_send(handle, view.buf, length, &number); break;
-        case CLUSTER_READ: status = fulmar_cluster_read(handle, view.buf, length, &number); break;
+        case kGatewaySend: status = fulmar_gateway_send(handle, view.buf, length, timeout_ns, &number); break;
+        case kClusterSend: status = fulmar_cluster_send(handle, view.buf, length, &number); break;
+        case kClusterRead: status = fulmar_cluster_read(handle, view.buf, length, &number); break;
     }
     release_bytes(&view);
     if (status != FULMAR_OK) {
@@ -171,19 +171,19 @@ static PyObject* submit(Submission kind, PyObject* const* args, Py_ssize_t count
 }
 
 static PyObject* gateway_request(PyObject* Py_UNUSED(module), PyObject* const* args, Py_ssize_t count) {
-    return submit(GATEWAY_REQUEST, args, count);
+    return submit(kGatewayRequest, args, count);
 }
 
 static PyObject* gateway_send(PyObject* Py_UNUSED(module), PyObject* const* args, Py_ssize_t count) {
-    return submit(GATEWAY_SEND, args, count);
+    return submit(kGatewaySend, args, count);
 }
 
 static PyObject* cluster_send(PyObject* Py_UNUSED(module), PyObject* const* args, Py_ssize_t count) {
-    return submit(CLUSTER_SEND, args, count);
+    return submit(kClusterSend, args, count);
 }
 
 static PyObject* cluster_read(PyObject* Py_UNUSED(module), PyObject* const* args, Py_ssize_t count) {
-    return submit(CLUSTER_READ, args, count);
+    return submit(kClusterRead, args, count);
 }
 
 /* Returns the position, or a text that says why the message must wait. */

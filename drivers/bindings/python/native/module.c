@@ -23,6 +23,7 @@ static bool add_type(PyObject* module, PyType_Spec* spec, PyTypeObject** type) {
     return *type != NULL && PyModule_AddType(module, *type) == 0;
 }
 
+/* NOLINTNEXTLINE(readability-identifier-naming): the interpreter looks for this name. */
 PyMODINIT_FUNC PyInit__native(void) {
     PyObject* module = PyModule_Create(&module_definition);
     if (module == NULL || (errors_module = PyImport_ImportModule("fulmar._errors")) == NULL ||
