@@ -146,7 +146,7 @@ class Determinism(PythonTest):
     def test_one_process_finds_a_clock_and_a_forgotten_field(self):
         for application in WithClock, WithForgottenField:
             with self.subTest(application), self.assertRaises(fulmar.DivergedError):
-                fulmar.bench(application, [b'alice', b'bob'] * 250, processes=0)
+                fulmar.bench(application, INPUTS, processes=0)
 
     def test_children_find_a_set_a_hash_and_a_locale(self):
         for application, words, processes in ((WithSet, 'bob alice', 8), (WithHashOfText, 'state hashes', 2),
