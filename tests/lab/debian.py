@@ -73,6 +73,8 @@ def newest(folder):
     for file in glob.glob(f'{folder}/*.deb') + glob.glob(f'{folder}/*.tar.gz'):
         if f'_{version}_' not in file:
             os.unlink(file)
+    for file in sorted(glob.glob(f'{folder}/*.whl'), key=os.path.getmtime)[:-1]:
+        os.unlink(file)
     return folder
 
 
@@ -102,9 +104,11 @@ class Debian:
         with open(f'{self.root}/etc/hosts', 'w', encoding='ascii') as hosts:
             hosts.write('127.0.0.1 localhost\n')
 
-    def do(self, script, user='root'):
-        """Only root, who installs, sees the network."""
+    def do(self, script, user='root', network=None):
+        """Only root, who installs, sees the machine's network. Others get a new one, or that of this namespace's file."""
         alone = [] if user == 'root' else ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh']
+        if network:
+            alone = ['nsenter', f'--net={network}']
         inside = ['chroot', f'--userspec={user}:{user}', self.root, *ENVIRONMENT, 'HOME=/tmp']
         return command(*alone, *inside, 'timeout', '3600', 'sh', '-ec', script)
 

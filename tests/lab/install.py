@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The packages of this checkout in a clean Debian, which has neither the checkout nor a compiler: the demo's stream over a lossy
-link, a message by hand, a cluster's member, then programs of one's own against the libraries, and a site of three
-servers. scripts/lab gives this process mounts of its own."""
+link, a message by hand, a cluster's member, then programs of one's own against the libraries, Python and Java, and a site of
+three servers. scripts/lab gives this process mounts of its own."""
 import contextlib
 import glob
 import os
@@ -11,6 +11,7 @@ import sys
 
 import lab
 from debian import ROOT, Debian, command, own_release, packages
+from install_languages import play_languages
 from install_services import play_services
 from install_site import play_site
 
@@ -80,10 +81,14 @@ def try_programs(debian, step):
 def try_libraries(debian, step):
     """With pkg-config, CMake and Meson, in this order: a library is not to hide that another lacks something."""
     shutil.copytree(f'{ROOT}/tests/install/user', f'{debian.root}/user')
-    debian.install('g++', 'pkg-config', package(debian, 'libfulmar-dev'))
+    debian.install('g++', 'pkg-config', package(debian, 'libfulmar-dev'), package(debian, 'libfulmar-c1'))
     assert not glob.glob(f'{debian.root}/usr/include/dpdk')
     step('client by pkg-config', lambda: debian.do(PKG_CONFIG % ('client', 'client', 'fulmar')))
     step('its message', lambda: debian.do(MESSAGE % '/tmp/client', 'fulmar'), 'hello', 'hello')
+    step('driver on sockets', lambda: debian.do(PKG_CONFIG % ('socket_driver', 'socket_driver', 'fulmar-socket-driver')))
+    step('its echo', lambda: debian.do(f'{AS_USER}; /tmp/socket_driver', 'fulmar'), 'hello')
+    step('C by pkg-config', lambda: debian.do('gcc -std=c99 /user/c/stream.c -o /tmp/c $(pkg-config --cflags --libs fulmar-c)'))
+    step('its stream', lambda: debian.do('/tmp/c', 'fulmar'), 'hello')
     debian.install('cmake', 'make', package(debian, 'libfulmar-driver-dev'))
     step('driver by pkg-config', lambda: debian.do(PKG_CONFIG % ('driver', 'driver', 'fulmar-driver')))
     step('its own message', lambda: debian.do('/tmp/driver', 'fulmar'), 'hello')
@@ -121,7 +126,7 @@ def try_parts(debian, older, step):
 
 def try_site(debian, step):
     debian.apt('update')
-    debian.install('systemd-sysv', 'udev', package(debian, 'fulmar'), package(debian, 'libfulmar-dev'))
+    debian.install('systemd-sysv', 'udev', *(package(debian, name) for name in ('fulmar', 'libfulmar-dev', 'libfulmar-c1')))
     play_site(debian, step)
 
 
@@ -139,12 +144,22 @@ def play(run):
         return output
 
     folder = run.options.packages or packages(run, run.options.release)
-    for name, attempt in (('parts', lambda debian: try_parts(debian, run.options.older, step)),
-                          ('site', lambda debian: try_site(debian, step))):
-        if run.options.only in (None, name):
-            with contextlib.closing(Debian(run, run.options.release)) as debian:
-                shutil.copytree(folder, f'{debian.root}/packages')
-                attempt(debian)
+
+    @contextlib.contextmanager
+    def clean():
+        with contextlib.closing(Debian(run, run.options.release)) as debian:
+            shutil.copytree(folder, f'{debian.root}/packages')
+            yield debian
+
+    if run.options.only in (None, 'parts'):
+        with clean() as debian:
+            try_parts(debian, run.options.older, step)
+    if run.options.only in (None, 'languages'):
+        with clean() as packaged, clean() as bare:
+            play_languages(packaged, bare, step)
+    if run.options.only in (None, 'site'):
+        with clean() as debian:
+            try_site(debian, step)
     return {'lab': 'install', 'release': run.options.release, 'passed': results, 'pass': True}
 
 
@@ -157,5 +172,6 @@ if __name__ == '__main__':
     arguments.add_argument('--packages', metavar='DIR', help='take what scripts/package made there')
     arguments.add_argument('--older', metavar='FILE', help='upgrade this package of an older build; else the same one with a '
                                                            'lower version')
-    arguments.add_argument('--only', choices=['parts', 'site'], help='site: the deployment of `fulmar init`; parts: the rest')
+    arguments.add_argument('--only', choices=['parts', 'languages', 'site'],
+                           help='languages: Python and Java; site: the deployment of `fulmar init`; parts: the rest')
     lab.main(arguments, play)
