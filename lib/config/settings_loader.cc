@@ -17,7 +17,9 @@ constexpr std::size_t kNameShownMax = 128;
 /// Programs of the family that have names of their own below `aeron.` and `FULMAR_`. A driver that meets them
 /// has nothing to tell.
 constexpr std::array<std::string_view, 3> kOtherPrograms{"archive", "cluster", "sequencer"};
-constexpr std::array<std::string_view, 2> kOtherPrefixes{"FULMAR_ARCHIVE_", "FULMAR_NODE_"};
+/// Clients read FULMAR_CLUSTER, and the build of a Java project reads FULMAR_JAR.
+constexpr std::array<std::string_view, 4> kOtherPrefixes{
+    "FULMAR_ARCHIVE_", "FULMAR_CLUSTER", "FULMAR_JAR", "FULMAR_NODE_"};
 
 Unexpected<Error> refuse(std::string message) {
     return fail(ErrorCode::kGeneric, std::move(message));

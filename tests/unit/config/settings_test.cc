@@ -197,7 +197,7 @@ TEST_CASE("config: Aeron's names that a program does not use are kept and told o
     REQUIRE(apply_env(loading.loader, "AERON_DPDK_IP=10.0.0.1").has_value());
     REQUIRE(loading.loader.apply_define("-Daeron.no.such.thing=1").has_value());
     for (const char* others : {"AERON_ARCHIVE_DIR=/x", "FULMAR_ARCHIVE_DIR=/x", "FULMAR_NODE_ID=1",
-             "HOME=/root", "no-equals-sign"}) {
+             "FULMAR_CLUSTER=prod", "FULMAR_JAR=fulmar.jar", "HOME=/root", "no-equals-sign"}) {
         REQUIRE(apply_env(loading.loader, others).has_value());
     }
     REQUIRE(loading.loader.apply_environment(nullptr).has_value());
