@@ -271,7 +271,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarSnapshotsNotKept",
         "{it} [[(version {version}) ]]has no usable snapshots[[ ({reason})]], so it cannot start again once"
         " the log is purged",
-        "implement or fix take_snapshot and load_snapshot; if its state was only empty, the leader will ask again"},
+        "implement or fix take_snapshot and load_snapshot, which are save and load in Python and Java; if its state was only empty, the leader will ask again"},
     {Kind::kSnapshotsFailing, "snapshots_failing", kWarning, kApplication, "fulmar_sequencer_snapshots",
         "FulmarSnapshotsNotKept", "the last snapshot of {it} has failed, and the leader will ask again",
         "[[{reason}|<sequencer status> says why]]"},

@@ -42,7 +42,7 @@ void print_versions(const VersionStatus& versions) {
     }
     if (!unchecked.empty()) {
         fmt::print(
-            "    snapshots are not checked by {}; follow_checked<App>() and --check-snapshots check them\n",
+            "    snapshots are not checked by {}; that takes a state hash, and in C++ follow_checked<App>() or --check-snapshots\n",
             unchecked);
     }
     if (!versions.changes.empty() || !versions.waiting.empty()) {

@@ -60,9 +60,10 @@ Status plan_checks(const SwitchFacts& facts, std::uint32_t to) {
         why = "the snapshot in the older layout is not compared";
     }
     if (const auto found = unchecked_in(facts, to); !found.empty()) {
-        why += (why.empty() ? "replica " : ", and replica ") + quote(found.front().name) +
-               (found.size() > 1 ? " and " + std::to_string(found.size() - 1) + " more check" : " checks") +
-               " no snapshots; follow_checked<App>() and --check-snapshots do";
+        why +=
+            (why.empty() ? "replica " : ", and replica ") + quote(found.front().name) +
+            (found.size() > 1 ? " and " + std::to_string(found.size() - 1) + " more check" : " checks") +
+            " no snapshots; that takes a state hash, and in C++ follow_checked<App>() or --check-snapshots";
     }
     return why.empty() ? Status(Done{})
                        : fail(ErrorCode::kGeneric, std::string(switch_way::kUnchecked) + why);
