@@ -31,7 +31,8 @@ def service_of(name):
 
 
 def spawn(service, notify_path):
-    environment = dict(pair.split('=', 1) for pair in shlex.split(service.get('Environment', '')))
+    environment = {'PATH': '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin'}
+    environment.update(pair.split('=', 1) for pair in shlex.split(service.get('Environment', '')))
     if 'EnvironmentFile' in service:
         environment.update(re.findall(r'^(\w+)="?(.*?)"?$', pathlib.Path(service['EnvironmentFile']).read_text(), re.M))
     command = re.sub(r'\$\{?(\w+)\}?', lambda name: environment.get(name[1], ''), service['ExecStart'])

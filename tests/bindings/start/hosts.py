@@ -8,6 +8,7 @@ import guide  # noqa: E402
 from pages import BUILD, TRAP, PageTest  # noqa: E402
 from harness import IS_ROOT, main  # noqa: E402
 
+JOURNALS = "trap 'tail -n 20 $HOME/*.log >&2' EXIT\n"
 SCRIPT = f'''PATH={BUILD}/apps/fulmar:$PATH
 export PYTHONPATH={BUILD}/drivers/bindings/python FULMAR_JAR={BUILD}/drivers/bindings/java/fulmar.jar
 fulmar new bank --language python
@@ -25,7 +26,7 @@ for host in 10.0.0.10 10.0.0.11 10.0.0.12; do
 done
 prod/deploy
 export FULMAR_CLUSTER=$PWD/prod
-fulmar status --wait --whole --live bank=3 --live till=3
+timeout 120 fulmar status --wait --whole --live bank=3 --live till=3
 fulmar send --to bank "alice 100"
 fulmar send --to till "bob 5"
 
@@ -35,11 +36,11 @@ sh till/build.sh
 fulmar site application prod bank/bank.py
 fulmar site application prod till/till.jar
 prod/deploy
-fulmar sequencer switch till --to 2
+fulmar sequencer switch till --to 2 --timeout 100
 fulmar sequencer snapshot bank
 fulmar send --to bank "alice 1"
 fulmar send --to till "bob 1"
-fulmar status --wait --whole --live bank=3 --live till=3
+timeout 120 fulmar status --wait --whole --live bank=3 --live till=3
 fulmar sequencer status
 '''
 
@@ -50,7 +51,7 @@ class Hosts(PageTest):
     def test_python_and_java_are_deployed(self):
         if not IS_ROOT:
             self.skipTest('the services run as the user fulmar, which needs root')
-        shell = self.run_script(TRAP + self.machines() + SCRIPT, timeout=900)
+        shell = self.run_script(TRAP + JOURNALS + self.machines() + SCRIPT, timeout=900)
         for text in ('fulmar-replica@prod.bank.v1 is restarted', 'alice has 101\n', 'bob now has 6\n'):
             self.assertIn(text, shell.stdout)
         self.assertNotIn('not checked', shell.stdout)

@@ -10,10 +10,12 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / 'system/fir
 from dev_rig import TOOL, DevTest  # noqa: E402
 from harness import json_lines, main, run  # noqa: E402
 
+JAR = {'FULMAR_JAR': os.environ.get('FULMAR_JAR', '')}
+
 
 class Project(DevTest):
     def succeed(self, *command):
-        done = run(command, 120, env={'FULMAR_JAR': os.environ.get('FULMAR_JAR', '')})
+        done = run(command, 120, env=JAR)
         self.assertEqual(done.returncode, 0, done.output())
         return done.stdout
 
@@ -24,7 +26,7 @@ class Project(DevTest):
         os.chdir(name)
         for step in steps:
             self.succeed(*step)
-        dev = self.dev(*last[2:])
+        dev = self.dev(*last[2:], env=JAR)
         self.assertEqual(self.send('--to', name, 'alice 100'), 'alice has 100\n')
         return dev
 
