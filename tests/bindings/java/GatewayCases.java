@@ -1,7 +1,9 @@
+import fulmar.Fulmar;
 import fulmar.FulmarException;
 import fulmar.Gateway;
 import fulmar.Message;
 import fulmar.NoAnswerException;
+import fulmar.RefusedException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -117,6 +119,25 @@ public final class GatewayCases {
             Cases.fails(InterruptedException.class, "may still take effect", calling::result);
             Cases.equal(receive(gateway, 1).get(0).kind(), Message.Kind.TIMED_OUT);
         }
+    }
+
+    static void testAnInterruptEndsAReplica() throws Exception {
+        Cases.Aside<Integer> replica = new Cases.Aside<>(() -> Fulmar.follow("x", 1, Probe::new, "--dir", "absent"));
+        replica.awaitIn("replicaStep").thread.interrupt();
+        Cases.equal(replica.result(), 0);
+    }
+
+    static void testRefusals() throws Exception {
+        try (Gateway gateway = open()) {
+            ByteBuffer longest = ByteBuffer.allocate(gateway.maxLength());
+            Cases.fails(RefusedException.class, "", () -> {
+                for (int i = 0; i < 100; i++) {
+                    gateway.send(longest, Duration.ZERO);
+                }
+            });
+            receive(gateway, (int) gateway.openMessages());
+        }
+        Cases.fails(FulmarException.class, "no application 'nobody'", () -> Gateway.open("cases", "nobody"));
     }
 
     static void testACloseFromAnotherThread() throws Exception {

@@ -1,4 +1,5 @@
 import fulmar.Gateway;
+import fulmar.RefusedException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ public final class Script implements Callable<String> {
             }
             case "call" -> waitIn("awaitEnd", () -> Gateway.open("script", "probe").call("!silent", LONG));
             case "poll" -> waitIn("clientWait", () -> Gateway.open("script", "probe").poll(end -> {}, LONG));
+            case "refused" -> Cases.fails(RefusedException.class, args[1], () -> Gateway.open("script", args[1]).call("x", LONG));
             case "pause" -> {
                 Gateway gateway = sendHundred();
                 gateway.poll(end -> {});

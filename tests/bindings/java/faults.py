@@ -89,6 +89,7 @@ class Replicas(ClusterTest):
         parked = self.java(*CLASS_PATH, '-Dname=thrower', 'Probe')
         skip = await_that(lambda: re.search(summary + r'.*fulmar (sequencer skip thrower \d+)', self.tool('status').stdout),
                           'it is parked', 60, parked)
+        self.assert_ends(self.java(*CLASS_PATH, 'Script', 'refused', 'thrower'))
         # Only other classes make another build, which tries the event again.
         os.mkdir('more')
         shutil.copy(CASES, 'more/Other.class')
