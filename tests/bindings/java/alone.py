@@ -41,5 +41,10 @@ class Alone(JavaTest):
         self.assertIn('"probe"', self.assert_ends(module).stdout)
 
 
+class Traps(JavaTest):
+    def test_other_jvms_reveal_each_trap(self):
+        self.assert_ends(self.java(*CLASS_PATH, '-Dtraps=enums,locale,charset,hash', 'BenchCases'))
+
+
 if __name__ == '__main__':
     main()

@@ -15,8 +15,9 @@ java_env.set('BANK', meson.project_build_root() / 'apps/examples/bank')
 java_test = {'env': java_env, 'timeout': 900,
     'depends': [fulmar_jar, java_cases, fulmard_exe, fulmar_exe, fulmar_node_exe, bank_exes]}
 foreach name, args : {
-        'alone': files('alone.py'), 'gateways': [files('faults.py'), 'Quick'], 'replicas': [files('faults.py'), 'Replicas'],
-        'manual': files('manual.py')}
+        'alone': [files('alone.py'), 'Alone'], 'gateways': [files('faults.py'), 'Quick'],
+        'replicas': [files('faults.py'), 'Replicas'], 'manual': files('manual.py')}
     test('bindings java ' + name, system_python, args: args, kwargs: java_test + patient)
 endforeach
+test('bindings java traps', system_python, args: [files('alone.py'), 'Traps'], suite: 'long', kwargs: java_test)
 test('bindings java pause', system_python, args: [files('faults.py'), 'Pause'], suite: 'long', kwargs: java_test)

@@ -18,6 +18,7 @@ import java.net.URLStreamHandler;
 import java.util.Collections;
 import java.util.Enumeration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -33,6 +34,8 @@ final class BenchChild extends ClassLoader {
     static final char PROGRESS = 'p';
     static final char UNWANTED = 'u';
     static final char DIGESTS = 'd';
+    /** The places in the table of a Map.of with two entries. */
+    private static final int SLOTS = 4;
 
     private final OutputStream requests = new FileOutputStream(FileDescriptor.out);
     private final DataInputStream replies = new DataInputStream(System.in);
@@ -41,11 +44,11 @@ final class BenchChild extends ClassLoader {
         super(BenchChild.class.getClassLoader());
     }
 
-    /** The argument is the {@link #setOrder} that this JVM must not have. */
+    /** The argument is the {@link #smallOrders} that this JVM must have, or is empty. */
     public static void main(String[] args) {
         try {
             BenchChild child = new BenchChild();
-            if (setOrder().equals(args[0])) {
+            if (!args[0].isEmpty() && !args[0].equals(smallOrders(false))) {
                 child.tell(UNWANTED, "");
             } else {
                 child.run();
@@ -57,8 +60,18 @@ final class BenchChild extends ClassLoader {
         System.exit(0);
     }
 
-    static String setOrder() {
-        return Set.of(0, 1).toString();
+    /**
+     * Describes this JVM's order of each Set.of and Map.of with two entries, or the opposite one. If those run the other
+     * way, larger ones differ too.
+     */
+    static String smallOrders(boolean isReversed) {
+        StringBuilder orders = new StringBuilder().append(Set.of(0, 1).iterator().next() == 0 != isReversed);
+        for (int first = 0; first < SLOTS; first++) {
+            for (int second = first + 1; second < SLOTS; second++) {
+                orders.append(Map.of(first, 0, second, 0).keySet().iterator().next() == first != isReversed);
+            }
+        }
+        return orders.toString();
     }
 
     static String digests(Bench.Outcome outcome) {

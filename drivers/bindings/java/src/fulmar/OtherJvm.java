@@ -29,8 +29,8 @@ final class OtherJvm {
     private static final Pattern PASSED_ON = Pattern.compile(
             "(--add-opens|--add-exports|--enable-preview|-ea|-enableassertions|-Xmx|-Xss|-XX:MaxDirectMemorySize"
                     + "|-D(?!com\\.sun\\.management|java\\.(security\\.manager|system\\.class|class\\.path)|jdk\\.module)).*");
-    /** Each try has an even chance of the wanted order. */
-    private static final int TRIES = 40;
+    /** Each try has a chance of one in eight for the wanted order. */
+    private static final int TRIES = 120;
     private static final int OUTPUT_MAX = 8192;
 
     private final ClassLoader loader;
@@ -52,14 +52,14 @@ final class OtherJvm {
 
     /** Throws an AssertionError unless the other JVMs have the same outcome. */
     void compare(Bench.Outcome own) throws InterruptedException {
-        // Set.of and Map.of run forwards or backwards, as chance has it in each JVM. The first child must differ in that.
-        String unwanted = BenchChild.setOrder();
+        // Each JVM draws the order of Set.of and Map.of, and no option sets it. The first child must have the opposite.
+        String wanted = BenchChild.smallOrders(true);
         for (List<String> differences : DIFFERENCES) {
             String digests = null;
             for (int tries = 1; digests == null; tries++) {
-                digests = run(differences, tries < TRIES ? unwanted : "");
+                digests = run(differences, tries < TRIES ? wanted : "");
             }
-            unwanted = "";
+            wanted = "";
             if (!digests.equals(BenchChild.digests(own))) {
                 throw new AssertionError("the application " + (digests.startsWith(own.orderDigest() + " ")
                         ? "has other state hashes or snapshots" : "writes other messages") + " in another JVM ("
@@ -70,10 +70,10 @@ final class OtherJvm {
         }
     }
 
-    /** Returns the child's digests, or null if its sets have the unwanted order. */
-    private String run(List<String> differences, String unwanted) throws InterruptedException {
+    /** Returns the child's digests, or null if its sets do not have the wanted order. */
+    private String run(List<String> differences, String wanted) throws InterruptedException {
         try {
-            Process child = new ProcessBuilder(command(differences, unwanted)).redirectErrorStream(true).start();
+            Process child = new ProcessBuilder(command(differences, wanted)).redirectErrorStream(true).start();
             try {
                 return serve(child, differences);
             } finally {
@@ -84,7 +84,7 @@ final class OtherJvm {
         }
     }
 
-    private static List<String> command(List<String> differences, String unwanted) {
+    private static List<String> command(List<String> differences, String wanted) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
@@ -95,7 +95,7 @@ final class OtherJvm {
         command.addAll(differences);
         Path jar = Build.originOf(OtherJvm.class);
         command.addAll(List.of("-cp", jar != null ? jar.toString() : System.getProperty("java.class.path"),
-                BenchChild.class.getName(), unwanted));
+                BenchChild.class.getName(), wanted));
         return command;
     }
 
