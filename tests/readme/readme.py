@@ -15,7 +15,7 @@ import reference  # noqa: E402
 
 # The pages leave the election timeout at its default, which is too short beside other tests.
 PROGRAMS = f'PATH={BUILD}/bin:$PATH\nexport FULMAR_NODE_ELECTION_TIMEOUT=1s\n'
-NOT_COMMANDS = {'cpp', 'ini', 'java', 'json', 'mermaid', 'python', 'text', 'toml'}
+NOT_COMMANDS = {'c', 'cpp', 'ini', 'java', 'json', 'mermaid', 'python', 'text', 'toml'}
 # The test `demo` runs the first, and the second runs this test. The README repeats the guide's first block.
 RUN_ELSEWHERE = {'scripts/demo', 'scripts/test --all', *commands(blocks(GUIDE[0])[0])}
 # Its commands record how earlier releases wrote the samples, which must never be written again.
