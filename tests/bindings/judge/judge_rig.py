@@ -154,8 +154,8 @@ class JudgeTest(SequencerTest):
         self.assertEqual((said, tally['diverged'], tally['held']), ([], 0, False))
 
     def pass_an_interval(self):
-        """A batch takes 22 indexes, and the replicas compare their hashes after each 1,024."""
-        self.work(1024 // 22 // len(self.gateways) + 1)
+        """A batch takes at least 21 indexes, and the replicas compare their hashes after each 1,024."""
+        self.work(1024 // 21 // len(self.gateways) + 1)
 
     @contextlib.contextmanager
     def under_load(self):

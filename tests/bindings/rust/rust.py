@@ -28,7 +28,7 @@ class Rust(SequencerTest):
             dev.await_line('"ready"', 60)
             added = run([TOTAL, 'add', *numbers], 60)
             self.assertEqual((added.returncode, added.stdout.splitlines()), (0, sums), added.output())
-            self.assert_done(run([TOOL, 'sequencer', 'snapshot', 'total', '--timeout', 60], 90))
+            self.assertIn('has stored one', run([TOOL, 'sequencer', 'snapshot', 'total', '--timeout', 60], 90).stdout)
             self.assertEqual(dev.stop(), 0)
 
     def test_a_panic_in_each_callback_becomes_a_failure(self):
