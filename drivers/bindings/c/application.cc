@@ -1,6 +1,5 @@
 #include "drivers/bindings/c/application.h"
 
-#include <atomic>
 #include <cstddef>
 #include <stdexcept>
 #include <utility>
@@ -28,57 +27,8 @@ static_assert(FULMAR_RECORD_MAX == SnapshotWriter::kRecordMax);
 static_assert(FULMAR_SOURCE_AGAIN == static_cast<int>(SourceEvent::kAgain) &&
               FULMAR_SOURCE_GONE == static_cast<int>(SourceEvent::kGone));
 
-/// What the thread's present callback may use, and the handle that stands for it.
-template <class Target>
-struct Lent {
-    std::uintptr_t handle = 0;
-    Target* target = nullptr;
-};
-template <class Target>
-constinit thread_local Lent<Target> lent{};
-
-/// A callback may run a bench, and so other callbacks.
-template <class Target>
-class Loan {
-  public:
-    Loan(Target& target, std::uintptr_t handle)
-        : place_(lent<Target>), before_(std::exchange(place_, {handle, &target})) {}
-    ~Loan() { place_ = before_; }
-    Loan(const Loan&) = delete;
-    Loan& operator=(const Loan&) = delete;
-
-    template <class Handle>
-    [[nodiscard]] Handle* handle() const {
-        return reinterpret_cast<Handle*>(
-            place_.handle);  // NOLINT(performance-no-int-to-ptr): it is never read
-    }
-
-  private:
-    Lent<Target>& place_;
-    const Lent<Target> before_;
-};
-
-template <class Target>
-Target& borrow(const void* handle, const char* what) {
-    const Lent<Target>& present = lent<Target>;
-    if (handle == nullptr) [[unlikely]] {
-        raise_null(what);
-    }
-    if (present.handle != reinterpret_cast<std::uintptr_t>(handle)) [[unlikely]] {
-        raise(FULMAR_CLOSED,
-            std::string(what) + " is valid only in its callback, and on that thread: do not keep it");
-    }
-    return *present.target;
-}
-
-Turn& turn_of(fulmar_turn* turn) {
-    return borrow<Turn>(turn, "the turn");
-}
-
-/// No two applications give out the same handle.
-std::uintptr_t first_handle() {
-    static std::atomic<std::uintptr_t> applications = 0;
-    return applications.fetch_add(1, std::memory_order_relaxed) << 44;  // relaxed: a number alone
+[[gnu::always_inline]] inline Turn& turn_of(fulmar_turn* turn) {
+    return Lender<Turn>::borrow(turn, "the turn");
 }
 
 /// Shows each record to a function.
@@ -106,8 +56,7 @@ Factory::Factory(const fulmar_factory* given)
     }
 }
 
-TableApplication::TableApplication(const Factory& factory, Observer& observer)
-    : observer_(observer), last_handle_(first_handle()) {
+TableApplication::TableApplication(const Factory& factory, Observer& observer) : observer_(observer) {
     const fulmar_application* table = nullptr;
     check(factory.table.create(factory.table.context, &self_, &table));
     const fulmar_status status = guarded([&] {
@@ -159,9 +108,10 @@ void TableApplication::throw_failure(fulmar_status status) const {
 }
 
 template <class Callback, class... Arguments>
-void TableApplication::in_turn(Callback callback, Turn& turn, Arguments... arguments) {
+[[gnu::always_inline]] inline void TableApplication::in_turn(
+    Callback callback, Turn& turn, Arguments... arguments) {
     if (callback != nullptr) {
-        const Loan<Turn> loan(turn, ++last_handle_);
+        const Lender<Turn>::Loan loan(turns_, turn);
         check(callback(self_, arguments..., loan.handle<fulmar_turn>()));
     }
 }
@@ -201,7 +151,7 @@ Result<bool> TableApplication::with_writer(SnapshotWriter& writer, Write&& write
         }
         writer.write(record);
     });
-    const Loan<SnapshotWriter> loan(observed, ++last_handle_);
+    const Lender<SnapshotWriter>::Loan loan(writers_, observed);
     int is_complete = 1;
     const fulmar_status status = write(loan.handle<fulmar_writer>(), &is_complete);
     return status == FULMAR_OK ? Result<bool>(is_complete != 0) : fail(ErrorCode::kGeneric, explain(status));
@@ -324,8 +274,9 @@ fulmar_status fulmar_turn_get(fulmar_turn* turn, int64_t* time_ns, size_t* max_l
 }
 
 fulmar_status fulmar_writer_write(fulmar_writer* writer, const void* record, size_t length) {
-    return guarded(
-        [&] { borrow<fulmar::SnapshotWriter>(writer, "the writer").write(bytes_at(record, length)); });
+    return guarded([&] {
+        Lender<fulmar::SnapshotWriter>::borrow(writer, "the writer").write(bytes_at(record, length));
+    });
 }
 
 uint64_t fulmar_hash_number(uint64_t hash, uint64_t number) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "drivers/bindings/c/loans.h"
 #include "fulmar/application.h"
 #include "fulmar/c.h"
 
@@ -79,7 +80,8 @@ class TableApplication final : public Application {
     Observer& observer_;
     void* self_ = nullptr;
     fulmar_application table_{};
-    mutable std::uintptr_t last_handle_;  // Each call gets a new one, so a kept one is recognised.
+    Lender<Turn> turns_;
+    Lender<SnapshotWriter> writers_;
 };
 
 }  // namespace fulmar::c
