@@ -1,15 +1,14 @@
 #!/usr/bin/env python3
 """Counts the instructions that C and Python add to a message of 64 bytes and its reply, and compares them with their limits.
 
-The applications of perf/languages replay one log under callgrind, once up to its middle and once up to its end. The difference
-leaves out their start. What remains above C++'s count is the crossing, with the application's own code.
+The applications of perf/languages replay one log under callgrind, which counts from the replay's call of the application to its
+return. What lies above C++'s count is the crossing, with the application's own code.
 
 The limits hold for optimized builds. It needs the variables of tests/lab/languages.py.
 exit status: 0 within the limits, 1 above one, 77 not judged
 """
 import argparse
 import json
-import os
 import pathlib
 import re
 import shutil
@@ -23,25 +22,20 @@ import languages  # noqa: E402
 from harness import FULMAR  # noqa: E402
 
 LIMITS = {'c': 100, 'python': 2000}
-MESSAGES = 20_000
-
-
-def replay(command: list[str], log: str, last_index: int) -> tuple[int, int]:
-    """Returns the instructions and the number of replies."""
-    with tempfile.TemporaryDirectory() as scratch:
-        out = pathlib.Path(scratch, 'out')
-        flags = ['--replay', log, '--to', str(last_index), '--tool', FULMAR, '--no-check-snapshots']
-        # A command may begin with `env`, whose program callgrind must follow. The tool is not counted.
-        outcome = output_under_callgrind(['--trace-children=yes', f'--trace-children-skip=*{FULMAR}'], str(out), command + flags)
-        total = re.search(r'^totals: (\d+)', out.read_text(encoding='utf-8', errors='replace'), re.M)
-    if total is None:
-        sys.exit(f'callgrind has counted nothing in {command}')
-    return int(total[1]), json.loads(outcome)['outputs']
+MESSAGES = 10_000
 
 
 def instructions(command: list[str], log: str) -> float:
-    (short, few), (long, many) = (replay(command, log, last_index) for last_index in (MESSAGES, 2 * MESSAGES))
-    return (long - short) / (many - few)
+    with tempfile.TemporaryDirectory() as scratch:
+        out = pathlib.Path(scratch, 'out')
+        # A command may begin with `env`, whose program callgrind must follow.
+        options = ['--toggle-collect=*::Rehearsal::on_message(*', '--trace-children=yes', f'--trace-children-skip=*{FULMAR}']
+        flags = ['--replay', log, '--to', str(2 * MESSAGES), '--tool', FULMAR, '--no-check-snapshots']
+        outcome = json.loads(output_under_callgrind(options, str(out), command + flags))
+        total = re.search(r'^totals: ([1-9]\d*)', out.read_text(encoding='utf-8', errors='replace'), re.M)
+    if total is None:
+        sys.exit(f'callgrind has counted nothing in {command}')
+    return int(total[1]) / int(outcome['outputs'] + outcome['cut_off'])
 
 
 def main() -> int:
@@ -49,12 +43,11 @@ def main() -> int:
     if shutil.which('valgrind') is None:
         print('valgrind is not installed; run scripts/setup')
         return 77
-    os.environ['PYTHONHASHSEED'] = '0'  # Both starts then take the same instructions.
     commands = languages.programs()
     with tempfile.TemporaryDirectory() as folder:
         with languages.Echo('cpp', 'cpp', folder, members=1) as echo:
             answers = 0
-            while answers < 2 * MESSAGES:
+            while answers <= MESSAGES:
                 answers += echo.load(100, 0.05)[0]
             log = echo.cluster.members[0].dir
         floor = instructions(commands['cpp'], log)

@@ -1,7 +1,6 @@
 """echo.cc in Python. Its first lines say what it does. The verb `asyncio` is `gateway` with an AsyncGateway.
 
 These gateways poll by themselves. So they wait for the oldest answer, and then take all that are there."""
-import asyncio
 import collections
 import sys
 import time
@@ -84,6 +83,7 @@ if __name__ == '__main__':
         case ['gateway', members, directory]:
             run_gateway(members, directory)
         case ['asyncio', members, directory]:
+            import asyncio  # It takes longer than all other imports.
             asyncio.run(run_async_gateway(members, directory))
         case _:
             sys.exit(fulmar.follow('echo', 1, Echo))

@@ -31,6 +31,7 @@ public class Tally implements Application {
     final RunningHash running = new RunningHash();
     private int active;
     private int saved;
+    private boolean isLive;
 
     static final class Hashed extends Tally {
         @Override
@@ -70,6 +71,8 @@ public class Tally implements Application {
             turn.publish("");
         } else if (letter == 'l') {
             turn.send(message.source(), new byte[turn.maxLength() + 1]);
+        } else if (letter == 'p' && isLive) {
+            System.out.println("passed " + message.index());
         }
     }
 
@@ -99,6 +102,7 @@ public class Tally implements Application {
 
     @Override
     public void onLive(long index) {
+        isLive = true;
         System.out.println("on_live " + index);
     }
 

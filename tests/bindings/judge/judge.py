@@ -30,16 +30,15 @@ class Together(JudgeTest):
         """It dies with a batch of each gateway on the way to it."""
         leader = self.cluster.leader()
         leader.send_signal(signal.SIGSTOP)
-        self.post(1)
-        for gateway in self.gateways:
-            gateway.await_sent()
+        self.post()
+        await_that(lambda: all(gateway.has_sent() for gateway in self.gateways), 'the batches', 60)
         with self.under_load():
             leader.kill()
         self.cluster.start(leader)
 
     def kill_each_replica(self):
-        for language in LANGUAGES:
-            with self.under_load():
+        with self.under_load():
+            for language in LANGUAGES:
                 self.replicas[language].kill()
                 self.live([language])
 
@@ -86,8 +85,8 @@ class Together(JudgeTest):
         return json.loads(self.do('switch', 'tally', '--to', version, '--json', '--timeout', 100))['way']
 
     def switch_in_place(self):
-        for version in (2, 1, 2):
-            with self.under_load():
+        with self.under_load():
+            for version in (2, 1, 2):
                 self.assertEqual(self.switch(version), 'in place')
         self.assertEqual(self.gateways[0].ask('a').switches, 3)
 
@@ -108,11 +107,11 @@ class Together(JudgeTest):
             canary.await_line('"snapshots":1', 60)
         self.pass_an_interval()
         index = self.tally()['index']
-        await_that(lambda: sum(each['applied'] >= index for each in self.tally()['canaries']) == len(canaries), 'the canaries', 60)
+        await_that(lambda: sum(each['applied'] >= index for each in self.tally()['canaries']) == len(canaries), 'canaries', 60)
         for canary in canaries:
             self.assertEqual(canary.stop(), 0, canary.output())
             found = json.loads(canary.stdout.splitlines()[-1])
-            self.assertEqual((found['differences'], found['outputs'] > 500, found['states'] > 0), (0, True, True), canary.output())
+            self.assertEqual((found['differences'], found['outputs'] > 500, found['states'] > 0), (0, True, True), found)
 
     def replay(self):
         flags = ['--replay', self.cluster.leader().dir, '--tool', FULMAR, '--to', self.tally()['index']]
@@ -153,8 +152,8 @@ class Together(JudgeTest):
                                  ['message'] * 6)
                 self.assertEqual([line.data.decode()[0] for line in gateway.lines() if line.kind == 'earlier'], list('ast'))
                 due = [(each['index'], bytes.fromhex(each['hex'])) for each in log
-                       if each['event'] == 'message' and each['from'] == 'tally' and (each.get('to') or gateway.name) == gateway.name]
-                settled = answers[-9].index
+                       if each['event'] == 'message' and each['from'] == 'tally' and each.get('to') in (gateway.name, '', None)]
+                settled = answers[-1].index
                 self.assertEqual([(line.index, line.data) for line in lines if line.index <= settled],
                                  [each for each in due if each[0] <= settled])
 
@@ -233,6 +232,7 @@ class Apart(JudgeTest):
             self.assertEqual(self.tool('skip', 'tally', index, '--timeout', 1).returncode, 1)
             self.live([language])
             self.assertEqual(gateway.await_answers().skips, 0)
+            self.do('snapshot', 'tally', '--timeout', 60)  # The next language begins after that request.
             self.stop([language])
 
 

@@ -6,12 +6,13 @@ binding is not built has none.
 import collections
 import contextlib
 import itertools
-import json
 import os
+import re
 import resource
 import signal
 import struct
 import subprocess
+import threading
 
 from harness import FULMAR, await_that, json_lines, run
 from sequencer_rig import SequencerTest
@@ -25,6 +26,7 @@ BINDINGS = [language for language in LANGUAGES if language != 'cpp']
 GATEWAYS = {language: (language, 'gateway') for language in LANGUAGES}
 if 'python' in LANGUAGES:
     GATEWAYS['asyncio'] = ('python', 'asyncio')
+ALL_KINDS = 'atsalata'
 DIFFERENCES = ('has computed another', 'has a different')
 
 Line = collections.namedtuple('Line', 'kind index bookmark data')
@@ -63,8 +65,8 @@ class Gateway:
         self.batches += 1
         self.process.send(' '.join(batch) + '\n')
 
-    def await_sent(self):
-        await_that(lambda: self.process.stdout.count('sent\n') == self.batches, f'{self.name} sends', 60, self.process)
+    def has_sent(self):
+        return self.process.stdout.count('sent\n') == self.batches
 
     def lines(self):
         words = (line.split(' ') for line in self.process.stdout.splitlines())
@@ -100,6 +102,8 @@ class JudgeTest(SequencerTest):
     def begin(self, language, *flags, name=None, has_driver=True, **settings):
         """Starts a replica. `settings` are the variables of tally.cc, in lower case."""
         place = ['--members', self.cluster.ingress(), *(['--dir', self.clients.dir] if has_driver else [])]
+        if not has_driver:
+            settings['user'] = f'judge-{os.getpid()}'  # This user's default directory has no driver.
         replica = self.start([*COMMANDS[language], *place, '--replica', name or language, *flags],
                              env={key.upper(): str(value) for key, value in settings.items()})
         if settings.get('fault') == 'crashes':
@@ -114,7 +118,6 @@ class JudgeTest(SequencerTest):
         started = {language: self.begin(language, *flags, **settings) for language in languages}
         for replica in started.values():
             replica.await_line('live at index', 60)
-            replica.await_line('on_live')
         self.replicas.update(started)
         return list(started.values())
 
@@ -132,35 +135,48 @@ class JudgeTest(SequencerTest):
             gateway.previous()
         return self.gateways
 
-    def post(self, batches=4):
-        for gateway, _ in itertools.product(self.gateways, range(batches)):
-            gateway.post('atsalata')
+    def post(self, times=1):
+        for gateway in self.gateways:
+            gateway.post(ALL_KINDS * times)
 
-    def work(self, batches=4):
+    def work(self, times=1):
         """Has each gateway make requests of all kinds, and checks that the replicas agree on them."""
-        self.post(batches)
+        self.post(times)
         for gateway in self.gateways:
             gateway.await_answers()
-        index = self.tally()['index']
-
-        def has_applied():
-            for replica in self.replicas.values():
-                self.assertIsNone(replica.poll(), replica.output())
-            tally = self.tally()
-            applied = {replica['name']: replica['applied'] or 0 for replica in tally['replicas']}
-            return tally if all(applied.get(name, 0) >= index for name in self.replicas) else None
-        tally = await_that(has_applied, f'{list(self.replicas)} at index {index}', 60)
+        for replica in self.replicas.values():
+            replica.await_line('on_live', 60)
+        # A replica that has passed a later request has compared all those answers with its own.
+        before = self.tally()['index']
+        self.gateways[0].ask('p')
+        for name, replica in self.replicas.items():
+            await_that(lambda: any(int(index) > before for index in re.findall(r'passed (\d+)\n', replica.stdout)),
+                       f'{name} beyond index {before}', 60, replica)
+        tally = self.tally()
         said = [replica.output() for replica in self.sound if any(words in replica.stderr for words in DIFFERENCES)]
         self.assertEqual((said, tally['diverged'], tally['held']), ([], 0, False))
 
     def pass_an_interval(self):
-        """A batch takes at least 21 indexes, and the replicas compare their hashes after each 1,024."""
+        """ALL_KINDS takes at least 21 indexes, and the replicas compare their hashes after each 1,024."""
         self.work(1024 // 21 // len(self.gateways) + 1)
 
     @contextlib.contextmanager
     def under_load(self):
+        """The gateways make requests throughout the block, in turn."""
+        def feed():
+            for gateway in itertools.cycle(self.gateways):
+                if has_ended.wait(0.05):
+                    return
+                if gateway.has_sent():
+                    gateway.post(ALL_KINDS)
+        has_ended, feeder = threading.Event(), threading.Thread(target=feed)
         self.post()
-        yield
+        feeder.start()
+        try:
+            yield
+        finally:
+            has_ended.set()
+            feeder.join()
         self.work()
 
     def tool(self, *words):

@@ -19,6 +19,7 @@ enum { REQUEST_MAX = 64, BATCH_MAX = 1024, OPTION_MAX = 512 };
 
 typedef struct tally {
     uint32_t active;
+    int is_live;
     uint64_t cells[CELLS];
     uint64_t running;
     uint64_t saved;
@@ -124,6 +125,9 @@ static fulmar_status on_message(void* instance, const fulmar_message* message, f
         free(zeros);
         return sent;
     }
+    if (letter == 'p' && self->is_live) {
+        printf("passed %" PRIu64 "\n", message->index);
+    }
     return FULMAR_OK;
 }
 
@@ -151,7 +155,7 @@ static fulmar_status on_source(void* self, uint16_t source, const char* name, si
 }
 
 static fulmar_status on_live(void* self, uint64_t index) {
-    (void)self;
+    ((tally*)self)->is_live = 1;
     printf("on_live %" PRIu64 "\n", index);
     return FULMAR_OK;
 }

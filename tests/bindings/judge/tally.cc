@@ -3,8 +3,11 @@
 //
 // The application folds everything that a callback is given into a digest, and counts the calls. An answer is
 // the request, the number of its gateway's requests, and those cells. A request's first letter asks for more:
-//   t  a timer, and another that is moved and cancelled      s  a second message to the gateway, and one to
-//   all l  a message that is too long                            x  the FAULT
+//   t  a timer, and another that is moved and cancelled
+//   s  a second message to the gateway, and one to everybody
+//   l  a message that is too long
+//   p  the line `passed INDEX`, if the replica is live
+//   x  the FAULT
 // VERSION=2 acts as version 1 or 2. VERSION=3 has another layout, so it comes and goes by hand-over.
 // FAULT is `throws`, `crashes`, `exhausts`, `answers` or `drifts` at that request, or `forgets` in snapshots.
 // UNHASHED=1 leaves out both hashes. C++ has neither that nor `exhausts`.
@@ -67,6 +70,8 @@ class Tally final : public Application {
             turn.publish("");
         } else if (letter == 'l') {
             turn.send(message.from, std::string(turn.max_length() + 1, '\0'));
+        } else if (letter == 'p' && is_live_) {
+            std::cout << "passed " << message.index << std::endl;
         }
     }
     void on_skipped(const Sequenced& message, Turn& turn) override {
@@ -82,7 +87,10 @@ class Tally final : public Application {
         note(kSources, turn);
         fold(source.id, event, source.name);
     }
-    void on_live(Word index) override { std::cout << "on_live " << index << std::endl; }
+    void on_live(Word index) override {
+        is_live_ = true;
+        std::cout << "on_live " << index << std::endl;
+    }
     void on_version(std::uint32_t version) override {
         if (active_ != 0) {
             set(kSwitches, cells_[kSwitches] + 1);
@@ -177,6 +185,7 @@ class Tally final : public Application {
     const std::string fault_ = setting("FAULT");
     const std::uint32_t version_;
     std::uint32_t active_ = 0;
+    bool is_live_ = false;
     std::array<Word, kCells> cells_{};
     RunningHash running_;
     Word saved_ = 0;

@@ -1,5 +1,4 @@
 """tally.cc in Python. Its first lines say what it does. The verb `asyncio` is `gateway` with an AsyncGateway."""
-import asyncio
 import contextlib
 import os
 import struct
@@ -29,6 +28,7 @@ class Tally(fulmar.Application):
 
     def __init__(self):
         self.active = 0
+        self.is_live = False
         self.cells = [0] * CELLS
         self.running = fulmar.RunningHash()
         for cell in range(CELLS):
@@ -50,6 +50,8 @@ class Tally(fulmar.Application):
             turn.publish(b'')
         elif letter == b'l':
             turn.send(message.source, bytes(turn.max_length + 1))
+        elif letter == b'p' and self.is_live:
+            print('passed', message.index)
 
     def on_refused(self, message, turn):
         self.note(REFUSALS, turn, message)
@@ -68,6 +70,7 @@ class Tally(fulmar.Application):
         self.fold(source.id, event, source.name)
 
     def on_live(self, index):
+        self.is_live = True
         print('on_live', index)
 
     def on_version(self, version):
@@ -170,6 +173,7 @@ if __name__ == '__main__':
         case ['gateway', *rest]:
             run_gateway(*options(*rest))
         case ['asyncio', *rest]:
+            import asyncio  # It would double the cost of each replica's start.
             asyncio.run(run_async_gateway(*options(*rest)))
         case _:
             sys.exit(fulmar.follow('tally', VERSION, Tally if 'UNHASHED' in os.environ else Hashed))

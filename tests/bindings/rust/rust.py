@@ -37,7 +37,7 @@ class Rust(SequencerTest):
             return self.start([PROBE, *place, '--replica', callback, '--build', callback], env={'PANIC': callback})
 
         def snapshot(replica):
-            return run([FULMAR, 'sequencer', 'snapshot', 'panicky', replica, '--timeout', 30, '--dir', self.leader.driver_dir], 60)
+            return run([FULMAR, 'sequencer', 'snapshot', 'panicky', replica, '--dir', self.leader.driver_dir])
         self.members()
         place = ['--dir', self.clients.dir, '--members', self.cluster.ingress()]
         for callback in ('save', 'state_hash', 'drop'):
