@@ -14,7 +14,7 @@ CLIENT = {'drivers/client_runtime', 'drivers/memory_map', 'lib/archive_client', 
 PROJECT = """project('user', 'cpp', default_options: 'cpp_std=c++20')
 subproject('fulmar')
 executable('client', 'main.cc', dependencies: dependency('fulmar'))
-foreach part : ['driver', 'socket-driver', 'sequencer']
+foreach part : ['driver', 'socket-driver', 'sequencer', 'c']
     executable(part, 'main.cc', dependencies: dependency('fulmar-' + part), build_by_default: false)
 endforeach
 """
@@ -45,6 +45,7 @@ class SubprojectParts(SystemTest):
         self.assertIn('pmd_glue/eal.cc', self.compiled('driver'))
         self.assertEqual({source for source in self.compiled('socket-driver') if re.search('pmd_glue|dpdk', source)},
                          {'pmd_glue/cpu_claims.cc', 'pmd_glue/kernel_cpus.cc', 'pmd_glue/placement.cc'})
+        self.assertIn('drivers/bindings/c/gateway.cc', self.compiled('c'))
         self.assertIn('lib/sequencer/client/gateway.cc', self.compiled('sequencer'))
 
     def test_the_libraries_are_configured_without_dpdk(self):
@@ -57,6 +58,7 @@ class SubprojectParts(SystemTest):
                        f'{self.scratch}/build', ROOT)
         commands = self.output_of('ninja', '-C', f'{self.scratch}/build', '-t', 'commands', 'all')
         self.assertIn('libfulmar_socket_driver.a', commands)
+        self.assertIn('libfulmar_c.so', commands)
         sources = [pathlib.Path(self.scratch, 'build', name) for name in re.findall(r' -c (\S+)', commands)]
         self.assertGreater(len(sources), 100)
         self.assertEqual([source for source in sources if source.exists() and
