@@ -15,6 +15,7 @@ import lab
 from cluster import PATIENT, Cluster
 from harness import Driver, Process, await_that
 from network import Loopback
+from parties import seconds_of
 
 # perf/languages/meson.build writes the command of each language that is built.
 PROGRAMS = pathlib.Path(os.environ.get('ECHO_PROGRAMS', 'build/perf/languages/programs.json'))
@@ -82,23 +83,35 @@ def own_memory(process):
     return int(re.search(r'RssAnon:\s*(\d+)', pathlib.Path(f'/proc/{process.pid}/status').read_text())[1]) << 10
 
 
+def measure_costs(echo, messages):
+    """The memory before and after so many messages, and the processor time of one. A tenth more comes first, and lets buffers
+    and heaps reach their sizes."""
+    def send(wanted):
+        answers = 0
+        while answers < wanted:
+            answers += echo.load(WINDOW, 0.25)[0]
+        return answers
+    sides = {'gateway': echo.gateway, 'application': echo.replica}
+    send(messages // 10)
+    before = {side: (own_memory(process), seconds_of(process)) for side, process in sides.items()}
+    answers = send(messages)
+    return {side: {'bytes_before': before[side][0], 'bytes_after': own_memory(process),
+                   'cpu_ns': round((seconds_of(process) - before[side][1]) / answers * 1e9)} for side, process in sides.items()}
+
+
 def measure_memory(run):
-    """The first tenth of the messages comes on top, and lets buffers and heaps reach their sizes."""
-    def send(echo, messages):
-        while messages > 0:
-            messages -= echo.load(WINDOW, 0.25)[0]
-        return {'gateway': own_memory(echo.gateway), 'application': own_memory(echo.replica)}
-    found = {}
+    found, grown = {}, []
     for name, (language, _) in GATEWAYS.items():
         if name == 'plain' or language not in programs():
             continue
         with Echo(name, language, run.out, 1, durability='memory') as echo:
-            before, after = send(echo, run.options.messages // 10), send(echo, run.options.messages)
-        found[name] = {side: [before[side], after[side]] for side in before}
-        run.say(f'{name}: ' + ', '.join(f'{side} {before[side] / 1e6:.1f} to {after[side] / 1e6:.1f} MB' for side in before))
-    grown = [f'the {side} of {name}' for name, sides in found.items() for side, (before, after) in sides.items()
-             if after - before > GROWTH_MAX]
-    return {'test': 'languages', 'pass': not grown, 'bytes': found, **({'why': f'grown: {", ".join(grown)}'} if grown else {})}
+            found[name] = measure_costs(echo, run.options.messages)
+        for side, cost in found[name].items():
+            run.say(f'{name}, {side}: {cost["bytes_before"] / 1e6:.1f} MB, then {cost["bytes_after"] / 1e6:.1f} MB; '
+                    f'{cost["cpu_ns"]} ns of a processor for a message')
+            if cost['bytes_after'] - cost['bytes_before'] > GROWTH_MAX:
+                grown.append(f'the {side} of {name}')
+    return {'test': 'languages', 'pass': not grown, 'costs': found, **({'why': f'grown: {", ".join(grown)}'} if grown else {})}
 
 
 if __name__ == '__main__':
@@ -108,5 +121,5 @@ if __name__ == '__main__':
     arguments.add_argument('--application', choices=['cpp', 'c', 'python', 'java'], default='cpp', help='default: %(default)s')
     arguments.add_argument('--durability', choices=['memory', 'quorum'], default='memory', help='default: %(default)s')
     arguments.add_argument('--seconds', type=float, default=3, help='of full load, and of round trips (default: %(default)s)')
-    arguments.add_argument('--messages', type=int, help='measure memory instead, over so many requests of each gateway')
+    arguments.add_argument('--messages', type=int, help='measure memory and processor time instead, over so many requests of each gateway')
     lab.main(arguments, lambda run: (measure_memory if run.options.messages else measure_speed)(run))
