@@ -8,7 +8,7 @@
 
 #include "fulmar/c.h"
 
-enum { GAPS_MAX = 1 << 22, OPTION_MAX = 512 };
+enum { kGapsMax = 1 << 22, kOptionMax = 512 };
 static const uint8_t request[64];
 
 static fulmar_status on_message(void* self, const fulmar_message* message, fulmar_turn* turn) {
@@ -47,7 +47,7 @@ static fulmar_status create(void* context, void** self, const fulmar_application
 static void require(fulmar_status status) {
     if (status != FULMAR_OK) {
         fprintf(stderr, "%s\n", fulmar_last_error()->text);
-        exit(1);
+        _Exit(1);
     }
 }
 
@@ -76,12 +76,12 @@ static uint64_t await_answers(fulmar_client* client, fulmar_gateway* gateway) {
 }
 
 static void load(fulmar_client* client, fulmar_gateway* gateway, uint64_t window, int64_t length_ms) {
-    static int64_t gaps[GAPS_MAX];
+    static int64_t gaps[kGapsMax];
     size_t polls = 0;
     uint64_t answered = 0;
     int64_t last = now_ns();
     const int64_t end = last + length_ms * 1000000;
-    for (uint64_t sent = 0; (last < end || answered < sent) && polls < GAPS_MAX; ++polls) {
+    for (uint64_t sent = 0; (last < end || answered < sent) && polls < kGapsMax; ++polls) {
         for (; last < end && sent - answered < window; ++sent) {
             require(fulmar_gateway_request(gateway, request, sizeof request, INT64_C(60000000000), NULL));
         }
@@ -97,8 +97,8 @@ static void load(fulmar_client* client, fulmar_gateway* gateway, uint64_t window
 }
 
 static int run_gateway(const char* addresses, const char* folder) {
-    char members[OPTION_MAX];
-    char dir[OPTION_MAX];
+    char members[kOptionMax];
+    char dir[kOptionMax];
     fulmar_client* client = NULL;
     fulmar_gateway* gateway = NULL;
     snprintf(members, sizeof members, "members=%s", addresses);

@@ -121,5 +121,5 @@ if __name__ == '__main__':
     arguments.add_argument('--application', choices=['cpp', 'c', 'python', 'java'], default='cpp', help='default: %(default)s')
     arguments.add_argument('--durability', choices=['memory', 'quorum'], default='memory', help='default: %(default)s')
     arguments.add_argument('--seconds', type=float, default=3, help='of full load, and of round trips (default: %(default)s)')
-    arguments.add_argument('--messages', type=int, help='measure memory and processor time instead, over so many requests of each gateway')
+    arguments.add_argument('--messages', type=int, help='measure memory and processor time instead, over so many requests')
     lab.main(arguments, lambda run: (measure_memory if run.options.messages else measure_speed)(run))

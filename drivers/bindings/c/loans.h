@@ -24,7 +24,8 @@ class Lender {
       public:
         Loan(const Lender& lender, Target& target) : place_(*lender.place_) {
             // relaxed: borrow() goes on only for the thread that has written these.
-            place_.handle.store(place_.handle.load(std::memory_order_relaxed) + kPlaces, std::memory_order_relaxed);
+            place_.handle.store(
+                place_.handle.load(std::memory_order_relaxed) + kPlaces, std::memory_order_relaxed);
             place_.thread.store(__builtin_thread_pointer(), std::memory_order_relaxed);
             place_.target = &target;
         }
@@ -34,8 +35,8 @@ class Lender {
 
         template <class Handle>
         [[nodiscard]] Handle* handle() const {
-            // NOLINTNEXTLINE(performance-no-int-to-ptr): it is never read
-            return reinterpret_cast<Handle*>(place_.handle.load(std::memory_order_relaxed));  // relaxed: its own
+            const std::uintptr_t number = place_.handle.load(std::memory_order_relaxed);  // relaxed: its own
+            return reinterpret_cast<Handle*>(number);  // NOLINT(performance-no-int-to-ptr): it is never read
         }
 
       private:

@@ -6,8 +6,8 @@
 
 #include "fulmar/c.h"
 
-enum { DIGEST, MESSAGES, TIMERS, SOURCES, REFUSALS, SKIPS, SWITCHES, HIDDEN, GATEWAYS, CELLS = 32 };
-enum { REQUEST_MAX = 64, BATCH_MAX = 1024, OPTION_MAX = 512 };
+enum { kDigest, kMessages, kTimers, kSources, kRefusals, kSkips, kSwitches, kHidden, kGateways, kCells = 32 };
+enum { kRequestMax = 64, kBatchMax = 1024, kOptionMax = 512 };
 
 #define TRY(call)                             \
     do {                                      \
@@ -20,13 +20,13 @@ enum { REQUEST_MAX = 64, BATCH_MAX = 1024, OPTION_MAX = 512 };
 typedef struct tally {
     uint32_t active;
     int is_live;
-    uint64_t cells[CELLS];
+    uint64_t cells[kCells];
     uint64_t running;
     uint64_t saved;
 } tally;
 
 static int is_set(const char* name, const char* value) {
-    const char* found = getenv(name);
+    const char* found = getenv(name); /* NOLINT(concurrency-mt-unsafe): nothing sets variables */
     return found != NULL && strcmp(found, value) == 0;
 }
 
@@ -49,8 +49,8 @@ static void set(tally* self, uint64_t cell, uint64_t value) {
 
 /* Without `data`, it folds only the numbers. */
 static void fold(tally* self, const uint64_t* numbers, size_t count, const void* data, size_t length) {
-    const uint64_t hash = hash_of(self->cells[DIGEST], numbers, count);
-    set(self, DIGEST, data == NULL ? hash : fulmar_hash_bytes(hash, data, length));
+    const uint64_t hash = hash_of(self->cells[kDigest], numbers, count);
+    set(self, kDigest, data == NULL ? hash : fulmar_hash_bytes(hash, data, length));
 }
 
 static fulmar_status note(tally* self, uint64_t calls, const fulmar_message* message, fulmar_turn* turn) {
@@ -69,16 +69,16 @@ static fulmar_status note(tally* self, uint64_t calls, const fulmar_message* mes
 }
 
 static fulmar_status answer(tally* self, const fulmar_message* message, fulmar_turn* turn) {
-    const uint64_t cell = GATEWAYS + (uint64_t)message->source;
-    const size_t length = message->length + (1 + HIDDEN) * sizeof(uint64_t);
-    uint8_t text[REQUEST_MAX + (1 + HIDDEN) * sizeof(uint64_t)];
-    if (cell >= CELLS || length > sizeof text) {
+    const uint64_t cell = kGateways + (uint64_t)message->source;
+    const size_t length = message->length + (1 + kHidden) * sizeof(uint64_t);
+    uint8_t text[kRequestMax + (1 + kHidden) * sizeof(uint64_t)];
+    if (cell >= kCells || length > sizeof text) {
         return fulmar_fail("too many sources, or too long a request");
     }
     set(self, cell, self->cells[cell] + 1);
     memcpy(text, message->data, message->length);
     memcpy(text + message->length, &self->cells[cell], sizeof(uint64_t));
-    memcpy(text + message->length + sizeof(uint64_t), self->cells, HIDDEN * sizeof(uint64_t));
+    memcpy(text + message->length + sizeof(uint64_t), self->cells, kHidden * sizeof(uint64_t));
     if (text[0] == 'x' && is_set("FAULT", "answers")) {
         text[length - 1] = '!';
     }
@@ -93,7 +93,7 @@ static fulmar_status misbehave(tally* self) {
         abort();
     }
     if (is_set("FAULT", "drifts")) {
-        set(self, HIDDEN, 1);
+        set(self, kHidden, 1);
     }
     return is_set("FAULT", "exhausts") ? FULMAR_NO_MEMORY : FULMAR_OK;
 }
@@ -106,7 +106,7 @@ static fulmar_status on_message(void* instance, const fulmar_message* message, f
     if (letter == 'x') {
         TRY(misbehave(self));
     }
-    TRY(note(self, MESSAGES, message, turn));
+    TRY(note(self, kMessages, message, turn));
     TRY(answer(self, message, turn));
     TRY(fulmar_turn_get(turn, &now, &max_length, NULL));
     if (letter == 't') {
@@ -116,7 +116,7 @@ static fulmar_status on_message(void* instance, const fulmar_message* message, f
         return fulmar_turn_cancel(turn, 1);
     }
     if (letter == 's') {
-        TRY(fulmar_turn_send(turn, (uint16_t)message->source, &self->cells[DIGEST], sizeof(uint64_t)));
+        TRY(fulmar_turn_send(turn, (uint16_t)message->source, &self->cells[kDigest], sizeof(uint64_t)));
         return fulmar_turn_publish(turn, "", 0);
     }
     if (letter == 'l') {
@@ -132,24 +132,24 @@ static fulmar_status on_message(void* instance, const fulmar_message* message, f
 }
 
 static fulmar_status on_refused(void* self, const fulmar_message* message, fulmar_turn* turn) {
-    return note(self, REFUSALS, message, turn);
+    return note(self, kRefusals, message, turn);
 }
 
 static fulmar_status on_skipped(void* self, const fulmar_message* message, fulmar_turn* turn) {
-    TRY(note(self, SKIPS, message, turn));
+    TRY(note(self, kSkips, message, turn));
     return answer(self, message, turn);
 }
 
 static fulmar_status on_timer(void* instance, uint64_t timer, fulmar_turn* turn) {
     tally* self = instance;
-    TRY(note(self, TIMERS, NULL, turn));
+    TRY(note(self, kTimers, NULL, turn));
     fold(self, &timer, 1, NULL, 0);
-    return fulmar_turn_publish(turn, &self->cells[DIGEST], sizeof(uint64_t));
+    return fulmar_turn_publish(turn, &self->cells[kDigest], sizeof(uint64_t));
 }
 
 static fulmar_status on_source(void* self, uint16_t source, const char* name, size_t name_length,
     fulmar_source_event event, fulmar_turn* turn) {
-    TRY(note(self, SOURCES, NULL, turn));
+    TRY(note(self, kSources, NULL, turn));
     fold(self, (uint64_t[]){source, (uint64_t)event}, 2, name, name_length);
     return FULMAR_OK;
 }
@@ -163,7 +163,7 @@ static fulmar_status on_live(void* self, uint64_t index) {
 static fulmar_status on_version(void* instance, uint32_t version) {
     tally* self = instance;
     if (self->active != 0) {
-        set(self, SWITCHES, self->cells[SWITCHES] + 1);
+        set(self, kSwitches, self->cells[kSwitches] + 1);
         fold(self, (uint64_t[]){self->active, version}, 2, NULL, 0);
     }
     self->active = version;
@@ -176,8 +176,8 @@ static fulmar_status take_older_snapshot(
     uint64_t words[2];
     (void)bytes_wanted;
     words[version == 3] = self->saved;
-    words[version != 3] = self->saved == DIGEST && is_set("FAULT", "forgets") ? 0 : self->cells[self->saved];
-    self->saved = (self->saved + 1) % CELLS;
+    words[version != 3] = self->saved == kDigest && is_set("FAULT", "forgets") ? 0 : self->cells[self->saved];
+    self->saved = (self->saved + 1) % kCells;
     *is_complete = self->saved == 0;
     return fulmar_writer_write(writer, words, sizeof words);
 }
@@ -187,11 +187,11 @@ static fulmar_status take_snapshot(void* self, fulmar_writer* writer, size_t byt
 }
 
 static fulmar_status load_snapshot(void* self, const uint8_t* record, size_t length, uint32_t version) {
-    uint64_t words[2] = {CELLS, CELLS};
+    uint64_t words[2] = {kCells, kCells};
     if (length == sizeof words) {
         memcpy(words, record, sizeof words);
     }
-    if (words[version == 3] >= CELLS) {
+    if (words[version == 3] >= kCells) {
         return fulmar_fail("the record is no cell");
     }
     set(self, words[version == 3], words[version != 3]);
@@ -214,7 +214,7 @@ static fulmar_status create(void* context, void** instance, const fulmar_applica
     if (self == NULL) {
         return FULMAR_NO_MEMORY;
     }
-    for (uint64_t cell = 0; cell < CELLS; ++cell) {
+    for (uint64_t cell = 0; cell < kCells; ++cell) {
         self->running += hash_of(cell, &self->cells[cell], 1);
     }
     *instance = self;
@@ -234,12 +234,13 @@ static fulmar_status print(const fulmar_message* message, const char* kind, cons
 }
 
 static fulmar_status request_all(fulmar_client* client, fulmar_gateway* gateway, char* line) {
-    const char* requests[BATCH_MAX];
+    const char* requests[kBatchMax];
     size_t open = 0;
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread splits texts */
     for (const char* word = strtok(line, " \n"); word != NULL; word = strtok(NULL, " \n"), ++open) {
         uint64_t number = 0;
         TRY(fulmar_gateway_request(gateway, word, strlen(word), FULMAR_FOREVER, &number));
-        requests[number % BATCH_MAX] = word;
+        requests[number % kBatchMax] = word;
     }
     for (int is_first = 1; open > 0; is_first = 0) {
         const fulmar_batch* batch = NULL;
@@ -250,7 +251,7 @@ static fulmar_status request_all(fulmar_client* client, fulmar_gateway* gateway,
         for (size_t i = 0; i < batch->count; ++i) {
             const fulmar_message* message = batch->messages[i];
             if (message->kind == FULMAR_ANSWERED) {
-                TRY(print(message, "answers:", requests[message->number % BATCH_MAX]));
+                TRY(print(message, "answers:", requests[message->number % kBatchMax]));
                 --open;
             } else if (message->kind == FULMAR_MESSAGE || message->kind == FULMAR_EARLIER) {
                 TRY(print(message, message->kind == FULMAR_MESSAGE ? "message" : "earlier", ""));
@@ -265,11 +266,11 @@ static fulmar_status request_all(fulmar_client* client, fulmar_gateway* gateway,
 }
 
 static fulmar_status run_gateway(char** words) {
-    static char line[BATCH_MAX * REQUEST_MAX];
-    char name[OPTION_MAX];
-    char members[OPTION_MAX];
-    char dir[OPTION_MAX];
-    char place[OPTION_MAX] = "receives=true";
+    static char line[kBatchMax * kRequestMax];
+    char name[kOptionMax];
+    char members[kOptionMax];
+    char dir[kOptionMax];
+    char place[kOptionMax] = "receives=true";
     fulmar_client* client = NULL;
     fulmar_gateway* gateway = NULL;
     const fulmar_gateway_state* state = NULL;
