@@ -23,6 +23,7 @@ namespace {
 constexpr const char* kCheckVariable = "FULMAR_SNAPSHOT_CHECK";
 /// It has Request::migrated_hash as a signed number.
 constexpr const char* kMigratedVariable = "FULMAR_SNAPSHOT_CHECK_HASH";
+constexpr const char* kBuildVariable = "FULMAR_SNAPSHOT_CHECK_BUILD";
 /// The copy reports a mark for each piece of the file, and then one line, which is empty after success.
 constexpr char kProgressMark = '\t';
 /// The copy gets a quarter of a core that it shares with a busy process. The lowest priority would starve it.
@@ -149,12 +150,27 @@ void tell_replica(const std::string& text) {
 
 }  // namespace
 
+ProcessChecker::ProcessChecker(Duration timeout, const Interpreted& program) : timeout_(timeout) {
+    if (!program.arguments.empty()) {
+        invocation_.arguments = program.arguments;
+    }
+    for (const std::string& variable : program.environment) {
+        const std::string name = variable.substr(0, variable.find('=')) + "=";
+        std::erase_if(
+            invocation_.environment, [&](const std::string& each) { return each.starts_with(name); });
+        invocation_.environment.push_back(variable);
+    }
+    if (!program.build.empty()) {
+        invocation_.environment.push_back(kBuildVariable + ("=" + program.build));
+    }
+}
+
 std::unique_ptr<sequencer::SnapshotChecker::Check> ProcessChecker::begin(Request request) {
     return std::make_unique<ProcessCheck>(
         std::make_shared<CheckJob>(CheckJob{std::move(request), invocation_, timeout_}));
 }
 
-void serve_check(std::string_view group, std::uint32_t version, Application& fresh) {
+void serve_check(std::string_view group, std::uint32_t version, Application& fresh, std::string_view build) {
     (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);  // A binary with capabilities has lost it.
     (void)::prctl(PR_SET_NAME, "fulmar-check");
     sequencer::SnapshotChecker::Request request{
@@ -166,7 +182,13 @@ void serve_check(std::string_view group, std::uint32_t version, Application& fre
     }
     const Status loaded =
         sequencer::load_and_compare(request, version, fresh, [] { tell_replica({kProgressMark}); });
-    tell_replica((loaded ? "" : loaded.error().message) + "\n");
+    const char* const running = std::getenv(kBuildVariable);  // NOLINT(concurrency-mt-unsafe)
+    if (!loaded && running != nullptr && running != build) {
+        tell_replica(
+            "the program's files have changed since its start, so other code has checked it; restart the replica\n");
+    } else {
+        tell_replica((loaded ? "" : loaded.error().message) + "\n");
+    }
     ::_exit(0);
 }
 

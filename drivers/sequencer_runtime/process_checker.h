@@ -11,17 +11,18 @@ namespace fulmar::drivers {
 class ProcessChecker final : public sequencer::SnapshotChecker {
   public:
     /// A check fails if it makes no progress for `timeout`. Waiting for a processor does not count.
-    explicit ProcessChecker(Duration timeout) : timeout_(timeout) {}
+    ProcessChecker(Duration timeout, const Interpreted& program);
     /// The request's file is a DiskFile.
     [[nodiscard]] std::unique_ptr<Check> begin(Request request) override;
 
   private:
     const Duration timeout_;
-    const Invocation invocation_ = Invocation::of_this_process();
+    Invocation invocation_ = Invocation::of_this_process();
 };
 
 /// Is the copy's side. It ends the process, so that the rest of main() and the destructors do not run.
-[[noreturn]] void serve_check(std::string_view group, std::uint32_t version, Application& fresh);
+[[noreturn]] void serve_check(
+    std::string_view group, std::uint32_t version, Application& fresh, std::string_view build);
 
 /// These are Follower::join() and replay() with a checker, which may be null.
 [[nodiscard]] Result<std::unique_ptr<Follower>> join_checked(Client& client, FollowerOptions options,

@@ -14,6 +14,13 @@
 
 namespace fulmar::drivers {
 
+/// What a program knows of itself if its code is not all in its executable. Each part may be empty.
+struct Interpreted {
+    std::string build{};                     ///< a digest of its files
+    std::vector<std::string> arguments{};    ///< They replace those of a copy.
+    std::vector<std::string> environment{};  ///< `NAME=value`; they replace those variables of a copy.
+};
+
 /// How this program was started.
 struct Invocation {
     std::vector<std::string> arguments;

@@ -20,12 +20,13 @@ std::string default_replica_name() {
 
 }  // namespace
 
-ReplicaFlags::ReplicaFlags(std::string_view group, SnapshotChecks checks, std::string build)
+ReplicaFlags::ReplicaFlags(std::string_view group, SnapshotChecks checks, Interpreted program)
     : checks_(checks),
+      program_(std::move(program)),
       command_("Runs '" + std::string(group) +
                "' on a sequencer's order. Start several: they compute the same, and the order has each "
                "message once."),
-      options_{.replica = default_replica_name(), .build = std::move(build)} {
+      options_{.replica = default_replica_name(), .build = program_.build} {
     connection_.add_to(command_);
     command_
         .add_time("--connect-timeout", timeout_s_,
@@ -133,7 +134,7 @@ Result<FollowerOptions> ReplicaFlags::apply(ClientOptions& driver) const {
 
 std::unique_ptr<sequencer::SnapshotChecker> ReplicaFlags::checker() const {
     const bool is_on = wants_checks_ || (checks_ == SnapshotChecks::kOn && !wants_no_checks_);
-    return is_on ? std::make_unique<ProcessChecker>(seconds(check_timeout_s_)) : nullptr;
+    return is_on ? std::make_unique<ProcessChecker>(seconds(check_timeout_s_), program_) : nullptr;
 }
 
 config::IdleStrategy ReplicaFlags::idle() const {

@@ -12,6 +12,7 @@
 #include "config/settings.h"
 #include "drivers/flags/flags.h"
 #include "drivers/sequencer_runtime/connection_flags.h"
+#include "drivers/sequencer_runtime/program_copy.h"
 #include "drivers/sequencer_runtime/rehearsal_flags.h"
 #include "fulmar/sequencer.h"
 #include "sequencer/client/snapshot_checker.h"
@@ -27,8 +28,8 @@ enum class SnapshotChecks : std::uint8_t {
 
 class ReplicaFlags {
   public:
-    /// `build` is the default of `--build`.
-    ReplicaFlags(std::string_view group, SnapshotChecks checks, std::string build);
+    /// The program's `build` is the default of `--build`.
+    ReplicaFlags(std::string_view group, SnapshotChecks checks, Interpreted program);
 
     /// Returns the exit status if the program must end, after it has printed the help or the mistake.
     [[nodiscard]] std::optional<int> parse(std::span<const std::string> arguments);
@@ -52,6 +53,7 @@ class ReplicaFlags {
     void add_role_flags();
 
     const SnapshotChecks checks_;
+    const Interpreted program_;
     Flags command_;
     ConnectionFlags connection_;
     std::optional<RehearsalFlags> rehearsal_;

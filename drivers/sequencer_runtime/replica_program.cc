@@ -42,7 +42,7 @@ ReplicaProgram::ReplicaProgram(Options options) : options_(std::move(options)) {
 std::optional<int> ReplicaProgram::begin(Application& application, SnapshotChecks checks) {
     application_ = &application;
     if (is_snapshot_check()) {
-        serve_check(options_.group, options_.version, application);
+        serve_check(options_.group, options_.version, application, options_.interpreted.build);
     }
     if (options_.arguments.size() == 2 && options_.arguments[1] == "--identify") {
         std::string line = R"({"application":)";
@@ -50,7 +50,7 @@ std::optional<int> ReplicaProgram::begin(Application& application, SnapshotCheck
         print_line(line + R"(,"version":)" + std::to_string(options_.version) + "}");
         return 0;
     }
-    flags_.emplace(options_.group, checks, options_.build);
+    flags_.emplace(options_.group, checks, options_.interpreted);
     if (const auto status = flags_->parse(options_.arguments)) {
         return status;
     }

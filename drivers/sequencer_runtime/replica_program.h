@@ -30,7 +30,7 @@ class ReplicaProgram {
         std::string group;
         std::uint32_t version = 0;
         std::vector<std::string> arguments;  ///< The first is the program's name.
-        std::string build{};                 ///< the default of `--build`
+        Interpreted interpreted{};
         /// May replace the driver's directory, which is empty unless the flags or the cluster file name it.
         std::function<Status(std::string& dir)> choose_driver{};
     };

@@ -63,6 +63,9 @@ class SequencerBench {
     /// replicas catch up. Now and then the gateway disconnects and reopens, which applications see in
     /// on_source().
     Outcome run(const Input& input, std::uint64_t inputs);
+    /// After a run: lets time pass to the next deadline of a timer, so many times. It stops before one that
+    /// is more than a year away.
+    Outcome run_timers(int deadlines);
 
   private:
     class Core;

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/plant.h"
-#include "sequencer/application/abandoned.h"
 #include "sequencer/application/comparison.h"
+#include "sequencer/order/abandoned.h"
 #include "sequencer/order/batch.h"
 
 namespace fulmar::sequencer {
@@ -115,6 +115,10 @@ void Replica::on_throw() {
     try {
         throw;
     } catch (const Abandoned& why) {
+        if (why.is_shown) {
+            thrown_ = {.fault = mark_->call()};
+            thrown_.fault.text = why.what();
+        }
         return stop(EndReason::kOther, cause_, why.what());
     } catch (...) {  // NOLINT(bugprone-empty-catch): the rest handles it
     }

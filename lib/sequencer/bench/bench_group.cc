@@ -189,7 +189,7 @@ std::uint64_t BenchGroup::waiting() const {
 void BenchGroup::check(const Process& process, const BenchLog& log) {
     const Replica& replica = *process.host->replicas().front();
     if (replica.error()) {
-        record_finding(replica.error()->message + "\n(" + label(process.incarnation) + ")\n");
+        record_failure(replica.error()->message + "\n(" + label(process.incarnation) + ")\n");
     } else if (replica.divergence()) {
         const Divergence& found = *replica.divergence();
         report({log.find(found.index)->author, found.logged}, {process.incarnation, found.own},
@@ -218,7 +218,10 @@ void BenchGroup::finish(std::size_t replica, const BenchLog& log) {
         take_snapshot(processes_[replica], log);
     }
     const auto last = std::ranges::find(snapshots_, processes_[replica].read, &Snapshot::read);
-    if (finding_.empty() && last != snapshots_.end()) {  // A short run may have loaded none yet.
+    // A short run may have loaded none yet. The first replica stays as it is, for a later run to compare
+    // with.
+    const bool stays = replica == 0 && size() > 1 && !processes_[replica].hashes.running;
+    if (finding_.empty() && !stays && last != snapshots_.end()) {
         launch(replica, build_for(version_at(INT64_MAX)), version_at(last->position), &*last, log);
     }
 }

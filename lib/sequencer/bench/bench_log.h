@@ -5,6 +5,7 @@
 /// threads: one owner.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <span>
@@ -48,6 +49,7 @@ class BenchLog {
     // ---- the leader
 
     void pass_time(std::int64_t ns) { clock_ns_ += ns; }
+    void pass_time_until(std::int64_t ns) { clock_ns_ = std::max(clock_ns_, ns); }
     void tick();
     /// Appends the change, and commits the whole log. One without a position gets the log's end.
     RuleChange change_rules(ApplicationId application, RuleChange change);

@@ -54,6 +54,7 @@ class SequencerBench::Core {
         });
     }
     Outcome run(const Input& input, std::uint64_t inputs);
+    Outcome run_timers(int deadlines);
 
   private:
     /// Allocates and frees blocks between the calls of applications, so that each replica gets different
@@ -90,6 +91,7 @@ class SequencerBench::Core {
     template <class Each>
     void each_member(Each&& each);
     [[nodiscard]] const std::string* finding() const;
+    [[nodiscard]] Outcome outcome() const;
 
     const std::uint64_t seed_;
     base::Prng random_;
@@ -302,6 +304,29 @@ SequencerBench::Outcome SequencerBench::Core::run(const Input& input, std::uint6
     if (finding() == nullptr) {
         settle();
     }
+    return outcome();
+}
+
+SequencerBench::Outcome SequencerBench::Core::run_timers(int deadlines) {
+    constexpr std::int64_t kYearNs = std::int64_t{366} * 86'400 * 1'000'000'000;
+    for (; deadlines > 0 && finding() == nullptr && log_.order().index() > 0; --deadlines) {
+        std::int64_t earliest = INT64_MAX;
+        for (BenchGroup& group : groups_) {
+            const std::int64_t deadline = group.replica(0).deadline();
+            earliest = deadline == 0 ? earliest : std::min(earliest, deadline);
+        }
+        if (earliest > log_.order().time_ns() + kYearNs) {
+            break;
+        }
+        log_.pass_time_until(earliest);
+        log_.tick();
+        log_.commit(SIZE_MAX);
+        settle();
+    }
+    return outcome();
+}
+
+SequencerBench::Outcome SequencerBench::Core::outcome() const {
     Outcome outcome{.index = log_.order().index(), .outputs = outputs_};
     for (const BenchGroup& group : groups_) {
         outcome.crashes += group.crashes();
@@ -332,6 +357,9 @@ void SequencerBench::watch(Watch watch) {
 }
 SequencerBench::Outcome SequencerBench::run(const Input& input, std::uint64_t inputs) {
     return core_->run(input, inputs);
+}
+SequencerBench::Outcome SequencerBench::run_timers(int deadlines) {
+    return core_->run_timers(deadlines);
 }
 
 }  // namespace fulmar

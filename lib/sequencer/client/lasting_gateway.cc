@@ -153,8 +153,8 @@ void LastingGateway::send_waiting() {
 }
 
 void LastingGateway::on_message(const Sequenced& message) {
-    if (message.from == epoch_->id && message.index > beginning_.index) {
-        return requests_.on_own(message);
+    if (message.from == epoch_->id && message.index > beginning_.index && !requests_.on_own(message)) {
+        return;
     }
     const bool is_reply =
         message.from == epoch_->recipient && message.to == epoch_->id && !gateway_->is_of_timer();
@@ -185,7 +185,13 @@ void LastingGateway::on_gateway_end(Instant now) {
                           (ending.reason == EndReason::kDeclaredGone && was_answered) ||
                           (ending.reason == EndReason::kLogPurged && is_replay_lost_);
     if (!can_pass || (epoch_ && !epoch_->may_reopen)) {
-        return end(ending.reason == EndReason::kOtherHistory ? cut_off(name_) : ending);
+        if (ending.reason != EndReason::kOtherHistory) {
+            return end(ending);
+        }
+        return end(has_opened()
+                       ? cut_off(name_)
+                       : Ending(ending.reason,
+                             ending.message + "; a bookmark also fits only the name that it came from"));
     }
     last_failure_ = ending.message;
     retry_at_ = ending.reason == EndReason::kTimedOut ? now + kRetryPause : now;

@@ -49,6 +49,7 @@ class LastingGateway {
     [[nodiscard]] std::string why_closed() const;
     [[nodiscard]] std::size_t open_requests() const { return requests_.size(); }
     [[nodiscard]] std::size_t max_length() const { return max_length_; }
+    [[nodiscard]] const std::string& name() const { return name_; }
     [[nodiscard]] SourceId id() const { return epoch_ ? epoch_->id : kEverybody; }
     [[nodiscard]] const Beginning& beginning() const { return beginning_; }
     /// The place after the last message that it has read. In a callback, that includes present().

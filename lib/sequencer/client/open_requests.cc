@@ -42,21 +42,23 @@ void OpenRequests::on_sent(std::uint64_t sequence) {
     sent.sequence = sequence;
 }
 
-void OpenRequests::on_own(const Sequenced& message) {
+bool OpenRequests::on_own(const Sequenced& message) {
     drop_ended();
     if (unseen_ == unsent_) {
-        return;  // No correct cluster has a message that was not sent.
+        return false;  // No correct cluster has a message that was not sent.
     }
     const std::uint64_t number = unseen_++;
     Entry& seen = at(number);
     seen.place = message.is_refused ? Place::kNowhere : Place::kLogged;
     seen.index = message.is_refused ? 0 : message.index;
+    const bool is_late = seen.awaits == Awaits::kOrder && !seen.is_open && !message.is_refused;
     if (message.is_refused) {
         end(number, Answer::Outcome::kRefused, message.bytes);
     } else if (seen.awaits == Awaits::kOrder) {
         end(number, Answer::Outcome::kAnswered, message.bytes);
     }
     drop_ended();
+    return is_late;
 }
 
 bool OpenRequests::on_answer(const Sequenced& message) {

@@ -38,8 +38,9 @@ class OpenRequests {
     void on_sent(std::uint64_t sequence);
     [[nodiscard]] bool has_unsent() const { return unsent_ < bytes_.next(); }
 
-    /// The feed has the gateway's next message, or its refusal.
-    void on_own(const Sequenced& message);
+    /// The feed has the gateway's next message, or its refusal. Returns true if it awaited only the order,
+    /// and has entered that after its timeout.
+    bool on_own(const Sequenced& message);
     /// The application has answered the message at index `cause`. Returns false if no request waits for that.
     [[nodiscard]] bool on_answer(const Sequenced& message);
 

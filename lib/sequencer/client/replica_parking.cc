@@ -48,9 +48,11 @@ bool ReplicaParking::is_over(const Fault& fault) const {
 }
 
 void ReplicaParking::on_stopped() {
-    // A start that throws has no state to keep alive, and each process tells the leader of it.
-    if (const Fault& fault = replica_.thrown().fault;
-        fault && !fault.is_at_start() && !replica_.divergence()) {
+    // A start that throws has no state to keep alive, and each process tells the leader of it. kOther
+    // follows an Abandoned, which is not the event's fault.
+    if (const Fault& fault = replica_.thrown().fault; fault && !fault.is_at_start() &&
+                                                      !replica_.divergence() &&
+                                                      replica_.error()->reason != EndReason::kOther) {
         shared_.page->note_throw(replica_.number(), fault);
     }
 }

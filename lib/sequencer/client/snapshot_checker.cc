@@ -3,12 +3,13 @@
 #include "base/printable.h"
 #include "sequencer/application/host_load.h"
 #include "sequencer/application/host_snapshot.h"
+#include "sequencer/order/abandoned.h"
 
 namespace fulmar::sequencer {
 namespace {
 
 std::string why_not_loaded(const HostLoad& load, const std::string& error) {
-    if (error.ends_with("bad_alloc")) {
+    if (error.ends_with("bad_alloc") || error.find(kOutOfMemory) != std::string::npos) {
         return "the checking process has run out of memory; make room for the state once more, or give "
                "--no-check-snapshots";
     }

@@ -3,6 +3,7 @@
 
 #include "sequencer/leader/leader.h"
 #include "sequencer/leader/switch_desk.h"
+#include "sequencer/order/abandoned.h"
 #include "sequencer/retention/retention.h"
 
 namespace fulmar::sequencer {
@@ -77,7 +78,8 @@ void SwitchDesk::remember_fault(const ClaimedApplication& application, const Att
     if (attendance.is_live || build.fault || build.threw_at != 0) {
         memory.explained_at = now_;
     }
-    if (build.fault && !fault.is_in_entry() && !build.can_retry) {
+    const bool lacks_memory = build.threw_at == 0 && fault.text.starts_with(kOutOfMemory);
+    if (build.fault && (!fault.is_in_entry() || lacks_memory) && !build.can_retry) {
         memory.ended = Attendee{.said = attendance, .heard = now_};
     } else if (build.threw_at == 0) {
         thrown.passed = std::max(thrown.passed, attendance.applied);
