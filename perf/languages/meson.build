@@ -1,5 +1,4 @@
 # One application and one gateway in each language that is built. tests/lab/languages.py finds their commands in programs.json.
-add_languages('c', native: false)
 echo_cpp = executable('echo_cpp', 'echo.cc', dependencies: sequencer_runtime_dep, build_by_default: false)
 echo_c = executable('echo_c', 'echo.c', dependencies: fulmar_c_dep, override_options: 'c_std=c99', build_by_default: false)
 echo_programs = [echo_cpp, echo_c]

@@ -8,7 +8,7 @@
 #include "drivers/bindings/c/errors.h"
 #include "fulmar/running_hash.h"
 #include "fulmar/sequencer.h"
-#include "sequencer/application/abandoned.h"
+#include "sequencer/order/abandoned.h"
 
 namespace fulmar {
 
@@ -31,6 +31,14 @@ static_assert(FULMAR_SOURCE_AGAIN == static_cast<int>(SourceEvent::kAgain) &&
     return Lender<Turn>::borrow(turn, "the turn");
 }
 
+std::vector<std::string> words_at(const char* const* words) {
+    std::vector<std::string> copy;
+    for (; words != nullptr && *words != nullptr; ++words) {
+        copy.emplace_back(*words);
+    }
+    return copy;
+}
+
 /// Shows each record to a function.
 template <class Function>
 class RecordsTo final : public SnapshotWriter {
@@ -47,7 +55,9 @@ class RecordsTo final : public SnapshotWriter {
 Factory::Factory(const fulmar_factory* given)
     : table(copy_of(given, offsetof(fulmar_factory, context), "the factory")),
       name(&required(table.name, "the factory's name")),
-      build(table.build != nullptr ? table.build : "") {
+      build(table.build != nullptr ? table.build : ""),
+      check_command(words_at(table.check_command)),
+      check_environment(words_at(table.check_environment)) {
     if (name.empty() || name.size() > kSequencerNameMax) {
         raise(FULMAR_INVALID, "an application's name has 1 to 255 bytes: choose another one");
     }
@@ -87,20 +97,23 @@ TableApplication::~TableApplication() {
 }
 
 std::string TableApplication::explain(fulmar_status status) const {
-    if (status == FULMAR_NO_MEMORY || status == FULMAR_INTERRUPTED) {
-        observer_.abandoned = status;
-        // The check of a snapshot knows a lack of memory by the last word.
-        throw sequencer::Abandoned(
-            status == FULMAR_INTERRUPTED
-                ? "it was interrupted"
-                : "give the process more memory, since it has run out: std::bad_alloc");
-    }
-    std::string text = text_of(status);
+    const bool is_blameless = status == FULMAR_NO_MEMORY || status == FULMAR_INTERRUPTED;
+    // Such a status may follow a fulmar_fail(), which says where it happened.
+    std::string text = is_blameless ? take_failure() : text_of(status);
     if (const std::size_t end = text.find('\n'); end != std::string::npos) {
         observer_.on_trace(std::string_view(text).substr(end + 1));
         text.resize(end);
     }
-    return text;
+    if (!is_blameless) {
+        return text;
+    }
+    observer_.abandoned = status;
+    const std::string where = text.empty() ? "" : " (" + text + ")";
+    if (status == FULMAR_INTERRUPTED) {
+        throw sequencer::Abandoned("it was interrupted" + where, false);
+    }
+    throw sequencer::Abandoned(
+        sequencer::kOutOfMemory + where + "; give it more, or start a build that needs less", true);
 }
 
 void TableApplication::throw_failure(fulmar_status status) const {
@@ -118,7 +131,18 @@ template <class Callback, class... Arguments>
 
 void TableApplication::on_message(const Sequenced& message, Turn& turn) {
     const fulmar_message shown = to_c(message, message.is_refused ? FULMAR_REFUSED : FULMAR_MESSAGE);
-    in_turn(message.is_refused ? table_.on_refused : table_.on_message, turn, &shown);
+    if (message.is_refused) [[unlikely]] {
+        return on_refused(shown, turn);
+    }
+    in_turn(table_.on_message, turn, &shown);
+}
+
+void TableApplication::on_refused(const fulmar_message& message, Turn& turn) {
+    if (table_.on_refused == nullptr && observer_.is_strict) {
+        throw std::runtime_error("the log has refused one of its messages, and it has no on_refused: " +
+                                 std::string(message.data, message.data + message.length));
+    }
+    in_turn(table_.on_refused, turn, &message);
 }
 
 void TableApplication::on_skipped(const Sequenced& message, Turn& turn) {

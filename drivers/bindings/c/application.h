@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "drivers/bindings/c/loans.h"
 #include "fulmar/application.h"
@@ -21,6 +22,8 @@ struct Factory {
     fulmar_factory table;
     std::string name;
     std::string build;
+    std::vector<std::string> check_command;
+    std::vector<std::string> check_environment;
 };
 
 /// What the owner of some applications learns of their calls.
@@ -29,6 +32,8 @@ struct Observer {
     std::function<void(std::string_view lines)> on_trace;
     /// If it is set, it receives each state hash and each record of a snapshot.
     std::function<void(std::span<const std::byte>)> on_state{};
+    /// If true, a refusal that the application has no callback for counts as a failure.
+    bool is_strict = false;
     /// FULMAR_NO_MEMORY or FULMAR_INTERRUPTED, once a callback has returned that.
     fulmar_status abandoned = FULMAR_OK;
 };
@@ -59,6 +64,7 @@ class TableApplication final : public Application {
     [[nodiscard]] std::optional<std::uint64_t> hash_interval() const override;
 
   private:
+    [[gnu::cold]] void on_refused(const fulmar_message& message, Turn& turn);
     /// Calls the callback, unless it is null, with the arguments and a handle of the turn.
     template <class Callback, class... Arguments>
     void in_turn(Callback callback, Turn& turn, Arguments... arguments);

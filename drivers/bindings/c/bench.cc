@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::uint32_t kBenchReplicas = 3;
 constexpr std::uint32_t kBenchReplicasMax = 64;
+constexpr int kBenchDeadlines = 4;
 
 struct BenchResult {
     fulmar_bench_outcome outcome{.size = sizeof outcome};
@@ -50,6 +51,7 @@ BenchResult run_bench(const fulmar_bench& run) {
         [&](std::span<const std::byte> bytes) {
             outcome.state_digest = base::digest(bytes, outcome.state_digest);
         }};
+    observer.is_strict = true;
     const auto maker = [&observer](const Factory& of) {
         return [&of, &observer] { return std::make_unique<TableApplication>(of, observer); };
     };
@@ -68,12 +70,15 @@ BenchResult run_bench(const fulmar_bench& run) {
             raise(status, text_of(status));
         }
     });
-    const SequencerBench::Outcome ran = bench.run(
-        [inputs](std::uint64_t number) {
-            const auto bytes = bytes_at(inputs[number - 1].data, inputs[number - 1].length);
-            return std::vector(bytes.begin(), bytes.end());
-        },
-        inputs.size());
+    const auto input = [inputs](std::uint64_t number) {
+        const auto bytes = bytes_at(inputs[number - 1].data, inputs[number - 1].length);
+        return std::vector(bytes.begin(), bytes.end());
+    };
+    // Replicas restart after each part, so that even a few inputs meet a state that was loaded.
+    const std::size_t first_part = inputs.size() / 2;
+    (void)bench.run(input, first_part);
+    (void)bench.run(input, inputs.size() - first_part);
+    const SequencerBench::Outcome ran = bench.run_timers(kBenchDeadlines);
     if (observer.abandoned != FULMAR_OK) {
         raise(observer.abandoned,
             "a callback has run out of memory or was interrupted, which has ended the bench");

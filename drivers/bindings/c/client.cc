@@ -34,8 +34,8 @@ Loop::Loop(const char* const* options) {
 const SequencerOptions& Loop::sequencer() const {
     if (sequencer_.members.empty()) {
         raise(FULMAR_INVALID,
-            "nothing names the cluster: run this in the folder of `fulmar dev`, set FULMAR_CLUSTER to a cluster file, "
-            "or give the option cluster or members");
+            "nothing names the cluster: set FULMAR_CLUSTER to a cluster file, give the option cluster or members, or "
+            "run this in the folder of `fulmar dev` and name no driver's directory");
     }
     return sequencer_;
 }
@@ -65,6 +65,14 @@ void Loop::wait(const Pin& caller, Instant deadline) {
     }
 }
 
+void Loop::pause(const Pin& caller, Instant deadline) {
+    wait(caller, deadline);
+    if (turnstile_->has_queue()) {
+        raise(FULMAR_INTERRUPTED,
+            "the wait was interrupted, because another thread closes this client or one of its objects");
+    }
+}
+
 bool Loop::may_block() {
     const Instant due = next_due();
     return client_.waiter().may_block(std::exchange(has_work_, false) ? 1 : 0, due);
@@ -84,7 +92,7 @@ std::string Loop::await_driver(const Pin& caller, Instant deadline, bool for_mem
             raise(FULMAR_ENDED, channel.error().message, EndReason::kTimedOut);
         }
         for (const Instant look = earlier(deadline, now() + kDriverLook); now() < look;) {
-            wait(caller, look);
+            pause(caller, look);
         }
     }
 }

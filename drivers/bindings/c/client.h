@@ -36,9 +36,11 @@ class Loop {
     void add_work(int work) { has_work_ = has_work_ || work > 0; }
     /// Ends a round.  errors: it raises after wake(), or if the caller's handle is being closed.
     void wait(const Pin& caller, Instant deadline);
+    /// The same inside an open or a call, which also gives way to a close of another object.
+    void pause(const Pin& caller, Instant deadline);
     [[nodiscard]] bool may_block();
     /// Waits for the driver, and with `for_members` also for a route to them. Returns the channel for those.
-    /// errors: it raises as wait() does, and at the deadline.
+    /// errors: it raises as pause() does, and at the deadline.
     std::string await_driver(const Pin& caller, Instant deadline, bool for_members);
 
     void wake();

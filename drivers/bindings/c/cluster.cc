@@ -43,7 +43,7 @@ class ClusterObject final : public LoopObject {
         client_ = loop()->client().get();
         const auto connecting = connected(ClusterClient::async_connect(*client_, std::move(options)));
         while (!(session_ = connected(connecting->poll()))) {
-            loop()->wait(caller, loop()->now() + base::kUnsteadyLook);
+            loop()->pause(caller, loop()->now() + base::kUnsteadyLook);
         }
     }
 

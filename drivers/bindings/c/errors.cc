@@ -42,6 +42,10 @@ std::string text_of(fulmar_status status) {
                : "a callback has returned the status " + std::to_string(static_cast<int>(status));
 }
 
+std::string take_failure() {
+    return std::exchange(last_error.status, FULMAR_OK) == FULMAR_FAILED ? last_error.shown.text : "";
+}
+
 void raise(fulmar_status status, std::string_view text, EndReason reason) {
     throw Raised{refuse(status, text, reason)};
 }

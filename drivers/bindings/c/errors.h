@@ -20,6 +20,8 @@ namespace fulmar::c {
     fulmar_status status, std::string_view text, EndReason reason = EndReason::kNone) noexcept;
 /// The text of the last error if that had this status. A callback may return a status without one.
 [[nodiscard]] std::string text_of(fulmar_status status);
+/// The text of the last error if that was FULMAR_FAILED, and only once.
+[[nodiscard]] std::string take_failure();
 
 /// Ends the present call of the library from any depth. It is for mistakes, and not for back pressure.
 [[noreturn, gnu::cold]] void raise(

@@ -14,6 +14,10 @@ namespace {
 using sequencer::LastingGateway;
 using Awaits = LastingGateway::Awaits;
 
+bool receives(const Options& given) {
+    return given.is_true("receives") || given.text("bookmark") || given.text("from");
+}
+
 LastingGateway::Resumption resumption_of(const Options& given) {
     const auto text = given.text("bookmark");
     const auto bookmark = text ? parse_bookmark(*text) : std::nullopt;
@@ -23,9 +27,9 @@ LastingGateway::Resumption resumption_of(const Options& given) {
     if (given.count("from") == 0U) {
         given.refuse_value("from", "the order begins at 1");
     }
-    if (given.is_true("shares-name") && (bookmark || given.count("from"))) {
+    if (given.is_true("shares-name") && receives(given)) {
         raise(FULMAR_INVALID,
-            "a gateway that shares its name cannot resume, since it may get another name: leave out shares-name");
+            "a gateway that shares its name cannot receive, since a pause may cost it that name: give it one of its own");
     }
     return {given.count("from").value_or(0), bookmark};
 }
@@ -42,7 +46,7 @@ class GatewayObject final : public LoopObject {
 
     void await_opening(const Pin& caller) {
         const Instant deadline = loop()->now() + loop()->connect_timeout();
-        for (;; loop()->wait(caller, deadline)) {
+        for (;; loop()->pause(caller, deadline)) {
             if (!gateway_.has_client()) {
                 use_driver(loop()->await_driver(caller, deadline, true));
             }
@@ -88,7 +92,7 @@ class GatewayObject final : public LoopObject {
             taken != FULMAR_OK) {
             return taken;
         }
-        for (;; loop()->wait(caller, Instant::never())) {
+        for (;; loop()->pause(caller, Instant::never())) {
             // It is set only while it polls, so that an interrupted call ends like any request.
             awaited_ = taken_;
             serve();
@@ -112,6 +116,7 @@ class GatewayObject final : public LoopObject {
     const fulmar_gateway_state& state() {
         const LastingGateway::Beginning& beginning = gateway_.beginning();
         const Gateway::Survived survived = beginning.survived.value_or(Gateway::Survived{});
+        name_ = gateway_.name();
         return state_ = {.size = sizeof state_,
                    .max_length = gateway_.max_length(),
                    .open_messages = gateway_.open_requests(),
@@ -120,7 +125,8 @@ class GatewayObject final : public LoopObject {
                    .survived = survived.index,
                    .bookmark = to_c(shown_place_),
                    .id = gateway_.id(),
-                   .is_history_changed = static_cast<std::uint8_t>(survived.is_history_changed)};
+                   .is_history_changed = static_cast<std::uint8_t>(survived.is_history_changed),
+                   .name = name_.c_str()};
     }
 
     [[nodiscard]] Instant next_due(Instant now) const override {
@@ -140,7 +146,7 @@ class GatewayObject final : public LoopObject {
             given.refuse_value("application", "a name has at most 255 bytes");
         }
         options.sequencer.on_error = [this](const Error& error) { on_trouble(error.message); };
-        if (given.is_true("receives") || given.text("bookmark") || given.text("from")) {
+        if (receives(given)) {
             options.on_message = [this](const Sequenced& message) { on_message(message); };
         }
         return options;
@@ -190,8 +196,7 @@ class GatewayObject final : public LoopObject {
             return;  // It is an earlier gateway's, and is not in the order.
         }
         place_ = gateway_.bookmark();
-        (void)batch_.add(
-            to_c(message, message.from == gateway_.id() ? FULMAR_EARLIER : FULMAR_MESSAGE), &place_);
+        (void)batch_.add(to_c(message, message.from == gateway_.id() ? FULMAR_OWN : FULMAR_MESSAGE), &place_);
     }
 
     void on_end(std::uint64_t number, fulmar_kind success, const Answer& answer) {
@@ -224,6 +229,7 @@ class GatewayObject final : public LoopObject {
     std::uint64_t awaited_ = 0;
     Instant look_at_{};
     std::string trouble_;  // the last that was told
+    std::string name_;     // for state_
     fulmar_gateway_state state_{};
 };
 

@@ -98,10 +98,12 @@ void close_handle(const void* handle, Kind kind) {
         return;
     }
     const std::shared_ptr<Turnstile> turnstile = object->turnstile();
+    turnstile->queue(1);
     while (slot.state.is_pinned() || turnstile->try_enter(kClose) != kNobody) {
         object->rouse();
         std::this_thread::sleep_for(kClosePause);
     }
+    turnstile->queue(-1);
     slot.state.free();
     object.reset();
     turnstile->leave();

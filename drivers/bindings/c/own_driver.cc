@@ -5,7 +5,6 @@
 #include <cstdlib>
 #include <pthread.h>
 #include <thread>
-#include <unistd.h>
 #include <utility>
 
 #include "drivers/driver_runtime/inline_directory.h"
@@ -17,6 +16,8 @@ namespace {
 
 /// A subscriber that takes nothing for so long loses the rest.
 constexpr Duration kDeliveryPatience = seconds(5);
+/// It is longer than the driver's timer, by which a publisher's position is shown.
+constexpr Duration kRepairTime = milliseconds(250);
 constexpr std::size_t kOwedMax = 4096;
 
 struct Running {
@@ -42,15 +43,6 @@ bool is_set(const char* variable) {
     return value != nullptr && *value != '\0';
 }
 
-/// The program may have Fulmar's C++ libraries too, which number their drivers apart from this library.
-std::string unused_directory() {
-    std::string dir = drivers::new_inline_directory({});
-    while (::access(dir.c_str(), F_OK) == 0) {
-        dir = drivers::new_inline_directory({});
-    }
-    return dir;
-}
-
 }  // namespace
 
 Result<std::shared_ptr<OwnDriver>> OwnDriver::unless_found(std::string& dir) {
@@ -65,7 +57,7 @@ Result<std::shared_ptr<OwnDriver>> OwnDriver::unless_found(std::string& dir) {
         }
         FULMAR_TRY(driver,
             MediaDriver::start({.threading = MediaDriverOptions::Threading::kShared,
-                .dir = unused_directory(),
+                .dir = drivers::new_inline_directory({}),
                 .settings = {"dir-delete-on-shutdown=true", "term-buffer-sparse-file=true",
                     "counters-buffer-length=1m", "shared-idle-strategy=wake", "timer-interval=100ms"}}));
         running->driver = own = std::make_shared<OwnDriver>(std::move(driver));
@@ -74,12 +66,12 @@ Result<std::shared_ptr<OwnDriver>> OwnDriver::unless_found(std::string& dir) {
     return own;
 }
 
-void OwnDriver::owe(std::int64_t publication) {
+void OwnDriver::owe(std::int64_t publication, bool is_closed) {
     const std::lock_guard guard(mutex_);
-    if (owed_.size() == kOwedMax) {
+    owed_[publication] = is_closed;
+    if (owed_.size() > kOwedMax) {
         owed_.erase(owed_.begin());
     }
-    owed_.push_back(publication);
 }
 
 void OwnDriver::end() {
@@ -91,22 +83,33 @@ void OwnDriver::end() {
     driver_->close();
 }
 
-/// A publication's counters go when its receivers have acknowledged its end, or have left.
+/// A closed publication's counters go when its receivers have acknowledged its end, or have left. Of one that
+/// is open at the exit, they show only that all is sent.
 void OwnDriver::deliver() {
     const auto client = Client::connect({.dir = driver_->dir(), .own_thread = false});
     std::int64_t sent_before = 0;
-    for (Instant end = Instant::never(); client && (*client)->now() < end;) {
+    for (Instant progress_at = Instant::never(); client && !owed_.empty();) {
         const CountersReader counters = (*client)->counters();
-        std::int64_t sent = 0;
-        std::erase_if(owed_, [&](std::int64_t publication) {
-            const auto position = counters.find(layout::counter_type::kSenderPosition, publication);
-            sent += position ? counters.value(*position) + 1 : 0;
-            return !position;
+        const auto position = [&](std::int32_t type, std::int64_t publication) {
+            const auto counter = counters.find(type, publication);
+            return counter ? counters.value(*counter) : -1;
+        };
+        std::erase_if(owed_, [&](const auto& each) {
+            return position(layout::counter_type::kSenderPosition, each.first) < 0;
         });
-        if (owed_.empty()) {
+        std::int64_t sent = 0;
+        bool is_waiting = false;
+        for (const auto& [publication, is_closed] : owed_) {
+            const std::int64_t reached = position(layout::counter_type::kSenderPosition, publication);
+            sent += reached + 1;
+            is_waiting = is_waiting || is_closed ||
+                         reached < position(layout::counter_type::kPublisherPosition, publication);
+        }
+        const Instant now = (*client)->now();
+        progress_at = std::exchange(sent_before, sent) != sent ? now : progress_at;
+        if (now - std::min(now, progress_at) >= (is_waiting ? kDeliveryPatience : kRepairTime)) {
             return;
         }
-        end = std::exchange(sent_before, sent) != sent ? (*client)->now() + kDeliveryPatience : end;
         (void)(*client)->poll();
         std::this_thread::sleep_for(std::chrono::milliseconds(1));
     }

@@ -3,10 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
-#include <vector>
 
 #include "fulmar/driver.h"
 
@@ -23,8 +23,8 @@ class OwnDriver {
     OwnDriver(const OwnDriver&) = delete;
     OwnDriver& operator=(const OwnDriver&) = delete;
 
-    /// The driver must deliver what this closed publication has taken, before it ends.
-    void owe(std::int64_t publication);
+    /// The driver must deliver what this publication has taken, before it ends.
+    void owe(std::int64_t publication, bool is_closed);
     /// The process's exit calls it too, since the directory would stay otherwise.
     void end();
 
@@ -33,7 +33,7 @@ class OwnDriver {
 
     const std::unique_ptr<MediaDriver> driver_;
     std::mutex mutex_;
-    std::vector<std::int64_t> owed_;
+    std::map<std::int64_t, bool> owed_;  // whether each is closed
 };
 
 }  // namespace fulmar::c

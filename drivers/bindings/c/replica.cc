@@ -42,7 +42,8 @@ class ReplicaObject final : public Object {
     ReplicaObject(const fulmar_factory* factory, int argc, const char* const* argv)
         : Object(kKind, std::make_shared<Turnstile>()),
           factory_(factory),
-          program_({factory_.name, factory_.table.version, arguments_of(argc, argv), factory_.build,
+          program_({factory_.name, factory_.table.version, arguments_of(argc, argv),
+              {factory_.build, factory_.check_command, factory_.check_environment},
               [this](std::string& dir) -> Status {
                   FULMAR_TRY(driver, OwnDriver::unless_found(dir));
                   own_driver_ = std::move(driver);
@@ -66,8 +67,7 @@ class ReplicaObject final : public Object {
             return status_;
         }
         status_ = program_.poll();
-        if (!status_ && observer_.abandoned != FULMAR_OK) {
-            // A snapshot or a hash has failed so, which a replica would otherwise outlive.
+        if (!status_ && observer_.abandoned != FULMAR_OK && has_had_last_words()) {
             drivers::print_error_line("the application '" + factory_.name +
                                       "' has run out of memory or was interrupted, so this replica ends");
             status_ = 1;
@@ -85,12 +85,19 @@ class ReplicaObject final : public Object {
     [[nodiscard]] drivers::ReplicaProgram& program() { return program_; }
 
   private:
+    /// A replica tells the leader, and ends by itself. But it would outlive a failed snapshot or hash.
+    [[nodiscard]] bool has_had_last_words() {
+        end_at_ = earlier(end_at_, program_.now() + seconds(2));
+        return observer_.abandoned == FULMAR_INTERRUPTED || program_.now() >= end_at_;
+    }
+
     const Factory factory_;
     Observer observer_{print_trace};
     std::optional<TableApplication> application_;
     std::shared_ptr<OwnDriver> own_driver_;
     drivers::ReplicaProgram program_;
     bool has_begun_ = false;
+    Instant end_at_ = Instant::never();
     std::optional<int> status_;
 };
 

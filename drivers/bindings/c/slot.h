@@ -84,8 +84,13 @@ class BasicTurnstile {
     }
     void leave() { holder_.store(Holder::kNobody, std::memory_order_release); }  // SYNC(c.turnstile): release
 
+    /// Counts the closes that wait, so that a long call can give way. relaxed: it guards no data.
+    void queue(int change) { queue_.fetch_add(change, std::memory_order_relaxed); }
+    [[nodiscard]] bool has_queue() const { return queue_.load(std::memory_order_relaxed) != 0; }
+
   private:
     Atomic<Holder> holder_{Holder::kNobody};
+    Atomic<int> queue_{0};
 };
 
 using Turnstile = BasicTurnstile<std::atomic>;

@@ -25,7 +25,7 @@ class StreamObject : public LoopObject {
         Result<std::unique_ptr<Stream>> (Client::*find)(std::int64_t)) {
         const std::int64_t id = checked(std::move(asked));
         try {
-            for (;; loop()->wait(caller, loop()->now() + milliseconds(1))) {
+            for (;; loop()->pause(caller, loop()->now() + milliseconds(1))) {
                 if (auto stream = checked((client().*find)(id))) {
                     return stream;
                 }
@@ -63,7 +63,7 @@ class PublicationObject final : public StreamObject {
           is_confined_(loop()->own_driver() != nullptr && channel.starts_with("aeron:ipc")) {}
     ~PublicationObject() override {
         if (OwnDriver* driver = loop()->own_driver(); driver != nullptr && has_offered_) {
-            driver->owe(publication_->registration_id());
+            driver->owe(publication_->registration_id(), true);
         }
     }
     PublicationObject(const PublicationObject&) = delete;
@@ -80,7 +80,10 @@ class PublicationObject final : public StreamObject {
         if (position != nullptr) {
             *position = static_cast<std::uint64_t>(offered.position());
         }
-        has_offered_ = true;
+        if (OwnDriver* driver = loop()->own_driver();
+            !std::exchange(has_offered_, true) && driver != nullptr) {
+            driver->owe(publication_->registration_id(), false);
+        }
         loop()->add_work(1);
         return FULMAR_OK;
     }

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstring>
 #include <jni.h>
+#include <new>
 #include <span>
 #include <string>
 #include <string_view>
@@ -345,7 +346,11 @@ fulmar_status fill_table(jobject host, fulmar_application& table) {
 struct Factory {
     std::string name;
     std::string build;
+    std::string check_command;
+    std::string check_environment;
     jobject maker = nullptr;
+    std::vector<const char*> command_words = words_in(check_command);
+    std::vector<const char*> environment_words = words_in(check_environment);
     fulmar_factory factory{};
     fulmar_application table{};
 };
@@ -372,10 +377,12 @@ fulmar_status create(void* context, void** self, const fulmar_application** tabl
     return status;
 }
 
-jlong factory_open(JNIEnv* env, jclass, jbyteArray name, jint version, jbyteArray build, jobject maker) {
-    auto* made = new Factory{text_of(env, name), text_of(env, build), env->NewGlobalRef(maker)};
+jlong factory_open(JNIEnv* env, jclass, jbyteArray name, jint version, jbyteArray build,
+    jbyteArray check_command, jbyteArray check_environment, jobject maker) {
+    auto* made = new Factory{text_of(env, name), text_of(env, build), text_of(env, check_command),
+        text_of(env, check_environment), env->NewGlobalRef(maker)};
     made->factory = {sizeof(fulmar_factory), made->name.c_str(), static_cast<std::uint32_t>(version), create,
-        made, made->build.c_str()};
+        made, made->build.c_str(), made->command_words.data(), made->environment_words.data()};
     return address_of(made);
 }
 
@@ -539,12 +546,36 @@ constexpr const char* kTypeCode<jlongArray> = "[J";
 template <>
 constexpr const char* kTypeCode<jobject> = "Ljava/lang/Object;";
 
-template <class Result, class... Parameters>
-bool bind(JNIEnv* env, jclass native, std::string name, Result (*function)(JNIEnv*, jclass, Parameters...)) {
+/// No exception may unwind into the JVM, and only an allocation throws one here.
+template <auto Function, class Result, class... Parameters>
+Result guarded(JNIEnv* env, jclass native, Parameters... parameters) {
+    try {
+        return Function(env, native, parameters...);
+    } catch (const std::bad_alloc&) {
+        if (jclass error = env->FindClass("java/lang/OutOfMemoryError")) {
+            env->ThrowNew(error, "the process has run out of native memory");
+        }
+        return Result();
+    }
+}
+
+template <auto Function, class Result, class... Parameters>
+bool bind(JNIEnv* env, jclass native, std::string name, Result (*)(JNIEnv*, jclass, Parameters...)) {
     std::string signature = (std::string("(") + ... + kTypeCode<Parameters>)+")" + kTypeCode<Result>;
-    const JNINativeMethod method{name.data(), signature.data(), reinterpret_cast<void*>(function)};
+    const JNINativeMethod method{
+        name.data(), signature.data(), reinterpret_cast<void*>(guarded<Function, Result, Parameters...>)};
     return env->RegisterNatives(native, &method, 1) == JNI_OK;
 }
+
+struct Binder {
+    template <auto Function>
+    [[nodiscard]] bool add(const char* name) const {
+        return bind<Function>(env, native, name, Function);
+    }
+
+    JNIEnv* env;
+    jclass native;
+};
 
 }  // namespace
 
@@ -559,23 +590,25 @@ extern "C" JNIEXPORT jint JNI_OnLoad(JavaVM* vm, void*) {
     }
     raise_method = env->GetStaticMethodID(native, "raise", "(I[B[B)V");
     call_method = env->GetMethodID(host, "call", "(IJJJI)J");
-    const auto add = [&](const char* name, auto* function) { return bind(env, native, name, function); };
+    const Binder binder{env, native};
     const bool is_bound =
-        add("bufferAddress", buffer_address) && add("release", release) && add("copyMessage", copy_message) &&
-        add("batchSize", batch_size) && add("copyBatch", copy_batch) && add("bookmarkText", bookmark_text) &&
-        add("clientOpen", client_open) && add("clientClose", client_close) &&
-        add("clientWait", client_wait) && add("clientWake", client_wake) &&
-        add("gatewayOpen", gateway_open) && add("gatewayClose", gateway_close) &&
-        add("gatewayTake", gateway_take) && add("gatewayPoll", gateway_poll) &&
-        add("gatewayState", gateway_state) && add("factoryOpen", factory_open) &&
-        add("factoryClose", factory_close) && add("fail", fail) && add("turnReply", turn_reply) &&
-        add("turnSend", turn_send) && add("turnPublish", turn_publish) &&
-        add("turnSchedule", turn_schedule) && add("turnCancel", turn_cancel) && add("turnTime", turn_time) &&
-        add("turnMaxLength", turn_max_length) && add("turnVersion", turn_version) &&
-        add("writerWrite", writer_write) && add("hashSeed", hash_seed) && add("hashNumber", hash_number) &&
-        add("hashBytes", hash_bytes) && add("replicaOpen", replica_open) &&
-        add("replicaStep", replica_step) && add("replicaStop", replica_stop) &&
-        add("replicaClose", replica_close) && add("isSnapshotCheck", is_snapshot_check) &&
-        add("benchRun", bench_run);
+        binder.add<buffer_address>("bufferAddress") && binder.add<release>("release") &&
+        binder.add<copy_message>("copyMessage") && binder.add<batch_size>("batchSize") &&
+        binder.add<copy_batch>("copyBatch") && binder.add<bookmark_text>("bookmarkText") &&
+        binder.add<client_open>("clientOpen") && binder.add<client_close>("clientClose") &&
+        binder.add<client_wait>("clientWait") && binder.add<client_wake>("clientWake") &&
+        binder.add<gateway_open>("gatewayOpen") && binder.add<gateway_close>("gatewayClose") &&
+        binder.add<gateway_take>("gatewayTake") && binder.add<gateway_poll>("gatewayPoll") &&
+        binder.add<gateway_state>("gatewayState") && binder.add<factory_open>("factoryOpen") &&
+        binder.add<factory_close>("factoryClose") && binder.add<fail>("fail") &&
+        binder.add<turn_reply>("turnReply") && binder.add<turn_send>("turnSend") &&
+        binder.add<turn_publish>("turnPublish") && binder.add<turn_schedule>("turnSchedule") &&
+        binder.add<turn_cancel>("turnCancel") && binder.add<turn_time>("turnTime") &&
+        binder.add<turn_max_length>("turnMaxLength") && binder.add<turn_version>("turnVersion") &&
+        binder.add<writer_write>("writerWrite") && binder.add<hash_seed>("hashSeed") &&
+        binder.add<hash_number>("hashNumber") && binder.add<hash_bytes>("hashBytes") &&
+        binder.add<replica_open>("replicaOpen") && binder.add<replica_step>("replicaStep") &&
+        binder.add<replica_stop>("replicaStop") && binder.add<replica_close>("replicaClose") &&
+        binder.add<is_snapshot_check>("isSnapshotCheck") && binder.add<bench_run>("benchRun");
     return is_bound ? JNI_VERSION_10 : JNI_ERR;
 }

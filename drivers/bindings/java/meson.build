@@ -20,7 +20,7 @@ java_glue = shared_module('fulmar_jni', 'glue.cc', include_directories: include_
     gnu_symbol_visibility: 'hidden', build_by_default: false)
 
 java_sources = files('src/module-info.java')
-foreach name : ['Application', 'Bench', 'BenchChild', 'Build', 'Connection', 'Fulmar', 'FulmarException', 'Gateway', 'Host',
+foreach name : ['Application', 'Bench', 'BenchChild', 'Build', 'CheckingJvm', 'Connection', 'Fulmar', 'FulmarException', 'Gateway', 'Host',
         'Libraries', 'Loan', 'Memory', 'Message', 'Native', 'NoAnswerException', 'OtherJvm', 'Records',
         'RefusedException', 'RunningHash', 'Signals', 'SnapshotWriter', 'SourceEvent', 'Turn', 'package-info']
     java_sources += files('src/fulmar' / name + '.java')
@@ -30,3 +30,6 @@ fulmar_jar = custom_target('fulmar.jar', input: java_sources, output: 'fulmar.ja
     command: [find_program('make_jar.py'), '--jdk', java_home, '--strip', java_strip, '--cpu', host_machine.cpu_family(),
         '--version', meson.project_version(), '--pom', fulmar_pom, '--license', fulmar_c_licenses,
         '--c-library', fulmar_c_lib, '--glue', java_glue, '--output', '@OUTPUT@', '@INPUT@'])
+# An editor shows the comments from it.
+custom_target('fulmar-sources.jar', input: java_sources, output: 'fulmar-sources.jar', build_by_default: true,
+    command: [java_home / 'bin/jar', '--create', '--file', '@OUTPUT@', '-C', meson.current_source_dir() / 'src', '.'])

@@ -7,7 +7,6 @@ if python_exe.found() and not is_part and get_option('b_sanitize') == 'none' and
         check: false).stdout().split('\n')
     with_python = python_facts[0] == 'True' and import('fs').exists(python_facts[1] / 'Python.h')
 endif
-with_python = with_python and add_languages('c', native: false, required: false)
 summary('Python (needs python3-dev, 3.11 or later)', with_python, bool_yn: true)
 if not with_python
     subdir_done()

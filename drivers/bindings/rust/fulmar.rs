@@ -59,6 +59,8 @@ pub struct Factory {
     pub create: unsafe extern "C" fn(Handle, *mut Handle, *mut *const Table) -> Status,
     pub context: Handle,
     pub build: *const c_char,
+    pub check_command: *const *const c_char,
+    pub check_environment: *const *const c_char,
 }
 
 #[link(name = "fulmar_c")]
@@ -180,6 +182,8 @@ pub fn follow<A: Application>(name: &str, version: u32, args: &[String]) -> i32 
         create: create::<A>,
         context: std::ptr::addr_of_mut!(table).cast(),
         build: null(),
+        check_command: null(),
+        check_environment: null(),
     };
     // SAFETY: the factory, its name and its table outlive the call.
     with_strings(args, |argv| unsafe { fulmar_follow(&factory, args.len() as c_int, argv) })

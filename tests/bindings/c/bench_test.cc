@@ -212,6 +212,14 @@ TEST_CASE_FIXTURE(Bench, "c bench: wrong arguments reach no assertion") {
         settings.inputs = nullptr;
         expect_refused(FULMAR_INVALID, "NULL");
     }
+    SUBCASE("a reply that is too long") {
+        table.on_message = [](void*, const fulmar_message*, fulmar_turn* turn) {
+            const std::string reply(3 << 20, 'x');
+            return fulmar_turn_reply(turn, reply.data(), reply.size());
+        };
+        settings.input_count = 1;
+        expect_difference("no on_refused");
+    }
     SUBCASE("a missing callback") {
         table.load_snapshot = nullptr;
         expect_difference("set all three");

@@ -111,8 +111,8 @@ TEST_CASE_FIXTURE(Sequencer, "c gateway: a successor ends it, and resumes from i
            state().index == state().survived));
     REQUIRE_OK(fulmar_gateway_request(gateway, "new", 3, FULMAR_FOREVER, nullptr));
     const auto replayed = take(3);
-    CHECK((replayed[0].kind == FULMAR_EARLIER && replayed[0].text == "after" &&
-           replayed[0].index == seen[0].index));
+    CHECK((
+        replayed[0].kind == FULMAR_OWN && replayed[0].text == "after" && replayed[0].index == seen[0].index));
     CHECK((replayed[1].kind == FULMAR_MESSAGE && replayed[1].cause == seen[0].index));
     CHECK((replayed[2].kind == FULMAR_ANSWERED && replayed[2].text == "new" && replayed[2].number == 1));
 
@@ -122,6 +122,22 @@ TEST_CASE_FIXTURE(Sequencer, "c gateway: a successor ends it, and resumes from i
     expect_error(fulmar_gateway_send(former, "x", 1, 0, nullptr), FULMAR_ENDED, "replaced this one");
     CHECK(fulmar_last_error()->reason_name == std::string("FENCED"));
     fulmar_gateway_close(former);
+}
+
+TEST_CASE_FIXTURE(Sequencer, "c gateway: a close of its client ends a call that would wait for ever") {
+    await_replica();
+    open({"name=waiter"});
+    const std::jthread closer([this] {
+        for (int descriptor = 0; fulmar_client_descriptor(client.handle, &descriptor) != FULMAR_BUSY;) {
+            std::this_thread::yield();
+        }
+        fulmar_client_close(client.handle);
+    });
+    fulmar_status status = FULMAR_BUSY;
+    for (const fulmar_message* end = nullptr; status == FULMAR_BUSY;) {
+        status = fulmar_gateway_call(gateway, "quiet", 5, FULMAR_FOREVER, &end);
+    }
+    expect_error(status, FULMAR_INTERRUPTED, "another thread closes");
 }
 
 TEST_CASE_FIXTURE(Sequencer, "c gateway: it writes to everybody, and is back pressured at its limit") {

@@ -108,6 +108,8 @@ TEST_CASE("c handles: wrong options and arguments get one line") {
         return fulmar_gateway_open(lonely.handle, options.get(), &gateway);
     };
     expect_error(open_gateway({}), FULMAR_INVALID, "needs a name");
+    expect_error(
+        open_gateway({"name=a", "shares-name=true", "receives=true"}), FULMAR_INVALID, "cannot receive");
     expect_error(open_gateway({"name=a", "bookmark=7"}), FULMAR_INVALID, "bookmark");
     expect_error(open_gateway({"name=a", "receives=perhaps"}), FULMAR_INVALID, "true or false");
     expect_error(open_gateway({"name=" + std::string(256, 'x')}), FULMAR_ENDED, "255");

@@ -1,4 +1,5 @@
 // Publications, subscriptions, and a session with a cluster.
+#include <cstdio>
 #include <poll.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -55,9 +56,15 @@ TEST_CASE("c streams: messages come whole, and each refusal has its status") {
     fulmar_subscription_close(subscription);
 }
 
-TEST_CASE("c streams: a program that closes and exits at once loses nothing, and an event loop gets it all") {
+TEST_CASE("c streams: a program that ends at once loses nothing, and an event loop gets it all") {
     constexpr int kCount = 20'000;
+    bool closes = false;
+    SUBCASE("after a close") {
+        closes = true;
+    }
+    SUBCASE("with open handles") {}
     const std::string channel = "aeron:udp?endpoint=127.0.0.1:" + variable("FREE_PORT");
+    (void)std::fflush(nullptr);
     const pid_t child = ::fork();
     const Client client;
     if (child == 0) {
@@ -66,9 +73,11 @@ TEST_CASE("c streams: a program that closes and exits at once loses nothing, and
         for (int number = 0; number < kCount; ++number) {
             offer(client, publication, std::to_string(number));
         }
-        fulmar_publication_close(publication);
-        fulmar_client_close(client.handle);
-        ::_exit(0);
+        if (closes) {
+            fulmar_publication_close(publication);
+            fulmar_client_close(client.handle);
+        }
+        std::exit(0);  // NOLINT(concurrency-mt-unsafe): the library's handler for the exit is the subject
     }
     fulmar_subscription* subscription = nullptr;
     REQUIRE_OK(fulmar_subscription_open(client.handle, channel.c_str(), 1, &subscription));

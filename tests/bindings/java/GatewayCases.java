@@ -147,8 +147,9 @@ public final class GatewayCases {
         waiting.close();
         waiting.close();
         Cases.equal(polling.result(), 0);
-        Cases.fails(IllegalStateException.class, "may still take effect", calling::result);
-        for (Cases.Action late : List.<Cases.Action>of(waiting::id, waiting::bookmark, () -> waiting.poll(IGNORE),
+        Cases.fails(NoAnswerException.class, "may still take effect", calling::result);
+        Cases.equal(waiting.bookmark().split(":").length, 4);
+        for (Cases.Action late : List.<Cases.Action>of(waiting::id, () -> waiting.poll(IGNORE),
                 () -> waiting.send("x", LONG), () -> waiting.call("x", LONG))) {
             Cases.fails(IllegalStateException.class, "is closed", late);
         }

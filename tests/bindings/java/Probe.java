@@ -17,6 +17,14 @@ public final class Probe implements Application {
     private long count;
 
     public static void main(String[] args) {
+        if (Boolean.getBoolean("embedded")) {
+            new Thread(() -> follow(args)).start();
+        } else {
+            follow(args);
+        }
+    }
+
+    private static void follow(String[] args) {
         int status = Fulmar.follow(System.getProperty("name", "probe"), 1, Probe::new, args);
         System.out.println("follow has returned");
         System.exit(status);
@@ -38,6 +46,11 @@ public final class Probe implements Application {
             case "!allocated" -> turn.reply("" + allocated()); // Only one replica may run.
             case "!publish" -> turn.publish("news " + ++count);
             case "!process" -> turn.reply("" + new ProcessBuilder("sh", "-c", "exit 7").start().waitFor());
+            case "!interrupt" -> {
+                Thread.currentThread().interrupt();
+                turn.reply("interrupted");
+            }
+            case "!array" -> turn.reply(new byte[Integer.MAX_VALUE]);
             case "!throw" -> Integer.parseInt("thirteen");
             case "!pause" -> {
                 Thread.sleep(15_000);

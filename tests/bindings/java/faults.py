@@ -3,6 +3,7 @@ import os
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import time
 
@@ -79,6 +80,29 @@ class Replicas(ClusterTest):
         self.replica(*CLASS_PATH, 'Total')
         self.assertEqual(self.send('total', '0' * 8), '`abcdefg')
         self.assert_ends(self.java(*CLASS_PATH, 'Probe', '--nonsense'), 2)
+
+    def test_on_another_thread_it_leaves_the_signals_to_the_jvm(self):
+        replica = self.probe('embedded', '-Dembedded=true')
+        replica.child.send_signal(signal.SIGTERM)
+        self.assertNotIn('follow has returned', self.assert_ends(replica, 143).stdout)
+
+    def test_an_interrupt_by_a_handler_ends_nothing_and_an_impossible_array_is_an_exception(self):
+        replica = self.probe('idioms')
+        self.assertEqual([self.send('idioms', text) for text in ('!interrupt', '!count')], ['interrupted', '0'])
+        self.request('idioms', '!array')
+        self.assertIn('sequencer skip', self.assert_ends(replica, 1).stderr)
+
+    def test_a_check_binds_no_port_again_and_writes_no_log(self):
+        with socket.create_server(('127.0.0.1', 0)) as first, socket.create_server(('127.0.0.1', 0)) as second:
+            debugger, jmx = first.getsockname()[1], second.getsockname()[1]
+        options = [f'-Dcom.sun.management.jmxremote.{each}'
+                   for each in (f'port={jmx}', 'host=127.0.0.1', 'authenticate=false', 'ssl=false')]
+        self.replica(*CLASS_PATH, '-Dname=watched', f'-Xlog:gc:file={self.scratch}/gc.log',
+                     f'-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=127.0.0.1:{debugger}', 'Probe',
+                     env={'JDK_JAVA_OPTIONS': ' '.join(options)})
+        self.send('watched', 'one')
+        self.assert_ends(self.tool('sequencer', 'snapshot', 'watched'))
+        self.assertEqual([name for name in os.listdir(self.scratch) if name.startswith('gc.log')], ['gc.log'])
 
     def test_an_exception_can_be_skipped(self):
         first = self.probe('thrower')

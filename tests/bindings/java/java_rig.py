@@ -37,10 +37,10 @@ class JavaTest(SystemTest):
             self.assertNotRegex(jvm.output(), 'WARNING in native|WARNING: JNI|Warning: SIG|FATAL ERROR')
         self.assertEqual(os.listdir(self.temporary), [])
 
-    def java(self, *args, prefix=(), **options):
+    def java(self, *args, prefix=(), env=None, **options):
         command = [*prefix, JAVA, *OPTIONS, f'-Djava.io.tmpdir={self.temporary}', *args]
         # A shell that runs tests in the background has them ignore SIGINT.
-        self.jvms.append(self.start(['env', '--default-signal=INT', *command], env=self.environment, **options))
+        self.jvms.append(self.start(['env', '--default-signal=INT', *command], env={**self.environment, **(env or {})}, **options))
         return self.jvms[-1]
 
     def assert_ends(self, process, status=0):
@@ -79,8 +79,8 @@ class ClusterTest(JavaTest):
         sources = json.loads(self.tool('sequencer', 'status', '--json').stdout)['sources']
         return next(source for source in sources if source['name'] == name)
 
-    def replica(self, *args):
-        replica = self.java(*args)
+    def replica(self, *args, **options):
+        replica = self.java(*args, **options)
         replica.await_line('live', 100)
         return replica
 

@@ -207,7 +207,7 @@ public class Tally implements Application {
                 String kind = switch (message.kind()) {
                     case ANSWERED -> "answers:" + open.remove(message.number());
                     case MESSAGE -> "message";
-                    case EARLIER -> "earlier";
+                    case OWN -> "earlier";
                     default -> throw new IllegalStateException(message.text());
                 };
                 String hex = HexFormat.of().formatHex(message.bytes());

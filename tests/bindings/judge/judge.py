@@ -226,6 +226,7 @@ class Apart(JudgeTest):
             self.assertEqual(replica.wait(), 1, replica.output())
             self.assertIn('memory', replica.stderr.lower())
             index = next(each['index'] for each in self.log() if each.get('hex') == gateway.requests[-1].encode().hex())
+            await_that(lambda: 'out of memory' in self.status(), 'the status names the cause')
             # Neither one such end nor several count against the request.
             for _ in range(2):
                 self.assertEqual(self.begin(language, fault='exhausts').wait(60), 1)

@@ -253,7 +253,7 @@ static fulmar_status request_all(fulmar_client* client, fulmar_gateway* gateway,
             if (message->kind == FULMAR_ANSWERED) {
                 TRY(print(message, "answers:", requests[message->number % kBatchMax]));
                 --open;
-            } else if (message->kind == FULMAR_MESSAGE || message->kind == FULMAR_EARLIER) {
+            } else if (message->kind == FULMAR_MESSAGE || message->kind == FULMAR_OWN) {
                 TRY(print(message, message->kind == FULMAR_MESSAGE ? "message" : "earlier", ""));
             } else if (message->kind != FULMAR_NOTICE) {
                 fprintf(stderr, "%.*s\n", (int)message->length, (const char*)message->data);

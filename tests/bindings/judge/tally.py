@@ -135,8 +135,9 @@ def options(name, members, directory, bookmark=None):
 
 
 def show(requests, answers, others):
-    kinds = [f'answers:{request}' for request in requests] + ['earlier' if each.is_earlier else 'message' for each in others]
+    kinds = [f'answers:{request}' for request in requests] + ['earlier' if each.is_own else 'message' for each in others]
     for kind, message in sorted(zip(kinds, answers + others), key=lambda pair: pair[1].index):
+        message._has_bookmark = True  # An answer has none if it has overtaken messages, but here those come first.
         print(kind, message.index, message.bookmark, message.data.hex())
 
 

@@ -233,8 +233,39 @@ class Callbacks(PythonTest):
                 with self.assertRaisesRegex(fulmar.DivergedError, r'OSError: two lines \(python_benches.py:\d+\)') as caught:
                     self.run_busy(name, OSError('two\nlines'))
                 self.assertIn(f'in {name}\n', str(caught.exception))
-                for blameless in KeyboardInterrupt, MemoryError, SystemExit:
+                for blameless in KeyboardInterrupt, MemoryError:
                     self.assertRaises(blameless, self.run_busy, name, blameless())
+        self.assertRaisesRegex(fulmar.DivergedError, 'SystemExit', self.run_busy, 'on_message', SystemExit(2))
+
+    def test_what_a_few_inputs_must_show(self):
+        class Names(fulmar.Application):
+            def __init__(self):
+                self.names = {}
+
+            def on_message(self, message, turn):
+                self.names[message.data] = None
+                turn.reply(b' '.join(self.names))
+
+            def save(self):
+                return sorted(self.names)
+
+            def load(self, record, version):
+                self.names[record] = None
+
+        class Late(Names):
+            def on_message(self, message, turn):
+                turn.schedule(1, turn.time_ns + 3600 * 10**9)
+
+            def on_timer(self, timer, turn):
+                raise OSError('an hour later')
+
+        class Returning(Names):
+            def on_message(self, message, turn):
+                return b'answer'
+
+        for application, words in (Names, 'b a'), (Late, 'an hour later'), (Returning, 'turn.reply'):
+            with self.subTest(words), self.assertRaisesRegex(fulmar.DivergedError, words):
+                fulmar.bench(application, [b'b', b'a', b'c', b'd'], processes=0)
 
     def test_wrong_arguments(self):
         def on_message(message, turn):

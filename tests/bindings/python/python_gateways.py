@@ -2,6 +2,7 @@
 import asyncio
 import gc
 import pathlib
+import pickle
 import selectors
 import signal
 import sys
@@ -72,12 +73,12 @@ class Gateways(MemberTest):
         self.assertEqual(self.teller.call(b'echo ' + longest).data, longest)
 
     def test_a_timeout_does_not_withdraw(self):
-        pending = self.teller.request(b'mute late', timeout=2)
+        pending = self.teller.request(b'mute slow', timeout=5)
         self.assertRaisesRegex(TimeoutError, 'not withdrawn', pending.result, 0)
         with self.assertRaises(fulmar.TimedOutError) as caught:
             pending.result()
         self.assertGreater(caught.exception.index, 0)
-        self.assertEqual(self.count('late'), 1)
+        self.assertEqual(self.count('slow'), 1)
 
     def test_a_newer_gateway_ends_the_older(self):
         older = self.open(receives=True)
@@ -96,7 +97,7 @@ class Gateways(MemberTest):
     def test_a_bookmark_resumes_after_what_was_received(self):
         with self.open(receives=True) as first:
             self.assertRaises(TimeoutError, first.receive, 0)
-            first.call(b'publish 4')
+            self.assertIsNone(first.call(b'publish 4').bookmark)  # It would pass what is published before it.
             sent = first.send(b'echo reply').result()
             seen = [first.receive(), first.receive()]
         self.assertEqual([message.data for message in seen], [b'0', b'1'])
@@ -105,9 +106,55 @@ class Gateways(MemberTest):
         self.assertEqual((second.survived, second.is_history_changed), (seen[1].index, False))
         self.assertGreaterEqual(second.previous, sent.index)
         rest = [second.receive(30) for _ in range(5)]
-        self.assertEqual([(message.data, message.is_earlier) for message in rest],
+        self.assertEqual([(message.data, message.is_own) for message in rest],
                          [(b'2', False), (b'3', False), (b'published', False), (b'echo reply', True), (b'reply', False)])
-        await_that(lambda: second.index >= second.previous, 'it has caught up')
+        self.assertEqual(list(second.catch_up()), [])
+        # The predecessor has written nothing, so no message marks the end.
+        self.open(bookmark=second.bookmark).close()
+        third = self.open(bookmark=first.bookmark)
+        self.assertEqual([message.data for message in third.catch_up()], [message.data for message in rest])
+        self.assertEqual((third.name, repr(third)), (self.name, f"<fulmar.Gateway '{self.name}'>"))
+        self.assertRaises(ValueError, list, self.teller.catch_up())
+        with self.assertRaisesRegex(fulmar.EndedError, 'only the name that it came from'):
+            fulmar.Gateway(self.members, 'a stranger', bookmark=third.bookmark)
+
+    def test_a_message_can_be_made_and_pickled(self):
+        for message in self.teller.call(b'echo hello'), fulmar.Message(b'hello', index=7, source=3):
+            again = pickle.loads(pickle.dumps(message))
+            self.assertEqual((repr(again), again.bookmark), (repr(message), message.bookmark))
+        self.assertEqual((again.data, again.index, again.source, again.bookmark), (b'hello', 7, 3, None))
+
+    def test_an_answer_that_comes_with_the_cancellation_is_received(self):
+        async def ask():
+            async with fulmar.AsyncGateway(self.members, self.name, receives=True) as web:
+                call = asyncio.create_task(web.call(b'echo late'))
+                web._session.sleepers.add(lambda _: web._session.futures or call.cancel())
+                with self.assertRaises(asyncio.CancelledError):
+                    await call
+                self.assertEqual([message async for message in web.catch_up()], [])
+                return (await web.receive(30)).data
+
+        self.assertEqual(asyncio.run(ask()), b'late')
+
+    def test_it_receives_what_it_sends_even_after_a_timeout(self):
+        gateway = self.open(receives=True)
+        gateway.send(b'mute prompt').result()
+        self.member.send_signal(signal.SIGSTOP)
+        try:
+            self.assertRaisesRegex(fulmar.TimedOutError, 'may still enter', gateway.send(b'mute late', timeout=0.5).result)
+        finally:
+            self.member.send_signal(signal.SIGCONT)
+        self.assertEqual([(message.data, message.is_own) for message in (gateway.receive(30), gateway.receive(30))],
+                         [(b'mute prompt', True), (b'mute late', True)])
+
+    def test_it_takes_no_more_while_nobody_receives(self):
+        gateway = self.open(receives=True)
+        gateway._session._backlog = 2
+        gateway.call(b'publish 128')
+        await_that(lambda: gateway._session.is_flooded, 'it has noticed')
+        self.assertRaisesRegex(fulmar.RefusedError, 'call receive', gateway.call, b'echo')
+        gateway.receive()
+        self.assertEqual(gateway.call(b'echo again').data, b'again')
 
     def test_a_slow_reader_holds_little_and_misses_nothing(self):
         gateway = self.open(receives=True)

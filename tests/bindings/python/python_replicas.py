@@ -116,6 +116,15 @@ class Replicas(MemberTest):
             self.assertEqual(checks.read_text(), f'{self.scratch}/environment\n' * number)
             self.assertEqual(replica.stop(), 0)
 
+    def test_a_check_by_changed_files_says_so(self):
+        script = self.write('edited.py', (HERE / 'puppet.py').read_text())
+        replica = self.replica([sys.executable, script])
+        self.gateway().call(b'add one')
+        script.write_text(script.read_text().replace('return entries.value', 'return 7'))
+        self.start([FULMAR, 'sequencer', 'snapshot', self.name, '--dir', self.member.driver_dir])
+        await_that(lambda: 'fails its check' in replica.stderr, 'the check has ended')
+        self.assertIn('files have changed', replica.stderr)
+
     def test_on_a_thread(self):
         with self.assert_nothing_is_left():
             ended = self.succeed(python('''

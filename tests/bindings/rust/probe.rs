@@ -76,5 +76,5 @@ fn main() {
     layout!(Error == fulmar_error: size text reason_name reason);
     layout!(Message == fulmar_message: size data length index time_ns cause sequence number bookmark source to kind);
     layout!(Table <= fulmar_application: size on_message take_snapshot load_snapshot state_hash destroy);
-    layout!(Factory == fulmar_factory: size name version create context build);
+    layout!(Factory == fulmar_factory: size name version create context build check_command check_environment);
 }

@@ -8,7 +8,8 @@
  * Handles. One that is NULL, closed, or inherited by fork() gives an error. Closing it does nothing. Handles
  *          may be closed in any order. A process can have 4,096 open.
  * Threads. A client with its objects, or a replica, serves one thread at a time. A second thread gets
- *          FULMAR_BUSY. Any thread may wake, stop and close. A close ends a wait, and waits for a poll's end.
+ *          FULMAR_BUSY. Any thread may wake, stop and close. A close waits for a poll's end. It ends a wait
+ * on its handle with FULMAR_CLOSED, and an open or a call of the same client with FULMAR_INTERRUPTED.
  * Structs. They begin with their size, and grow only at the end. In your own, set `size` to sizeof, and
  *          what you do not use to zero.
  * Signals. Only fulmar_follow() installs handlers. */
@@ -36,7 +37,7 @@ typedef enum fulmar_status {
     FULMAR_CLOSED = 6,         /* The handle is closed or inherited, or its callback has returned. */
     FULMAR_BUSY = 7,           /* Another call is using the handle. */
     FULMAR_ENDED = 8,          /* The object has ended for good, or cannot open. See `reason`. */
-    FULMAR_INTERRUPTED = 9,    /* fulmar_client_wake() has ended a wait. */
+    FULMAR_INTERRUPTED = 9,    /* Another thread or a signal handler has ended a wait. */
     FULMAR_NO_MEMORY = 10
 } fulmar_status;
 
@@ -64,8 +65,10 @@ typedef enum fulmar_kind {
     /* No answer has come, and `data` says why. If `cause` is 0, it may still take effect. Otherwise it is in
      * the order, at that index. Do not repeat it blindly. */
     FULMAR_TIMED_OUT = 4,
-    FULMAR_EARLIER = 5, /* In a replay: an earlier gateway of this name has put this into the order. */
-    FULMAR_NOTICE = 6   /* `data` is a line for a log, about a trouble that the object tries to outlast. */
+    /* The order has this message of the gateway's name. An earlier gateway has written it, or it is a send
+     * that has timed out. Only a gateway that receives gets it. */
+    FULMAR_OWN = 5,
+    FULMAR_NOTICE = 6 /* `data` is a line for a log, about a trouble that the object tries to outlast. */
 } fulmar_kind;
 
 /* A gateway's place in the order. It may be copied. */
@@ -149,6 +152,7 @@ typedef struct fulmar_gateway_state {
     fulmar_bookmark bookmark; /* the place after `index` */
     uint16_t id;
     uint8_t is_history_changed;
+    const char* name; /* With shares-name, it is the one that the gateway has now. */
 } fulmar_gateway_state;
 
 /* Waits until the cluster has accepted the gateway. It then outlasts changes of leader, restarts of its
@@ -156,7 +160,8 @@ typedef struct fulmar_gateway_state {
  *
  *   name         required
  *   application  who gets the messages, or * for everybody; default: the cluster's only application
- *   shares-name  true: it takes the first free name of NAME-0, NAME-1 ..., and ends nobody
+ *   shares-name  true: it takes the first free name of NAME-0, NAME-1 ..., and ends nobody; it cannot
+ *                receive, since a pause may cost it the name
  *   receives     true: poll also returns each FULMAR_MESSAGE to this gateway or to everybody
  *   bookmark     the text of an earlier run's bookmark; it receives all that follows that place
  *   from         it receives from this index on */
@@ -201,7 +206,7 @@ typedef enum fulmar_source_event {
  * counts as an exception does in C++: the replica ends, and an operator can skip the event. A failure of a
  * snapshot or a hash ends only that snapshot or comparison.
  * FULMAR_NO_MEMORY and FULMAR_INTERRUPTED are not the event's fault. They end the replica or the bench from
- * any callback, and justify no skip.
+ * any callback, and justify no skip. Call fulmar_fail() first to say where.
  * Only on_message, take_snapshot and load_snapshot are required. */
 typedef struct fulmar_application {
     size_t size;
@@ -241,6 +246,11 @@ typedef struct fulmar_factory {
     /* Tells this build from others, as --build does. An interpreter needs it, since the default covers only
      * machine code. */
     const char* build;
+    /* The check of a snapshot runs this process's executable again, by default with the same argv and
+     * environment. The first array replaces that argv. The second has `NAME=value` for variables that differ.
+     */
+    const char* const* check_command;
+    const char* const* check_environment;
 } fulmar_factory;
 
 /* For `return fulmar_fail("why");` in a callback. The first line reaches the cluster's status. Further
@@ -331,7 +341,8 @@ typedef struct fulmar_bench_outcome {
     uint64_t switches;
 } fulmar_bench_outcome;
 
-/* A difference and a failed callback are outcomes. The outcome is valid until this thread's next run. */
+/* After the inputs, time passes to the next four deadlines of timers.
+ * A difference and a failed callback are outcomes. The outcome is valid until this thread's next run. */
 fulmar_status fulmar_bench_run(const fulmar_bench* bench, const fulmar_bench_outcome** outcome);
 
 /* ---- a session with a cluster that runs a service. Poll it at least once a second. */

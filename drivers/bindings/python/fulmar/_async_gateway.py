@@ -120,8 +120,8 @@ class AsyncGateway(BaseGateway):
         session = self._session
         if self._unsent >= _BURST:
             await asyncio.sleep(0)
-        if session.is_closing:
-            raise session.closed_error()
+        if session.is_closing or session.is_flooded:
+            session.check_taking()
         future: asyncio.Future[Message] = loop.create_future()
         if not submit(session.handle, data, timeout, session.futures, future):
             await self._submit_later(submit, data, timeout, future)
@@ -140,7 +140,13 @@ class AsyncGateway(BaseGateway):
 
         It raises RefusedError or TimedOutError. A timeout does not withdraw the request.
         """
-        return await (await self._submit(gateway_request, data, timeout))
+        future = await self._submit(gateway_request, data, timeout)
+        try:
+            return await future
+        except asyncio.CancelledError:
+            if future.done() and not future.cancelled() and future.exception() is None:  # The answer came first.
+                self._session.keep_late(future.result())
+            raise
 
     async def request(self, data: Bytes, timeout: float | None = TIMEOUT) -> asyncio.Future[Message]:
         """Sends a request, and returns a future of the reply. It waits only while too many messages are under way."""
@@ -161,8 +167,18 @@ class AsyncGateway(BaseGateway):
                 raise receive_timeout_error(timeout)
         if session.must_resume():
             self._wake(loop)
-        self._last_received = message
+        if message._has_bookmark:
+            self._last_received = message
         return message
+
+    async def catch_up(self) -> AsyncIterator[Message]:
+        """Yields what receive() returns, until that includes all that earlier gateways of this name have written.
+
+        What they have sent, and neither they nor this have received, is not in the order. Send that again.
+        """
+        self._own_loop()
+        while await self._wait(self._may_continue_replay, Deadline(None)) and not self._is_caught_up():
+            yield await self.receive()
 
     async def __aiter__(self) -> AsyncIterator[Message]:
         """Yields what receive() returns, until close()."""

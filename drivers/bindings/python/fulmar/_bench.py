@@ -7,6 +7,7 @@ import io
 import itertools
 import os
 import pickle
+import re
 import subprocess
 import sys
 import tempfile
@@ -15,7 +16,7 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import IO, Any, NamedTuple, NoReturn
 
 from . import _connection, _native
-from ._application import Application, adapting
+from ._application import Adapter, Application, adapting
 from ._errors import DivergedError, Error
 from ._native import Message
 
@@ -24,6 +25,8 @@ Factory = Callable[[], Application]
 # A locale that is not installed acts as "C", whose encoding is ASCII.
 _LOCALES = ('C', 'C.UTF-8', 'tr_TR.UTF-8', 'de_DE.UTF-8')
 _TIME_ZONES = ('UTC0', 'EAST-13', 'WEST+9:30')
+# The library's reports name the callbacks of C++.
+_OWN_NAMES = {'take_snapshot': 'save', 'take_older_snapshot': 'save_older', 'load_snapshot': 'load'}
 # The child needs the parent's sys.path before it can import this package.
 _CHILD = ('import os, pickle, sys; sys.path[:] = map(os.fsdecode, pickle.load(sys.stdin.buffer)); '
           'import fulmar._bench; fulmar._bench.serve()')
@@ -41,6 +44,21 @@ class BenchOutcome:
     switches: int
 
 
+def _strictly(factory: Factory) -> Callable[[], Adapter]:
+    """Also fails for a mistake that a replica must outlive."""
+    def make() -> Adapter:
+        adapter = adapting(factory)()
+        handle = getattr(adapter, 'on_message')
+
+        def on_message(message: Message, turn: object) -> None:
+            if isinstance(handle(message, turn), (bytes, bytearray, str)):
+                raise TypeError('on_message() has returned an answer, which goes nowhere: call turn.reply()')
+
+        setattr(adapter, 'on_message', on_message)
+        return adapter
+    return make
+
+
 class _Plan(NamedTuple):
     factory: Factory
     version: int
@@ -52,12 +70,13 @@ class _Plan(NamedTuple):
 
     def run(self, seed: int, order: list[Message] | None = None) -> tuple[tuple[int, int], tuple[int, int, int, int]]:
         """Returns the digests and the counts."""
-        upgrade = None if self.upgrade is None else ('bench', self.upgrade_version, adapting(self.upgrade), None)
+        upgrade = None if self.upgrade is None else ('bench', self.upgrade_version, _strictly(self.upgrade), None)
         difference, digests, counts = _native.run_bench(
-            ('bench', self.version, adapting(self.factory), None), upgrade, self.inputs, seed, self.replicas,
+            ('bench', self.version, _strictly(self.factory), None), upgrade, self.inputs, seed, self.replicas,
             self.stays_upgraded, order)
         if difference is not None:
-            raise DivergedError(f'seed {seed}: {difference.decode(errors="replace")}')
+            text = re.sub('|'.join(_OWN_NAMES), lambda name: _OWN_NAMES[name[0]], difference.decode(errors='replace'))
+            raise DivergedError(f'seed {seed}: {text}')
         return digests, counts
 
     def transcript(self, seed: int) -> list[str]:
@@ -77,6 +96,8 @@ def bench(factory: Factory, inputs: Iterable[bytes], *, seeds: int | Iterable[in
     number, or the seeds themselves. Child processes with other hash seeds, locales and time zones repeat the runs, and so
     find an order that comes from a set. They import `factory`, so define it at the top level of a file, or pass a
     functools.partial() of such a class. With processes=0 there are none.
+
+    After the inputs, time passes to the next four deadlines of timers.
 
     `upgrade` is a second build, whose version is by default the next one. Each run switches to it, and back unless
     `stays_upgraded` is set.

@@ -15,8 +15,8 @@ class _Blocking:
 
     def _submit(self, submit: Submit, data: Bytes, timeout: float | None) -> Pending:
         session = self._session
-        if session.is_closing:
-            raise session.closed_error()
+        if session.is_closing or session.is_flooded:
+            session.check_taking()
         pending = Pending(session)
         if not submit(session.handle, data, timeout, session.futures, pending):
             self._submit_later(submit, data, timeout, pending)
@@ -32,6 +32,10 @@ class _Blocking:
     def _await(self, pending: Pending, timeout: float | None = None) -> Message:
         try:
             return pending.result(timeout)
+        except KeyboardInterrupt:
+            if isinstance(end := pending._end, Message):
+                self._session.keep_late(end)
+            raise
         finally:
             pending._is_abandoned = True
 
@@ -45,7 +49,8 @@ class _Blocking:
                 raise receive_timeout_error(timeout)
         if session.must_resume():
             session.wake()
-        self._last_received = message
+        if message._has_bookmark:
+            self._last_received = message
         return message
 
     def __iter__(self) -> Iterator[Message]:
@@ -103,6 +108,14 @@ class Gateway(_Blocking, BaseGateway):
     def send(self, data: Bytes, timeout: float | None = TIMEOUT) -> Pending:
         """Like request(), for a message that is done once it is in the order. Replies to it go to receive()."""
         return self._submit(gateway_send, data, timeout)
+
+    def catch_up(self) -> Iterator[Message]:
+        """Yields what receive() returns, until that includes all that earlier gateways of this name have written.
+
+        What they have sent, and neither they nor this have received, is not in the order. Send that again.
+        """
+        while self._session.wait(self._may_continue_replay, Deadline(None)) and not self._is_caught_up():
+            yield self.receive()
 
 
 class Cluster(_Blocking):

@@ -23,6 +23,7 @@ class _State(NamedTuple):
     survived: int
     is_history_changed: bool
     bookmark: str
+    name: bytes
 
 
 class GatewaySession(Session):
@@ -41,7 +42,9 @@ class GatewaySession(Session):
     def pump(self) -> bool:
         may_block = super().pump()
         if self.receives:
-            self.delivered = self.state() or self.delivered
+            before, self.delivered = self.delivered, self.state() or self.delivered
+            if before.place < before.previous:  # The place may pass `previous` without a message.
+                self._notify()
         return may_block
 
     def state(self) -> _State | None:
@@ -81,7 +84,7 @@ class BaseGateway(abc.ABC):
         name              A newer gateway of this name ends the older one.
         application       who gets the messages, or "*" for everybody; default: the cluster's only application
         shares_name       Take the first free name of NAME-0, NAME-1 ..., and end nobody.
-        receives          Keep the messages to this gateway and to everybody for receive().
+        receives          Keep for receive() what is sent to this gateway or to everybody, and what send() has written.
         bookmark          Receive all that follows this bookmark of an earlier run.
         from_index        Receive from this index on.
         cluster           the cluster file; default: FULMAR_CLUSTER, or that of `fulmar dev` in this folder
@@ -113,6 +116,21 @@ class BaseGateway(abc.ABC):
         if state is None:
             raise not_open_error()
         return state
+
+    def __repr__(self) -> str:
+        is_open = hasattr(self, '_session') and self._session.state() is not None
+        return f'<fulmar.{type(self).__name__} {self.name!r}>' if is_open else super().__repr__()
+
+    def _is_caught_up(self) -> bool:
+        return self._receives and self.index >= self.previous
+
+    def _may_continue_replay(self) -> bool:
+        return bool(self._session.received) or not self._receives or self._is_caught_up()
+
+    @property
+    def name(self) -> str:
+        """The gateway's name. With shares_name, it is the one that it has now."""
+        return self._state().name.decode(errors='surrogateescape')
 
     @property
     def id(self) -> int:
@@ -157,7 +175,7 @@ class BaseGateway(abc.ABC):
 
     @property
     def index(self) -> int:
-        """The index of `bookmark`. Once it has reached `previous`, receive() has returned all that `is_earlier`."""
+        """The index of `bookmark`. catch_up() brings it to `previous`."""
         return self._place()[0]
 
     def _place(self) -> tuple[int, str]:

@@ -27,6 +27,8 @@ _ANSWERED, _SEQUENCED, _REFUSED, _TIMED_OUT, _NOTICE = 1, 2, 3, 4, 6
 PATIENCE = 10.0
 #: The same after Ctrl-C or a cancellation.
 SHORT_PATIENCE = 0.5
+#: So many backlogs may wait for receive() while messages are open.
+_FLOOD = 64
 
 log = logging.getLogger('fulmar')
 
@@ -120,6 +122,8 @@ class Session(Connection):
         self.is_due = False
         #: True while so much is received that the rest has to stay in the cluster.
         self.is_paused = False
+        #: True while it would take no new message, because open ones have kept it polling far beyond that.
+        self.is_flooded = False
         super().__init__(what, close, client_options)
 
     # ---- polling
@@ -128,6 +132,7 @@ class Session(Connection):
         """Polls once. Returns true if the next poll can wait for the descriptor, or for wake()."""
         self.is_due = False
         self.is_paused = len(self.received) >= self._backlog and not self.futures
+        self.is_flooded = len(self.received) >= _FLOOD * self._backlog
         if self.is_paused:
             return True
         try:
@@ -148,10 +153,14 @@ class Session(Connection):
             kind = message._kind
             if kind == _ANSWERED or kind == _SEQUENCED:
                 future = take(message._number, None)
-                if future is not None and not future.cancelled():
-                    future.set_result(message)
-                elif kind == _ANSWERED and self.receives:
+                is_awaited = future is not None and not future.cancelled()
+                # A program that resumes must see its own messages in their place, or it would send them again.
+                if self.receives and (kind == _SEQUENCED or not is_awaited):
                     self.received.append(message)
+                elif self.received:
+                    message._has_bookmark = False
+                if future is not None and is_awaited:
+                    future.set_result(message)
             elif kind == _REFUSED:
                 self._fail(message._number, RefusedError(message.data.decode(errors='replace')))
             elif kind == _TIMED_OUT:
@@ -160,6 +169,13 @@ class Session(Connection):
                 log.warning('%s', message.data.decode(errors='replace'))
             elif self.receives:
                 self.received.append(message)
+
+    def keep_late(self, answer: Message) -> None:
+        """Gives receive() an answer whose call was cancelled after it had come."""
+        if self.receives:
+            answer._has_bookmark = False  # It is out of its place.
+            self.received.append(answer)
+            self._notify()
 
     def _fail(self, number: int, error: Exception) -> None:
         future = self.futures.get(number)
@@ -207,6 +223,12 @@ class Session(Connection):
 
     def is_over(self) -> bool:
         return self.is_closed or self.error is not None
+
+    def check_taking(self) -> None:
+        if self.is_closing:
+            raise self.closed_error()
+        if (count := len(self.received)) >= _FLOOD * self._backlog:
+            raise RefusedError(f'{count} messages are waiting in this {self.what}: call receive() before you send more')
 
     def end_error(self) -> Exception:
         if isinstance(self.error, EndedError):  # An exception that is raised again would collect tracebacks.

@@ -1,5 +1,6 @@
 """Streams, without a sequencer. The caller's own thread polls them."""
 import collections
+import contextlib
 import itertools
 import select
 from collections.abc import Callable, Iterator
@@ -9,7 +10,6 @@ from . import _native
 from ._connection import SLEEP_MAX, Bytes, Connection, Deadline, Path, duration, options
 from ._gateway import TIMEOUT, receive_timeout_error
 from ._native import Message
-from ._session import _NOTICE, log
 
 
 class _Stream:
@@ -79,15 +79,8 @@ class Subscription(_Stream):
         deadline = None
         while True:
             handle = self._handle()
-            try:
-                message = self._received.popleft()
-            except IndexError:
-                pass
-            else:
-                if message._kind != _NOTICE:
-                    return message
-                log.warning('%s', message.data.decode(errors='replace'))
-                continue
+            with contextlib.suppress(IndexError):
+                return self._received.popleft()
             # One step, so that neither another thread nor a KeyboardInterrupt comes between the poll and the queue.
             self._received.extend(itertools.chain.from_iterable(map(_native.subscription_poll, [handle])))
             deadline = deadline or Deadline(timeout)

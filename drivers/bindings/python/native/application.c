@@ -58,7 +58,7 @@ static fulmar_status take_blameless(Run* run) {
         PyErr_Clear();
         return FULMAR_NO_MEMORY;
     }
-    if (PyErr_ExceptionMatches(PyExc_KeyboardInterrupt) || PyErr_ExceptionMatches(PyExc_SystemExit)) {
+    if (PyErr_ExceptionMatches(PyExc_KeyboardInterrupt)) {
         PyObject* earlier = run->interruption;
         run->interruption = take_exception();
         Py_XDECREF(earlier);
@@ -68,7 +68,9 @@ static fulmar_status take_blameless(Run* run) {
 }
 
 static fulmar_status fail_with_exception(Run* run) {
-    fulmar_status status = take_blameless(run);
+    /* The traceback says which event has used up the memory, if there is enough left for it. */
+    const bool lacks_memory = PyErr_ExceptionMatches(PyExc_MemoryError);
+    fulmar_status status = lacks_memory ? FULMAR_OK : take_blameless(run);
     if (status != FULMAR_OK) {
         return status;
     }
@@ -80,7 +82,7 @@ static fulmar_status fail_with_exception(Run* run) {
         PyErr_Clear();
         status = fulmar_fail("an exception that cannot be printed");
     }
-    return status;
+    return lacks_memory ? FULMAR_NO_MEMORY : status;
 }
 
 fulmar_status end_callback(Run* run, PyObject* result) {

@@ -208,10 +208,10 @@ static PyObject* gateway_state(PyObject* Py_UNUSED(module), PyObject* handle) {
     if (status != FULMAR_OK) {
         return raise_status(status);
     }
-    return Py_BuildValue("inKKKNN", (int)state->id, (Py_ssize_t)state->max_length,
+    return Py_BuildValue("inKKKNNy", (int)state->id, (Py_ssize_t)state->max_length,
         (unsigned long long)state->index, (unsigned long long)state->previous,
         (unsigned long long)state->survived, PyBool_FromLong(state->is_history_changed),
-        from_bookmark(&state->bookmark));
+        from_bookmark(&state->bookmark), state->name);
 }
 
 PyMethodDef connection_functions[] = {

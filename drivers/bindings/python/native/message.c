@@ -2,6 +2,7 @@
 #include "native.h"
 
 /* It needs Python.h first. */
+#include <string.h>
 #include <structmember.h>
 
 typedef struct {
@@ -23,6 +24,7 @@ PyObject* new_message(const fulmar_message* message) {
     if (self == NULL) {
         return NULL;
     }
+    memset((char*)self + offsetof(Message, index), 0, sizeof *self - offsetof(Message, index));
     self->index = message->index;
     self->cause = message->cause;
     self->sequence = message->sequence;
@@ -42,6 +44,46 @@ PyObject* new_message(const fulmar_message* message) {
     return (PyObject*)self;
 }
 
+static PyObject* message_new(PyTypeObject* Py_UNUSED(type), PyObject* arguments, PyObject* keywords) {
+    static char* names[] = {"data", "index", "time_ns", "cause", "sequence", "source", "to", NULL};
+    fulmar_message fields = {0};
+    Py_ssize_t length = 0;
+    unsigned long long index = 0, cause = 0, sequence = 0;
+    long long time_ns = 0;
+    if (!PyArg_ParseTupleAndKeywords(arguments, keywords, "y#|$KLKKiH:Message", names, &fields.data, &length,
+            &index, &time_ns, &cause, &sequence, &fields.source, &fields.to)) {
+        return NULL;
+    }
+    fields.length = (size_t)length;
+    fields.index = index;
+    fields.time_ns = time_ns;
+    fields.cause = cause;
+    fields.sequence = sequence;
+    return new_message(&fields);
+}
+
+/* A pickle has the fields after `data` as bytes. */
+#define FIELDS_SIZE (sizeof(Message) - offsetof(Message, index))
+
+static PyObject* message_reduce(Message* self, PyObject* Py_UNUSED(nothing)) {
+    return Py_BuildValue("O(O)y#", message_type, self->data, &self->index, (Py_ssize_t)FIELDS_SIZE);
+}
+
+static PyObject* message_setstate(Message* self, PyObject* state) {
+    if (!PyBytes_Check(state) || PyBytes_Size(state) != FIELDS_SIZE) {
+        return PyErr_Format(
+            PyExc_ValueError, "this Message was pickled by another release: keep its data instead");
+    }
+    memcpy((char*)self + offsetof(Message, index), PyBytes_AsString(state), FIELDS_SIZE);
+    Py_RETURN_NONE;
+}
+
+static PyMethodDef message_methods[] = {
+    {"__reduce__", (PyCFunction)(void (*)(void))message_reduce, METH_NOARGS, NULL},
+    {"__setstate__", (PyCFunction)(void (*)(void))message_setstate, METH_O, NULL},
+    {0},
+};
+
 static void message_dealloc(Message* self) {
     Py_XDECREF(self->data);
     PyObject_Free(self);
@@ -58,8 +100,8 @@ static PyObject* message_bookmark(Message* self, void* Py_UNUSED(closure)) {
     return self->has_bookmark ? from_bookmark(&self->bookmark) : Py_NewRef(Py_None);
 }
 
-static PyObject* message_is_earlier(Message* self, void* Py_UNUSED(closure)) {
-    return PyBool_FromLong(self->kind == FULMAR_EARLIER);
+static PyObject* message_is_own(Message* self, void* Py_UNUSED(closure)) {
+    return PyBool_FromLong(self->kind == FULMAR_OWN || self->kind == FULMAR_SEQUENCED);
 }
 
 static PyMemberDef message_members[] = {
@@ -75,6 +117,7 @@ static PyMemberDef message_members[] = {
     {"source", T_INT, offsetof(Message, source), READONLY,
         "The writer's id. Of a stream, it is the session's id."},
     {"to", T_USHORT, offsetof(Message, to), READONLY, "The recipient's id, or 0 for everybody."},
+    {"_has_bookmark", T_BOOL, offsetof(Message, has_bookmark), 0, NULL},
     {"_number", T_ULONGLONG, offsetof(Message, number), READONLY, NULL},
     {"_kind", T_UBYTE, offsetof(Message, kind), READONLY, NULL},
     {0},
@@ -82,15 +125,19 @@ static PyMemberDef message_members[] = {
 
 static PyGetSetDef message_properties[] = {
     {"bookmark", (getter)message_bookmark, NULL,
-        "A gateway's place after this message, as a text for Gateway(bookmark=...). Elsewhere it is None.",
+        "A gateway's place after this message, as a text for Gateway(bookmark=...). It is None "
+        "elsewhere, and for an answer that has overtaken messages which receive() has not returned yet.",
         NULL},
-    {"is_earlier", (getter)message_is_earlier, NULL,
-        "True if an earlier gateway of this name has written it, and this one reads the order again.", NULL},
+    {"is_own", (getter)message_is_own, NULL,
+        "True if this gateway has written it, or an earlier one of its name.", NULL},
     {0},
 };
 
 static PyType_Slot message_slots[] = {
-    {Py_tp_doc, "A message that has arrived. It is a copy, which may be kept."},
+    {Py_tp_doc,
+        "A message that has arrived. It is a copy, which may be kept. A test may make one: Message(b'data', index=1)."},
+    {Py_tp_new, message_new},
+    {Py_tp_methods, message_methods},
     {Py_tp_dealloc, message_dealloc},
     {Py_tp_repr, message_repr},
     {Py_tp_members, message_members},
@@ -100,5 +147,5 @@ static PyType_Slot message_slots[] = {
 
 PyType_Spec message_spec = {.name = "fulmar.Message",
     .basicsize = sizeof(Message),
-    .flags = Py_TPFLAGS_DEFAULT | Py_TPFLAGS_DISALLOW_INSTANTIATION | Py_TPFLAGS_IMMUTABLETYPE,
+    .flags = Py_TPFLAGS_DEFAULT | Py_TPFLAGS_IMMUTABLETYPE,
     .slots = message_slots};

@@ -166,7 +166,10 @@ public final class Bench {
                 throw new InterruptedException();
             }
             if (difference != null) {
-                throw new AssertionError("seed " + seed + ": " + Native.text(difference));
+                throw new AssertionError("seed " + seed + ": " + Native.text(difference)
+                        .replace("take_snapshot", "save").replace("take_older_snapshot", "saveOlder")
+                        .replace("load_snapshot", "load").replace("state_hash", "stateHash")
+                        .replace("running_hash", "runningHash").replace("on_refused", "onRefused"));
             }
             return figures;
         }

@@ -9,7 +9,8 @@ public final class Fulmar {
 
     /**
      * Is the {@code main} of a replica, as in {@code System.exit(Fulmar.follow("bank", 1, Bank::new, args))}. It leaves
-     * the cluster and returns 0 after SIGINT, SIGTERM or an interrupt. It prints why it ends otherwise.
+     * the cluster and returns 0 after SIGINT or SIGTERM. On another thread than the main one it does so after an
+     * interrupt instead, and the signals stay the JVM's. It prints why it ends otherwise.
      *
      * @param name the application's name in the cluster
      * @param version a number to raise whenever a build answers differently
@@ -27,7 +28,7 @@ public final class Fulmar {
             System.err.println(e.getMessage());
             return 1;
         }
-        String build = isSnapshotCheck() ? "" : Build.of(factory.getClass());
+        String build = Build.of(factory.getClass());
         long nativeFactory = Host.openFactory(name, version, build, factory);
         try {
             return run(Native.replicaOpen(nativeFactory, arguments));
@@ -37,11 +38,19 @@ public final class Fulmar {
     }
 
     private static int run(long replica) {
+        boolean isMain = Thread.currentThread().getName().equals("main");
         try {
-            Signals.stopOnSignal(replica);
+            if (isMain) {
+                Signals.stopOnSignal(replica);
+            }
             int status;
+            boolean isLeaving = false;
             while ((status = Native.replicaStep(replica)) < 0) {
-                if (Thread.currentThread().isInterrupted()) {
+                // On the main thread, only a handler has set the flag. It would do so again in every replica.
+                if (isMain) {
+                    Thread.interrupted();
+                } else if (!isLeaving && (isLeaving = Thread.currentThread().isInterrupted())) {
+                    System.err.println("this replica leaves its cluster, because its thread was interrupted");
                     Native.replicaStop(replica);
                 }
             }
@@ -61,7 +70,7 @@ public final class Fulmar {
         return Native.isSnapshotCheck();
     }
 
-    /** Returns the release of Fulmar, such as {@code 0.3.0}. */
+    /** Returns the release of Fulmar, such as {@code 0.2.0}. */
     public static String release() {
         Libraries.load();
         return Native.text(Native.release());

@@ -33,6 +33,7 @@ import java.util.function.Consumer;
  */
 public final class Gateway implements AutoCloseable {
     private static final long LINGER_NANOS = SECONDS.toNanos(5);
+    private static final int UNPOLLED_BYTES_MAX = 64 << 20;
     /** The fulmar_kind of a line for the log. */
     private static final int NOTICE = 6;
     // What Native.gatewayState() writes after a bookmark.
@@ -325,8 +326,8 @@ public final class Gateway implements AutoCloseable {
     public long index() {
         connection.lock();
         try {
-            long read = state(INDEX);
-            if (!isPolling && handling.isEmpty() && received.isEmpty() && batch == 0) {
+            long read = isClosed ? 0 : state(INDEX);
+            if (!isClosed && !isPolling && handling.isEmpty() && received.isEmpty() && batch == 0) {
                 System.arraycopy(state, 0, place, 0, place.length);
                 index = read;
             }
@@ -336,7 +337,7 @@ public final class Gateway implements AutoCloseable {
         }
     }
 
-    /** Returns the place after the messages of all finished polls. In a handler, use {@link Message#bookmark}. */
+    /** Returns the place after the messages of all finished polls, also after a close. In a handler, use {@link Message#bookmark}. */
     public String bookmark() {
         connection.lock();
         try {
@@ -350,7 +351,7 @@ public final class Gateway implements AutoCloseable {
     /**
      * Waits for up to 5 s until the messages of {@code request} and {@code send} have ended, and closes. The JVM's exit
      * waits in the same way. Both print a line if a message may be lost. A {@code call} in another thread throws
-     * {@code IllegalStateException}. A second close does nothing.
+     * {@link NoAnswerException}. A second close does nothing.
      */
     @Override
     public void close() {
@@ -358,6 +359,7 @@ public final class Gateway implements AutoCloseable {
         connection.lock();
         try {
             connection.makeFree();
+            index();
             isClosed = true;
             connection.close();
         } finally {
@@ -407,6 +409,9 @@ public final class Gateway implements AutoCloseable {
         Message end;
         connection.lock();
         try {
+            if (received.end - received.begin > UNPOLLED_BYTES_MAX && !isPolling) {
+                throw new RefusedException("64 MiB of messages are waiting in the gateway '" + name + "': poll it");
+            }
             end = awaitEnd(take(true, data, timeout));
         } finally {
             connection.unlock(this);
@@ -501,12 +506,12 @@ public final class Gateway implements AutoCloseable {
         return Native.gatewayTake(connection.gateway, isRequest, out.address, length, timeoutNanos);
     }
 
-    private Message awaitEnd(Long number) throws InterruptedException {
+    private Message awaitEnd(Long number) throws InterruptedException, NoAnswerException {
         calls.put(number, null);
         try {
             while (calls.get(number) == null) {
                 if (isClosed) {
-                    throw new IllegalStateException("the gateway '" + name + "' was closed: the request may still take effect");
+                    throw new NoAnswerException("the gateway '" + name + "' was closed: the request may still take effect", 0);
                 }
                 receive();
                 if (calls.get(number) == null) {

@@ -56,7 +56,8 @@ final class Host {
         if (version < 0) {
             throw new IllegalArgumentException("the version " + version + " is negative: begin with 1");
         }
-        return Native.factoryOpen(Native.word(name), version, Native.word(build), Objects.requireNonNull(factory, "factory"));
+        return Native.factoryOpen(Native.word(name), version, Native.word(build), CheckingJvm.command(),
+                CheckingJvm.environment(), Objects.requireNonNull(factory, "factory"));
     }
 
     /** The glue calls this. {@code size} is that of the message's record, or the bytes that a save should write. */
@@ -129,7 +130,8 @@ final class Host {
         int status = Native.fail(describe(thrown).replace('\0', ' ').getBytes(UTF_8));
         Throwable cause = thrown;
         for (int i = 0; cause != null && i < CAUSES_MAX; i++, cause = cause.getCause()) {
-            if (cause instanceof OutOfMemoryError) {
+            // No heap would help with an array that is too long, so that is the event's fault.
+            if (cause instanceof OutOfMemoryError && !String.valueOf(cause.getMessage()).matches(".*[Aa]rray (size|length).*")) {
                 return Native.NO_MEMORY;
             }
             if (cause instanceof InterruptedException) {

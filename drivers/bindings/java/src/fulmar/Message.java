@@ -27,8 +27,8 @@ public final class Message {
          * Otherwise it is in the order, at that index. Do not repeat it blindly.
          */
         TIMED_OUT,
-        /** After a bookmark: an earlier gateway of this name has put this into the order. */
-        EARLIER
+        /** The order has this message of an earlier gateway of this name, or of a send that has timed out. */
+        OWN
     }
 
     static final int BOOKMARK_WORDS = 5;

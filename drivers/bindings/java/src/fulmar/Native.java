@@ -66,7 +66,8 @@ final class Native {
     static native long gatewayPoll(long gateway);
     static native void gatewayState(long gateway, long[] state);
 
-    static native long factoryOpen(byte[] name, int version, byte[] build, Object factory);
+    static native long factoryOpen(byte[] name, int version, byte[] build, byte[] checkCommand, byte[] checkEnvironment,
+            Object factory);
     static native void factoryClose(long factory);
     static native int fail(byte[] text);
 
