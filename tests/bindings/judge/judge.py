@@ -57,6 +57,7 @@ class Together(JudgeTest):
             indexes = [logged.get(gateway.requests[-1].encode().hex()) for gateway in self.gateways]
             return all(indexes) and indexes
         indexes = await_that(last_requests, 'the requests in the order', 60)
+        self.missed = {gateway.name: gateway.requests[-6:] for gateway in self.gateways}
         for gateway in self.gateways:
             gateway.process.kill()
         for replica in self.replicas.values():
@@ -147,9 +148,10 @@ class Together(JudgeTest):
                 answers = [line for line in lines if len(line.data) > 64]
                 self.assertEqual([(line.data[:-64].decode(), cells_of(line.data).count) for line in answers],
                                  [(request, count) for count, request in enumerate(gateway.requests, 1)])
-                # Six answers belong to the killed process, and reach the next one as plain messages.
-                self.assertEqual([line.kind for line in answers if line.kind != f'answers:{line.data[:-64].decode()}'],
-                                 ['message'] * 6)
+                # What the killed process has missed reaches the next one as plain messages.
+                self.assertEqual([(line.kind, line.data[:-64].decode()) for line in lines if line.kind != 'message'],
+                                 [(f'answers:{each}', each) for each in gateway.requests
+                                  if each not in self.missed[gateway.name]])
                 self.assertEqual([line.data.decode()[0] for line in gateway.lines() if line.kind == 'earlier'], list('ast'))
                 due = [(each['index'], bytes.fromhex(each['hex'])) for each in log
                        if each['event'] == 'message' and each['from'] == 'tally' and each.get('to') in (gateway.name, '', None)]

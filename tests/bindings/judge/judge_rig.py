@@ -60,7 +60,8 @@ class Gateway:
 
     def post(self, letters):
         """Has it request one message for each letter, all at once."""
-        batch = [f'{letter}-{self.name}-{len(self.requests) + number}' for number, letter in enumerate(letters)]
+        # With the full stop, no answer begins like another request.
+        batch = [f'{letter}-{self.name}-{len(self.requests) + number}.' for number, letter in enumerate(letters)]
         self.requests += batch
         self.batches += 1
         self.process.send(' '.join(batch) + '\n')

@@ -208,7 +208,9 @@ int run_gateway(std::span<char*> words) {
         if (is_own && message.index > gateway->previous().index) {
             return;
         }
-        const auto request = open.extract(message.cause > gateway->previous().index ? message.answers : 0);
+        // As for a Requester, what is published is no answer.
+        const bool may_answer = message.to == gateway->id() && message.cause > gateway->previous().index;
+        const auto request = open.extract(may_answer ? message.answers : 0);
         const std::string kind = is_own ? "earlier" : "message";
         std::cout << (request ? "answers:" + request.mapped() : kind) << ' ' << message.index << ' '
                   << to_string(gateway->bookmark()) << ' ' << std::hex;
