@@ -55,8 +55,8 @@ Status HostLoad::take_as(std::span<const std::byte> record) {
     if (!message) {
         return refuse(std::string(sbe::to_string(message.error().fault)));
     }
-    return on(
-        *message, std::is_same_v<M, SnapshotGroup> ? record : record.subspan(message->encoded_length()));
+    constexpr bool kHasLongerForm = std::is_same_v<M, SnapshotGroup> || std::is_same_v<M, SnapshotOutput>;
+    return on(*message, kHasLongerForm ? record : record.subspan(message->encoded_length()));
 }
 
 Status HostLoad::on(const sbe::Decoder<SnapshotBegin>& begin, std::span<const std::byte>) {
@@ -131,7 +131,8 @@ Status HostLoad::on(const sbe::Decoder<SnapshotTimer>& timer, std::span<const st
     return Done{};
 }
 
-Status HostLoad::on(const sbe::Decoder<SnapshotOutput>& output, std::span<const std::byte> payload) {
+Status HostLoad::on(const sbe::Decoder<SnapshotOutput>& output, std::span<const std::byte> record) {
+    const std::span<const std::byte> payload = record.subspan(output.encoded_length());
     const std::size_t length = output.get<"length">();
     if (length > kMessageLengthMax || output_.size() + payload.size() > length) {
         return refuse("its message is longer than its declared length");
@@ -139,7 +140,12 @@ Status HostLoad::on(const sbe::Decoder<SnapshotOutput>& output, std::span<const 
     output_.insert(output_.end(), payload.begin(), payload.end());
     if (output_.size() == length) {
         if (!FULMAR_PLANTED(kPendingDropped) || version_ == replica_->version_) {
-            replica_->outbox_.add(output_, output.get<"to">(), output.get<"cause">());
+            const std::uint64_t number =
+                replica_->outbox_.add(output_, output.get<"to">(), output.get<"cause">());
+            if (const auto longer = sbe::Decoder<SnapshotTimerOutput>::decode(record);
+                longer && longer->get<"isOfTimer">() != 0) {
+                replica_->outbox_.mark_as_of_timers(number);
+            }
         }
         output_.clear();
     } else if (payload.empty()) {

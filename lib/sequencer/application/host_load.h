@@ -44,7 +44,8 @@ class HostLoad {
     /// It gets the whole record, which may be a SnapshotRunningGroup.
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotGroup>& group, std::span<const std::byte> record);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotTimer>& timer, std::span<const std::byte> payload);
-    [[nodiscard]] Status on(const sbe::Decoder<SnapshotOutput>& output, std::span<const std::byte> payload);
+    /// It gets the whole record, which may be a SnapshotTimerOutput.
+    [[nodiscard]] Status on(const sbe::Decoder<SnapshotOutput>& output, std::span<const std::byte> record);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotRun>& run, std::span<const std::byte> payload);
     [[nodiscard]] Status on(
         const sbe::Decoder<SnapshotApplication>& record, std::span<const std::byte> payload);

@@ -311,7 +311,7 @@ void HostSnapshot::write_group() {
     const std::uint64_t next =
         FULMAR_PLANTED(kQueueNotInSnapshot) || rehearsed_first() ? 0 : replica.outbox_.next();
     for (std::uint64_t number = replica.outbox_.first(); number < next; ++number) {
-        write_output(replica.outbox_.at(number));
+        write_output(replica.outbox_.at(number), replica.outbox_.is_of_timer(number));
     }
     for (std::size_t i = 0; i < replica.own_messages_.size(); ++i) {
         write<SnapshotRun>([run = replica.own_messages_.at(i)](auto& to) {
@@ -322,17 +322,25 @@ void HostSnapshot::write_group() {
     }
 }
 
-void HostSnapshot::write_output(const Outbox::Message& message) {
+void HostSnapshot::write_output(const Outbox::Message& message, bool is_of_timer) {
+    const auto fill = [&](auto& to) {
+        to.template set<"to">(message.to)
+            .template set<"length">(static_cast<std::uint32_t>(message.bytes.size()))
+            .template set<"cause">(message.cause);
+    };
     std::span<const std::byte> rest = message.bytes;
     do {
         const auto part = rest.first(std::min(rest.size(), SnapshotWriter::kRecordMax));
-        write<SnapshotOutput>(
-            [&](auto& to) {
-                to.template set<"to">(message.to)
-                    .template set<"length">(static_cast<std::uint32_t>(message.bytes.size()))
-                    .template set<"cause">(message.cause);
-            },
-            part);
+        if (is_of_timer) {
+            write<SnapshotTimerOutput>(
+                [&](auto& to) {
+                    fill(to);
+                    to.template set<"isOfTimer">(1);
+                },
+                part);
+        } else {
+            write<SnapshotOutput>(fill, part);
+        }
         rest = rest.subspan(part.size());
     } while (!rest.empty());
 }

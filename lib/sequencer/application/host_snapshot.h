@@ -80,7 +80,7 @@ class HostSnapshot {
     void write_head();
     void write_order();
     void write_group();
-    void write_output(const Outbox::Message& message);
+    void write_output(const Outbox::Message& message, bool is_of_timer);
     [[nodiscard]] Result<bool> write_application();
     [[nodiscard]] Status end_application();
     /// A rehearsal numbers its outputs by itself. Its snapshot has none, and continues the order's numbers.

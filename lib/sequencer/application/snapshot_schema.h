@@ -52,6 +52,12 @@ struct SnapshotTimer : sbe::Message<SnapshotSchema, "SnapshotTimer", 5, sbe::Fie
 struct SnapshotOutput : sbe::Message<SnapshotSchema, "SnapshotOutput", 6, sbe::Field<"to", 1, std::uint16_t>,
                             sbe::Field<"length", 2, std::uint32_t>, sbe::Field<"cause", 3, std::uint64_t>> {};
 
+/// What a timer has written has this longer form, which earlier builds read as a SnapshotOutput.
+struct SnapshotTimerOutput
+    : sbe::Message<SnapshotSchema, "SnapshotTimerOutput", SnapshotOutput::kId,
+          sbe::Field<"to", 1, std::uint16_t>, sbe::Field<"length", 2, std::uint32_t>,
+          sbe::Field<"cause", 3, std::uint64_t>, sbe::Field<"isOfTimer", 4, std::uint8_t>> {};
+
 /// A run of the group's own messages in the order (own_messages.h).
 struct SnapshotRun : sbe::Message<SnapshotSchema, "SnapshotRun", 7, sbe::Field<"index", 1, std::uint64_t>,
                          sbe::Field<"sequence", 2, std::uint64_t>, sbe::Field<"count", 3, std::uint64_t>> {};

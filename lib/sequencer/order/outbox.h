@@ -36,6 +36,9 @@ class Outbox {
     std::uint64_t add(std::span<const std::byte> bytes, SourceId to, std::uint64_t cause);
     /// Timers have written the messages from this number on. They share a run with no others.
     void mark_as_of_timers(std::uint64_t first);
+    [[nodiscard]] bool is_of_timer(std::uint64_t number) const {
+        return entries_[number & mask_].cause >= kTimerBit;
+    }
     /// The oldest sequence number that is kept, and the next one to be assigned. They are equal when the
     /// outbox is empty.
     [[nodiscard]] std::uint64_t first() const { return first_; }

@@ -3,6 +3,7 @@
 #include "base/prng.h"
 #include "scripted_application.h"
 #include "sequencer/application/host_load.h"
+#include "tests/unit/golden.h"
 
 using namespace fulmar;
 using namespace fulmar::sequencer;
@@ -104,6 +105,28 @@ TEST_CASE("host snapshot: who comes back from it goes on as those who were never
         CHECK(back.take() == first.take());
     }
     CHECK(first.engine.heard[first.engine.heard.size() - 1] == "timer 5 at 900000");
+}
+
+TEST_CASE("host snapshot: what a timer has written stays marked, so that no gateway takes it for an answer") {
+    SnapshotScene scene;
+    scene.engine.scripts[3] = "publish late";
+    OrderLog log;
+    scene.apply(log.open("engine", SourceKind::kGroup));
+    scene.apply(log.open("gate"));
+    scene.apply(log.batch(2, 1, {{"reply a;timer 3 5000"}}));
+    log.time_ns = 6'000;
+    scene.apply(log.batch(2, 2, {{"reply b"}}));
+    const std::string sample = fulmar::test::read_golden("rules/timer-output.snapshot");
+    const auto stored = std::as_bytes(std::span(sample));
+    for (const Bytes& file : {scene.take(), Bytes(stored.begin(), stored.end())}) {
+        SnapshotScene back;
+        REQUIRE(back.load(file) == "");
+        const Outbox& outbox = back.replica.outbox();
+        REQUIRE(outbox.size() == 3);
+        CHECK((!outbox.is_of_timer(1) && outbox.is_of_timer(2) && !outbox.is_of_timer(3)));
+        CHECK(outbox.at(2).cause == outbox.at(3).cause);
+        CHECK(outbox.at(2).bytes.size() == std::string_view("late").size());
+    }
 }
 
 TEST_CASE("host snapshot: a damaged one is refused wherever it is damaged") {
