@@ -21,8 +21,9 @@ class C(SequencerTest):
         self.addCleanup(services.close)
         services.start_all()
         services.leader()
-        done = run([TESTS, '--duration'], 300, env={**ALONE, 'SEQUENCER_MEMBERS': self.cluster.ingress(),
-                                                   'SERVICE_MEMBERS': services.ingress(), 'FREE_PORT': str(udp_port())})
+        places = {'SEQUENCER_MEMBERS': self.cluster.ingress(), 'SERVICE_MEMBERS': services.ingress(),
+                  'FREE_PORT': str(udp_port())}
+        done = run([TESTS, '--duration'], 300, env={**ALONE, **places})
         print(done.stdout)
         self.assertEqual(done.returncode, 0, done.output())
 

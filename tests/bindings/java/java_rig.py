@@ -40,7 +40,8 @@ class JavaTest(SystemTest):
     def java(self, *args, prefix=(), env=None, **options):
         command = [*prefix, JAVA, *OPTIONS, f'-Djava.io.tmpdir={self.temporary}', *args]
         # A shell that runs tests in the background has them ignore SIGINT.
-        self.jvms.append(self.start(['env', '--default-signal=INT', *command], env={**self.environment, **(env or {})}, **options))
+        env = {**self.environment, **(env or {})}
+        self.jvms.append(self.start(['env', '--default-signal=INT', *command], env=env, **options))
         return self.jvms[-1]
 
     def assert_ends(self, process, status=0):

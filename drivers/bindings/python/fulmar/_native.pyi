@@ -1,6 +1,6 @@
 from collections.abc import Callable
 from os import PathLike
-from typing import Any, TypeAlias, final
+from typing import Any, Self, TypeAlias, final
 
 _Bytes: TypeAlias = bytes | bytearray | memoryview
 _Words: TypeAlias = tuple[bytes, ...]
@@ -11,7 +11,7 @@ VERSION: str
 @final
 class Message:
     def __new__(cls, data: bytes, *, index: int = 0, time_ns: int = 0, cause: int = 0, sequence: int = 0, source: int = 0,
-                to: int = 0) -> Message: ...
+                to: int = 0) -> Self: ...
     @property
     def data(self) -> bytes: ...
     @property
