@@ -95,8 +95,10 @@ public final class BenchCases {
             Cases.fails(AssertionError.class, "seed ", () -> Bench.of(() -> new Trapped(trap)).run(INPUTS));
         }
         for (String trap : System.getProperty("traps", "set").split(",")) {
-            Cases.fails(AssertionError.class, (trap.equals("hash") ? "or snapshots" : "other messages") + " in another JVM",
-                    () -> Bench.of(() -> new Trapped(trap)).seeds(1).run(INPUTS));
+            String what = trap.equals("hash") ? "or snapshots" : "other messages";
+            String text = Cases.fails(AssertionError.class, what + " in another JVM",
+                    () -> Bench.of(() -> new Trapped(trap)).seeds(1).run(INPUTS)).getMessage();
+            Cases.equal(text.matches("(?s).*\nhere: .*, for .*\nthere: .*"), !trap.equals("hash"));
         }
     }
 

@@ -131,7 +131,9 @@ class Replicas(ClusterTest):
             replica = self.probe(name, '-Xmx16m')
             self.request(name, f'!{name}')
             self.assertIn(words, self.assert_ends(replica, status).stderr)
-            self.assertNotIn(f"'{name}' throws", self.tool('status').stdout)
+            verdict = self.tool('status').stdout
+            self.assertNotIn(f'skip {name}', verdict)
+            self.assertEqual(bool(re.search(f"'{name}' throws.*out of memory", verdict)), name == 'hoard', verdict)
 
     def test_a_snapshot_is_checked_by_a_new_jvm(self):
         self.probe('forgetful', '-Dforgets=true')

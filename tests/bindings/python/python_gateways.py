@@ -3,6 +3,7 @@ import asyncio
 import gc
 import pathlib
 import pickle
+import queue
 import selectors
 import signal
 import sys
@@ -117,6 +118,16 @@ class Gateways(MemberTest):
         self.assertRaises(ValueError, list, self.teller.catch_up())
         with self.assertRaisesRegex(fulmar.EndedError, 'only the name that it came from'):
             fulmar.Gateway(self.members, 'a stranger', bookmark=third.bookmark)
+
+    def test_a_callback_runs_once_whenever_it_is_added(self):
+        answers = queue.SimpleQueue()
+        pending = self.teller.request(b'echo hello')
+        with self.assertLogs('fulmar'):
+            pending.add_done_callback(lambda _: 1 / 0)
+            for _ in 'before the end', 'after it':
+                pending.add_done_callback(lambda done: answers.put(done.result().data))
+                self.assertEqual(answers.get(timeout=30), b'hello')
+        self.assertTrue(answers.empty())
 
     def test_a_message_can_be_made_and_pickled(self):
         for message in self.teller.call(b'echo hello'), fulmar.Message(b'hello', index=7, source=3):

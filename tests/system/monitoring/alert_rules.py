@@ -36,6 +36,7 @@ class AlertRules(unittest.TestCase):
                           for file in (ROOT / folder).glob('*.cc'))
         text = ' '.join([RULES, MANUAL, *dashboard_queries()])
         wanted = {name.removesuffix('_bucket') for name in re.findall(r'\bfulmar_[a-z][a-z_]*', text)}
+        wanted -= set(re.findall(r'\bfulmar_[a-z_]+', (ROOT / 'drivers/bindings/c/fulmar/c.h').read_text()))  # They are C's.
         self.assertEqual(wanted - set(re.findall(r'"(fulmar_[a-z_]+)"', sources)), set())
 
     @unittest.skipUnless(shutil.which('promtool'), "promtool is missing; install Debian's package prometheus")

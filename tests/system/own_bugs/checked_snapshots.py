@@ -130,7 +130,8 @@ class CheckedSnapshots(BookTest):
         child = checker_of(replica)
         self.assertEqual(self.desk.ask(0), 'position -40')
         self.assertNotIn(self.clients.dir, pathlib.Path(f'/proc/{child}/maps').read_text())
-        self.assertEqual(len(os.listdir(f'/proc/{child}/fd')), 5)
+        # It gets five descriptors, and has made one for its own waiter.
+        self.assertEqual((len(os.listdir(f'/proc/{child}/fd')), os.readlink(f'/proc/{child}/fd/5')), (6, 'anon_inode:[eventfd]'))
         self.assertEqual(os.getpriority(os.PRIO_PROCESS, child), min(max(os.nice(0), 0) + 5, 19))
         if os.sched_getaffinity(1) & os.sched_getaffinity(0) - {core}:
             self.assertNotIn(core, os.sched_getaffinity(child))

@@ -59,12 +59,13 @@ class _Failure:
 class Pending:
     """A message that is under way. If it fails and nobody calls result(), the failure is logged."""
 
-    __slots__ = ('_session', '_end', '_is_abandoned')
+    __slots__ = ('_session', '_end', '_is_abandoned', '_callbacks')
 
     def __init__(self, session: 'Session') -> None:
         self._session = session
         self._end: Message | _Failure | None = None
         self._is_abandoned = False
+        self._callbacks: list[Callable[[Pending], object]] | None = None
 
     def done(self) -> bool:
         """True if result() would not wait."""
@@ -85,6 +86,25 @@ class Pending:
         end.is_seen = True
         raise end.error
 
+    def add_done_callback(self, callback: Callable[['Pending'], object]) -> None:
+        """Calls callback(pending) once it is done, usually on the gateway's thread. The callback must not wait."""
+        if self._callbacks is None:
+            self._callbacks = []
+        self._callbacks.append(callback)
+        if self._end is not None:
+            self._call_back()
+
+    def _call_back(self) -> None:
+        while self._callbacks:
+            try:
+                callback = self._callbacks.pop(0)
+            except IndexError:  # Another thread has taken it.
+                return
+            try:
+                callback(self)
+            except Exception:
+                log.exception('the callback of a message has failed')
+
     def cancelled(self) -> bool:
         """True if the call() that made it was interrupted."""
         return self._is_abandoned
@@ -92,10 +112,13 @@ class Pending:
     def set_result(self, message: Message, /) -> None:
         """Only the gateway calls this."""
         self._end = message
+        if self._callbacks:
+            self._call_back()
 
     def set_exception(self, error: Exception, /) -> None:
         """Only the gateway calls this."""
         self._end = _Failure(error)
+        self._call_back()
 
 
 class Session(Connection):

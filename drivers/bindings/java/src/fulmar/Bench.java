@@ -110,8 +110,9 @@ public final class Bench {
         Runs runs = new Runs(factory, version, upgrade, upgradeVersion, staysUpgraded, replicas, seeds,
                 joined.toByteArray(), lengths.stream().mapToLong(Long::longValue).toArray());
         OtherJvm others = new OtherJvm(runs);
-        Outcome outcome = runs.run(watcher, () -> {});
-        others.compare(outcome);
+        Transcript transcript = new Transcript();
+        Outcome outcome = runs.run(watcher == null ? transcript : transcript.andThen(watcher), () -> {});
+        others.compare(outcome, transcript);
         return outcome;
     }
 

@@ -33,6 +33,7 @@ final class BenchChild extends ClassLoader {
     static final char RESOURCE = 'c';
     static final char PROGRESS = 'p';
     static final char UNWANTED = 'u';
+    static final char LINE = 'l';
     static final char DIGESTS = 'd';
     /** The places in the table of a Map.of with two entries. */
     private static final int SLOTS = 4;
@@ -87,7 +88,10 @@ final class BenchChild extends ClassLoader {
                 return Class.forName(type.getName(), false, BenchChild.this);
             }
         }) {
-            tell(DIGESTS, digests(((Bench.Runs) objects.readObject()).run(null, () -> tell(PROGRESS, ""))));
+            Transcript transcript = new Transcript();
+            Bench.Outcome outcome = ((Bench.Runs) objects.readObject()).run(transcript, () -> tell(PROGRESS, ""));
+            transcript.lines.forEach(line -> tell(LINE, line));
+            tell(DIGESTS, digests(outcome));
         }
     }
 

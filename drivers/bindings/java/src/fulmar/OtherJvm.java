@@ -35,6 +35,7 @@ final class OtherJvm {
 
     private final ClassLoader loader;
     private final byte[] runs;
+    private final List<String> childLines = new ArrayList<>();
 
     OtherJvm(Bench.Runs runs) {
         loader = runs.factory().getClass().getClassLoader();
@@ -51,11 +52,12 @@ final class OtherJvm {
     }
 
     /** Throws an AssertionError unless the other JVMs have the same outcome. */
-    void compare(Bench.Outcome own) throws InterruptedException {
+    void compare(Bench.Outcome own, Transcript transcript) throws InterruptedException {
         // Each JVM draws the order of Set.of and Map.of, and no option sets it. The first child must have the opposite.
         String wanted = BenchChild.smallOrders(true);
         for (List<String> differences : DIFFERENCES) {
             String digests = null;
+            childLines.clear();
             for (int tries = 1; digests == null; tries++) {
                 digests = run(differences, tries < TRIES ? wanted : "");
             }
@@ -65,7 +67,7 @@ final class OtherJvm {
                         ? "has other state hashes or snapshots" : "writes other messages") + " in another JVM ("
                         + String.join(" ", differences) + "): let nothing depend on the order of Set.of, Map.of or a hashed "
                         + "collection of enums, on Object.hashCode(), on static variables, or on the default locale, "
-                        + "character set or time zone");
+                        + "character set or time zone" + transcript.firstDifference(childLines));
             }
         }
     }
@@ -119,6 +121,7 @@ final class OtherJvm {
                         reply(replies, resource == null ? null : resource.readAllBytes());
                     }
                 }
+                case BenchChild.LINE -> childLines.add(argument);
                 case BenchChild.UNWANTED -> {
                     return null;
                 }
