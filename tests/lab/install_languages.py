@@ -98,6 +98,6 @@ def play_languages(packaged, bare, step):
 
     packaged.install('./packages/libfulmar-c1_*.deb')
     step('the C library', lambda: packaged.do('python3 -c \'import ctypes; ctypes.CDLL("libfulmar_c.so.1").fulmar_version\''))
-    packaged.do('python3 -c "import fulmar"; test -e /usr/share/maven-repo/fulmar/fulmar/*/*.jar')
+    packaged.do('python3 -c "import fulmar"; ls -L /usr/share/maven-repo/fulmar/fulmar/*/*.jar')
     packaged.apt('purge', 'python3-fulmar', 'libfulmar-java')
     step('removal of the bindings', lambda: packaged.do('test ! -e /usr/lib/python3/dist-packages/fulmar'))
