@@ -16,10 +16,11 @@ struct Table {
     std::size_t sweep_at = 0;  ///< the size at which entries of unmapped files are dropped
 };
 
-/// There is one, as a process has one address space.
+/// There is one, as a process has one address space. It is never destroyed, since threads and handlers use it
+/// during the exit.
 Table& table() {
-    static Table one;
-    return one;
+    static auto* const one = new Table();
+    return *one;
 }
 
 class OwnersPart final : public port::Mapping {

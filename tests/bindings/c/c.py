@@ -5,13 +5,21 @@ import re
 import signal
 import subprocess
 
-from harness import await_that, main, run, udp_port
+from harness import SystemTest, await_that, main, run, udp_port
 from sequencer_rig import Cluster, Loopback, SequencerTest
 
 TESTS, LIBRARY = os.environ['C_TESTS'], os.path.dirname(os.path.abspath(os.environ['C_LIBRARY']))
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 # A driver that happens to run in this user's default directory must not take the place of a private one.
 ALONE = {'USER': f'c-test-{os.getpid()}'}
+
+
+class Sanitized(SystemTest):
+    def test_what_needs_no_members(self):
+        """A forked child, and a table of no size, leave memory behind on purpose."""
+        done = run([TESTS, '--test-case=c bench*,c handles*,c streams*'], 300,
+                   env={**ALONE, 'FREE_PORT': str(udp_port()), 'ASAN_OPTIONS': 'detect_leaks=0'})
+        self.assertEqual(done.returncode, 0, done.output())
 
 
 class C(SequencerTest):

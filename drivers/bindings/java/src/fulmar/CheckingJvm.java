@@ -8,11 +8,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Says how the JVM that checks a snapshot is started. It leaves out the options that bind a port or write a file. */
+/** Says how the JVM that checks a snapshot is started. It leaves out agents, and options that bind a port or write a file. */
 final class CheckingJvm {
-    private static final String ONLY_ONCE = "(-agentlib:jdwp|-Xrunjdwp|-Dcom\\.sun\\.management\\.|-Xlog|-XX:StartFlightRecording"
-            // An agent may also change the classes, so it goes only if its options seem to have a port.
-            + "|-(javaagent|agentpath|agentlib):\\S*=\\S*\\b\\d{4,5}\\b)";
+    private static final String ONLY_ONCE =
+            "(-(javaagent|agentpath|agentlib):|-Xrunjdwp|-Dcom\\.sun\\.management\\.|-Xlog|-XX:StartFlightRecording)";
     private static final Pattern WORD = Pattern.compile("(?<=\0)" + ONLY_ONCE + "[^\0]*\0");
     private static final Pattern IN_VARIABLE = Pattern.compile("(?<!\\S)" + ONLY_ONCE + "\\S*");
 
