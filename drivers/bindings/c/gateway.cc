@@ -199,7 +199,7 @@ class GatewayObject final : public LoopObject {
         (void)batch_.add(to_c(message, message.from == gateway_.id() ? FULMAR_OWN : FULMAR_MESSAGE), &place_);
     }
 
-    void on_end(std::uint64_t number, fulmar_kind success, const Answer& answer) {
+    [[gnu::flatten]] void on_end(std::uint64_t number, fulmar_kind success, const Answer& answer) {
         const Sequenced* present = gateway_.present();
         fulmar_message end;
         if (answer || (present != nullptr && present->is_refused)) {
@@ -233,7 +233,7 @@ class GatewayObject final : public LoopObject {
     fulmar_gateway_state state_{};
 };
 
-fulmar_status take_message(fulmar_gateway* gateway, const void* data, std::size_t length,
+[[gnu::flatten]] fulmar_status take_message(fulmar_gateway* gateway, const void* data, std::size_t length,
     std::int64_t timeout_ns, Awaits awaits, std::uint64_t* number) {
     return guarded([&] {
         return Use<GatewayObject>(gateway)->take(bytes_at(data, length), timeout_ns, awaits, number);
