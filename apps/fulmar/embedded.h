@@ -1,4 +1,4 @@
-/// What the build puts into the tool, for `fulmar new` and `fulmar init`.
+/// The files that the build puts into the tool, for `fulmar new` and `fulmar init`.
 /// threads: constants.
 #pragma once
 

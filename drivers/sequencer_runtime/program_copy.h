@@ -14,7 +14,7 @@
 
 namespace fulmar::drivers {
 
-/// What a program knows of itself if its code is not all in its executable. Each part may be empty.
+/// Describes a program whose code is not all in its executable. Each part may be empty.
 struct Interpreted {
     std::string build{};                     ///< a digest of its files
     std::vector<std::string> arguments{};    ///< They replace those of a copy.

@@ -50,7 +50,7 @@ std::string class_name(std::string_view name) {
     return out;
 }
 
-/// What takes the place of the example's names.
+/// The names that replace the example's.
 struct ProjectNames {
     std::string application;  ///< of "bank" with its quotes
     std::string file;         ///< of any other `bank`

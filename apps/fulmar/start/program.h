@@ -1,4 +1,4 @@
-/// What a command line runs: a binary, or the script, jar or class that it gives to Python or Java.
+/// A command line's program: a binary, or the script, jar or class that Python or Java runs.
 /// threads: values, no sharing; it looks at files.
 #pragma once
 
@@ -12,7 +12,7 @@ namespace fulmar::cli {
 struct Program {
     /// The first one is a path that can be executed.
     std::vector<std::string> words;
-    /// What its author calls it, such as ./bank, bank.py or Bank.
+    /// Its name for people, such as ./bank, bank.py or Bank.
     std::string name;
     /// The files that a new build changes.
     std::vector<std::string> files{};

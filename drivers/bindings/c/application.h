@@ -26,7 +26,7 @@ struct Factory {
     std::vector<std::string> check_environment;
 };
 
-/// What the owner of some applications learns of their calls.
+/// Tells a replica or a bench about its applications' calls.
 struct Observer {
     /// Receives the lines of a failure after the first.
     std::function<void(std::string_view lines)> on_trace;

@@ -13,7 +13,7 @@ namespace fulmar::c {
 
 enum class Kind : std::uint8_t { kClient, kGateway, kCluster, kPublication, kSubscription, kReplica };
 
-/// What a handle stands for.
+/// The base class of all objects that have a handle.
 class Object {
   public:
     Object(Kind kind, std::shared_ptr<Turnstile> turnstile) : kind_(kind), turnstile_(std::move(turnstile)) {}

@@ -1,4 +1,4 @@
-/// What lets any thread close a handle while others use it. Nothing here blocks.
+/// These classes let any thread close a handle while others use it. Nothing here blocks.
 /// threads: any. A signal handler may pin and unpin.
 #pragma once
 

@@ -316,7 +316,7 @@ void destroy(void* self) {
     current_env()->DeleteGlobalRef(static_cast<jobject>(self));
 }
 
-/// What the application does not override stays null, and so gets the library's default.
+/// A callback that the application does not override stays null, and gets the library's default.
 fulmar_status fill_table(jobject host, fulmar_application& table) {
     std::uint32_t overridden = 0;
     fulmar_status status = call(host, kOverridden, {}, &overridden);

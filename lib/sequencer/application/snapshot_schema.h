@@ -52,7 +52,7 @@ struct SnapshotTimer : sbe::Message<SnapshotSchema, "SnapshotTimer", 5, sbe::Fie
 struct SnapshotOutput : sbe::Message<SnapshotSchema, "SnapshotOutput", 6, sbe::Field<"to", 1, std::uint16_t>,
                             sbe::Field<"length", 2, std::uint32_t>, sbe::Field<"cause", 3, std::uint64_t>> {};
 
-/// What a timer has written has this longer form, which earlier builds read as a SnapshotOutput.
+/// A timer's message has this longer form, which earlier builds read as a SnapshotOutput.
 struct SnapshotTimerOutput
     : sbe::Message<SnapshotSchema, "SnapshotTimerOutput", SnapshotOutput::kId,
           sbe::Field<"to", 1, std::uint16_t>, sbe::Field<"length", 2, std::uint32_t>,

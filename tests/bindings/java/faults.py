@@ -97,8 +97,10 @@ class Replicas(ClusterTest):
             debugger, jmx = first.getsockname()[1], second.getsockname()[1]
         options = [f'-Dcom.sun.management.jmxremote.{each}'
                    for each in (f'port={jmx}', 'host=127.0.0.1', 'authenticate=false', 'ssl=false')]
-        self.replica(*CLASS_PATH, '-Dname=watched', f'-Xlog:gc:file={self.scratch}/gc.log',
-                     f'-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=127.0.0.1:{debugger}', 'Probe',
+        with open(f'{self.scratch}/options', 'w', encoding='ascii') as file:
+            file.write('# The check needs the name.\n-Dname="watched"\n'
+                       f'-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=127.0.0.1:{debugger}\n')
+        self.replica(*CLASS_PATH, f'@{self.scratch}/options', f'-Xlog:gc:file={self.scratch}/gc.log', 'Probe',
                      env={'JDK_JAVA_OPTIONS': ' '.join(options)})
         self.send('watched', 'one')
         self.assert_ends(self.tool('sequencer', 'snapshot', 'watched'))

@@ -26,6 +26,10 @@ foreach name : ['Together', 'Apart']
     test('system languages ' + name.to_lower(), isolated, args: [files('judge.py'), name], env: judge_env,
         depends: [judge_needs, tallies], timeout: 600, kwargs: side_by_side)
 endforeach
+if not (with_python and with_java)
+    test('system languages all built', find_program('sh'), suite: 'system',
+        args: ['-c', 'echo "Python or Java is left out: run scripts/setup --bindings, and configure again"; exit 77'])
+endif
 
 # A sanitizer's own instructions and memory would be counted.
 if get_option('b_sanitize') == 'none'

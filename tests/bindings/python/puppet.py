@@ -26,6 +26,8 @@ class Puppet(fulmar.Application):
             turn.reply(answer)
 
     def on_skipped(self, message, turn):
+        if 'SKIP_THROWS' in os.environ:
+            raise KeyError('again')
         turn.reply(b'skipped')
 
     def do_echo(self, rest, turn):

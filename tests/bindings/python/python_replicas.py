@@ -78,6 +78,9 @@ class Replicas(MemberTest):
         status = await_that(lambda: 'skip' in (text := self.status()) and text, 'the status names the event')
         self.assertRegex(status, r"KeyError: 'unlucky' \(puppet.py:\d+\)")
         self.control('skip', self.name, re.search(rf'skip {self.name} (\d+)', status)[1])
+        failed = run([*PUPPET, self.name, '--members', self.members, '--build', 'faulty'], env={'SKIP_THROWS': '1'})
+        self.assertEqual(failed.returncode, 1)
+        self.assertRegex(failed.stderr, r"(?s)in on_skipped.*KeyError: 'again'")
         self.replica()
         self.assertEqual(pending.result().data, b'skipped')
 

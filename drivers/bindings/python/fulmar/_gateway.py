@@ -90,7 +90,7 @@ class BaseGateway(abc.ABC):
         cluster           the cluster file; default: FULMAR_CLUSTER, or that of `fulmar dev` in this folder
         credentials_file  the login for the members
         channel           where members reach this program; default: the address that reaches them
-        dir               a media driver's directory; if there is none, the process runs a driver of its own
+        dir               a media driver's directory; without it, the process starts its own driver unless one runs
         connect_timeout   seconds after which opening fails with EndedError; default: 10
         """
         if name is None:

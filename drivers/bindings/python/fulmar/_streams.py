@@ -46,7 +46,7 @@ class _Stream:
 class Publication(_Stream):
     """Writes to a stream, such as the channel "aeron:udp?endpoint=localhost:20121" with the stream id 1001.
 
-    `dir` is a media driver's directory. If there is none, the process runs a driver of its own.
+    `dir` is a media driver's directory. Without it, the process starts its own driver unless one runs.
     """
 
     def __init__(self, channel: str, stream_id: int, *, dir: Path | None = None, connect_timeout: float | None = None) -> None:
