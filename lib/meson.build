@@ -5,6 +5,7 @@ foreach module : ['fulmar', 'base', 'ring', 'sbe', 'wire', 'layout', 'port', 'co
 endforeach
 if with_drivers
     subdir('net')
+    subdir('secure')
     subdir('transport')
     subdir('agent')
 endif

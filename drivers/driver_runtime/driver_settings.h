@@ -15,6 +15,7 @@
 #include "drivers/driver_runtime/loss_interceptors.h"
 #include "drivers/driver_runtime/privileges.h"
 #include "fulmar/result.h"
+#include "layout/link_counters.h"
 #include "pmd_glue/eal.h"
 
 namespace fulmar::drivers {
@@ -28,6 +29,10 @@ struct DriverSettings : agent::DriverOptions {
     pmd_glue::EalOptions::Hugepages hugepages = pmd_glue::EalOptions::Hugepages::kAuto;
 
     Identity identity;  ///< once ports are open
+
+    std::string secure_dir;                                   ///< empty: no sealed links
+    layout::LinkMode link_mode = layout::LinkMode::kRequire;  ///< with a secure_dir
+    Duration key_lifetime = seconds(3600);
 
     config::ThreadingMode threading_mode = config::ThreadingMode::kAuto;
     bool fast_path = true;  ///< of an inline driver, see agent/fast_path.h

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "fulmar/link_peer.h"
 #include "observe/counters.h"
 #include "port/endpoint.h"
 #include "ring/spsc_byte_ring.h"
@@ -85,6 +86,7 @@ struct ImageRequest {
     ReceiveTransport* transport = nullptr;
     wire::Setup setup;
     port::Endpoint source;
+    const LinkPeer* peer = nullptr;
 };
 
 /// sender -> conductor: what a record of the event queue holds, by its type.
@@ -93,6 +95,7 @@ enum class SenderEvent : std::int32_t {
     kSilentDestination,  ///< SilentDestination
     kResponseNamed,      ///< ResponseNamed
     kResponseConnected,  ///< ResponseConnected
+    kLinksOnly,          ///< the port::Endpoint of a peer that takes only sealed packets
 };
 
 /// A receiver rejected a publication. The reason follows it in the record.

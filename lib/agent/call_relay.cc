@@ -33,7 +33,7 @@ bool CallRelay::take(ReceiveTransport& transport, const port::RxPacket& packet) 
         // SYNC(call_relay.open): release; publishes the rings to the sender.
         is_open_.store(true, std::memory_order_release);
     }
-    (void)write(*taken_, layout::Topic::kSender, {transport.registration_id, packet.source},
+    (void)write(*taken_, layout::Topic::kSender, {transport.registration_id, packet.source, packet.peer},
         {packet.bytes, packet.length});
     return true;
 }

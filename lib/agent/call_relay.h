@@ -22,6 +22,7 @@ namespace fulmar::agent {
 struct CallPath {
     std::int64_t transport = 0;  ///< the registration id of the receive transport that was called
     port::Endpoint caller;
+    const LinkPeer* peer = nullptr;  ///< who has sealed the call
 
     bool operator==(const CallPath&) const = default;
 };

@@ -49,8 +49,11 @@ class CallRoutes::Route final : public port::PacketQueue {
     void step_aside() { endpoint_.transport.queue = &direct_; }
     void on_direct(Instant now) { direct_at_ = now; }
     void confirm() { is_confirmed_ = true; }
-    /// Returns false if the caller is still heard at another address.
+    /// Returns false if the caller is still heard at another address, or if the stream is not for this peer.
     bool on_call(Instant now, const CallPath& path) {
+        if (path.peer != nullptr && !endpoint_.link.peer.admits(*path.peer)) {
+            return false;
+        }
         if (path != path_) {
             if (path_.caller.valid() && now - called_at_ < kWaySilence) {
                 return false;

@@ -43,6 +43,7 @@ struct ChannelEndpoint {
     std::int32_t requested_rcvbuf = 0;
     std::int32_t wanted_rcvbuf = 0;  ///< A subscription's socket asks for this, which may be more.
     std::uint8_t tos = 0;
+    port::LinkRequest link;   ///< never changes
     observe::Counter status;  ///< channel status; conductor writes
     int references = 0;       ///< publications or subscriptions on it; conductor
     bool closing = false;     ///< conductor
@@ -148,6 +149,7 @@ struct ReceiveTransport : Transport {
     /// What the next packet probably is.
     struct Expected {
         transport::Image* image = nullptr;  ///< had the last data; none where packets get timestamps
+        const LinkPeer* peer = nullptr;     ///< of that data
         std::int32_t passes = 0;            ///< so many packets are not held, since no handler took the last
         std::int32_t next_passes = 0;       ///< if that happens again
     } expected;

@@ -39,7 +39,8 @@ Conductor::Conductor(ConductorContext context)
       network_publications_(services_, subscriber_links_),
       ipc_publications_(services_, subscriber_links_, subscriptions_),
       publication_links_(services_),
-      images_(services_, subscriber_links_, subscriptions_, *context_.losses, *context_.loss_report) {
+      images_(services_, subscriber_links_, subscriptions_, *context_.losses, *context_.loss_report),
+      link_counters_(services_, context_) {
     unknown_keys_ = services_.allocate_counter(
         {kUnknownKeysCounterType, {}, "Channels with keys that nobody knows", 0, -1});
     record_.reserve(services_.commands.message_length_max());
@@ -224,6 +225,7 @@ int Conductor::poll_life_cycles(Instant now) {
     const std::size_t streams = network_publications_.size() + ipc_publications_.size() + images_.size();
     next_life_cycle_ = now + (std::cmp_greater(streams, Turns::kFew) ? kLifeCycleStep : Turns::kPeriod);
     images_.report_losses();
+    link_counters_.poll(now);
     if (subscriber_links_.is_check_due(now)) {
         subscriber_links_.check_untethered(now);
     }
@@ -291,6 +293,7 @@ void Conductor::on_sender_event(std::int32_t type, std::span<const std::byte> re
             break;
         case SenderEvent::kResponseNamed: on_response_named(take(ResponseNamed{})); break;
         case SenderEvent::kResponseConnected: on_response_connected(take(ResponseConnected{})); break;
+        case SenderEvent::kLinksOnly: link_counters_.on_links_only(last_poll_, take(port::Endpoint{})); break;
     }
 }
 

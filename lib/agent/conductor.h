@@ -26,6 +26,7 @@
 #include "agent/driver_state.h"
 #include "agent/images.h"
 #include "agent/ipc_publications.h"
+#include "agent/link_counters.h"
 #include "agent/network_publications.h"
 #include "agent/pending_add.h"
 #include "agent/pending_commands.h"
@@ -132,7 +133,7 @@ class Conductor {
     void on_remove_destination_by_id(const layout::RemoveDestinationById& command);
 
     // conductor_responses.cc
-    Status check_response(const PendingAdd& add) const;
+    Status check_response(PendingAdd& add) const;
     void answer_image(const NetworkPublicationState& publication);
     void answer_ipc(const IpcPublicationState& response);
     void on_response_named(const ResponseNamed& named);
@@ -155,6 +156,7 @@ class Conductor {
     IpcPublications ipc_publications_;
     PublicationLinks publication_links_;
     Images images_;
+    LinkCounters link_counters_;
 
     PendingCommands pending_;
     observe::Counter unknown_keys_;

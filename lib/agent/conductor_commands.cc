@@ -4,6 +4,7 @@
 #include <cstring>
 #include <utility>
 
+#include "agent/channel_links.h"
 #include "agent/conductor.h"
 
 namespace fulmar::agent {
@@ -187,10 +188,12 @@ void Conductor::on_add(PendingAdd add) {
     Status usable = Done{};
     if (!params) {
         usable = Unexpected{params.error()};
-    } else if (auto supported = config::check_supported(*params); !supported) {
-        usable = std::move(supported);
     } else if (options_.strict_uri) {
         usable = config::check_strict(*params);
+    }
+    if (usable) {
+        add.params = std::move(params).value();
+        usable = choose_link(services_, add);
     }
     if (!usable) {
         Error error = std::move(usable).error();
@@ -198,10 +201,9 @@ void Conductor::on_add(PendingAdd add) {
         services_.refuse(add.correlation_id, error);
         return;
     }
-    if (!params->unknown.empty()) {
+    if (!add.params.unknown.empty()) {
         unknown_keys_.increment_relaxed();  // A newer client's, or a slip that our own client names.
     }
-    add.params = std::move(params).value();
     pending_.start(std::move(add));
 }
 

@@ -1,6 +1,7 @@
 // Commands about destinations of multi-destination publications and subscriptions, while these live.
 #include <string>
 
+#include "agent/channel_links.h"
 #include "agent/conductor.h"
 
 namespace fulmar::agent {
@@ -24,6 +25,7 @@ Result<SendChannelEndpoint*> Conductor::multi_destination_publication(std::int64
 
 Result<AddStep> Conductor::step_send_destination(PendingAdd& add) {
     FULMAR_TRY(endpoint, multi_destination_publication(add.target_id));
+    FULMAR_TRY_VOID(inherit_link(*endpoint, add));
     FULMAR_TRY(
         step, send_endpoints_.destinations().add(add, *endpoint, network_publications_.mtu_of(*endpoint)));
     if (step == AddStep::kDone) {
@@ -66,6 +68,9 @@ Result<AddStep> Conductor::step_receive_destination(PendingAdd& add) {
     FULMAR_TRY_VOID(config::check_destination(add.params));
     if (add.params.is_ipc() && add.params.is_spy) {
         return fail(ErrorCode::kInvalidChannel, "aeron-spy: listens to aeron:udp publications");
+    }
+    if (!add.params.is_ipc() && !add.params.is_spy) {
+        FULMAR_TRY_VOID(inherit_link(*subscription->endpoint, add));
     }
     FULMAR_TRY(resolved, resolve_addresses(services_, add));
     if (resolved == AddStep::kWait) {

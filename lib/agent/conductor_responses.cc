@@ -9,8 +9,8 @@ namespace fulmar::agent {
 
 using config::ChannelParams;
 
-/// What a publication's response-correlation-id refers to must be there.
-Status Conductor::check_response(const PendingAdd& add) const {
+/// What a publication's response-correlation-id refers to must be there. A response takes its peer from it.
+Status Conductor::check_response(PendingAdd& add) const {
     const auto& id = add.params.response_correlation_id;
     if (!id) {
         if (add.params.is_response() && !add.params.is_ipc()) {
@@ -44,6 +44,15 @@ Status Conductor::check_response(const PendingAdd& add) const {
     if (!image->requests_response) {
         return fail(ErrorCode::kInvalidChannel,
             "image.correlationId=" + std::to_string(*id) + " did not request a response channel");
+    }
+    add.requester = image->peer;
+    if (image->peer != nullptr && add.link.is_plain) {
+        return fail(
+            ErrorCode::kInvalidChannel, "a sealed request gets no plain response: leave out ats=false");
+    }
+    if (image->peer != nullptr && add.params.peer && !port::PeerRule{*add.params.peer}.admits(*image->peer)) {
+        return fail(ErrorCode::kInvalidChannel, "the request is from " + image->peer->name +
+                                                    ", whom peer=" + *add.params.peer + " does not admit");
     }
     return Done{};
 }

@@ -21,6 +21,7 @@
 #include "agent/port_table.h"
 #include "agent/resource.h"
 #include "base/prng.h"
+#include "layout/link_counters.h"
 #include "observe/counters.h"
 #include "observe/history.h"
 #include "observe/loss_report.h"
@@ -28,6 +29,10 @@
 #include "ring/shm_mpsc_ring.h"
 #include "transport/system_counters.h"
 #include "wake/bells.h"
+
+namespace fulmar::secure {
+class Links;
+}
 
 namespace fulmar::agent {
 
@@ -55,6 +60,8 @@ struct ConductorContext {
     ResourceQueue* to_resource = nullptr;
     ResourceQueue* from_resource = nullptr;
     const wake::Bells* bells = nullptr;  ///< none: nobody sleeps on one
+    secure::Links* links = nullptr;      ///< none: all packets are plain
+    layout::LinkMode link_mode = layout::LinkMode::kOff;
     std::uint64_t seed = 0;
 };
 
@@ -65,6 +72,7 @@ class ConductorServices {
           ports(context.ports),
           system(context.system),
           bells(context.bells),
+          link_mode(context.link_mode),
           commands(context.commands),
           events(context.events, [this](std::int32_t type,
                                      std::span<const std::byte> message) { add_to_history(type, message); }),
@@ -106,6 +114,7 @@ class ConductorServices {
     }
 
     void log_error(ErrorCode code, std::string_view message) { errors_->record(code, message, epoch_ms()); }
+    void warn(std::string_view message) { errors_->record_warning(message, epoch_ms()); }
     /// Keeps a command of a client, or an event that clients were told.
     void add_to_history(std::int32_t type, std::span<const std::byte> message) {
         history_->add(type, clock_->epoch_ns(), message);
@@ -138,6 +147,7 @@ class ConductorServices {
     const PortTable ports;
     const transport::SystemCounters system;
     const wake::Bells* const bells;
+    const layout::LinkMode link_mode;
     ring::ShmMpscRing commands;  ///< from clients
     ClientEvents events;
     ResourceClient resources;

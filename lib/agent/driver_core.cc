@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "config/duration.h"
 #include "layout/counter_keys.h"
+#include "secure/links.h"
 
 namespace fulmar::agent {
 
@@ -69,8 +70,7 @@ Status DriverCore::start() {
         parts_.add_counters(counters_, parts_.clock->epoch_ms());
     }
     for (const std::string& note : parts_.notes) {
-        (void)error_log_.record(
-            static_cast<std::int32_t>(ErrorCode::kGeneric), "WARNING: " + note, parts_.clock->epoch_ms());
+        errors_->record_warning(note, parts_.clock->epoch_ms());
     }
     create_network_agents();
     resource_ = std::make_unique<Resource>(
@@ -102,6 +102,8 @@ Status DriverCore::start() {
     context.to_resource = &to_resource_;
     context.from_resource = &from_resource_;
     context.bells = files_.bells.get();
+    context.links = parts_.links;
+    context.link_mode = parts_.links != nullptr ? parts_.links->mode() : layout::LinkMode::kOff;
     context.seed = parts_.seed;
     conductor_ = std::make_unique<Conductor>(std::move(context));
 
@@ -205,6 +207,14 @@ void DriverCore::create_network_agents() {
         receiver.queues.push_back(receives);
         if (sends != receives) {
             sender.queues.push_back(sends);
+        }
+    }
+    if (secure::Links* links = parts_.links) {
+        sender.sealer = &links->sealer(secure::Side::kSender);
+        receiver.sealer = &links->sealer(secure::Side::kReceiver);
+        if (const auto& bells = files_.bells) {
+            links->wake_agent_by(secure::Side::kSender, [bells] { bells->tell(layout::Topic::kSender); });
+            links->wake_agent_by(secure::Side::kReceiver, [bells] { bells->tell(layout::Topic::kReceiver); });
         }
     }
     sender_ = std::make_unique<Sender>(std::move(sender));

@@ -34,6 +34,7 @@ namespace fulmar::agent {
 struct DriverParts {
     DriverOptions options;
     std::vector<port::PacketPort*> ports;  ///< none: IPC only
+    secure::Links* links = nullptr;  ///< that has sealed all those ports; somebody else polls its keeper
     port::MemoryMap* memory = nullptr;
     port::Clock* clock = nullptr;
     port::Resolver* resolver = nullptr;

@@ -60,6 +60,11 @@ class DriverErrors {
         entry += text;
         (void)log(code, entry, now_ms);
     }
+    /// Tools tell it from an error by its first word, and it is not counted as one.
+    void record_warning(std::string_view text, std::int64_t now_ms) {
+        (void)log_->record(
+            static_cast<std::int32_t>(ErrorCode::kGeneric), "WARNING: " + std::string(text), now_ms);
+    }
 
   private:
     observe::DistinctErrorLog::Outcome log(ErrorCode code, std::string_view text, std::int64_t now_ms) {

@@ -78,6 +78,10 @@ struct DriverOptions {
     bool strict_uri = false;
     bool allow_terminate = false;
 
+    // Of a driver with sealed links:
+    std::string link_peer = "reader";    ///< the port::PeerRule of channels without `peer=`
+    bool allows_plain_channels = false;  ///< with `ats=false`
+
     /// Of publications to several receivers, where the channel does not say.
     config::FlowControlKind group_flow_control = config::FlowControlKind::kMax;
     std::int64_t flow_control_group_tag = -1;  ///< whom `tagged` waits for

@@ -100,6 +100,7 @@ struct ImageState {
     std::int32_t stream_id = 0;
     std::string channel;
     std::string source_identity;
+    const LinkPeer* peer = nullptr;
     ReceiveChannelEndpoint* endpoint = nullptr;
     std::unique_ptr<transport::Image> core;
     LogFile log;

@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "agent/channel_links.h"
+
 namespace fulmar::agent {
 
 using config::ControlMode;
@@ -32,6 +34,7 @@ void describe_endpoint(const DriverOptions& options, const PendingAdd& add, Chan
     endpoint.identity = {channel_tag(add), add.params.control_mode, add.address, add.control};
     endpoint.timestamps = add.params.timestamps;
     endpoint.tos = add.tos(options);
+    endpoint.link = add.link;
     endpoint.mtu_max = add.port != nullptr ? add.port->payload_max() : 0;
     endpoint.requested_sndbuf = add.params.socket_sndbuf_length.value_or(options.so_sndbuf);
     endpoint.requested_rcvbuf = add.params.socket_rcvbuf_length.value_or(options.so_rcvbuf);
@@ -93,6 +96,7 @@ Status check_shared_endpoint(const ChannelEndpoint& endpoint, const PendingAdd& 
     if (differs(add.params.socket_tos, endpoint.tos)) {
         return message("socket-tos");
     }
+    FULMAR_TRY_VOID(check_shared_link(endpoint, add));
     return check_shared_timestamps(endpoint, add);
 }
 
@@ -130,7 +134,11 @@ Status check_first_use_of_tag(const PendingAdd& add) {
 bool has_addresses_of(const ChannelEndpoint& endpoint, const std::string& canonical, const PendingAdd& add) {
     const auto tag = channel_tag(add);
     const bool differs_by_tag = tag && endpoint.identity.tag && endpoint.identity.tag != tag;
-    return endpoint.canonical == canonical && !differs_by_tag;
+    // Publications for different peers get sockets of their own, unless they name their port.
+    const bool has_any_port =
+        add.kind != PendingAdd::Kind::kSubscription && !add.control.valid() && add.local.port == 0;
+    return endpoint.canonical == canonical && !differs_by_tag &&
+           (!has_any_port || has_link_of(endpoint, add));
 }
 
 Status check_endpoint_count(std::size_t count) {

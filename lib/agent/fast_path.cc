@@ -37,7 +37,8 @@ bool FastPath::hold(const port::RxPacket& packet) {
         --expected.passes;
         return false;
     }
-    if (expected.image == nullptr || !expected.image->is_next(packet.bytes, packet.length)) {
+    if (expected.image == nullptr || packet.peer != expected.peer ||
+        !expected.image->is_next(packet.bytes, packet.length)) {
         return false;
     }
     held_ = &packet;

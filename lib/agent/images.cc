@@ -151,6 +151,7 @@ void Images::on_request(const ImageRequest& request) {
     pending.endpoint = &endpoint;
     pending.setup = request.setup;
     pending.source = request.source;
+    pending.peer = request.peer;
     pending.window_length = window;
     pending.is_sparse =
         subscriptions_.find_reader(endpoint, request.setup.stream_id, request.setup.session_id)
@@ -207,6 +208,7 @@ void Images::create(Instant now, const PendingImage& pending, LogFile log_file) 
     image.channel = subscription.channel;
     image.client_id = subscription.client_id;
     image.source_identity = port::to_string(pending.source);
+    image.peer = pending.peer;
     image.endpoint = &endpoint;  // takes over the reference of the pending one
     image.log = std::move(log_file);
     image.rejoin = subscription.rejoin;
@@ -241,6 +243,7 @@ void Images::create(Instant now, const PendingImage& pending, LogFile log_file) 
     options.status_message_timeout = services_.options.status_message_timeout;
     options.liveness_timeout = services_.options.image_liveness_timeout;
     options.created = now;
+    options.peer = pending.peer;
     options.binding = pending.transport->binding.get();
     options.control = pending.transport->control.valid() ? pending.transport->control : pending.source;
 

@@ -69,6 +69,7 @@ class Images {
         ReceiveChannelEndpoint* endpoint = nullptr;  ///< the transport's
         wire::Setup setup;
         port::Endpoint source;
+        const LinkPeer* peer = nullptr;
         std::int32_t window_length = 0;
         bool is_sparse = false;  ///< as its first subscription has it
     };

@@ -1,6 +1,7 @@
 agent_sources = files(
     'call_relay.cc',
     'call_routes.cc',
+    'channel_links.cc',
     'client_counters.cc',
     'client_events.cc',
     'clients.cc',
@@ -18,6 +19,7 @@ agent_sources = files(
     'final_losses.cc',
     'images.cc',
     'ipc_publications.cc',
+    'link_counters.cc',
     'log_files.cc',
     'named_address.cc',
     'network_publications.cc',
@@ -43,6 +45,6 @@ agent_sources = files(
 agent_lib = static_library('fulmar_agent', agent_sources,
     cpp_args: cxx.get_id() == 'gcc' ? ['-fno-devirtualize-speculatively'] : [],
     include_directories: lib_inc,
-    dependencies: [transport_dep, net_dep, port_dep, ring_dep, layout_dep, config_dep, observe_dep],
+    dependencies: [transport_dep, secure_dep, net_dep, port_dep, ring_dep, layout_dep, config_dep, observe_dep],
     build_by_default: not is_part)
-agent_dep = declare_dependency(link_with: agent_lib, include_directories: lib_inc, dependencies: [transport_dep, net_dep, port_dep, ring_dep, layout_dep, config_dep, observe_dep])
+agent_dep = declare_dependency(link_with: agent_lib, include_directories: lib_inc, dependencies: [transport_dep, secure_dep, net_dep, port_dep, ring_dep, layout_dep, config_dep, observe_dep])

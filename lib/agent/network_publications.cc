@@ -199,6 +199,7 @@ transport::NetworkPublicationOptions NetworkPublications::options_of(
     options.group = endpoint.has_group();
     options.is_response = add.params.is_response();
     options.response_correlation_id = add.params.response_correlation_id.value_or(-1);
+    options.requester = add.requester;
     options.requests_response = !options.is_response && add.params.response_correlation_id.has_value();
     options.initial_position = publication.initial_position;
     options.is_exclusive = publication.is_exclusive;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "agent/channel_links.h"
 #include "config/call_tag.h"
 
 namespace fulmar::agent {
@@ -92,6 +93,7 @@ Result<AddStep> resolve_addresses(ConductorServices& services, PendingAdd& add) 
     }
     if (add.is_multicast()) {
         FULMAR_TRY_VOID(complete_multicast(add));
+        FULMAR_TRY_VOID(check_multicast_link(services, add));
     } else if (add.control.ip.is_multicast()) {
         return fail(ErrorCode::kInvalidChannel, "a control address cannot be a multicast group");
     }
@@ -115,6 +117,7 @@ AddStep open_binding(ConductorServices& services, PendingAdd& add, const port::B
     task->kind = ResourceTask::Kind::kOpenBinding;
     task->port = add.port;
     task->bind = bind;
+    task->bind.link = add.link;
     task->ports = port_range(services.options, add);
     return wait_for(services, add, std::move(task));
 }

@@ -32,6 +32,8 @@ struct PendingAdd {
     std::int32_t stream_id = 0;
     std::string channel;
     config::ChannelParams params;
+    port::LinkRequest link;
+    const LinkPeer* requester = nullptr;  ///< of a response: the peer that it answers
 
     std::uint64_t task_id = 0;  ///< 0: not waiting for the resource agent
     port::Endpoint address;     ///< of the endpoint parameter; invalid until resolved

@@ -5,10 +5,13 @@
 #include <utility>
 
 #include "agent/fast_path.h"
+#include "agent/plain_links.h"
 #include "agent/receiver_detail.h"
 #include "agent/sender.h"
 #include "base/assert.h"
+#include "base/plant.h"
 #include "base/position.h"
+#include "secure/sealer.h"
 #include "transport/image.h"
 #include "transport/timestamps.h"
 
@@ -135,7 +138,8 @@ inline void Receiver::on_packet(Instant now, const port::RxPacket& packet) {
     }
     auto& transport = static_cast<ReceiveTransport&>(any);
     transport::Image* image = transport.expected.image;
-    if (image == nullptr || !image->is_next(packet.bytes, packet.length)) {
+    if (image == nullptr || packet.peer != transport.expected.peer ||
+        !image->is_next(packet.bytes, packet.length)) {
         return on_datagram(now, transport, packet);
     }
     transport.on_heard(now);
@@ -244,6 +248,7 @@ std::size_t Receiver::send(Instant now, std::span<const port::TxPacket> packets)
 void Receiver::on_datagram(Instant now, ReceiveTransport& transport, const port::RxPacket& packet) {
     const std::span<const std::byte> bytes{packet.bytes, packet.length};
     if (wire::check_datagram(bytes) != wire::FrameFault::kNone) {
+        (void)on_link_packet(now, packet);
         context_.system[SystemCounter::kInvalidPackets].increment_shared();
         return;
     }
@@ -267,6 +272,15 @@ void Receiver::on_datagram(Instant now, ReceiveTransport& transport, const port:
     return is_taken;
 }
 
+inline bool Receiver::is_from_owner(
+    Instant now, transport::Image& image, const port::RxPacket& packet) const {
+    if (packet.peer == nullptr || image.admits(packet) || FULMAR_PLANTED(kForeignFrameTaken)) [[likely]] {
+        return true;
+    }
+    context_.sealer->refuse(now, layout::LinkRefusal::kNotOwner, packet.source, packet.peer);
+    return false;
+}
+
 void Receiver::on_rtt_measurement(Instant now, ReceiveTransport& transport, const port::RxPacket& packet) {
     ReceiveChannelEndpoint& endpoint = receive_endpoint_of(transport);
     const wire::RttMeasurement request = wire::read_rtt_measurement(packet.bytes);
@@ -274,6 +288,9 @@ void Receiver::on_rtt_measurement(Instant now, ReceiveTransport& transport, cons
     auto* entry = stream == nullptr ? nullptr : (*stream)->entries.find(key_of(request.session_id));
     if (entry != nullptr && entry->image != nullptr &&
         (request.receiver_id == 0 || request.receiver_id == endpoint.receiver_id)) {
+        if (!is_from_owner(now, *entry->image, packet)) {
+            return;
+        }
         batch_.clear();
         images_.wake(*entry->image);
         entry->image->on_rtt_measurement(now, request, origin_of(transport, packet), batch_);
@@ -295,10 +312,14 @@ void Receiver::on_data(Instant now, ReceiveTransport& transport, const port::RxP
     const SessionEntry* entry = stream.entries.find(key_of(session_id));
     if (entry != nullptr && entry->image != nullptr) {
         transport::Image& image = *entry->image;
+        if (!is_from_owner(now, image, packet)) {
+            return;
+        }
         if (endpoint.timestamps.media_receive || endpoint.timestamps.channel_receive) {
             write_timestamps(endpoint.timestamps, packet);
         } else if (!is_heartbeat(packet)) {
             transport.expected.image = &image;
+            transport.expected.peer = packet.peer;
         }
         images_.wake(image);
         image.on_data(
@@ -423,8 +444,10 @@ void Receiver::on_setup(Instant now, ReceiveTransport& transport, const port::Rx
         entry->state = SessionState::kPendingSetup;
     }
     if (entry->image != nullptr) {
-        images_.wake(*entry->image);
-        entry->image->on_setup(now, origin_of(transport, packet), transport::position_of(setup));
+        if (is_from_owner(now, *entry->image, packet)) {
+            images_.wake(*entry->image);
+            entry->image->on_setup(now, origin_of(transport, packet), transport::position_of(setup));
+        }
         return;
     }
     if (entry->state != SessionState::kPendingSetup) {
@@ -438,7 +461,7 @@ void Receiver::on_setup(Instant now, ReceiveTransport& transport, const port::Rx
         // What we say may not get as far as what we hear.
         context_.system[SystemCounter::kPossibleTtlAsymmetry].increment_relaxed();
     }
-    if (context_.requests->try_push({&transport, setup, packet.source})) {
+    if (context_.requests->try_push({&transport, setup, packet.source, packet.peer})) {
         entry->state = SessionState::kInitInProgress;
         entry->deadline = Instant::never();
         if (context_.bells != nullptr) {

@@ -25,6 +25,10 @@
 #include "wake/bells.h"
 #include "wake/watched.h"
 
+namespace fulmar::secure {
+class Sealer;
+}
+
 namespace fulmar::agent {
 
 class CallRelay;
@@ -41,7 +45,8 @@ struct ReceiverContext {
     std::vector<port::PacketQueue*> queues;
     /// Set when sender and receiver share queues and thread: its datagrams go there.
     Sender* sender = nullptr;
-    CallRelay* relay = nullptr;  ///< the sender's
+    CallRelay* relay = nullptr;        ///< the sender's
+    secure::Sealer* sealer = nullptr;  ///< none: all packets are plain
     layout::Arrivals arrivals;
     const wake::Bells* bells = nullptr;  ///< none: nobody sleeps on one
     transport::SystemCounters system;
@@ -87,6 +92,8 @@ class Receiver {
     void on_packet(Instant now, const port::RxPacket& packet);
     void on_datagram(Instant now, ReceiveTransport& transport, const port::RxPacket& packet);
     [[nodiscard]] bool relay(ReceiveTransport& transport, const port::RxPacket& packet);
+    [[nodiscard]] bool is_from_owner(
+        Instant now, transport::Image& image, const port::RxPacket& packet) const;
     void check_for_stall(Instant now);
     int drain_commands(Instant now);
     int poll_queues(Instant now, bool may_hold);

@@ -6,7 +6,9 @@
 #include <span>
 #include <utility>
 
+#include "agent/plain_links.h"
 #include "agent/receiver.h"
+#include "secure/sealer.h"
 #include "transport/network_publication.h"
 
 namespace fulmar::agent {
@@ -343,7 +345,7 @@ int Sender::poll_queues(Instant now) {
         if (SendChannelEndpoint* endpoint = calls_.on_frame(now, path, frame.data())) {
             on_datagram(now, *endpoint,
                 {frame.data(), static_cast<std::uint32_t>(bytes.size()), path.caller,
-                    endpoint->transport.binding.get()},
+                    endpoint->transport.binding.get(), nullptr, path.peer},
                 /*is_relayed=*/true);
         }
     });
@@ -353,12 +355,16 @@ void Sender::on_datagram(
     Instant now, SendChannelEndpoint& endpoint, const port::RxPacket& packet, bool is_relayed) {
     const std::span<const std::byte> bytes{packet.bytes, packet.length};
     if (wire::check_datagram(bytes) != wire::FrameFault::kNone) {
-        context_.system[SystemCounter::kInvalidPackets].increment_shared();
-        return;
+        return on_invalid(now, packet);
     }
     const auto find = [&](std::int32_t session_id, std::int32_t stream_id) -> transport::NetworkPublication* {
         transport::NetworkPublication** found = endpoint.publications.find(stream_key(session_id, stream_id));
         if (found == nullptr) {
+            return nullptr;
+        }
+        if (const LinkPeer* requester = (*found)->options().requester;
+            requester != nullptr && packet.peer != nullptr && packet.peer != requester) [[unlikely]] {
+            context_.sealer->refuse(now, layout::LinkRefusal::kNotOwner, packet.source, packet.peer);
             return nullptr;
         }
         publications_.wake(**found);
@@ -422,6 +428,15 @@ void Sender::on_datagram(
             break;
         }
         default: context_.system[SystemCounter::kInvalidPackets].increment_shared(); break;
+    }
+}
+
+[[gnu::noinline]] void Sender::on_invalid(Instant now, const port::RxPacket& packet) {
+    constexpr Duration kReportInterval = milliseconds(100);
+    context_.system[SystemCounter::kInvalidPackets].increment_shared();
+    if (on_link_packet(now, packet) && context_.sealer == nullptr && now >= next_links_only_) {
+        next_links_only_ = now + kReportInterval;
+        report(SenderEvent::kLinksOnly, packet.source);
     }
 }
 

@@ -46,7 +46,7 @@ SubscribedStream::Description SubscribedStream::describe() const {
     };
     return std::visit(ByKind{[](const ImageState* image) {
                                  return Description{image->correlation_id, image->session_id,
-                                     image->stream_id, image->log.path, image->source_identity};
+                                     image->stream_id, image->log.path, image->source_identity, image->peer};
                              },
                           of_publication},
         stream_);

@@ -37,6 +37,7 @@ class SubscribedStream {
         std::int32_t stream_id = 0;
         std::string_view log_path;
         std::string_view source;
+        const LinkPeer* peer = nullptr;
     };
     [[nodiscard]] Description describe() const;
 

@@ -119,9 +119,13 @@ observe::Counter SubscriberLinks::allocate_position(const SubscriptionState& sub
 
 void SubscriberLinks::announce(const Link& link) {
     const SubscribedStream::Description stream = link.stream.describe();
-    services_.events.send(layout::EventType::kAvailableImage,
-        layout::AvailableImage{stream.id, stream.session_id, stream.stream_id,
-            link.subscription->registration_id, link.position.id(), stream.log_path, stream.source});
+    layout::AvailableImage event{stream.id, stream.session_id, stream.stream_id,
+        link.subscription->registration_id, link.position.id(), stream.log_path, stream.source};
+    if (stream.peer != nullptr) {
+        event.peer_name = stream.peer->name;
+        event.peer_role = static_cast<std::int32_t>(stream.peer->role);
+    }
+    services_.events.send(layout::EventType::kAvailableImage, event);
 }
 
 void SubscriberLinks::announce_end(const Link& link) {

@@ -54,6 +54,11 @@ enum class Plant : int {
     kNeverRejoins,         ///< a session that cooled down never comes back
     kAnswerToAnybody,      ///< a response goes to the first that waits for any
     kLentFrameForgotten,   ///< a frame that a handler has read from the device's buffer is not inserted
+    // sealed links
+    kWindowMovedEarly,   ///< a replay window moves before the tag is checked
+    kLinkUpEarly,        ///< a client's link is up as soon as its TLS is complete
+    kForeignFrameTaken,  ///< an image takes frames from any peer
+    kDeniedStillServed,  ///< a denial ends no link
     // archive
     kAcknowledgedBeforeSync,        ///< durable counts what a sync is only asked for
     kSyncErrorSwallowed,            ///< a sync that failed is taken for one that did not

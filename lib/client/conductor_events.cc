@@ -209,6 +209,9 @@ Result<std::unique_ptr<Image>> Conductor::make_image(const layout::AvailableImag
     init.session_id = event.session_id;
     init.stream_id = event.stream_id;
     init.source_identity = std::string(event.source_identity);
+    if (!event.peer_name.empty()) {
+        init.peer = {std::string(event.peer_name), static_cast<LinkRole>(event.peer_role)};
+    }
     return std::make_unique<Image>(std::move(init));
 }
 

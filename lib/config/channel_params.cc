@@ -8,6 +8,7 @@
 #include "config/protocol_limits.h"
 #include "config/size.h"
 #include "config/text.h"
+#include "port/peer_rule.h"
 
 namespace fulmar::config {
 namespace {
@@ -139,6 +140,16 @@ Status store_alias(Value text, Context& context) {
     return Done{};
 }
 
+Status store_peer(Value text, Context& context) {
+    std::string rule = to_lower(text);
+    if (!port::PeerRule::is_valid(rule)) {
+        return fail(
+            ErrorCode::kInvalidChannel, "must be reader, gateway, operator, member or a driver's name");
+    }
+    context.params.peer = std::move(rule);
+    return Done{};
+}
+
 template <auto kMember>
 Status store_timestamp_offset(Value text, Context& context) {
     FULMAR_TRY(offset, detail::timestamp_offset_value(text));
@@ -196,6 +207,7 @@ constexpr std::array kKeys{
     KeyRow{"gtag", store<&P::group_tag, detail::int64_value>},
     KeyRow{"cc", store_congestion_control},
     KeyRow{"ats", store_bool<&P::ats>},
+    KeyRow{"peer", store_peer},
     KeyRow{"response-correlation-id", store_response_correlation_id},
     KeyRow{"response-endpoint", check_host_port},  // of clients among themselves
     KeyRow{"media-rcv-ts-offset", store_timestamp_offset<&TimestampOffsets::media_receive>},
@@ -299,13 +311,6 @@ Status check_timestamps(const TimestampOffsets& offsets) {
     return Done{};
 }
 
-/// Keys that are built for some of their values only.
-void collect_unsupported_values(ChannelParams& params) {
-    if (params.ats == true) {
-        params.unsupported.emplace_back("ats=true");
-    }
-}
-
 Status check_addresses(const ChannelParams& params) {
     const bool addressed =
         params.endpoint || params.control || params.tags || params.control_mode != ControlMode::kNone;
@@ -316,14 +321,6 @@ Status check_addresses(const ChannelParams& params) {
         return invalid("channel key control-mode=dynamic: needs control=host:port");
     }
     return Done{};
-}
-
-std::string join(const std::vector<std::string>& words) {
-    std::string out;
-    for (const std::string& word : words) {
-        out += (out.empty() ? "" : ", ") + quoted(word);
-    }
-    return out;
 }
 
 }  // namespace
@@ -344,21 +341,12 @@ Result<ChannelParams> interpret_channel(const ChannelUri& uri) {
     FULMAR_TRY_VOID(check_publication_window(context.params));
     FULMAR_TRY_VOID(check_addresses(context.params));
     FULMAR_TRY_VOID(check_timestamps(context.params.timestamps));
-    collect_unsupported_values(context.params);
     return std::move(context.params);
 }
 
 Result<ChannelParams> parse_channel(std::string_view text) {
     FULMAR_TRY(uri, ChannelUri::parse(text));
     return interpret_channel(uri);
-}
-
-Status check_supported(const ChannelParams& params) {
-    if (params.unsupported.empty()) {
-        return Done{};
-    }
-    return fail(ErrorCode::kNotSupported,
-        "this driver does not support " + join(params.unsupported) + " in a channel yet; leave it out");
 }
 
 Status check_destination(const ChannelParams& params) {

@@ -1,6 +1,5 @@
-/// What the keys of a channel mean: every key Aeron knows, checked and typed. A key that this release does
-/// not act on is listed in `unsupported`, so that the driver refuses it by name instead of ignoring it; a
-/// key nobody knows is listed in `unknown` and otherwise left alone.
+/// What the keys of a channel mean: every key Aeron knows, checked and typed. A key that nobody knows is
+/// listed in `unknown` and otherwise left alone.
 /// threads: values, no sharing.  units: lengths in bytes.  source: Aeron channel parameters.
 #pragma once
 
@@ -118,10 +117,10 @@ struct ChannelParams {
     CongestionControlKind congestion_control = CongestionControlKind::kDefault;
     std::optional<std::int64_t> response_correlation_id;  ///< kResponsePrototype for `prototype`
     std::optional<bool> ats;
+    std::optional<std::string> peer;  ///< a port::PeerRule
     TimestampOffsets timestamps;
 
-    std::vector<std::string> unsupported;  ///< `key=value` of what this release does not do
-    std::vector<std::string> unknown;      ///< keys Aeron does not know either
+    std::vector<std::string> unknown;  ///< keys Aeron does not know either
 
     static constexpr std::int64_t kResponsePrototype = -2;
 
@@ -135,14 +134,11 @@ struct ChannelParams {
     [[nodiscard]] bool is_ipc() const { return media == Media::kIpc; }
 };
 
-/// errors: kInvalidChannel naming key, value and limit. Unsupported and unknown keys are not errors here,
-/// but a known key must be well formed even if it is not supported.
+/// errors: kInvalidChannel naming key, value and limit. Unknown keys are not errors here.
 [[nodiscard]] Result<ChannelParams> interpret_channel(const ChannelUri& uri);
 /// Grammar and meaning in one step.
 [[nodiscard]] Result<ChannelParams> parse_channel(std::string_view text);
 
-/// errors: kNotSupported naming each entry of `unsupported`.
-[[nodiscard]] Status check_supported(const ChannelParams& params);
 /// A destination says where, and nothing of what belongs to the whole subscription or publication.
 /// errors: kInvalidChannel naming the key.
 [[nodiscard]] Status check_destination(const ChannelParams& params);

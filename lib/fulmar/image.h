@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -15,6 +16,7 @@
 #include "base/position.h"
 #include "fulmar/controlled_action.h"
 #include "fulmar/header.h"
+#include "fulmar/link_peer.h"
 #include "fulmar/result.h"
 #include "layout/log_buffer.h"
 #include "observe/counters.h"
@@ -39,6 +41,7 @@ struct ImageInit {
     std::int32_t session_id = 0;
     std::int32_t stream_id = 0;
     std::string source_identity;
+    std::optional<LinkPeer> peer{};
 };
 
 /// A reader may start there: not negative, frame aligned, below the stream's end.
@@ -77,6 +80,8 @@ class Image {
     }
     /// `address:port` of the sender, or `aeron:ipc`.
     [[nodiscard]] const std::string& source_identity() const { return init_.source_identity; }
+    /// The driver that has set the stream up, if it is sealed. Null for IPC, a spy, or plain packets.
+    [[nodiscard]] const LinkPeer* peer() const { return init_.peer ? &*init_.peer : nullptr; }
     [[nodiscard]] std::int32_t subscriber_position_id() const { return init_.position.id(); }
     [[nodiscard]] std::int64_t join_position() const { return join_position_; }
     [[nodiscard]] std::int32_t initial_term_id() const { return init_.log.initial_term_id(); }

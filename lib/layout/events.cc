@@ -41,7 +41,10 @@ std::size_t ErrorEvent::encode(std::span<std::byte> record) const {
 
 Decoded<AvailableImage> AvailableImage::decode(std::span<const std::byte> record) {
     FULMAR_TRY(log_file_name, read_text(record, 28));
-    FULMAR_TRY(source_identity, read_text(record, second_text_offset(28, log_file_name.size())));
+    const std::size_t source_offset = second_text_offset(28, log_file_name.size());
+    FULMAR_TRY(source_identity, read_text(record, source_offset));
+    const std::size_t role_offset = second_text_offset(source_offset, source_identity.size());
+    const auto peer_name = read_text(record, role_offset + sizeof peer_role);
     return AvailableImage{
         .image_correlation_id = load_le<std::int64_t>(record.data(), 0),
         .session_id = load_le<std::int32_t>(record.data(), 8),
@@ -50,11 +53,16 @@ Decoded<AvailableImage> AvailableImage::decode(std::span<const std::byte> record
         .subscriber_position_counter_id = load_le<std::int32_t>(record.data(), 24),
         .log_file_name = log_file_name,
         .source_identity = source_identity,
+        .peer_name = peer_name ? *peer_name : std::string_view(),
+        .peer_role = peer_name && !peer_name->empty() ? load_le<std::int32_t>(record.data(), role_offset) : 0,
     };
 }
 
 std::size_t AvailableImage::encoded_length() const {
-    return second_text_offset(28, log_file_name.size()) + kLengthField + source_identity.size();
+    const std::size_t source_offset = second_text_offset(28, log_file_name.size());
+    return peer_name.empty() ? source_offset + kLengthField + source_identity.size()
+                             : second_text_offset(source_offset, source_identity.size()) + sizeof peer_role +
+                                   kLengthField + peer_name.size();
 }
 
 std::size_t AvailableImage::encode(std::span<std::byte> record) const {
@@ -70,6 +78,12 @@ std::size_t AvailableImage::encode(std::span<std::byte> record) const {
     const std::size_t source_offset = second_text_offset(28, log_file_name.size());
     zero(record, 28 + kLengthField + log_file_name.size(), source_offset);
     write_text(record, source_offset, source_identity);
+    if (!peer_name.empty()) {
+        const std::size_t role_offset = second_text_offset(source_offset, source_identity.size());
+        zero(record, source_offset + kLengthField + source_identity.size(), role_offset);
+        store_le(record.data(), role_offset, peer_role);
+        write_text(record, role_offset + sizeof peer_role, peer_name);
+    }
     return encoded_length();
 }
 

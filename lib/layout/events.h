@@ -51,6 +51,9 @@ struct AvailableImage {
     std::int32_t subscriber_position_counter_id = 0;
     std::string_view log_file_name;
     std::string_view source_identity;
+    /// Of a sealed stream. They follow Aeron's fields, where other clients do not look.
+    std::string_view peer_name{};
+    std::int32_t peer_role = 0;
 
     static Decoded<AvailableImage> decode(std::span<const std::byte> record);
     [[nodiscard]] std::size_t encoded_length() const;

@@ -14,9 +14,11 @@
 #include <string>
 #include <string_view>
 
+#include "fulmar/link_peer.h"
 #include "fulmar/result.h"
 #include "fulmar/time.h"
 #include "port/endpoint.h"
+#include "port/peer_rule.h"
 #include "port/resolver.h"
 
 namespace fulmar::port {
@@ -51,6 +53,12 @@ class Binding {
     /// The port sets this when the only peer's host has refused a packet, or when the link is down. The agent
     /// clears it when it hears the peer. threads: its queue's.
     bool is_unreachable = false;
+
+    /// What a port around the binding's own keeps for it.
+    struct Attachment {
+        virtual ~Attachment() = default;
+    };
+    std::unique_ptr<Attachment> attachment;
 };
 
 struct BindRequest {
@@ -67,6 +75,7 @@ struct BindRequest {
     bool is_for_sender = false;  ///< it goes to the sender's queue: status messages, NAKs and such come to it
     /// How `interface` was found. A kernel port searches again when the machine loses that address.
     std::optional<InterfaceQuery> interface_query{};
+    LinkRequest link{};
 };
 
 /// A datagram received. bytes stay valid until PacketQueue::release.
@@ -76,6 +85,9 @@ struct RxPacket {
     Endpoint source;
     Binding* binding = nullptr;
     void* handle = nullptr;  ///< the port's own
+    /// Who has sealed it; null: it is plain. A peer lives as long as its driver, and has one address in
+    /// memory.
+    const LinkPeer* peer = nullptr;
 };
 
 /// A datagram to send. bytes must stay valid until send() returns, unless the queue says it sends

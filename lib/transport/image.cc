@@ -37,6 +37,9 @@ Image::Image(const ImageOptions& options, layout::LogBuffer log, const ImageCoun
       sm_deadline_(options.created),
       last_packet_(options.created),
       consumed_(options.initial_position) {
+    if (options.peer != nullptr) {
+        owners_.claim(options.binding, options.peer);
+    }
     nak_delay_ = options.nak_delay;
     if (options.nak_backoff && options.reliable) {
         nak_backoff_.emplace(*options.nak_backoff);
@@ -61,6 +64,7 @@ void Image::show_paths() {
 }
 
 void Image::remove_path(const port::Binding* binding) {
+    owners_.remove(binding);
     if (paths_.remove(binding)) {
         show_paths();
     }

@@ -20,6 +20,7 @@
 #include "observe/counters.h"
 #include "port/packet_port.h"
 #include "transport/gap_list.h"
+#include "transport/image_owners.h"
 #include "transport/image_paths.h"
 #include "transport/nak_backoff.h"
 #include "transport/receive_window.h"
@@ -54,6 +55,7 @@ struct ImageOptions {
     Instant created;
     port::Binding* binding = nullptr;  ///< where its setup came in
     port::Endpoint control;            ///< where control frames go that way
+    const LinkPeer* peer = nullptr;    ///< who has sealed its setup
 };
 
 struct ImageCounters {
@@ -111,6 +113,10 @@ class Image {
     void on_next(Instant now, const PacketOrigin& origin, const std::byte* packet, std::int32_t length);
     /// A further SETUP of the same stream: its sender is one too, and stands at `position`.
     void on_setup(Instant now, const PacketOrigin& origin, std::int64_t position);
+    /// Returns whether a sealed packet is from the peer that may write into the image by that binding.
+    [[nodiscard]] bool admits(const port::RxPacket& packet) {
+        return owners_.claim(packet.binding, packet.peer);
+    }
     /// That binding is going: nothing may be sent by it any more.
     void remove_path(const port::Binding* binding);
     /// Status messages, NAKs, and gap filling when unreliable; also moves the window.
@@ -256,6 +262,7 @@ class Image {
     std::size_t subscriber_count_ = 0;  ///< all of them
     std::size_t reader_count_ = 0;      ///< those that are waited for, which come first
     std::array<observe::Counter, kSubscribersMax> subscribers_;
+    ImageOwners owners_;
 
     std::atomic<State> state_{State::kActive};
     std::atomic<std::int64_t> consumed_;

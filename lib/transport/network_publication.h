@@ -50,6 +50,7 @@ struct NetworkPublicationOptions {
     bool is_response = false;        ///< answers: goes to whoever asks for its SETUP
     /// The subscription that waits for answers, or the image that is answered.
     std::int64_t response_correlation_id = -1;
+    const LinkPeer* requester = nullptr;     ///< of a response: the peer of that image
     bool spies_simulate_connection = false;  ///< spies do for receivers where there are none
     Duration setup_interval = milliseconds(100);
     Duration heartbeat_interval = milliseconds(100);

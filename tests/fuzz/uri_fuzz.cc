@@ -48,9 +48,6 @@ FUZZ_TARGET(uri)(const std::uint8_t* data, std::size_t size) {
         return 0;
     }
     check_limits(*params);
-    if (const auto status = check_supported(*params); !status) {
-        check_line(status.error(), ErrorCode::kNotSupported);
-    }
     if (const auto status = check_strict(*params); !status) {
         check_line(status.error(), ErrorCode::kInvalidChannel);
     }

@@ -5,7 +5,7 @@ sim_deps = [transport_dep, agent_dep, client_dep, archive_server_dep, archive_cl
 # unplanted functions. These libraries are linked whole, so a shipped copy beside one of them is an error of the linker.
 sim_planted = []
 planted_sources = []
-foreach name : ['agent', 'archive', 'archive_streams', 'cluster', 'cluster_log', 'cluster_member', 'raft', 'sequencer_application',
+foreach name : ['agent', 'archive', 'archive_streams', 'cluster', 'cluster_log', 'cluster_member', 'raft', 'secure', 'sequencer_application',
         'sequencer_client', 'sequencer_layer', 'sequencer_order', 'term', 'transport']
     sources = get_variable(name + '_sources')
     planted_sources += sources

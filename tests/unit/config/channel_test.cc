@@ -218,9 +218,7 @@ TEST_CASE("config: every value arrives typed") {
     CHECK(p.flow_control.receiver_timeout == seconds(5));
     CHECK(p.flow_control.retransmit_window_multiple == 4);
     CHECK(p.untethered_resting_timeout == seconds(1));
-    CHECK(p.unsupported.empty());
     CHECK(p.unknown.empty());
-    CHECK(check_supported(p).has_value());
     CHECK(check_strict(p).has_value());
 }
 
@@ -270,31 +268,20 @@ TEST_CASE("config: timestamps have their places, the header's reserved value amo
     CHECK(parsed(kUdp).timestamps == TimestampOffsets());
 }
 
-TEST_CASE("config: what is not built yet is listed by name, not ignored") {
-    struct Row {
-        std::string text;
-        const char* listed;
-    };
-    const Row rows[] = {
-        {kUdp + "|ats=true", "ats=true"},
-    };
-    for (const Row& row : rows) {
-        CAPTURE(std::string(row.text));
-        const auto status = check_supported(parsed(row.text));
-        REQUIRE_FALSE(status.has_value());
-        CHECK(status.error().code == ErrorCode::kNotSupported);
-        CHECK(status.error().message.find(row.listed) != std::string::npos);
+TEST_CASE("config: a channel's peer is a role, a name or a pattern") {
+    CHECK(parsed(kUdp + "|peer=member").peer == "member");
+    CHECK(parsed(kUdp + "|peer=Teller.Gateway.Orders").peer == "teller.gateway.orders");
+    CHECK(parsed(kUdp + "|peer=*.member.orders").peer == "*.member.orders");
+    CHECK_FALSE(parsed(kUdp).peer.has_value());
+    for (const char* wrong : {"a b", "a..b", ".a", "a/b"}) {
+        CAPTURE(wrong);
+        CHECK_FALSE(parse_channel(kUdp + "|peer=" + wrong).has_value());
     }
-    CHECK(check_supported(parsed(kUdp + "|cc=cubic")).has_value());
-    CHECK(check_supported(parsed(kUdp + "|fc=min|gtag=5|ats=false|ssc=true")).has_value());
-    CHECK(check_supported(parsed("aeron:udp?control=a:1|control-mode=dynamic|fc=tagged,g:7")).has_value());
-    CHECK(check_supported(parsed("aeron-spy:" + kUdp)).has_value());
 }
 
 TEST_CASE("config: keys nobody knows are kept apart, and refused only on request") {
     const auto p = parsed(kUdp + "|endpont=x|my-key=|mt=1");
     CHECK(p.unknown == std::vector<std::string>{"endpont", "my-key", "mt"});
-    CHECK(check_supported(p).has_value());
     const auto status = check_strict(p);
     REQUIRE_FALSE(status.has_value());
     CHECK(status.error().code == ErrorCode::kInvalidChannel);

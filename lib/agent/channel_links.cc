@@ -1,0 +1,94 @@
+#include "agent/channel_links.h"
+
+#include <string>
+
+namespace fulmar::agent {
+namespace {
+
+using layout::LinkMode;
+
+bool is_receiving(const PendingAdd& add) {
+    return add.kind == PendingAdd::Kind::kSubscription || add.kind == PendingAdd::Kind::kReceiveDestination;
+}
+
+std::string link_text(const port::LinkRequest& link) {
+    return link.is_plain ? "ats=false" : "peer=" + link.peer.text;
+}
+
+}  // namespace
+
+Status choose_link(ConductorServices& services, PendingAdd& add) {
+    const config::ChannelParams& params = add.params;
+    if (params.is_ipc() || params.is_spy) {
+        return Done{};
+    }
+    if (params.ats == true && services.link_mode != LinkMode::kRequire) {
+        return fail(ErrorCode::kNotSupported,
+            "ats=true needs sealed links: start the driver with a secure-dir, and with secure=require");
+    }
+    if (services.link_mode == LinkMode::kOff) {
+        if (params.peer) {
+            services.warn("a channel's peer= is not checked, because the driver has no secure-dir");
+        }
+        return Done{};
+    }
+    add.link.is_plain = params.ats == false;
+    if (add.link.is_plain && params.peer) {
+        return fail(ErrorCode::kInvalidChannel, "a plain channel has no peer: leave out ats=false or peer=");
+    }
+    if (add.link.is_plain && !services.options.allows_plain_channels) {
+        return fail(ErrorCode::kInvalidChannel,
+            "ats=false would send in the clear: leave it out, or start the driver with "
+            "secure-plain-channels=true");
+    }
+    // Responses share their address, and each belongs to the peer that has asked for it.
+    const bool is_response = !is_receiving(add) && params.is_response();
+    if (!add.link.is_plain && !is_response) {
+        add.link.peer.text = params.peer.value_or(services.options.link_peer);
+    }
+    add.link.dials = is_receiving(add) ? params.control.has_value()
+                                       : !is_response && params.control_mode != config::ControlMode::kDynamic;
+    return Done{};
+}
+
+Status check_multicast_link(const ConductorServices& services, const PendingAdd& add) {
+    if (services.link_mode == LinkMode::kOff || add.link.is_plain || add.params.is_spy) {
+        return Done{};
+    }
+    return fail(ErrorCode::kInvalidChannel,
+        "multicast cannot be sealed: use control-mode=dynamic, or send in the clear with ats=false and the "
+        "driver's setting secure-plain-channels=true");
+}
+
+bool has_link_of(const ChannelEndpoint& endpoint, const PendingAdd& add) {
+    const bool names_only_a_tag = add.has_no_address() && !add.params.peer && !add.params.ats;
+    return names_only_a_tag ||
+           (endpoint.link.peer == add.link.peer && endpoint.link.is_plain == add.link.is_plain);
+}
+
+Status check_shared_link(const ChannelEndpoint& endpoint, const PendingAdd& add) {
+    if (has_link_of(endpoint, add)) {
+        return Done{};
+    }
+    return fail(ErrorCode::kInvalidChannel,
+        "an open channel with the same address has " + link_text(endpoint.link) + ", and this one has " +
+            link_text(add.link) + ": give both the same, or use another port");
+}
+
+Status inherit_link(const ChannelEndpoint& endpoint, PendingAdd& add) {
+    if (!add.params.peer) {
+        add.link.peer = endpoint.link.peer;
+    }
+    if (!add.params.peer && !add.params.ats) {
+        add.link.is_plain = endpoint.link.is_plain;
+    }
+    if (add.link.is_plain != endpoint.link.is_plain ||
+        (!is_receiving(add) && add.link.peer != endpoint.link.peer)) {
+        return fail(ErrorCode::kInvalidChannel,
+            "the destination has " + link_text(add.link) + ", but what it is added to has " +
+                link_text(endpoint.link) + ": put that into the channel of the publication or subscription");
+    }
+    return Done{};
+}
+
+}  // namespace fulmar::agent

@@ -1,0 +1,57 @@
+/// Shows a driver's sealed links in its counters, and passes their log's lines on.
+/// threads: the conductor.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "agent/conductor_services.h"
+#include "layout/link_counters.h"
+
+namespace fulmar::secure {
+class Links;
+struct LinkReport;
+}  // namespace fulmar::secure
+
+namespace fulmar::agent {
+
+class LinkCounters {
+  public:
+    LinkCounters(ConductorServices& services, const ConductorContext& context);
+
+    void poll(Instant now) {
+        if (now >= next_update_) [[unlikely]] {
+            update(now);
+        }
+    }
+    /// A peer has told this plain driver that it takes only sealed packets.
+    void on_links_only(Instant now, const port::Endpoint& peer);
+
+  private:
+    void update(Instant now);
+    void show(const secure::LinkReport& report);
+    void show_refusal(const std::string& line);
+    observe::Counter allocate(std::int32_t type, std::string_view label, std::int64_t registration_id = 0);
+    void relabel(const observe::Counter& counter, std::string_view label);
+
+    ConductorServices& services_;
+    observe::CountersManager& manager_;
+    secure::Links* const links_;
+    const std::function<void(const std::string& line)> on_notice_;
+    Instant next_update_ = Instant::never();
+    Instant next_notice_;
+
+    observe::Counter mode_;
+    observe::Counter links_up_;
+    observe::Counter handshakes_;
+    observe::Counter last_refusal_;
+    observe::Counter expiry_;
+    observe::Counter files_rejected_;
+    observe::Counter plain_packets_;
+    std::array<observe::Counter, layout::kLinkRefusalCount> refusals_;
+};
+
+}  // namespace fulmar::agent

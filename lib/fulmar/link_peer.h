@@ -1,0 +1,51 @@
+/// The driver at the other end of a sealed link, as its certificate and the `roles` file describe it.
+/// threads: values.
+#pragma once
+
+#include <array>
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace fulmar {
+
+/// A gateway and an operator may each do all that a reader may. A member may do everything.
+enum class LinkRole : std::uint8_t { kReader = 1, kGateway, kOperator, kMember };
+
+inline constexpr std::array kLinkRoles{
+    LinkRole::kReader, LinkRole::kGateway, LinkRole::kOperator, LinkRole::kMember};
+
+[[nodiscard]] constexpr std::string_view link_role_name(LinkRole role) {
+    switch (role) {
+        case LinkRole::kReader: return "reader";
+        case LinkRole::kGateway: return "gateway";
+        case LinkRole::kOperator: return "operator";
+        case LinkRole::kMember: return "member";
+    }
+    return {};
+}
+
+[[nodiscard]] constexpr std::optional<LinkRole> find_link_role(std::string_view name) {
+    for (const LinkRole role : kLinkRoles) {
+        if (link_role_name(role) == name) {
+            return role;
+        }
+    }
+    return std::nullopt;
+}
+
+struct LinkPeer {
+    std::string name;  ///< the DNS name in its certificate, in lower case
+    LinkRole role = LinkRole::kReader;
+
+    auto operator<=>(const LinkPeer&) const = default;
+
+    /// Returns whether it may do all that `needed` may.
+    [[nodiscard]] bool acts_as(LinkRole needed) const {
+        return role == needed || role == LinkRole::kMember || needed == LinkRole::kReader;
+    }
+};
+
+}  // namespace fulmar

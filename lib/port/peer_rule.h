@@ -1,0 +1,44 @@
+/// Who may be at the other end of a channel: its `peer=`.
+/// threads: values.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "fulmar/link_peer.h"
+
+namespace fulmar::port {
+
+/// Returns whether the text is a DNS name in lower case. A role's word is no name.
+[[nodiscard]] bool is_peer_name(std::string_view text);
+/// A pattern is such a name in which `*` may stand for any characters but a dot.
+[[nodiscard]] bool is_peer_pattern(std::string_view text);
+[[nodiscard]] bool matches_peer_pattern(std::string_view pattern, std::string_view name);
+
+struct PeerRule {
+    /// A role or a pattern. Everybody with a role acts as a reader.
+    std::string text = "reader";
+
+    bool operator==(const PeerRule&) const = default;
+
+    [[nodiscard]] static bool is_valid(std::string_view text) {
+        return find_link_role(text) || is_peer_pattern(text);
+    }
+    [[nodiscard]] bool admits(const LinkPeer& peer) const {
+        const auto role = find_link_role(text);
+        return role ? peer.acts_as(*role) : matches_peer_pattern(text, peer.name);
+    }
+};
+
+/// What a port with sealed links must know of a binding. Other ports ignore it.
+struct LinkRequest {
+    PeerRule peer;
+    /// The channel names the addresses of its other ends, and hears nobody else. If not, it answers whoever
+    /// has reached it.
+    bool dials = false;
+    bool is_plain = false;  ///< the channel has `ats=false`
+
+    bool operator==(const LinkRequest&) const = default;
+};
+
+}  // namespace fulmar::port

@@ -1,0 +1,77 @@
+/// Collects what the conductor shows of a driver's links: counts, state, and lines for the log.
+/// threads: each function names its own. The conductor never waits for the keeper.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "fulmar/link_peer.h"
+#include "fulmar/time.h"
+#include "port/endpoint.h"
+#include "secure/crypto.h"
+
+namespace fulmar::secure {
+
+struct LinkReport {
+    std::string name;
+    std::optional<LinkRole> role;
+    std::int64_t expires_at = 0;  ///< units: seconds since 1970
+    std::size_t links = 0;
+    std::uint64_t handshakes = 0;
+    std::string rejected_files;  ///< why; empty while the files are in force
+
+    // These two are since the last report.
+    std::string last_refusal;
+    std::vector<std::string> lines;
+};
+
+/// Returns what has happened, why, and how to fix it.
+[[nodiscard]] std::string refusal_line(const port::Endpoint& address, const Refusal& refusal);
+
+class Journal {
+  public:
+    /// threads: any.
+    void count(LinkRefusal reason) {
+        // relaxed: a statistic.
+        refusals_[static_cast<std::size_t>(reason)].fetch_add(1, std::memory_order_relaxed);
+    }
+    [[nodiscard]] std::uint64_t refusals(LinkRefusal reason) const {
+        return refusals_[static_cast<std::size_t>(reason)].load(std::memory_order_relaxed);
+    }
+
+    // The keeper's:
+    template <class Change>
+    void change(Change change) {
+        const std::lock_guard lock(mutex_);
+        change(report_);
+        // relaxed: the mutex orders the report.
+        has_news_.store(true, std::memory_order_relaxed);
+    }
+    void say(std::string line);
+    /// Logs a refusal that was counted. One host's refusals for one reason get a line every ten seconds.
+    void tell(Instant now, const port::Endpoint& address, const Refusal& refusal);
+    void refuse(Instant now, const port::Endpoint& address, const Refusal& refusal) {
+        count(refusal.reason);
+        tell(now, address, refusal);
+    }
+
+    /// Returns nothing unless something has changed. threads: the conductor.
+    [[nodiscard]] std::optional<LinkReport> take_report();
+
+  private:
+    std::array<std::atomic<std::uint64_t>, layout::kLinkRefusalCount> refusals_{};
+    std::atomic<bool> has_news_{false};
+    std::mutex mutex_;
+    LinkReport report_;
+    std::map<std::tuple<LinkRefusal, port::IpAddress, std::string>, Instant> quiet_until_;  ///< the keeper's
+};
+
+}  // namespace fulmar::secure

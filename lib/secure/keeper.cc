@@ -1,0 +1,244 @@
+#include "secure/keeper.h"
+
+#include <algorithm>
+#include <variant>
+
+namespace fulmar::secure {
+namespace {
+
+/// A handshake that has not got on for so long gives way to another.
+constexpr Duration kHandshakeStall = milliseconds(500);
+constexpr Duration kPauseAfterFailure = seconds(1);
+constexpr Duration kBacklogInterval = milliseconds(1);
+constexpr int kLettersPerPoll = 64;
+/// A finished handshake stays to acknowledge repeats. It has no TLS any more.
+constexpr std::size_t kFinishedPerOpen = 4;
+
+}  // namespace
+
+Keeper::Keeper(const LinkOptions& options, const RunId& run, Crypto& crypto,
+    std::shared_ptr<const Credentials> credentials, Roles roles, Posts& posts, Journal& journal)
+    : journal_(journal),
+      credentials_(std::move(credentials)),
+      links_(options, run, crypto, std::move(roles), posts, journal),
+      context_{run, crypto, links_, posts} {
+    show_credentials();
+}
+
+void Keeper::show_credentials() {
+    const auto role = links_.roles().judge(credentials_->own());
+    journal_.change([&](LinkReport& report) {
+        report.name = credentials_->own().name;
+        report.role = role ? std::optional(*role) : std::nullopt;
+        report.expires_at = credentials_->expires_at();
+        report.rejected_files.clear();
+    });
+}
+
+Status Keeper::use(Instant now, std::shared_ptr<const Credentials> credentials, Roles roles) {
+    if (credentials->own().name != credentials_->own().name) {
+        return fail(ErrorCode::kGeneric, "the certificate is for " + credentials->own().name +
+                                             ", but this driver runs as " + credentials_->own().name +
+                                             ": restart it to change its name");
+    }
+    links_.use(now, std::move(roles));
+    const bool trusts_less = !std::ranges::includes(credentials->authorities(), credentials_->authorities());
+    if (trusts_less) {
+        std::erase_if(handshakes_, [](const auto& each) { return !each.second.handshake->is_finished(); });
+    }
+    if (trusts_less || credentials->own().fingerprint != credentials_->own().fingerprint) {
+        links_.renew_all(now, trusts_less);
+    }
+    credentials_ = std::move(credentials);
+    paused_until_.clear();
+    show_credentials();
+    return Done{};
+}
+
+void Keeper::reject_files(std::string reason) {
+    journal_.change([&](LinkReport& report) { report.rejected_files = std::move(reason); });
+}
+
+int Keeper::poll(Instant now) {
+    last_poll_ = now;
+    int work = 0;
+    for (Post& post : context_.posts) {
+        post.to_sealer.flush();
+        for (int i = 0; i < kLettersPerPoll; ++i, ++work) {
+            const auto letter = post.to_keeper.take();
+            if (letter == nullptr) {
+                break;
+            }
+            std::visit([&](const auto& each) { read(now, each); }, *letter);
+        }
+    }
+    std::erase_if(handshakes_, [&](const auto& each) {
+        Handshake& handshake = *each.second.handshake;
+        if (now - handshake.stream().progress() < kHandshakeTimeout) {
+            handshake.transmit(now);
+            return false;
+        }
+        if (!handshake.is_finished()) {
+            journal_.count(LinkRefusal::kAbandoned);
+        }
+        return true;
+    });
+    std::erase_if(paused_until_, [now](const auto& each) { return now >= each.second; });
+    links_.poll(now);
+    return work;
+}
+
+Instant Keeper::due() const {
+    Instant due = links_.due();
+    for (const auto& [key, open] : handshakes_) {
+        const PieceStream& stream = open.handshake->stream();
+        due = earlier(due, earlier(stream.due(), stream.progress() + kHandshakeTimeout));
+    }
+    for (const Post& post : context_.posts) {
+        due = post.to_sealer.is_backlogged() ? earlier(due, last_poll_ + kBacklogInterval) : due;
+    }
+    return due;
+}
+
+void Keeper::read(Instant now, const Reach& reach) {
+    if (links_.has_just_renewed(now, reach.run, reach.generation) || paused_until_.contains(reach.run)) {
+        return;
+    }
+    if (reach.run == context_.run) {
+        return link_with_self(now, reach);
+    }
+    if (Handshake* own = find_own(reach.run)) {
+        if (own->start().place == reach.place) {
+            return own->use_cookie(reach.cookie);
+        }
+        if (now - own->stream().progress() < kHandshakeStall) {
+            return;
+        }
+        handshakes_.erase({own->start().number, false});
+    }
+    std::uint64_t number = 0;
+    context_.crypto.random(std::as_writable_bytes(std::span(&number, 1)));
+    if (Open* open = begin(now, {false, number, reach.place, reach.run, reach.cookie})) {
+        settle(now, *open);
+    }
+}
+
+/// Both ends are this keeper, so random secrets need no handshake.
+void Keeper::link_with_self(Instant now, const Reach& reach) {
+    const std::uint32_t number = links_.new_number();
+    Agreement agreement{context_.run, credentials_->own(), reach.place.address, number, number,
+        {links_.generation(context_.run) + 1}};
+    const auto half = std::span(agreement.secrets).first(agreement.secrets.size() / 2);
+    context_.crypto.random(half);
+    std::ranges::copy(half, half.end());
+    if (const auto refused = links_.add(now, agreement)) {
+        journal_.refuse(now, reach.place.address, {*refused, credentials_->own().name});
+        paused_until_[context_.run] = now + kPauseAfterFailure;
+    } else {
+        confirm(now, number);
+    }
+}
+
+void Keeper::read(Instant now, const Piece& piece) {
+    const auto packet = LinkPacket::read(piece.bytes);
+    if (!packet) {
+        return;
+    }
+    const bool is_server = packet->type == LinkPacket::Type::kToServer;
+    const auto found = handshakes_.find({packet->number, is_server});
+    Open* open = found != handshakes_.end() ? &found->second : nullptr;
+    if (open == nullptr && is_server && packet->index == 0 && !packet->data.empty()) {
+        // If both ends begin at once, the lower one goes on. The other drops its own when the link is up.
+        const Handshake* own = context_.run < packet->run ? find_own(packet->run) : nullptr;
+        if (packet->run != context_.run &&
+            (own == nullptr || now - own->stream().progress() >= kHandshakeStall)) {
+            open = begin(now, {true, packet->number, piece.place, packet->run});
+        }
+    }
+    if (open != nullptr) {
+        open->handshake->receive(now, *packet);
+        settle(now, *open);
+    }
+}
+
+void Keeper::read(Instant now, const Confirm& confirmed) {
+    confirm(now, confirmed.key_number);
+}
+
+void Keeper::read(Instant now, const Refused& refused) {
+    journal_.tell(now, refused.address, refused.refusal);
+}
+
+Handshake* Keeper::find_own(const RunId& run) const {
+    const auto found = std::ranges::find_if(handshakes_, [&](const auto& each) {
+        const Handshake& handshake = *each.second.handshake;
+        return !handshake.start().is_server && !handshake.is_finished() && handshake.start().run == run;
+    });
+    return found == handshakes_.end() ? nullptr : found->second.handshake.get();
+}
+
+/// Handshakes that have stopped halfway keep no other from beginning.
+bool Keeper::make_room(Instant now) {
+    const auto is_open = [](const auto& each) { return !each.second.handshake->is_finished(); };
+    const auto progress = [](const auto& each) { return each.second.handshake->stream().progress(); };
+    const bool is_full =
+        static_cast<std::size_t>(std::ranges::count_if(handshakes_, is_open)) >= kHandshakesMax;
+    if (!is_full && handshakes_.size() < kHandshakesMax * kFinishedPerOpen) {
+        return true;
+    }
+    const auto oldest = std::ranges::min_element(handshakes_, {},
+        [&](const auto& each) { return is_open(each) == is_full ? progress(each) : Instant::never(); });
+    if (is_full) {
+        if (now - progress(*oldest) < kHandshakeStall) {
+            return false;
+        }
+        journal_.count(LinkRefusal::kAbandoned);
+    }
+    handshakes_.erase(oldest);
+    return true;
+}
+
+Keeper::Open* Keeper::begin(Instant now, const Handshake::Start& start) {
+    if (!make_room(now)) {
+        journal_.refuse(now, start.place.address, {LinkRefusal::kBusy});
+        return nullptr;
+    }
+    auto tls = credentials_->begin(start.is_server);
+    if (tls == nullptr) {
+        journal_.refuse(now, start.place.address, {LinkRefusal::kHandshake, "", "TLS has no memory"});
+        return nullptr;
+    }
+    Open& open = handshakes_[{start.number, start.is_server}];
+    open = {
+        std::make_unique<Handshake>(now, context_, start, std::move(tls)), credentials_->own().fingerprint};
+    return &open;
+}
+
+/// Acts on what a handshake has just done. It is not removed.
+void Keeper::settle(Instant now, Open& open) {
+    Handshake& handshake = *open.handshake;
+    const Handshake::Start& start = handshake.start();
+    if (const auto failure = handshake.take_failure()) {
+        journal_.refuse(now, start.place.address, *failure);
+        if (!start.is_server) {
+            paused_until_[start.run] = now + kPauseAfterFailure;
+        }
+    }
+    if (const auto key_number = handshake.take_confirmed()) {
+        confirm(now, *key_number);
+        if (open.own_fingerprint != credentials_->own().fingerprint) {
+            links_.renew(now, start.run);
+        }
+    }
+    handshake.transmit(now);
+}
+
+void Keeper::confirm(Instant now, std::uint32_t key_number) {
+    const auto run = links_.confirm(now, key_number);
+    if (const Handshake* own = run ? find_own(*run) : nullptr;
+        own != nullptr && !own->stream().is_answered()) {
+        handshakes_.erase({own->start().number, false});
+    }
+}
+
+}  // namespace fulmar::secure

@@ -1,0 +1,65 @@
+/// Runs a driver's handshakes, and keeps its links. It has a thread of its own, because a handshake takes
+/// milliseconds.
+/// threads: one.  bounds: kHandshakesMax are open, and it keeps nothing for an address that has no cookie.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "secure/handshake.h"
+
+namespace fulmar::secure {
+
+class Keeper {
+  public:
+    static constexpr std::size_t kHandshakesMax = 64;
+    /// A handshake is forgotten when it has not got on for so long.
+    static constexpr Duration kHandshakeTimeout = seconds(5);
+
+    Keeper(const LinkOptions& options, const RunId& run, Crypto& crypto,
+        std::shared_ptr<const Credentials> credentials, Roles roles, Posts& posts, Journal& journal);
+
+    /// Returns the work done.
+    int poll(Instant now);
+    /// When poll() has work, unless a letter comes earlier.
+    [[nodiscard]] Instant due() const;
+
+    /// Denials take effect at once. Links go on while they get keys from other credentials.
+    /// errors: kGeneric if the certificate has another name, and nothing is changed then.
+    [[nodiscard]] Status use(Instant now, std::shared_ptr<const Credentials> credentials, Roles roles);
+    /// Changed files cannot be used, for this reason. It is shown until the next use().
+    void reject_files(std::string reason);
+
+  private:
+    /// A handshake's number, and whether this end is its server.
+    using Key = std::pair<std::uint64_t, bool>;
+    struct Open {
+        std::unique_ptr<Handshake> handshake;
+        std::string own_fingerprint;  ///< of the certificate that it shows
+    };
+
+    void read(Instant now, const Piece& piece);
+    void read(Instant now, const Reach& reach);
+    void read(Instant now, const Confirm& confirmed);
+    void read(Instant now, const Refused& refused);
+    void link_with_self(Instant now, const Reach& reach);
+    [[nodiscard]] Open* begin(Instant now, const Handshake::Start& start);
+    [[nodiscard]] bool make_room(Instant now);
+    [[nodiscard]] Handshake* find_own(const RunId& run) const;
+    void settle(Instant now, Open& open);
+    void confirm(Instant now, std::uint32_t key_number);
+    void show_credentials();
+
+    Journal& journal_;
+    std::shared_ptr<const Credentials> credentials_;
+    LinkTable links_;
+    const Handshake::Context context_;
+    std::map<Key, Open> handshakes_;
+    std::map<RunId, Instant> paused_until_;  ///< runs with which a handshake has just failed
+    Instant last_poll_;
+};
+
+}  // namespace fulmar::secure

@@ -1,0 +1,51 @@
+"""Makes authorities and drivers' folders with the `openssl` command, as a firm with its own authority would."""
+import os
+import pathlib
+import subprocess
+
+ROLES = ''.join(f'{role} *.{role}.test\n' for role in ('member', 'gateway', 'operator', 'reader'))
+
+
+def openssl(*arguments, stdin=None):
+    return subprocess.run(['openssl', *map(str, arguments)], input=stdin, capture_output=True, check=True).stdout
+
+
+def replace(path, content):
+    """Changes a file in one step."""
+    fresh = path.with_name(path.name + '.new')
+    fresh.write_bytes(content)
+    fresh.chmod(0o600)
+    os.replace(fresh, path)
+
+
+class Authority:
+    def __init__(self, folder, name='authority', parent=None):
+        self.folder = pathlib.Path(folder) / name
+        self.folder.mkdir(parents=True)
+        self.key = self.folder / 'key.pem'
+        self.certificate = self.folder / 'certificate.pem'
+        self.root = parent.root if parent else self
+        key, certificate = (parent or self).issue(name, ['basicConstraints=critical,CA:true', 'keyUsage=keyCertSign'], is_root=not parent)
+        self.key.write_bytes(key)
+        self.certificate.write_bytes(certificate)
+        self.chain = certificate + parent.chain if parent else b''
+
+    def issue(self, subject, extensions, days=365, is_root=False):
+        """Returns a key and its certificate. With days below 0 it has expired."""
+        key, listed = self.folder / 'issued.key', self.folder / 'extensions'
+        listed.write_text('\n'.join(extensions) + '\n')
+        request = openssl('req', '-new', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', key, '-subj', f'/CN={subject}')
+        signer = ['-key', key] if is_root else ['-CA', self.certificate, '-CAkey', self.key]
+        return key.read_bytes(), openssl('x509', '-req', *signer, '-days', days, '-extfile', listed, stdin=request)
+
+    def write_folder(self, folder, name, days=365, roles=ROLES, addresses=(), authorities=()):
+        """Writes or renews a driver's `secure-dir`, and returns it. Names are like `m0.member.test`."""
+        folder = pathlib.Path(folder)
+        folder.mkdir(parents=True, exist_ok=True)
+        names = ','.join([f'DNS:{name}', *(f'IP:{address}' for address in addresses)])
+        key, certificate = self.issue(name, [f'subjectAltName={names}', 'extendedKeyUsage=serverAuth,clientAuth'], days)
+        replace(folder / 'authority.pem', b''.join(each.root.certificate.read_bytes() for each in authorities or [self]))
+        replace(folder / 'roles', roles.encode())
+        replace(folder / 'key.pem', key)
+        replace(folder / 'certificate.pem', certificate + self.chain)
+        return folder
