@@ -10,6 +10,7 @@ alone = {'suite': 'system', 'is_parallel': false}
 patient = {'suite': ['system', 'patient'], 'is_parallel': true}
 has_namespaces = run_command(isolated, '--possible', check: false).returncode() == 0
 side_by_side = patient + {'is_parallel': has_namespaces}
+subdir('stand_in')
 subdir('unit')
 subdir('model')
 subdir('conformance')
