@@ -30,20 +30,21 @@ class Authority:
         self.certificate.write_bytes(certificate)
         self.chain = certificate + parent.chain if parent else b''
 
-    def issue(self, subject, extensions, days=365, is_root=False):
+    def issue(self, subject, extensions, days=365, is_root=False, key_type='ec'):
         """Returns a key and its certificate. With days below 0 it has expired."""
         key, listed = self.folder / 'issued.key', self.folder / 'extensions'
         listed.write_text('\n'.join(extensions) + '\n')
-        request = openssl('req', '-new', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', key, '-subj', f'/CN={subject}')
+        curve = ['-pkeyopt', 'ec_paramgen_curve:P-256'] if key_type == 'ec' else []
+        request = openssl('req', '-new', '-newkey', key_type, *curve, '-nodes', '-keyout', key, '-subj', f'/CN={subject}')
         signer = ['-key', key] if is_root else ['-CA', self.certificate, '-CAkey', self.key]
         return key.read_bytes(), openssl('x509', '-req', *signer, '-days', days, '-extfile', listed, stdin=request)
 
-    def write_folder(self, folder, name, days=365, roles=ROLES, addresses=(), authorities=()):
+    def write_folder(self, folder, name, days=365, roles=ROLES, addresses=(), authorities=(), key_type='ec'):
         """Writes or renews a driver's `secure-dir`, and returns it. Names are like `m0.member.test`."""
         folder = pathlib.Path(folder)
         folder.mkdir(parents=True, exist_ok=True)
         names = ','.join([f'DNS:{name}', *(f'IP:{address}' for address in addresses)])
-        key, certificate = self.issue(name, [f'subjectAltName={names}', 'extendedKeyUsage=serverAuth,clientAuth'], days)
+        key, certificate = self.issue(name, [f'subjectAltName={names}', 'extendedKeyUsage=serverAuth,clientAuth'], days, key_type=key_type)
         replace(folder / 'authority.pem', b''.join(each.root.certificate.read_bytes() for each in authorities or [self]))
         replace(folder / 'roles', roles.encode())
         replace(folder / 'key.pem', key)

@@ -21,3 +21,10 @@ extern "C" int clock_gettime(clockid_t clock, timespec* time) noexcept {
     }
     return result;
 }
+
+// OpenSSL compares certificates with this one.
+extern "C" time_t time(time_t* out) noexcept {
+    timespec now{};
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    return out != nullptr ? *out = now.tv_sec : now.tv_sec;
+}
