@@ -10,6 +10,7 @@ if cli11_dep.found()
 endif
 if with_drivers
     subdir('workers')
+    subdir('secure_dir')
     subdir('packet_fault')
     subdir('port_owner')
     subdir('packet_udp')

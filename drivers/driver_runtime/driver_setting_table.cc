@@ -125,6 +125,27 @@ void add_ports(SettingTable& table, DriverSettings& s) {
         {"strict-uri"}, s.strict_uri, "Refuse channels with unknown keys instead of only counting them.");
 }
 
+void add_links(SettingTable& table, DriverSettings& s) {
+    using layout::LinkMode;
+    static constexpr std::array kModeWords{Word<LinkMode>{"accept", LinkMode::kAccept},
+        Word<LinkMode>{"send", LinkMode::kSend}, Word<LinkMode>{"require", LinkMode::kRequire}};
+    table.add({"secure-dir"}, s.secure_dir, UserPath{},
+        "Folder with key.pem, certificate.pem, authority.pem and roles. With it, all links are authenticated "
+        "and encrypted. Changed files take effect within a second.");
+    table
+        .add({"secure"}, s.link_mode, Maybe<Words<LinkMode>>{{kModeWords}, "auto"},
+            "With secure-dir: require refuses plain packets. A running deployment gets there by accept, which "
+            "only answers sealed, and then send, which still takes plain packets.")
+        .defaults_to("require");
+    table.add({"secure-peer"}, s.link_peer, Text{},
+        "With secure-dir: the role or name that the other end of a channel without peer= must have. Everybody "
+        "with a role counts as a reader.");
+    table.add_switch({"secure-plain-channels"}, s.allows_plain_channels,
+        "With secure-dir: let channels with ats=false, such as multicast, go in the clear.");
+    table.add({"secure-key-lifetime"}, s.key_lifetime, Time{milliseconds(10), seconds(24 * 3600)},
+        "With secure-dir: a link gets new keys after this time.");
+}
+
 /// Settings of Aeron's DPDK driver, whose launchers start ours as well.
 void add_bypass(SettingTable& table, DriverSettings& s) {
     table.add({"dpdk-address", "aeron.dpdk.local.ipv4.address"}, s.bypass.address, Text{},
@@ -389,9 +410,9 @@ void add_watching(SettingTable& table, DriverSettings& s) {
 
 SettingTable driver_setting_table(DriverSettings& settings) {
     SettingTable table;
-    for (const auto add :
-        {add_directory, add_ports, add_bypass, add_port_ranges, add_threads, add_lengths, add_shared_buffers,
-            add_timeouts, add_losses, add_streams, add_groups, add_trials, add_watching}) {
+    for (const auto add : {add_directory, add_ports, add_links, add_bypass, add_port_ranges, add_threads,
+             add_lengths, add_shared_buffers, add_timeouts, add_losses, add_streams, add_groups, add_trials,
+             add_watching}) {
         add(table, settings);
     }
     return table;

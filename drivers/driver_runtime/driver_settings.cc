@@ -12,6 +12,7 @@
 #include "drivers/driver_runtime/version.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "layout/log_buffer.h"
+#include "port/peer_rule.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -66,6 +67,18 @@ Status check_rest(const DriverSettings& s) {
     return Done{};
 }
 
+Status check_links(const DriverSettings& s) {
+    if (s.link_mode && s.secure_dir.empty()) {
+        return refuse("secure", std::string(link_mode_name(*s.link_mode)),
+            "needs a secure-dir, the folder with this driver's certificate");
+    }
+    if (!port::PeerRule::is_valid(s.link_peer)) {
+        return refuse(
+            "secure-peer", s.link_peer, "must be reader, gateway, operator, member or a name in lower case");
+    }
+    return Done{};
+}
+
 Status check_needs_no_dpdk(const DriverSettings& s) {
     const std::string why =
         "needs DPDK, and this program's driver has only kernel sockets; use port=udp, run fulmard, or link fulmar-driver";
@@ -99,6 +112,7 @@ void choose_port(DriverSettings& s) {
 
 Status check(const DriverSettings& s) {
     FULMAR_TRY_VOID(check_lengths(s));
+    FULMAR_TRY_VOID(check_links(s));
     if (hardware() == nullptr) {
         FULMAR_TRY_VOID(check_needs_no_dpdk(s));
     }
@@ -110,7 +124,7 @@ void complete(DriverSettings& s) {
         choose_port(s);
     }
     // Clients open logs by the paths that the driver tells them, and run elsewhere.
-    for (std::string* dir : {&s.dir, &s.log_dir}) {
+    for (std::string* dir : {&s.dir, &s.log_dir, &s.secure_dir}) {
         if (!dir->empty()) {
             *dir = std::filesystem::absolute(*dir).lexically_normal().string();
         }

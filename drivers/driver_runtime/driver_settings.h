@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,8 +31,8 @@ struct DriverSettings : agent::DriverOptions {
 
     Identity identity;  ///< once ports are open
 
-    std::string secure_dir;                                   ///< empty: no sealed links
-    layout::LinkMode link_mode = layout::LinkMode::kRequire;  ///< with a secure_dir
+    std::string secure_dir;                     ///< empty: no sealed links
+    std::optional<layout::LinkMode> link_mode;  ///< see link_mode_of
     Duration key_lifetime = seconds(3600);
 
     config::ThreadingMode threading_mode = config::ThreadingMode::kAuto;
@@ -60,6 +61,11 @@ struct DriverSettings : agent::DriverOptions {
 
 /// One row per setting, bound to `settings`.
 [[nodiscard]] config::SettingTable driver_setting_table(DriverSettings& settings);
+
+[[nodiscard]] inline layout::LinkMode link_mode_of(const DriverSettings& settings) {
+    return settings.secure_dir.empty() ? layout::LinkMode::kOff
+                                       : settings.link_mode.value_or(layout::LinkMode::kRequire);
+}
 
 /// What several settings must satisfy together. errors: kGeneric, one line naming the setting.
 [[nodiscard]] Status check(const DriverSettings& settings);

@@ -18,6 +18,7 @@
 #include "drivers/driver_runtime/hardware.h"
 #include "drivers/driver_runtime/inline_directory.h"
 #include "drivers/driver_runtime/port_factory.h"
+#include "drivers/driver_runtime/sealed_links.h"
 #include "drivers/driver_runtime/small_memory.h"
 #include "drivers/driver_runtime/system_resolver.h"
 #include "drivers/driver_runtime/table_resolver.h"
@@ -85,7 +86,7 @@ class RunningDriver final : public MediaDriver {
         return polled_at_depth_ == base::fork_depth ? polled_->poll_inline(now, !has_resource_thread_)
                                                     : poll_first(now);
     }
-    int flush() override { return polled_ != nullptr ? polled_->flush_inline() : poll(); }
+    int flush() override { return polled_at_depth_ == base::fork_depth ? polled_->flush_inline() : poll(); }
     int poll() override { return poll(clock_.now()); }
     [[nodiscard]] const std::string& dir() const override { return dir_; }
     [[nodiscard]] const std::vector<std::string>& description() const override { return description_; }
@@ -127,6 +128,7 @@ class RunningDriver final : public MediaDriver {
     CallbackListener listener_;
     std::function<void()> on_terminate_;
     std::function<void(const std::string&)> on_notice_;
+    std::unique_ptr<SealedLinks> sealed_;  // none: all packets are plain
     OpenPorts ports_;
     std::unique_ptr<agent::DriverCore> core_;
     std::unique_ptr<agent::DriverCore> lender_;  // the core after close(), while it must stay
@@ -156,6 +158,10 @@ Status RunningDriver::start(DriverSettings settings) {
     if (!settings.identity.empty()) {
         FULMAR_TRY_VOID(become(settings.identity));
     }
+    if (!settings.secure_dir.empty()) {
+        FULMAR_TRY(sealed, SealedLinks::create(settings, clock_, ports_));
+        sealed_ = std::move(sealed);
+    }
     dir_ = settings.dir;
     FULMAR_TRY(plan, plan_threading(settings, agent::PortTable(ports_.ports).needs_one_network_thread(),
                          ports_.numa_node));
@@ -180,6 +186,7 @@ Status RunningDriver::start(DriverSettings settings) {
     agent::DriverParts parts;
     parts.options = settings;
     parts.ports = ports_.ports;
+    parts.links = sealed_ != nullptr ? &sealed_->links() : nullptr;
     parts.memory = &memory_;
     parts.clock = &clock_;
     parts.resolver =
@@ -207,6 +214,9 @@ Status RunningDriver::start(DriverSettings settings) {
     FULMAR_TRY(core, agent::DriverCore::create(std::move(parts)));
     core_ = std::move(core);
     register_lane(dir_, std::move(lane));
+    if (sealed_ != nullptr) {
+        FULMAR_TRY_VOID(sealed_->start());
+    }
     if (ports_.has_devices) {
         telemetry_ = hardware()->serve_telemetry(core_->cnc(), ports_.ports);
     }
@@ -225,6 +235,14 @@ Status RunningDriver::start(DriverSettings settings) {
 
 int RunningDriver::poll_first(Instant now) {
     if (!inline_ || core_ == nullptr) {
+        return 0;
+    }
+    // Two processes with the same keys would use nonces twice, and the child has no keeper.
+    if (sealed_ != nullptr && owner_.is_ancestor()) {
+        polled_at_depth_ = -1;
+        inline_ = false;
+        listener_.on_new_error(ErrorCode::kGeneric,
+            "a forked child cannot poll a driver with sealed links: start the driver after the fork");
         return 0;
     }
     (void)(ports_.has_devices && hardware()->adopt_data_thread());
@@ -303,6 +321,9 @@ void RunningDriver::close() {
         runner->stop();
     }
     runners_.clear();
+    if (sealed_ != nullptr) {
+        sealed_->stop();
+    }
     plan_.claims.release();
     telemetry_.reset();
     if (core_ != nullptr) {
@@ -370,13 +391,23 @@ void apply_options(
     }
 }
 
+/// They apply to every driver in a process, so that none stays plain by mistake. The list ends with null.
+std::vector<const char*> secure_variables() {
+    std::vector<const char*> found;
+    for (char** entry = environ; entry != nullptr && *entry != nullptr; ++entry) {
+        if (std::string_view(*entry).starts_with("FULMAR_SECURE")) {
+            found.push_back(*entry);
+        }
+    }
+    found.push_back(nullptr);
+    return found;
+}
+
 Result<DriverSettings> load_settings(MediaDriverOptions& options) {
     DriverSettings settings;
     config::SettingTable table = driver_setting_table(settings);
     config::SettingsLoader loader(table, {.environment_is_strict = false});
-    if (options.use_environment) {
-        FULMAR_TRY_VOID(loader.apply_environment(environ));
-    }
+    FULMAR_TRY_VOID(loader.apply_environment(options.use_environment ? environ : secure_variables().data()));
     for (const std::string& setting : options.settings) {
         FULMAR_TRY_VOID(apply_setting(loader, setting));
     }
@@ -403,6 +434,9 @@ Status check_driver(const DriverSettings& settings) {
         if (const auto fault = net::parse_fault_spec(spec.fault); !spec.fault.empty() && !fault) {
             return Unexpected{fault.error()};
         }
+    }
+    if (!settings.secure_dir.empty()) {
+        FULMAR_TRY_VOID(read_secure_folder(settings.secure_dir));
     }
     return Done{};
 }

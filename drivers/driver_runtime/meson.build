@@ -12,10 +12,10 @@ driver_version_lib = static_library('fulmar_driver_version', driver_version,
     include_directories: [lib_inc, root_inc],
     build_by_default: not is_part)
 driver_runtime_deps = [agent_dep, settings_dep, port_dep, memory_map_dep, packet_udp_dep, packet_fault_dep,
-    placement_dep, bare_client_dep, workers_dep, threads_dep]
+    placement_dep, secure_dir_dep, bare_client_dep, workers_dep, threads_dep]
 driver_runtime_lib = static_library('fulmar_driver_runtime',
     'agent_runner.cc', 'bypass_port.cc', 'driver_setting_table.cc', 'driver_settings.cc', 'inline_directory.cc', 'loss_interceptors.cc', 'media_driver.cc',
-    'port_factory.cc', 'privileges.cc', 'signals.cc', 'small_memory.cc', 'system_resolver.cc', 'table_resolver.cc', 'threading.cc',
+    'port_factory.cc', 'privileges.cc', 'sealed_links.cc', 'signals.cc', 'small_memory.cc', 'system_resolver.cc', 'table_resolver.cc', 'threading.cc',
     link_whole: driver_version_lib,
     include_directories: [lib_inc, root_inc],
     dependencies: driver_runtime_deps,

@@ -8,17 +8,18 @@ Result<std::unique_ptr<SealedLinks>> SealedLinks::create(
     const DriverSettings& settings, port::Clock& clock, OpenPorts& ports) {
     FULMAR_TRY(folder, read_secure_folder(settings.secure_dir));
     const layout::LinkMode mode = link_mode_of(settings);
-    FULMAR_TRY(links, secure::Links::create({.mode = mode, .key_lifetime = settings.key_lifetime}, openssl_crypto(),
-                          folder.credentials, folder.roles));
+    FULMAR_TRY(links, secure::Links::create({.mode = mode, .key_lifetime = settings.key_lifetime},
+                          openssl_crypto(), folder.credentials, folder.roles));
     for (port::PacketPort*& port : ports.ports) {
         port = ports.owned.emplace_back(links->seal(*port)).get();
     }
     const secure::Certificate& own = folder.credentials->own();
     const std::string who = own.name + " (" + std::string(link_role_name(*folder.roles.judge(own))) + ")";
-    ports.description.push_back(mode == layout::LinkMode::kRequire
-                                    ? "links: sealed, as " + who
-                                    : "links: not protected yet, since secure=" + std::string(link_mode_name(mode)) +
-                                          " also takes plain packets; as " + who);
+    ports.description.push_back(
+        mode == layout::LinkMode::kRequire
+            ? "links: sealed, as " + who
+            : "links: not protected yet, since secure=" + std::string(link_mode_name(mode)) +
+                  " also takes plain packets; as " + who);
     return std::make_unique<SealedLinks>(std::move(links), std::move(folder), clock);
 }
 

@@ -2,6 +2,8 @@
 
 #include <array>
 #include <ctime>
+#include <openssl/core_names.h>
+#include <openssl/ec.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
@@ -34,6 +36,37 @@ std::string utc_text(std::time_t seconds) {
     std::array<char, 32> text{};
     ::gmtime_r(&seconds, &parts);
     return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M:%S UTC", &parts)};
+}
+
+/// The ECDSA signature (r, s) is as valid as (r, n - s). Returns the certificate with that one, or null if it
+/// has another kind of signature.
+Cert twin_of(const X509& certificate, const X509& issuer) {
+    using Number = std::unique_ptr<BIGNUM, Free<BN_free>>;
+    Cert twin(X509_dup(&certificate));
+    BIGNUM* order = nullptr;
+    if (twin == nullptr ||
+        EVP_PKEY_get_bn_param(X509_get0_pubkey(&issuer), OSSL_PKEY_PARAM_EC_ORDER, &order) != 1) {
+        ERR_clear_error();
+        return nullptr;
+    }
+    Number s(order);
+    const ASN1_BIT_STRING* bits = nullptr;
+    X509_get0_signature(&bits, nullptr, twin.get());
+    const unsigned char* read = ASN1_STRING_get0_data(bits);
+    const std::unique_ptr<ECDSA_SIG, Free<ECDSA_SIG_free>> signature(
+        d2i_ECDSA_SIG(nullptr, &read, ASN1_STRING_length(bits)));
+    Number r(signature != nullptr ? BN_dup(ECDSA_SIG_get0_r(signature.get())) : nullptr);
+    if (r == nullptr || BN_sub(s.get(), s.get(), ECDSA_SIG_get0_s(signature.get())) != 1 ||
+        ECDSA_SIG_set0(signature.get(), r.release(), s.release()) != 1) {
+        return nullptr;
+    }
+    unsigned char* written = nullptr;
+    const int length = i2d_ECDSA_SIG(signature.get(), &written);
+    if (length <= 0) {
+        return nullptr;
+    }
+    ASN1_STRING_set0(const_cast<ASN1_BIT_STRING*>(bits), written, length);
+    return twin;
 }
 
 }  // namespace
@@ -94,6 +127,19 @@ std::string fingerprint_of(const X509& certificate) {
         text += {kDigits[byte / 16], kDigits[byte % 16]};
     }
     return text;
+}
+
+secure::Certificate describe(const STACK_OF(X509) & chain) {
+    const X509& leaf = *sk_X509_value(&chain, 0);
+    secure::Certificate described{name_of(leaf).value_or(""), fingerprint_of(leaf)};
+    for (int i = 1; i < sk_X509_num(&chain); ++i) {
+        const X509& issuer = *sk_X509_value(&chain, i);
+        described.other_fingerprints.push_back(fingerprint_of(issuer));
+        if (const Cert twin = twin_of(*sk_X509_value(&chain, i - 1), issuer)) {
+            described.other_fingerprints.push_back(fingerprint_of(*twin));
+        }
+    }
+    return described;
 }
 
 std::int64_t expiry_of(const X509& certificate) {

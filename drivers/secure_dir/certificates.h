@@ -22,6 +22,8 @@ namespace fulmar::drivers::openssl {
 /// Returns nothing unless the certificate has exactly one DNS name, without a wildcard.
 [[nodiscard]] std::optional<std::string> name_of(const X509& certificate);
 [[nodiscard]] std::string fingerprint_of(const X509& certificate);
+/// `chain` is verified, and begins with a certificate that has a name.
+[[nodiscard]] secure::Certificate describe(const STACK_OF(X509) & chain);
 /// units: seconds since 1970
 [[nodiscard]] std::int64_t expiry_of(const X509& certificate);
 

@@ -27,7 +27,7 @@ struct OpensslCredentials final : secure::Credentials {
 
     openssl::Context context = openssl::make_link_context();
     secure::Certificate certificate;
-    std::int64_t expiry = 0;
+    std::int64_t expiry = INT64_MAX;
     std::vector<std::string> trusted;
 };
 
@@ -43,7 +43,8 @@ Result<T> from_file(std::string_view file, Result<T> read) {
 Unexpected<Error> wrong_certificate(const secure::Refusal& refusal) {
     switch (refusal.reason) {
         case secure::LinkRefusal::kExpired:
-            return wrong_file("certificate.pem", refusal.detail + ": set the clock, or run `fulmar secure renew`");
+            return wrong_file(
+                "certificate.pem", refusal.detail + ": set the clock, or run `fulmar secure renew`");
         case secure::LinkRefusal::kForeign:
             return wrong_file("certificate.pem",
                 "no authority in authority.pem has issued it: add that one there, or append the intermediate "
@@ -54,31 +55,33 @@ Unexpected<Error> wrong_certificate(const secure::Refusal& refusal) {
     }
 }
 
-/// Returns when the chain up to its authority expires.
-Result<std::int64_t> verify_own_chain(const std::vector<Cert>& chain, X509_STORE& store, int security_level) {
+/// Fills in the certificate and its expiry.
+Status verify_own_chain(const std::vector<Cert>& chain, X509_STORE& store, OpensslCredentials& made) {
     const auto free_list = [](STACK_OF(X509) * list) { sk_X509_free(list); };
     const std::unique_ptr<STACK_OF(X509), decltype(free_list)> given(sk_X509_new_null());
     for (const Cert& each : chain) {
         sk_X509_push(given.get(), each.get());
     }
-    std::int64_t expiry = INT64_MAX;
     for (const int purpose : {X509_PURPOSE_SSL_CLIENT, X509_PURPOSE_SSL_SERVER}) {
         const std::unique_ptr<X509_STORE_CTX, openssl::Free<X509_STORE_CTX_free>> check(X509_STORE_CTX_new());
-        if (check == nullptr || X509_STORE_CTX_init(check.get(), &store, chain.front().get(), given.get()) != 1 ||
+        if (check == nullptr ||
+            X509_STORE_CTX_init(check.get(), &store, chain.front().get(), given.get()) != 1 ||
             X509_STORE_CTX_set_purpose(check.get(), purpose) != 1) {
             return wrong_file("certificate.pem", openssl::take_error());
         }
-        X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check.get()), security_level);
+        X509_VERIFY_PARAM_set_auth_level(
+            X509_STORE_CTX_get0_param(check.get()), SSL_CTX_get_security_level(made.context.get()));
         if (X509_verify_cert(check.get()) != 1) {
             ERR_clear_error();
             return wrong_certificate(openssl::refusal_of(*check));
         }
         const STACK_OF(X509)* verified = X509_STORE_CTX_get0_chain(check.get());
         for (int i = 0; i < sk_X509_num(verified); ++i) {
-            expiry = std::min(expiry, openssl::expiry_of(*sk_X509_value(verified, i)));
+            made.expiry = std::min(made.expiry, openssl::expiry_of(*sk_X509_value(verified, i)));
         }
+        made.certificate = openssl::describe(*verified);
     }
-    return expiry;
+    return Done{};
 }
 
 Status use_chain(SSL_CTX& context, const std::vector<Cert>& chain, EVP_PKEY& key) {
@@ -88,11 +91,13 @@ Status use_chain(SSL_CTX& context, const std::vector<Cert>& chain, EVP_PKEY& key
         const bool is_taken = each == chain.front() ? SSL_CTX_use_certificate(&context, each.get()) == 1
                                                     : SSL_CTX_add1_chain_cert(&context, each.get()) == 1;
         if (!is_taken) {
-            return wrong_file("certificate.pem", "OpenSSL refuses it (" + openssl::take_error() + "): issue one with a P-256 key");
+            return wrong_file("certificate.pem",
+                "OpenSSL refuses it (" + openssl::take_error() + "): issue one with a P-256 key");
         }
     }
     if (length > kChainBytesMax) {
-        return wrong_file("certificate.pem", "its certificates have more than 24 KiB: keep only the driver's own and those above it");
+        return wrong_file("certificate.pem",
+            "its certificates have more than 24 KiB: keep only the driver's own and those above it");
     }
     if (SSL_CTX_use_PrivateKey(&context, &key) != 1) {
         return wrong_file("key.pem", "OpenSSL refuses it (" + openssl::take_error() + "): use a P-256 key");
@@ -108,10 +113,10 @@ Result<std::shared_ptr<const secure::Credentials>> make_credentials(const PemFil
     FULMAR_TRY(authorities, from_file("authority.pem", openssl::read_certificates(files.authority)));
     if (X509_check_private_key(chain.front().get(), key.get()) != 1) {
         ERR_clear_error();
-        return wrong_file("key.pem", "it is not the key of the first certificate in certificate.pem: copy both files again");
+        return wrong_file("key.pem",
+            "it is not the key of the first certificate in certificate.pem: copy both files again");
     }
-    const auto name = openssl::name_of(*chain.front());
-    if (!name) {
+    if (!openssl::name_of(*chain.front())) {
         return wrong_file("certificate.pem",
             "it must have exactly one DNS name, without a wildcard: issue it with subjectAltName=DNS:NAME");
     }
@@ -126,12 +131,11 @@ Result<std::shared_ptr<const secure::Credentials>> make_credentials(const PemFil
         made->trusted.push_back(openssl::fingerprint_of(*authority));
     }
     if (!is_made) {
-        return fail(ErrorCode::kGeneric, "OpenSSL offers no TLS 1.3 (" + openssl::take_error() + "): check openssl.cnf");
+        return fail(ErrorCode::kGeneric,
+            "OpenSSL offers no TLS 1.3 (" + openssl::take_error() + "): check openssl.cnf");
     }
-    FULMAR_TRY(expiry, verify_own_chain(chain, *store, SSL_CTX_get_security_level(made->context.get())));
+    FULMAR_TRY_VOID(verify_own_chain(chain, *store, *made));
     FULMAR_TRY_VOID(use_chain(*made->context, chain, *key));
-    made->certificate = {*name, openssl::fingerprint_of(*chain.front())};
-    made->expiry = expiry;
     std::ranges::sort(made->trusted);
     made->trusted.erase(std::unique(made->trusted.begin(), made->trusted.end()), made->trusted.end());
     return std::shared_ptr<const secure::Credentials>(std::move(made));

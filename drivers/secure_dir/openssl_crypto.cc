@@ -37,7 +37,8 @@ class GcmCipher final : public secure::Cipher {
         const std::unique_ptr<EVP_CIPHER, openssl::Free<EVP_CIPHER_free>> gcm(
             EVP_CIPHER_fetch(nullptr, "AES-256-GCM", nullptr));
         return context_ != nullptr && gcm != nullptr &&
-               EVP_CipherInit_ex2(context_.get(), gcm.get(), as_input(secret.data()), nullptr, 1, nullptr) == 1;
+               EVP_CipherInit_ex2(context_.get(), gcm.get(), as_input(secret.data()), nullptr, 1, nullptr) ==
+                   1;
     }
 
     bool seal(std::uint64_t counter, Bytes covered, Bytes plain, std::byte* out) override {
@@ -58,21 +59,24 @@ class GcmCipher final : public secure::Cipher {
 
   private:
     static std::array<OSSL_PARAM, 2> tag_at(std::byte* tag) {
-        return {OSSL_PARAM{OSSL_CIPHER_PARAM_AEAD_TAG, OSSL_PARAM_OCTET_STRING, tag, kTagBytes, OSSL_PARAM_UNMODIFIED},
+        return {OSSL_PARAM{OSSL_CIPHER_PARAM_AEAD_TAG, OSSL_PARAM_OCTET_STRING, tag, kTagBytes,
+                    OSSL_PARAM_UNMODIFIED},
             OSSL_PARAM{}};
     }
 
-    bool run(bool encrypts, std::uint64_t counter, Bytes covered, Bytes in, std::byte* out, const OSSL_PARAM* tag) {
+    bool run(bool encrypts, std::uint64_t counter, Bytes covered, Bytes in, std::byte* out,
+        const OSSL_PARAM* tag) {
         std::array<std::byte, secure::kIvBytes> nonce = iv_;
         for (std::size_t i = 0; i < sizeof counter; ++i) {
             nonce[nonce.size() - 1 - i] ^= static_cast<std::byte>(counter >> (8 * i));
         }
         int length = 0;
         const auto update = [&](std::byte* to, Bytes from) {
-            return from.empty() || EVP_CipherUpdate(context_.get(), as_output(to), &length, as_input(from.data()),
-                                       static_cast<int>(from.size())) == 1;
+            return from.empty() || EVP_CipherUpdate(context_.get(), as_output(to), &length,
+                                       as_input(from.data()), static_cast<int>(from.size())) == 1;
         };
-        return EVP_CipherInit_ex2(context_.get(), nullptr, nullptr, as_input(nonce.data()), encrypts ? 1 : 0, tag) == 1 &&
+        return EVP_CipherInit_ex2(
+                   context_.get(), nullptr, nullptr, as_input(nonce.data()), encrypts ? 1 : 0, tag) == 1 &&
                update(nullptr, covered) && update(out, in) &&
                EVP_CipherFinal_ex(context_.get(), as_output(out + in.size()), &length) == 1;
     }
@@ -89,7 +93,8 @@ class OpensslCrypto final : public secure::Crypto {
     }
     std::array<std::byte, 32> sha256(Bytes bytes) override {
         std::array<std::byte, 32> hash{};
-        const int hashed = EVP_Digest(bytes.data(), bytes.size(), as_output(hash.data()), nullptr, EVP_sha256(), nullptr);
+        const int hashed =
+            EVP_Digest(bytes.data(), bytes.size(), as_output(hash.data()), nullptr, EVP_sha256(), nullptr);
         FULMAR_ASSERT(hashed == 1, "OpenSSL gives no SHA-256");
         return hash;
     }

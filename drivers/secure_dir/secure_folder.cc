@@ -16,15 +16,18 @@ Result<std::string> read_folder_file(const std::string& dir, std::string_view na
     const std::string path = dir + "/" + std::string(name);
     std::error_code error;
     const auto status = std::filesystem::status(path, error);
-    if (status.type() == std::filesystem::file_type::not_found || (!error && !std::filesystem::is_regular_file(status))) {
-        return fail(ErrorCode::kGeneric, "there is no file " + path +
-                                             ": a secure-dir needs key.pem, certificate.pem, authority.pem and "
-                                             "roles, which `fulmar secure add` writes");
+    if (status.type() == std::filesystem::file_type::not_found ||
+        (!error && !std::filesystem::is_regular_file(status))) {
+        return fail(
+            ErrorCode::kGeneric, "there is no file " + path +
+                                     ": a secure-dir needs key.pem, certificate.pem, authority.pem and "
+                                     "roles, which `fulmar secure add` writes");
     }
     return read_secret_file(path, readers);
 }
 
-Result<std::shared_ptr<const secure::Credentials>> credentials_in(const std::string& dir, const PemFiles& files) {
+Result<std::shared_ptr<const secure::Credentials>> credentials_in(
+    const std::string& dir, const PemFiles& files) {
     auto made = make_credentials(files);
     return made ? std::move(made) : fail(ErrorCode::kGeneric, dir + "/" + made.error().message);
 }
@@ -49,10 +52,11 @@ Result<SecureFolder> read_secure_folder(const std::string& dir) {
     FULMAR_TRY(credentials, credentials_in(dir, files));
     FULMAR_TRY(roles, roles_in(dir, roles_text));
     if (const auto role = roles.judge(credentials->own()); !role) {
-        return fail(ErrorCode::kGeneric, dir + "/roles refuses this driver, " + credentials->own().name + ": " +
-                                             secure::peers_reason(role.error()));
+        return fail(ErrorCode::kGeneric, dir + "/roles refuses this driver, " + credentials->own().name +
+                                             ": " + secure::peers_reason(role.error()));
     }
-    return SecureFolder{dir, std::move(files), std::move(roles_text), std::move(credentials), std::move(roles)};
+    return SecureFolder{
+        dir, std::move(files), std::move(roles_text), std::move(credentials), std::move(roles)};
 }
 
 FolderWatch::Look FolderWatch::look() const {
@@ -79,7 +83,9 @@ void FolderWatch::poll(Instant now, secure::Keeper& keeper, secure::Journal& jou
     const Status roles = use_roles(now, keeper, journal);
     const Status files = use_files(now, keeper, journal);
     is_rejected_ = !roles || !files;
-    const std::string reason = base::printable(!roles ? roles.error().message : !files ? files.error().message : "");
+    const std::string reason = base::printable(!roles   ? roles.error().message
+                                               : !files ? files.error().message
+                                                        : "");
     journal.change([&](secure::LinkReport& report) { report.rejected_files = reason; });
     if (std::exchange(has_changed_, false) && is_rejected_) {
         journal.say("the former file stays in force: " + reason);

@@ -32,7 +32,8 @@ class FolderWatch {
     /// A change counts when two looks agree, since files are written one after the other.
     static constexpr Duration kInterval = milliseconds(400);
 
-    explicit FolderWatch(SecureFolder folder) : in_force_(std::move(folder)), seen_{in_force_.files, in_force_.roles_text} {}
+    explicit FolderWatch(SecureFolder folder)
+        : in_force_(std::move(folder)), seen_{in_force_.files, in_force_.roles_text} {}
 
     void poll(Instant now, secure::Keeper& keeper, secure::Journal& journal);
     [[nodiscard]] Instant due() const { return next_look_; }

@@ -91,14 +91,17 @@ class Session final : public secure::TlsSession {
         if (is_valid == 1 && (X509_STORE_CTX_get_error_depth(verification) > 0 || name_of(*leaf))) {
             return 1;
         }
-        const auto* ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(verification, SSL_get_ex_data_X509_STORE_CTX_idx()));
-        const Refusal refusal = is_valid == 1 ? Refusal{LinkRefusal::kBadCertificate, "", "it has not exactly one DNS name"}
-                                              : refusal_of(*verification);
+        const auto* ssl =
+            static_cast<SSL*>(X509_STORE_CTX_get_ex_data(verification, SSL_get_ex_data_X509_STORE_CTX_idx()));
+        const Refusal refusal =
+            is_valid == 1 ? Refusal{LinkRefusal::kBadCertificate, "", "it has not exactly one DNS name"}
+                          : refusal_of(*verification);
         static_cast<Session*>(SSL_get_app_data(ssl))->failure_ = refusal;
         // The error chooses the alert, by which the peer learns the reason.
-        X509_STORE_CTX_set_error(verification, refusal.reason == LinkRefusal::kExpired   ? X509_V_ERR_CERT_HAS_EXPIRED
-                                               : refusal.reason == LinkRefusal::kForeign ? X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT
-                                                                                         : X509_V_ERR_CERT_REJECTED);
+        X509_STORE_CTX_set_error(
+            verification, refusal.reason == LinkRefusal::kExpired   ? X509_V_ERR_CERT_HAS_EXPIRED
+                          : refusal.reason == LinkRefusal::kForeign ? X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT
+                                                                    : X509_V_ERR_CERT_REJECTED);
         return 0;
     }
 
@@ -111,10 +114,12 @@ class Session final : public secure::TlsSession {
             return true;
         }
         if (SSL_get_error(ssl(), result) != SSL_ERROR_WANT_READ && !failure_) {
-            const int reason = ERR_GET_LIB(ERR_peek_error()) == ERR_LIB_SSL ? ERR_GET_REASON(ERR_peek_error()) : 0;
+            const int reason =
+                ERR_GET_LIB(ERR_peek_error()) == ERR_LIB_SSL ? ERR_GET_REASON(ERR_peek_error()) : 0;
             const std::string name = peer_ ? peer_->name : "";
             if (reason >= SSL_AD_REASON_OFFSET && reason <= SSL_AD_REASON_OFFSET + UINT8_MAX) {
-                failure_ = {LinkRefusal::kByPeer, name, secure::peers_reason(reason_of_alert(reason - SSL_AD_REASON_OFFSET))};
+                failure_ = {LinkRefusal::kByPeer, name,
+                    secure::peers_reason(reason_of_alert(reason - SSL_AD_REASON_OFFSET))};
             } else if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) {
                 failure_ = {LinkRefusal::kNoCertificate};
             } else {
@@ -132,12 +137,13 @@ class Session final : public secure::TlsSession {
         SSL_get0_alpn_selected(ssl(), &protocol, &length);
         const X509* certificate = SSL_get0_peer_certificate(ssl());
         const auto name = certificate != nullptr ? name_of(*certificate) : std::nullopt;
-        if (!name || SSL_get_verify_result(ssl()) != X509_V_OK) {
+        const STACK_OF(X509)* chain = SSL_get0_verified_chain(ssl());
+        if (!name || chain == nullptr || SSL_get_verify_result(ssl()) != X509_V_OK) {
             failure_ = {LinkRefusal::kNoCertificate};
         } else if (std::string_view(reinterpret_cast<const char*>(protocol), length) != secure::kAlpnName) {
             failure_ = {LinkRefusal::kHandshake, *name, "it has no ALPN name"};
         } else {
-            peer_ = {*name, fingerprint_of(*certificate)};
+            peer_ = describe(*chain);
         }
     }
 
@@ -147,8 +153,8 @@ class Session final : public secure::TlsSession {
     std::vector<std::byte> input_;
 };
 
-int choose_protocol(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* length, const unsigned char* offered,
-    unsigned offered_length, void* /*argument*/) {
+int choose_protocol(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* length,
+    const unsigned char* offered, unsigned offered_length, void* /*argument*/) {
     unsigned char* found = nullptr;
     if (SSL_select_next_proto(&found, length, kAlpnList.data(), kAlpnList.size(), offered, offered_length) !=
         OPENSSL_NPN_NEGOTIATED) {

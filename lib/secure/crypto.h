@@ -54,6 +54,9 @@ class Crypto {
 struct Certificate {
     std::string name;         ///< its one DNS name, which passes port::is_peer_name
     std::string fingerprint;  ///< SHA-256 of its DER, as 64 hexadecimal digits in lower case
+    /// Further ones that deny it: of the authorities above it, and of each one's twin. Anybody can make the
+    /// twin of an ECDSA signature, and so of its certificate.
+    std::vector<std::string> other_fingerprints{};
 };
 
 struct Refusal {

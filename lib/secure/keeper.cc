@@ -1,6 +1,7 @@
 #include "secure/keeper.h"
 
 #include <algorithm>
+#include <functional>
 #include <variant>
 
 namespace fulmar::secure {
@@ -8,6 +9,8 @@ namespace {
 
 /// A handshake that has not got on for so long gives way to another.
 constexpr Duration kHandshakeStall = milliseconds(500);
+/// A handshake keeps its place for so long among as many of other hosts.
+constexpr Duration kHandshakeGrace = seconds(1);
 constexpr Duration kPauseAfterFailure = seconds(1);
 constexpr Duration kBacklogInterval = milliseconds(1);
 constexpr int kLettersPerPoll = 64;
@@ -31,7 +34,6 @@ void Keeper::show_credentials() {
         report.name = credentials_->own().name;
         report.role = role ? std::optional(*role) : std::nullopt;
         report.expires_at = credentials_->expires_at();
-        report.rejected_files.clear();
     });
 }
 
@@ -55,10 +57,6 @@ Status Keeper::use(Instant now, std::shared_ptr<const Credentials> credentials, 
     return Done{};
 }
 
-void Keeper::reject_files(std::string reason) {
-    journal_.change([&](LinkReport& report) { report.rejected_files = std::move(reason); });
-}
-
 int Keeper::poll(Instant now) {
     last_poll_ = now;
     int work = 0;
@@ -74,7 +72,7 @@ int Keeper::poll(Instant now) {
     }
     std::erase_if(handshakes_, [&](const auto& each) {
         Handshake& handshake = *each.second.handshake;
-        if (now - handshake.stream().progress() < kHandshakeTimeout) {
+        if (now - each.second.began < kHandshakeTimeout) {
             handshake.transmit(now);
             return false;
         }
@@ -91,8 +89,7 @@ int Keeper::poll(Instant now) {
 Instant Keeper::due() const {
     Instant due = links_.due();
     for (const auto& [key, open] : handshakes_) {
-        const PieceStream& stream = open.handshake->stream();
-        due = earlier(due, earlier(stream.due(), stream.progress() + kHandshakeTimeout));
+        due = earlier(due, earlier(open.handshake->stream().due(), open.began + kHandshakeTimeout));
     }
     for (const Post& post : context_.posts) {
         due = post.to_sealer.is_backlogged() ? earlier(due, last_poll_ + kBacklogInterval) : due;
@@ -101,13 +98,14 @@ Instant Keeper::due() const {
 }
 
 void Keeper::read(Instant now, const Reach& reach) {
-    if (links_.has_just_renewed(now, reach.run, reach.generation) || paused_until_.contains(reach.run)) {
+    const Claim claim{reach.place.address.ip, reach.run};
+    if (links_.has_just_renewed(now, reach.run, reach.generation) || paused_until_.contains(claim)) {
         return;
     }
     if (reach.run == context_.run) {
         return link_with_self(now, reach);
     }
-    if (Handshake* own = find_own(reach.run)) {
+    if (Handshake* own = find_own(claim)) {
         if (own->start().place == reach.place) {
             return own->use_cookie(reach.cookie);
         }
@@ -133,7 +131,7 @@ void Keeper::link_with_self(Instant now, const Reach& reach) {
     std::ranges::copy(half, half.end());
     if (const auto refused = links_.add(now, agreement)) {
         journal_.refuse(now, reach.place.address, {*refused, credentials_->own().name});
-        paused_until_[context_.run] = now + kPauseAfterFailure;
+        paused_until_[{reach.place.address.ip, reach.run}] = now + kPauseAfterFailure;
     } else {
         confirm(now, number);
     }
@@ -147,15 +145,22 @@ void Keeper::read(Instant now, const Piece& piece) {
     const bool is_server = packet->type == LinkPacket::Type::kToServer;
     const auto found = handshakes_.find({packet->number, is_server});
     Open* open = found != handshakes_.end() ? &found->second : nullptr;
-    if (open == nullptr && is_server && packet->index == 0 && !packet->data.empty()) {
-        // If both ends begin at once, the lower one goes on. The other drops its own when the link is up.
-        const Handshake* own = context_.run < packet->run ? find_own(packet->run) : nullptr;
-        if (packet->run != context_.run &&
-            (own == nullptr || now - own->stream().progress() >= kHandshakeStall)) {
+    if (open == nullptr && is_server && packet->index == 0 && !packet->data.empty() &&
+        packet->run != context_.run) {
+        // If both ends begin at once, the lower one goes on.
+        const Handshake* own =
+            context_.run < packet->run ? find_own({piece.place.address.ip, packet->run}) : nullptr;
+        if (own == nullptr || now - own->stream().progress() >= kHandshakeStall) {
             open = begin(now, {true, packet->number, piece.place, packet->run});
         }
     }
-    if (open != nullptr) {
+    if (open == nullptr) {
+        return;
+    }
+    // A server with several addresses may answer from another one.
+    Place from = piece.place;
+    from.address.ip = is_server ? from.address.ip : open->handshake->start().place.address.ip;
+    if (from == open->handshake->start().place) {
         open->handshake->receive(now, *packet);
         settle(now, *open);
     }
@@ -169,37 +174,50 @@ void Keeper::read(Instant now, const Refused& refused) {
     journal_.tell(now, refused.address, refused.refusal);
 }
 
-Handshake* Keeper::find_own(const RunId& run) const {
+Handshake* Keeper::find_own(const Claim& claim) const {
     const auto found = std::ranges::find_if(handshakes_, [&](const auto& each) {
-        const Handshake& handshake = *each.second.handshake;
-        return !handshake.start().is_server && !handshake.is_finished() && handshake.start().run == run;
+        const Handshake::Start& start = each.second.handshake->start();
+        return !start.is_server && !each.second.handshake->is_finished() &&
+               Claim{start.place.address.ip, start.run} == claim;
     });
     return found == handshakes_.end() ? nullptr : found->second.handshake.get();
 }
 
-/// Handshakes that have stopped halfway keep no other from beginning.
-bool Keeper::make_room(Instant now) {
+/// The host that has the most open handshakes gives up its oldest one, so no host keeps another out.
+bool Keeper::make_room(Instant now, const port::IpAddress& host) {
+    const auto host_of = [](const auto& each) { return each.second.handshake->start().place.address.ip; };
     const auto is_open = [](const auto& each) { return !each.second.handshake->is_finished(); };
-    const auto progress = [](const auto& each) { return each.second.handshake->stream().progress(); };
-    const bool is_full =
-        static_cast<std::size_t>(std::ranges::count_if(handshakes_, is_open)) >= kHandshakesMax;
-    if (!is_full && handshakes_.size() < kHandshakesMax * kFinishedPerOpen) {
+    std::map<port::IpAddress, std::size_t> opened;
+    std::size_t total = 0;
+    std::size_t most = 0;
+    for (const auto& each : handshakes_) {
+        if (is_open(each)) {
+            ++total;
+            most = std::max(most, ++opened[host_of(each)]);
+        }
+    }
+    const auto oldest = [&](auto is_candidate) {
+        return std::ranges::min_element(handshakes_, {},
+            [&](const auto& each) { return is_candidate(each) ? each.second.began : Instant::never(); });
+    };
+    if (total < kHandshakesMax) {
+        if (handshakes_.size() >= kHandshakesMax * kFinishedPerOpen) {
+            handshakes_.erase(oldest(std::not_fn(is_open)));
+        }
         return true;
     }
-    const auto oldest = std::ranges::min_element(handshakes_, {},
-        [&](const auto& each) { return is_open(each) == is_full ? progress(each) : Instant::never(); });
-    if (is_full) {
-        if (now - progress(*oldest) < kHandshakeStall) {
-            return false;
-        }
-        journal_.count(LinkRefusal::kAbandoned);
+    const auto victim =
+        oldest([&](const auto& each) { return is_open(each) && opened[host_of(each)] == most; });
+    if (most <= opened[host] + 1 && now - victim->second.began < kHandshakeGrace) {
+        return false;
     }
-    handshakes_.erase(oldest);
+    journal_.count(LinkRefusal::kAbandoned);
+    handshakes_.erase(victim);
     return true;
 }
 
 Keeper::Open* Keeper::begin(Instant now, const Handshake::Start& start) {
-    if (!make_room(now)) {
+    if (!make_room(now, start.place.address.ip)) {
         journal_.refuse(now, start.place.address, {LinkRefusal::kBusy});
         return nullptr;
     }
@@ -209,8 +227,8 @@ Keeper::Open* Keeper::begin(Instant now, const Handshake::Start& start) {
         return nullptr;
     }
     Open& open = handshakes_[{start.number, start.is_server}];
-    open = {
-        std::make_unique<Handshake>(now, context_, start, std::move(tls)), credentials_->own().fingerprint};
+    open = {std::make_unique<Handshake>(now, context_, start, std::move(tls)), now,
+        credentials_->own().fingerprint};
     return &open;
 }
 
@@ -221,7 +239,7 @@ void Keeper::settle(Instant now, Open& open) {
     if (const auto failure = handshake.take_failure()) {
         journal_.refuse(now, start.place.address, *failure);
         if (!start.is_server) {
-            paused_until_[start.run] = now + kPauseAfterFailure;
+            paused_until_[{start.place.address.ip, start.run}] = now + kPauseAfterFailure;
         }
     }
     if (const auto key_number = handshake.take_confirmed()) {
@@ -233,12 +251,14 @@ void Keeper::settle(Instant now, Open& open) {
     handshake.transmit(now);
 }
 
+/// A handshake of this end that has crossed the other's is not needed any more.
 void Keeper::confirm(Instant now, std::uint32_t key_number) {
     const auto run = links_.confirm(now, key_number);
-    if (const Handshake* own = run ? find_own(*run) : nullptr;
-        own != nullptr && !own->stream().is_answered()) {
-        handshakes_.erase({own->start().number, false});
-    }
+    std::erase_if(handshakes_, [&](const auto& each) {
+        const Handshake& handshake = *each.second.handshake;
+        return !handshake.start().is_server && handshake.start().run == run &&
+               !handshake.stream().is_answered();
+    });
 }
 
 }  // namespace fulmar::secure

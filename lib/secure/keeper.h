@@ -16,8 +16,8 @@ namespace fulmar::secure {
 class Keeper {
   public:
     static constexpr std::size_t kHandshakesMax = 64;
-    /// A handshake is forgotten when it has not got on for so long.
-    static constexpr Duration kHandshakeTimeout = seconds(5);
+    /// A handshake is forgotten so long after its start.
+    static constexpr Duration kHandshakeTimeout = seconds(8);
 
     Keeper(const LinkOptions& options, const RunId& run, Crypto& crypto,
         std::shared_ptr<const Credentials> credentials, Roles roles, Posts& posts, Journal& journal);
@@ -30,14 +30,15 @@ class Keeper {
     /// Denials take effect at once. Links go on while they get keys from other credentials.
     /// errors: kGeneric if the certificate has another name, and nothing is changed then.
     [[nodiscard]] Status use(Instant now, std::shared_ptr<const Credentials> credentials, Roles roles);
-    /// Changed files cannot be used, for this reason. It is shown until the next use().
-    void reject_files(std::string reason);
 
   private:
     /// A handshake's number, and whether this end is its server.
     using Key = std::pair<std::uint64_t, bool>;
+    /// A host, and the run that it says it is. A false claim holds up no handshake with another host.
+    using Claim = std::pair<port::IpAddress, RunId>;
     struct Open {
         std::unique_ptr<Handshake> handshake;
+        Instant began;
         std::string own_fingerprint;  ///< of the certificate that it shows
     };
 
@@ -47,8 +48,8 @@ class Keeper {
     void read(Instant now, const Refused& refused);
     void link_with_self(Instant now, const Reach& reach);
     [[nodiscard]] Open* begin(Instant now, const Handshake::Start& start);
-    [[nodiscard]] bool make_room(Instant now);
-    [[nodiscard]] Handshake* find_own(const RunId& run) const;
+    [[nodiscard]] bool make_room(Instant now, const port::IpAddress& host);
+    [[nodiscard]] Handshake* find_own(const Claim& claim) const;
     void settle(Instant now, Open& open);
     void confirm(Instant now, std::uint32_t key_number);
     void show_credentials();
@@ -58,7 +59,7 @@ class Keeper {
     LinkTable links_;
     const Handshake::Context context_;
     std::map<Key, Open> handshakes_;
-    std::map<RunId, Instant> paused_until_;  ///< runs with which a handshake has just failed
+    std::map<Claim, Instant> paused_until_;  ///< after a failure
     Instant last_poll_;
 };
 

@@ -79,6 +79,27 @@ std::unique_ptr<Keys> LinkTable::make_keys(const Agreement& agreement, Side side
     return keys;
 }
 
+/// The name that has the most links gives up the one that it has used least recently.
+bool LinkTable::make_room(const LinkPeer* peer) {
+    if (links_.size() < kLinksMax) {
+        return true;
+    }
+    std::map<const LinkPeer*, std::size_t> counts;
+    std::size_t most = 0;
+    for (const auto& [run, link] : links_) {
+        most = std::max(most, ++counts[link.facts->peer]);
+    }
+    if (most <= counts[peer] + 1) {
+        return false;
+    }
+    const auto victim = std::ranges::min_element(links_, {}, [&](const auto& each) {
+        return counts[each.second.facts->peer] == most ? each.second.used : Instant::never();
+    });
+    end(victim->second, "its name has the most links, and another peer needs one");
+    forget_ended();
+    return true;
+}
+
 std::optional<LinkRefusal> LinkTable::add(Instant now, Agreement& agreement) {
     std::array keys{make_keys(agreement, Side::kSender), make_keys(agreement, Side::kReceiver)};
     crypto_.wipe(agreement.secrets);
@@ -90,7 +111,7 @@ std::optional<LinkRefusal> LinkTable::add(Instant now, Agreement& agreement) {
         return LinkRefusal::kHandshake;
     }
     const LinkPeer* peer = intern({agreement.certificate.name, *role});
-    if (peer == nullptr || (links_.size() >= kLinksMax && !links_.contains(agreement.run))) {
+    if (peer == nullptr || (!links_.contains(agreement.run) && !make_room(peer))) {
         return LinkRefusal::kBusy;
     }
     Entry& link = links_[agreement.run];

@@ -89,6 +89,7 @@ class LinkTable {
 
     [[nodiscard]] std::unique_ptr<Keys> make_keys(const Agreement& agreement, Side side);
     [[nodiscard]] const LinkPeer* intern(const LinkPeer& peer);
+    [[nodiscard]] bool make_room(const LinkPeer* peer);
     void tend(Instant now, Entry& link);
     template <class Predicate>
     void drop_keys(Entry& link, Predicate is_over);

@@ -86,8 +86,12 @@ Result<LinkRole, LinkRefusal> Roles::judge(const Certificate& certificate) const
     const auto matches = [&](const std::string& pattern) {
         return port::matches_peer_pattern(pattern, certificate.name);
     };
+    const auto identifies = [&](const std::string& fingerprint) {
+        return fingerprint == certificate.fingerprint ||
+               std::ranges::count(certificate.other_fingerprints, fingerprint) > 0;
+    };
     if (std::ranges::any_of(denied_patterns_, matches) ||
-        std::ranges::count(denied_fingerprints_, certificate.fingerprint) > 0) {
+        std::ranges::any_of(denied_fingerprints_, identifies)) {
         return Unexpected{LinkRefusal::kDenied};
     }
     const auto grant = std::ranges::find_if(grants_, matches, &Grant::pattern);

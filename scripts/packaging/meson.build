@@ -29,7 +29,7 @@ if cli11_dep.found()
 endif
 
 if with_drivers
-    driver_libs = [driver_runtime_lib, settings_lib, toml_keys_lib, agent_lib, secure_lib, transport_lib, net_lib, packet_fault_lib, packet_udp_lib,
+    driver_libs = [driver_runtime_lib, settings_lib, toml_keys_lib, agent_lib, secure_lib, secure_dir_lib, secret_file_lib, transport_lib, net_lib, packet_fault_lib, packet_udp_lib,
         port_owner_lib, placement_lib, workers_lib]
     fulmar_socket_driver_lib = static_library('fulmar_socket_driver', link_whole: [driver_libs, no_hardware_lib],
         build_by_default: not is_part, install: not is_part)

@@ -1,5 +1,5 @@
-// A handshake with the flights of TLS 1.3: a hello, the server's certificate, and the client's. A record has a
-// type, a length, a body, and a sum over all that its sender has sent and over both ends' random numbers.
+// A handshake with the flights of TLS 1.3: a hello, the server's certificate, and the client's. A record has
+// a type, a length, a body, and a sum over all that its sender has sent and over both ends' random numbers.
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -97,8 +97,10 @@ class Session final : public secure::TlsSession {
     }
 
     void show(Record type, std::size_t length) {
-        Shown shown{random_, identity_.serial, identity_.authority, identity_.is_expired ? std::uint8_t{1} : std::uint8_t{0}};
-        shown.name_length = static_cast<std::uint16_t>(identity_.name.copy(shown.name.data(), shown.name.size()));
+        Shown shown{random_, identity_.serial, identity_.authority,
+            identity_.is_expired ? std::uint8_t{1} : std::uint8_t{0}};
+        shown.name_length =
+            static_cast<std::uint16_t>(identity_.name.copy(shown.name.data(), shown.name.size()));
         std::vector<std::byte> body(length - kRecordHeadBytes - kSumBytes);
         base::store_le(body.data(), 0, shown);
         send(type, body);
@@ -112,7 +114,8 @@ class Session final : public secure::TlsSession {
 
     void read(Record type, Bytes body) {
         const Record expected = peer_ ? Record::kData : has_hello_ ? Record::kFlight : Record::kHello;
-        if (type == Record::kAlert && body.size() == 1 && body[0] < static_cast<std::byte>(LinkRefusal::kCount)) {
+        if (type == Record::kAlert && body.size() == 1 &&
+            body[0] < static_cast<std::byte>(LinkRefusal::kCount)) {
             failure_ = {LinkRefusal::kByPeer, peer_ ? peer_->name : "",
                 secure::peers_reason(static_cast<LinkRefusal>(body[0]))};
         } else if (type != expected || (type != Record::kData && body.size() < sizeof(Shown))) {
@@ -133,12 +136,14 @@ class Session final : public secure::TlsSession {
             has_hello_ = true;
             return show(Record::kFlight, kServerFlightBytes + identity_.chain_bytes);
         }
-        const std::string name(shown.name.data(), std::min<std::size_t>(shown.name_length, shown.name.size()));
+        const std::string name(
+            shown.name.data(), std::min<std::size_t>(shown.name_length, shown.name.size()));
         if (std::ranges::count(identity_.trusted, shown.authority) == 0) {
             return give_up({LinkRefusal::kForeign, name});
         }
         if (shown.is_expired != 0 || !port::is_peer_name(name)) {
-            return give_up({shown.is_expired != 0 ? LinkRefusal::kExpired : LinkRefusal::kBadCertificate, name});
+            return give_up(
+                {shown.is_expired != 0 ? LinkRefusal::kExpired : LinkRefusal::kBadCertificate, name});
         }
         if (!is_server_) {
             show(Record::kFlight, kClientFlightBytes + identity_.chain_bytes);
