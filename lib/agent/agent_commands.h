@@ -95,7 +95,6 @@ enum class SenderEvent : std::int32_t {
     kSilentDestination,  ///< SilentDestination
     kResponseNamed,      ///< ResponseNamed
     kResponseConnected,  ///< ResponseConnected
-    kLinksOnly,          ///< the port::Endpoint of a peer that takes only sealed packets
 };
 
 /// A receiver rejected a publication. The reason follows it in the record.
@@ -129,6 +128,8 @@ inline constexpr std::size_t kSenderEventQueueBytes = 64 * 1024;
 using SenderQueue = ring::SpscPointerRing<SenderCommand>;
 using ReceiverQueue = ring::SpscPointerRing<ReceiverCommand>;
 using ImageRequestQueue = ring::SpscPointerRing<ImageRequest>;
+/// sender or receiver -> conductor, of a plain driver: the peer at this address wants sealed packets.
+using SealedPeerQueue = ring::SpscPointerRing<port::Endpoint>;
 using SenderEventQueue = ring::SpscByteRing;
 
 }  // namespace fulmar::agent

@@ -293,7 +293,6 @@ void Conductor::on_sender_event(std::int32_t type, std::span<const std::byte> re
             break;
         case SenderEvent::kResponseNamed: on_response_named(take(ResponseNamed{})); break;
         case SenderEvent::kResponseConnected: on_response_connected(take(ResponseConnected{})); break;
-        case SenderEvent::kLinksOnly: link_counters_.on_links_only(last_poll_, take(port::Endpoint{})); break;
     }
 }
 

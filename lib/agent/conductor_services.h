@@ -3,6 +3,7 @@
 /// threads: the conductor.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -57,6 +58,7 @@ struct ConductorContext {
     ReceiverQueue* to_receiver = nullptr;
     SenderEventQueue* sender_events = nullptr;
     ImageRequestQueue* image_requests = nullptr;
+    std::array<SealedPeerQueue*, 2> sealed_peers{};
     ResourceQueue* to_resource = nullptr;
     ResourceQueue* from_resource = nullptr;
     const wake::Bells* bells = nullptr;  ///< none: nobody sleeps on one

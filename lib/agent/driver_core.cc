@@ -99,6 +99,7 @@ Status DriverCore::start() {
     context.to_receiver = &to_receiver_;
     context.sender_events = &sender_events_;
     context.image_requests = &image_requests_;
+    context.sealed_peers = {&senders_sealed_peers_, &receivers_sealed_peers_};
     context.to_resource = &to_resource_;
     context.from_resource = &from_resource_;
     context.bells = files_.bells.get();
@@ -216,6 +217,9 @@ void DriverCore::create_network_agents() {
             links->wake_agent_by(secure::Side::kSender, [bells] { bells->tell(layout::Topic::kSender); });
             links->wake_agent_by(secure::Side::kReceiver, [bells] { bells->tell(layout::Topic::kReceiver); });
         }
+    } else {
+        sender.sealed_peers = &senders_sealed_peers_;
+        receiver.sealed_peers = &receivers_sealed_peers_;
     }
     sender_ = std::make_unique<Sender>(std::move(sender));
     receiver.relay = &sender_->relay();

@@ -158,6 +158,8 @@ class DriverCore {
     ReceiverQueue to_receiver_{kAgentQueueCapacity};
     SenderEventQueue sender_events_{kSenderEventQueueBytes};
     ImageRequestQueue image_requests_{kAgentQueueCapacity};
+    SealedPeerQueue senders_sealed_peers_{1};
+    SealedPeerQueue receivers_sealed_peers_{1};
     ResourceQueue to_resource_{kResourceQueueCapacity};
     ResourceQueue from_resource_{kResourceQueueCapacity};
 

@@ -12,7 +12,11 @@ constexpr std::string_view kFilesInForce = "files rejected";
 }  // namespace
 
 LinkCounters::LinkCounters(ConductorServices& services, const ConductorContext& context)
-    : services_(services), manager_(*context.counters), links_(context.links), on_notice_(context.on_notice) {
+    : services_(services),
+      manager_(*context.counters),
+      links_(context.links),
+      on_notice_(context.on_notice),
+      sealed_peers_(context.sealed_peers) {
     if (links_ == nullptr) {
         return;
     }
@@ -45,6 +49,14 @@ void LinkCounters::relabel(const observe::Counter& counter, std::string_view lab
 
 void LinkCounters::update(Instant now) {
     next_update_ = now + kLinkUpdateInterval;
+    if (links_ == nullptr) {
+        for (SealedPeerQueue* peers : sealed_peers_) {
+            if (port::Endpoint peer; peers != nullptr && peers->try_pop(peer)) {
+                show_sealed_peer(now, peer);
+            }
+        }
+        return;
+    }
     for (std::size_t i = 0; i < refusals_.size(); ++i) {
         refusals_[i].set_release(
             static_cast<std::int64_t>(links_->journal().refusals(static_cast<layout::LinkRefusal>(i))));
@@ -83,7 +95,7 @@ void LinkCounters::show_refusal(const std::string& line) {
     last_refusal_.set_release(services_.epoch_ms());
 }
 
-void LinkCounters::on_links_only(Instant now, const port::Endpoint& peer) {
+void LinkCounters::show_sealed_peer(Instant now, const port::Endpoint& peer) {
     const std::string line = secure::refusal_line(peer,
         {.reason = layout::LinkRefusal::kByPeer,
             .detail =

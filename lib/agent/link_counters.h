@@ -27,11 +27,10 @@ class LinkCounters {
             update(now);
         }
     }
-    /// A peer has told this plain driver that it takes only sealed packets.
-    void on_links_only(Instant now, const port::Endpoint& peer);
 
   private:
     void update(Instant now);
+    void show_sealed_peer(Instant now, const port::Endpoint& peer);
     void show(const secure::LinkReport& report);
     void show_refusal(const std::string& line);
     observe::Counter allocate(std::int32_t type, std::string_view label, std::int64_t registration_id = 0);
@@ -41,7 +40,8 @@ class LinkCounters {
     observe::CountersManager& manager_;
     secure::Links* const links_;
     const std::function<void(const std::string& line)> on_notice_;
-    Instant next_update_ = Instant::never();
+    const std::array<SealedPeerQueue*, 2> sealed_peers_;
+    Instant next_update_;
     Instant next_notice_;
 
     observe::Counter mode_;

@@ -2,18 +2,22 @@
 /// threads: the binding's agent.
 #pragma once
 
+#include "agent/agent_commands.h"
 #include "agent/channel_endpoint.h"
 #include "secure/format.h"
 
 namespace fulmar::agent {
 
-/// Answers a question with "no links here". Returns whether the packet says that its source takes only sealed
-/// ones.
-inline bool on_link_packet(Instant now, const port::RxPacket& packet) {
+/// Takes a packet that is no frame. It answers a question, and tells the conductor of a peer that wants
+/// links.
+[[gnu::noinline]] inline void on_link_packet(
+    Instant now, const port::RxPacket& packet, SealedPeerQueue* peers) {
     using secure::LinkPacket;
     const auto read = LinkPacket::read({packet.bytes, packet.length});
-    if (read && read->type == LinkPacket::Type::kQuestion && packet.binding->attachment == nullptr &&
-        !packet.binding->local().ip.is_multicast()) {
+    if (!read || peers == nullptr || packet.binding->local().ip.is_multicast()) {
+        return;
+    }
+    if (read->type == LinkPacket::Type::kQuestion) {
         LinkPacket::Buffer buffer;
         const auto bytes =
             LinkPacket{.type = LinkPacket::Type::kNoLinks, .number = read->number}.write(buffer);
@@ -21,7 +25,9 @@ inline bool on_link_packet(Instant now, const port::RxPacket& packet) {
             bytes.data(), static_cast<std::uint32_t>(bytes.size()), packet.binding, packet.source};
         (void)Transport::of(*packet.binding).queue->send(now, {&answer, 1});
     }
-    return read && read->type == LinkPacket::Type::kLinksOnly;
+    if (read->type == LinkPacket::Type::kQuestion || read->type == LinkPacket::Type::kLinksOnly) {
+        (void)peers->try_push(packet.source);
+    }
 }
 
 }  // namespace fulmar::agent

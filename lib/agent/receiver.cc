@@ -248,7 +248,7 @@ std::size_t Receiver::send(Instant now, std::span<const port::TxPacket> packets)
 void Receiver::on_datagram(Instant now, ReceiveTransport& transport, const port::RxPacket& packet) {
     const std::span<const std::byte> bytes{packet.bytes, packet.length};
     if (wire::check_datagram(bytes) != wire::FrameFault::kNone) {
-        (void)on_link_packet(now, packet);
+        on_link_packet(now, packet, context_.sealed_peers);
         context_.system[SystemCounter::kInvalidPackets].increment_shared();
         return;
     }

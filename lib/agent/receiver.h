@@ -45,8 +45,9 @@ struct ReceiverContext {
     std::vector<port::PacketQueue*> queues;
     /// Set when sender and receiver share queues and thread: its datagrams go there.
     Sender* sender = nullptr;
-    CallRelay* relay = nullptr;        ///< the sender's
-    secure::Sealer* sealer = nullptr;  ///< none: all packets are plain
+    CallRelay* relay = nullptr;               ///< the sender's
+    secure::Sealer* sealer = nullptr;         ///< none: all packets are plain
+    SealedPeerQueue* sealed_peers = nullptr;  ///< of a driver without a sealer
     layout::Arrivals arrivals;
     const wake::Bells* bells = nullptr;  ///< none: nobody sleeps on one
     transport::SystemCounters system;

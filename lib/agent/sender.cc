@@ -355,7 +355,9 @@ void Sender::on_datagram(
     Instant now, SendChannelEndpoint& endpoint, const port::RxPacket& packet, bool is_relayed) {
     const std::span<const std::byte> bytes{packet.bytes, packet.length};
     if (wire::check_datagram(bytes) != wire::FrameFault::kNone) {
-        return on_invalid(now, packet);
+        on_link_packet(now, packet, context_.sealed_peers);
+        context_.system[SystemCounter::kInvalidPackets].increment_shared();
+        return;
     }
     const auto find = [&](std::int32_t session_id, std::int32_t stream_id) -> transport::NetworkPublication* {
         transport::NetworkPublication** found = endpoint.publications.find(stream_key(session_id, stream_id));
@@ -428,15 +430,6 @@ void Sender::on_datagram(
             break;
         }
         default: context_.system[SystemCounter::kInvalidPackets].increment_shared(); break;
-    }
-}
-
-[[gnu::noinline]] void Sender::on_invalid(Instant now, const port::RxPacket& packet) {
-    constexpr Duration kReportInterval = milliseconds(100);
-    context_.system[SystemCounter::kInvalidPackets].increment_shared();
-    if (on_link_packet(now, packet) && context_.sealer == nullptr && now >= next_links_only_) {
-        next_links_only_ = now + kReportInterval;
-        report(SenderEvent::kLinksOnly, packet.source);
     }
 }
 

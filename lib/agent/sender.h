@@ -33,12 +33,13 @@ namespace fulmar::agent {
 class Receiver;
 
 struct SenderContext {
-    SenderQueue* commands = nullptr;         ///< from the conductor
-    SenderEventQueue* events = nullptr;      ///< to the conductor
-    std::vector<port::PacketQueue*> queues;  ///< polled by this agent; empty when the receiver polls for it
-    layout::Bell bell;                       ///< our clients'
-    const wake::Bells* bells = nullptr;      ///< none: nobody sleeps on one
-    secure::Sealer* sealer = nullptr;        ///< none: all packets are plain
+    SenderQueue* commands = nullptr;          ///< from the conductor
+    SenderEventQueue* events = nullptr;       ///< to the conductor
+    std::vector<port::PacketQueue*> queues;   ///< polled by this agent; empty when the receiver polls for it
+    layout::Bell bell;                        ///< our clients'
+    const wake::Bells* bells = nullptr;       ///< none: nobody sleeps on one
+    secure::Sealer* sealer = nullptr;         ///< none: all packets are plain
+    SealedPeerQueue* sealed_peers = nullptr;  ///< of a driver without a sealer
     transport::SystemCounters system;
     port::Clock* clock = nullptr;  ///< for the times that channels want in their messages
     /// Not polled for longer than this: deadlines that others keep are re-based.
@@ -95,7 +96,6 @@ class Sender {
   private:
     void listen_to(transport::NetworkPublication& publication);
     void tell_progress(transport::NetworkPublication& publication) const;
-    void on_invalid(Instant now, const port::RxPacket& packet);
     void check_for_stall(Instant now);
     int drain_commands(Instant now);
     int poll_queues(Instant now);
@@ -142,7 +142,6 @@ class Sender {
     bool was_send_short_ = false;  ///< since the last sleep
     Instant last_poll_;
     Instant last_connection_;
-    Instant next_links_only_;
     SenderCommand command_;  // a member: on the stack it would be initialised at each poll
     transport::TransmitBatch batch_;
     transport::TransmitBatch replies_;
