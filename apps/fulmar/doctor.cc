@@ -11,8 +11,13 @@
 #include "apps/fulmar/command.h"
 #include "apps/fulmar/host_check.h"
 #include "apps/watch/driver_view.h"
+#include "apps/watch/monitor.h"
+#include "base/printable.h"
+#include "base/units.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
+#include "drivers/secure_dir/secure_folder.h"
+#include "metrics/link_rows.h"
 #include "pmd_glue/hugepages.h"
 #include "pmd_glue/pci_check.h"
 #include "pmd_glue/placement.h"
@@ -43,6 +48,10 @@ class Findings {
         if (found) {
             add(found->is_ok ? Health::kOk : Health::kNote, what, found->text);
         }
+    }
+    void add(std::string_view what, const health::Trouble& trouble) {
+        add(trouble.severity() == health::Severity::kCritical ? Health::kBad : Health::kNote, what,
+            words_for(trouble).text);
     }
     [[nodiscard]] int status() const { return worst_ == Health::kBad ? kExitFailed : kExitPass; }
 
@@ -153,6 +162,38 @@ bool stands_still(const watch::DriverView& driver) {
                [&] { return std::optional(commands->consumer_heartbeat_ms()); }, driver.dir(), {});
 }
 
+void check_links(Findings& findings, const watch::DriverView& driver) {
+    const std::vector<metrics::LinkRow> rows = metrics::link_rows(watch::look_at(driver));
+    if (rows.empty()) {
+        return findings.add(Health::kNote, "links", "plain, because the driver has no `secure-dir`");
+    }
+    const metrics::LinkRow& row = rows.front();
+    if (row.severity < health::Severity::kWarning) {
+        findings.add(Health::kOk, "links",
+            fmt::format(
+                "{}, {} up", base::printable(row.name), base::count_text(row.signs.links, "sealed link")));
+    }
+    for (const health::Trouble& trouble : row.troubles) {
+        findings.add("links", trouble);
+    }
+}
+
+/// Reads the folder as a driver would at its start.
+void check_secure_dir(Findings& findings, const std::string& dir) {
+    const auto folder = drivers::read_secure_folder(dir);
+    if (!folder) {
+        return findings.add(Health::kBad, "secure-dir", base::printable(folder.error().message));
+    }
+    const secure::Credentials& credentials = *folder->credentials;
+    findings.add(Health::kOk, "secure-dir",
+        fmt::format("{} is for {}, whose role is {}", dir, credentials.own().name,
+            link_role_name(folder->roles.judge(credentials.own()).value())));
+    if (const auto end =
+            health::expiry_trouble(credentials.expires_at(), drivers::SystemClock().epoch_ms() / 1000)) {
+        findings.add("secure-dir", *end);
+    }
+}
+
 /// Returns the process of a driver that runs.
 std::optional<std::int64_t> check_driver(Findings& findings, const std::string& dir) {
     auto driver = watch::DriverView::open(dir);
@@ -170,6 +211,7 @@ std::optional<std::int64_t> check_driver(Findings& findings, const std::string& 
     } else {
         findings.add(Health::kOk, "driver",
             fmt::format("pid {} in {}, alive {} ms ago", driver->cnc().pid(), dir, age));
+        check_links(findings, *driver);
         return driver->cnc().pid();
     }
     return std::nullopt;
@@ -197,7 +239,8 @@ void check_host(
     }
 }
 
-int examine(const Common& common, const std::vector<std::string>& data_directories) {
+int examine(
+    const Common& common, const std::vector<std::string>& data_directories, const std::string& secure_dir) {
     Findings findings(common.json);
     check_cores(findings);
     check_isolation(findings);
@@ -211,6 +254,9 @@ int examine(const Common& common, const std::vector<std::string>& data_directori
             ? "root: every device"
             : "not root: memif and udp, and pci where a udev rule grants the device; af_packet, af_xdp and tap need capabilities");
     check_host(findings, check_driver(findings, common.dir), data_directories);
+    if (!secure_dir.empty()) {
+        check_secure_dir(findings, secure_dir);
+    }
     return findings.status();
 }
 
@@ -223,7 +269,11 @@ Run add_doctor(CLI::App& app) {
     auto directories = std::make_shared<std::vector<std::string>>();
     verb->add_option("--data-dir", *directories,
         "also check the file system of this directory; that of a member or an archive which runs the driver is checked anyway");
-    return [common, directories] { return examine(*common, *directories); };
+    auto secure_dir = std::make_shared<std::string>();
+    verb->add_option(
+            "--secure-dir", *secure_dir, "also check the key, the certificates and the roles in this folder")
+        ->envname("FULMAR_SECURE_DIR");
+    return [common, directories, secure_dir] { return examine(*common, *directories, *secure_dir); };
 }
 
 }  // namespace fulmar::cli

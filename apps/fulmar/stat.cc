@@ -1,4 +1,6 @@
 // fulmar stat: the counters of a driver, once or as they change.
+#include <algorithm>
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -31,13 +33,20 @@ bool wanted(const StatOptions& options, const observe::CounterView& counter) {
            (options.match.empty() || counter.label.find(options.match) != std::string_view::npos);
 }
 
-/// Returns the value of a size or a duration with its unit, in brackets. Other counters have no unit.
+/// Returns the value of a size or a duration with its unit, or a date, in brackets. Other counters have no
+/// unit.
 std::string unit_note(const observe::CounterView& counter) {
     const metrics::Family& family = metrics::family_of(counter.type_id, counter.key);
     if (family.name.ends_with("_bytes") || family.name.ends_with("_bytes_total")) {
         return "  [" + base::size_text(counter.value) + "]";
     }
-    if (family.name.ends_with("_seconds") && !family.name.ends_with("_timestamp_seconds")) {
+    if (family.name.ends_with("_timestamp_seconds")) {
+        constexpr double kEndOfYear9999 = 253'402'300'799;
+        const auto time = static_cast<std::time_t>(
+            std::min(static_cast<double>(counter.value) * family.unit, kEndOfYear9999));
+        return fmt::format("  [{:%Y-%m-%dT%H:%M:%SZ}]", fmt::gmtime(time));
+    }
+    if (family.name.ends_with("_seconds")) {
         return "  [" + base::duration_text(nanoseconds(counter.value)) + "]";
     }
     return "";

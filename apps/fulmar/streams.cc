@@ -11,7 +11,9 @@
 #include "apps/fulmar/command.h"
 #include "apps/watch/driver_view.h"
 #include "base/printable.h"
+#include "layout/link_counters.h"
 #include "layout/stream_counters.h"
+#include "metrics/counter_fields.h"
 
 namespace fulmar::cli {
 
@@ -39,6 +41,10 @@ int run_streams(const Common& common) {
         } else {
             entry[std::string(stream->name)] = counter.value;
         }
+        if (const std::string_view peer = metrics::label_field(counter.label, layout::kImagePeerMark);
+            !peer.empty()) {
+            entry["peer"] = peer;
+        }
     });
     for (const auto& [key, positions] : streams) {
         const auto& [direction, stream, session, channel] = key;
@@ -49,7 +55,7 @@ int run_streams(const Common& common) {
             print_json(line);
         } else {
             fmt::print("{:>3} stream {} session {}  {}\n    {}\n", direction, stream, session,
-                base::printable(channel), positions.dump());
+                base::printable(channel), positions.dump(-1, ' ', true, Json::error_handler_t::replace));
         }
     }
     if (!common.json && streams.empty()) {

@@ -171,6 +171,16 @@ Table table_of(const std::vector<metrics::PathRow>& rows) {
     return table;
 }
 
+Table table_of(const std::vector<metrics::LinkRow>& rows) {
+    Table table("~<<>?", {"driver", "role", "secure", "links", "plain packets"});
+    for (const auto& row : rows) {
+        table.add({row.name, word_cell(row.signs.role), word_cell(layout::link_mode_name(row.signs.mode)),
+                      std::to_string(row.signs.links), std::to_string(row.signs.plain_packets)},
+            row.severity, row.matter);
+    }
+    return table;
+}
+
 Table table_of(const std::vector<metrics::StreamRow>& rows, bool shows_own) {
     Table table("<~>?~>>>???", {"", "channel", "stream", "session", "clients", "rate", "backlog", "delay",
                                    "NAKs/s", "RTT", "window"});
@@ -239,7 +249,7 @@ std::vector<std::string> top_lines(const watch::Overview& overview, const TopVie
     std::vector tables{table_of(overview.clusters), table_of(overview.members),
         applications_of(overview.sources), canaries_of(overview.sources), gateways_of(overview.sources),
         table_of(overview.applications), table_of(overview.archives), table_of(overview.recordings),
-        table_of(overview.ports), table_of(overview.paths),
+        table_of(overview.ports), table_of(overview.paths), table_of(overview.links),
         table_of(overview.streams, view.shows_own_streams)};
     const std::size_t folded = overview.streams.size() - tables.back().size();
     std::erase_if(tables, [](const Table& table) { return table.size() == 0; });

@@ -26,7 +26,8 @@ std::optional<health::Verdict> verdict_at(const metrics::Look& look) {
     const Overview service{.members = metrics::MemberWatch().rows(look),
         .clusters = metrics::ClusterWatch().rows(look),
         .sources = metrics::source_rows(look),
-        .paths = metrics::path_rows(look)};
+        .paths = metrics::path_rows(look),
+        .links = metrics::link_rows(look)};
     if (service.clusters.empty()) {
         return std::nullopt;
     }
@@ -85,6 +86,7 @@ Overview Monitor::read(const DriverView& driver) {
     overview.sources = metrics::source_rows(look);
     overview.ports = metrics::port_rows(look);
     overview.paths = metrics::path_rows(look);
+    overview.links = metrics::link_rows(look);
     overview.archives = metrics::archive_rows(look);
     overview.members = watches_.members.rows(look);
     overview.recordings = watches_.recordings.rows(look);

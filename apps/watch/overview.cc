@@ -83,6 +83,14 @@ ordered_json fields_of(const metrics::PathRow& row) {
     return {{"kind", "path"}, {"name", row.name}};
 }
 
+ordered_json fields_of(const metrics::LinkRow& row) {
+    const health::LinkSigns& signs = row.signs;
+    return {{"kind", "links"}, {"name", row.name}, {"role", signs.role},
+        {"mode", layout::link_mode_name(signs.mode)}, {"links", signs.links},
+        {"plain_packets", signs.plain_packets},
+        {"expires_at_s", signs.expires_at > 0 ? ordered_json(signs.expires_at) : ordered_json()}};
+}
+
 template <class Row>
 ordered_json list_of(const std::vector<Row>& rows, const std::string& dir) {
     ordered_json list = ordered_json::array();
@@ -138,6 +146,7 @@ ordered_json to_json(const Overview& overview) {
         {"recordings", list_of(overview.recordings, overview.dir)},
         {"applications", list_of(overview.applications, overview.dir)},
         {"ports", list_of(overview.ports, overview.dir)}, {"paths", list_of(overview.paths, overview.dir)},
+        {"links", list_of(overview.links, overview.dir)},
         {"streams", list_of(overview.streams, overview.dir)}};
 }
 

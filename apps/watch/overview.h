@@ -12,6 +12,7 @@
 #include "metrics/application_watch.h"
 #include "metrics/archive_rows.h"
 #include "metrics/cluster_watch.h"
+#include "metrics/link_rows.h"
 #include "metrics/member_watch.h"
 #include "metrics/path_rows.h"
 #include "metrics/port_rows.h"
@@ -34,6 +35,7 @@ struct Overview {
     std::vector<metrics::ArchiveRow> archives;
     std::vector<metrics::PortRow> ports;
     std::vector<metrics::PathRow> paths;
+    std::vector<metrics::LinkRow> links;
     std::optional<health::Verdict> verdict;  ///< It is empty unless a member works on this driver.
 
     /// Calls `visit(trouble, row)` for each trouble. Streams have a diagnosis of their own instead.
@@ -46,13 +48,13 @@ struct Overview {
             }
         };
         [&](const auto&... lists) { (visit_rows(lists), ...); }(
-            clusters, members, sources, applications, archives, recordings, ports, paths);
+            clusters, members, sources, applications, archives, recordings, ports, paths, links);
     }
 };
 
 /// The keys of an overview's JSON that hold a list of rows.
-inline constexpr const char* kOverviewLists[] = {
-    "streams", "members", "recordings", "applications", "clusters", "sources", "archives", "ports", "paths"};
+inline constexpr const char* kOverviewLists[] = {"streams", "members", "recordings", "applications",
+    "clusters", "sources", "archives", "ports", "paths", "links"};
 
 [[nodiscard]] nlohmann::ordered_json to_json(const Overview& overview);
 [[nodiscard]] nlohmann::ordered_json to_json(const health::Troubles& troubles, const health::Reader& reader);

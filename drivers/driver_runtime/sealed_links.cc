@@ -10,6 +10,7 @@ Result<std::unique_ptr<SealedLinks>> SealedLinks::create(
     const layout::LinkMode mode = link_mode_of(settings);
     FULMAR_TRY(links, secure::Links::create({.mode = mode, .key_lifetime = settings.key_lifetime},
                           openssl_crypto(), folder.credentials, folder.roles));
+    links->journal().change([&](secure::LinkReport& report) { report.folder = settings.secure_dir; });
     for (port::PacketPort*& port : ports.ports) {
         port = ports.owned.emplace_back(links->seal(*port)).get();
     }

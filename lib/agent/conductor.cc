@@ -40,7 +40,7 @@ Conductor::Conductor(ConductorContext context)
       ipc_publications_(services_, subscriber_links_, subscriptions_),
       publication_links_(services_),
       images_(services_, subscriber_links_, subscriptions_, *context_.losses, *context_.loss_report),
-      link_counters_(services_, context_) {
+      link_counters_(services_, context_, send_endpoints_, receive_endpoints_) {
     unknown_keys_ = services_.allocate_counter(
         {kUnknownKeysCounterType, {}, "Channels with keys that nobody knows", 0, -1});
     record_.reserve(services_.commands.message_length_max());

@@ -302,11 +302,13 @@ layout::LogBuffer Images::create_log(
 }
 
 bool Images::allocate_counters(ImageState& image, std::int64_t position, transport::ImageCounters& counters) {
+    const std::string peer =
+        image.peer != nullptr ? std::string(layout::kImagePeerMark) + image.peer->name : "";
     const auto allocate = [&](std::int32_t type_id, std::string_view name, std::int64_t value) {
         const layout::CounterKey key = layout::stream_counter_key(
             image.correlation_id, image.session_id, image.stream_id, image.channel);
         const layout::CounterLabel label = layout::stream_counter_label(
-            name, image.correlation_id, image.session_id, image.stream_id, image.channel);
+            name, image.correlation_id, image.session_id, image.stream_id, image.channel, peer);
         const observe::Counter counter = services_.allocate_counter(
             {type_id, key.span(), label.view(), image.correlation_id, image.client_id, 0, value});
         image.counter_ids.push_back(counter.id());

@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -18,9 +19,13 @@ struct LinkReport;
 
 namespace fulmar::agent {
 
+class ReceiveEndpoints;
+class SendEndpoints;
+
 class LinkCounters {
   public:
-    LinkCounters(ConductorServices& services, const ConductorContext& context);
+    LinkCounters(ConductorServices& services, const ConductorContext& context, const SendEndpoints& sending,
+        const ReceiveEndpoints& receiving);
 
     void poll(Instant now) {
         if (now >= next_update_) [[unlikely]] {
@@ -29,15 +34,25 @@ class LinkCounters {
     }
 
   private:
+    struct RefusedAddress {
+        observe::Counter counter;
+        Instant until;
+    };
+
     void update(Instant now);
     void show_sealed_peer(Instant now, const port::Endpoint& peer);
-    void show(const secure::LinkReport& report);
+    void show(Instant now, const secure::LinkReport& report);
+    /// Shows only the addresses that channels name, so a stranger adds none.
+    void show_unlinked(Instant now, const std::map<port::Endpoint, std::string>& lines);
+    void show_refused_address(Instant now, const std::string& address, const std::string& line);
     void show_refusal(const std::string& line);
     observe::Counter allocate(std::int32_t type, std::string_view label, std::int64_t registration_id = 0);
     void relabel(const observe::Counter& counter, std::string_view label);
 
     ConductorServices& services_;
     observe::CountersManager& manager_;
+    const SendEndpoints& sending_;
+    const ReceiveEndpoints& receiving_;
     secure::Links* const links_;
     const std::function<void(const std::string& line)> on_notice_;
     const std::array<SealedPeerQueue*, 2> sealed_peers_;
@@ -45,12 +60,16 @@ class LinkCounters {
     Instant next_notice_;
 
     observe::Counter mode_;
+    observe::Counter folder_;
     observe::Counter links_up_;
     observe::Counter handshakes_;
     observe::Counter last_refusal_;
     observe::Counter expiry_;
     observe::Counter files_rejected_;
     observe::Counter plain_packets_;
+    observe::Counter last_plain_packet_;
+    std::int64_t plain_packets_shown_ = 0;
+    std::map<std::string, RefusedAddress> refused_addresses_;
     std::array<observe::Counter, layout::kLinkRefusalCount> refusals_;
 };
 

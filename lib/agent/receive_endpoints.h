@@ -24,6 +24,7 @@ class ReceiveEndpoints {
         : services_(services), requests_(requests), next_receiver_id_(first_receiver_id) {}
 
     [[nodiscard]] std::size_t size() const { return endpoints_.size(); }
+    [[nodiscard]] const EndpointTable<ReceiveChannelEndpoint>& all() const { return endpoints_; }
 
     /// Finds or opens the endpoint of a subscription's channel. kWait while it is being closed or opened;
     /// then `endpoint` is set.

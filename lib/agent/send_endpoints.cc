@@ -80,6 +80,13 @@ Result<SendChannelEndpoint*> SendEndpoints::create(PendingAdd& add) {
     return &endpoints_.add(std::move(endpoint));
 }
 
+std::string SendEndpoints::peer_of(const SendChannelEndpoint& endpoint) const {
+    const auto named = std::ranges::find(peers_, &endpoint, &Peer::endpoint);
+    return named == peers_.end()
+               ? port::to_string(endpoint.identity.address)
+               : named->address.name().host + ":" + std::to_string(named->address.name().port);
+}
+
 void SendEndpoints::look_up_silent(Instant now) {
     destinations_.look_up_silent(now);
     name_checks_.take(now, services_.options.reresolution_check_interval, peers_.size(), [&](std::size_t i) {

@@ -21,6 +21,9 @@ class SendEndpoints {
     explicit SendEndpoints(ConductorServices& services) : services_(services), destinations_(services) {}
 
     [[nodiscard]] std::size_t size() const { return endpoints_.size(); }
+    [[nodiscard]] const EndpointTable<SendChannelEndpoint>& all() const { return endpoints_; }
+    /// Returns the receiver's `host:port`, with the host's name if the channel gives one.
+    [[nodiscard]] std::string peer_of(const SendChannelEndpoint& endpoint) const;
     /// What commands added to those of multi-destination publications.
     [[nodiscard]] SendDestinations& destinations() { return destinations_; }
 

@@ -60,7 +60,8 @@ void ClaimReport::ask(std::int64_t position) {
     const auto fill = [&](sbe::Encoder<cluster::ReportBackup>& report) {
         report.set<"historyHigh">(branch_.id.high)
             .set<"historyLow">(branch_.id.low)
-            .set<"position">(position);
+            .set<"position">(position)
+            .set<"goesOn">(parts_.options.is_once ? 0 : 1);
         report.data<"name">(parts_.options.name);
         report.data<"head">(std::span<const std::byte>(head));
         report.data<"expected">(

@@ -12,17 +12,17 @@
 
 namespace fulmar::cluster {
 
-struct BackupSchema : sbe::Schema<"fulmar.cluster.backup", 7119, 1,
+struct BackupSchema : sbe::Schema<"fulmar.cluster.backup", 7119, 2,
                           sbe::Description<"The requests of backups, and their answers.">> {};
 
 /// Asks the leader to log a BackupReached. It does so only if the claim of this name has the head `expected`,
 /// or if there is no claim and `expected` is empty. A backup therefore overwrites neither its own retirement
-/// nor another backup's claim.
+/// nor another backup's claim. goesOn: 1 unless the backup ends when it has caught up.
 struct ReportBackup
     : sbe::Message<BackupSchema, "ReportBackup", 1, sbe::Field<"historyHigh", 1, std::uint64_t>,
           sbe::Field<"historyLow", 2, std::uint64_t>, sbe::Field<"position", 3, std::int64_t>,
-          sbe::Data<"name", 4, sbe::VarUtf8>, sbe::Data<"head", 5, sbe::VarBytes>,
-          sbe::Data<"expected", 6, sbe::VarBytes>> {};
+          sbe::Field<"goesOn", 7, std::uint8_t, sbe::Since<2>>, sbe::Data<"name", 4, sbe::VarUtf8>,
+          sbe::Data<"head", 5, sbe::VarBytes>, sbe::Data<"expected", 6, sbe::VarBytes>> {};
 
 /// Asks the leader to log a BackupRetired. Where the members have admins, only they may.
 struct RetireBackup : sbe::Message<BackupSchema, "RetireBackup", 2, sbe::Data<"name", 1, sbe::VarUtf8>> {};

@@ -24,9 +24,10 @@ enum class ProtocolVersion : std::uint16_t {
     kFast = 5,        ///< and a leader's successor, heartbeats that pledge, and no MAC without a key
     kSettings = 6,    ///< and the settings that must agree (settings_schema.h)
     kCalls = 7,       ///< and calls to members that do not answer (call_schema.h)
+    kLinks = 8,       ///< and the state of their drivers' links (vitals_schema.h)
 };
 /// Of this build.
-inline constexpr ProtocolVersion kOwnProtocol = ProtocolVersion::kCalls;
+inline constexpr ProtocolVersion kOwnProtocol = ProtocolVersion::kLinks;
 
 struct MemberSchema : sbe::Schema<"fulmar.cluster.members", 7100, 1,
                           sbe::Description<"What members of a cluster say to each other.">> {

@@ -15,7 +15,7 @@ inline constexpr const char* kOperatorChannel = "aeron:ipc?term-length=64k";
 inline constexpr std::int32_t kOperatorRequestStream = 7110;
 inline constexpr std::int32_t kOperatorAnswerStream = 7111;
 
-struct OperatorSchema : sbe::Schema<"fulmar.cluster.operator", 7104, 8,
+struct OperatorSchema : sbe::Schema<"fulmar.cluster.operator", 7104, 9,
                             sbe::Description<"Commands to a member, and how it is.">> {};
 
 enum class OperatorVerb : std::uint8_t {
@@ -116,6 +116,8 @@ struct StatusAnswer
               sbe::Field<"acknowledged", 21, std::int64_t>, sbe::Field<"diskHigh", 22, std::uint64_t>,
               sbe::Field<"diskLow", 23, std::uint64_t>,
               sbe::Field<"protocol", 25, std::uint16_t, sbe::Since<2>>,
+              sbe::Field<"linkMode", 58, std::int8_t, sbe::Since<9>>,  // a layout::LinkMode, or -1 if it is
+                                                                       // not known
               sbe::Data<"ingress", 24, sbe::VarAscii>>,
           sbe::Group<"differences", 26, sbe::Since<2>, sbe::Data<"text", 27, sbe::VarUtf8>>, PeerGroup,
           sbe::Data<"whyNotReady", 42, sbe::VarUtf8, sbe::Since<5>>,
@@ -124,7 +126,9 @@ struct StatusAnswer
           sbe::Data<"layerTrouble", 46, sbe::VarUtf8, sbe::Since<5>>,
           sbe::Data<"upgradeObstacles", 55, sbe::VarUtf8, sbe::Since<6>>,
           sbe::Data<"backups", 56, sbe::VarBytes, sbe::Since<6>>,
-          sbe::Data<"troubles", 57, sbe::VarBytes, sbe::Since<7>>> {};
+          sbe::Data<"troubles", 57, sbe::VarBytes, sbe::Since<7>>,
+          // a line `ID NAME` for each member whose certificate's name is known
+          sbe::Data<"linkNames", 59, sbe::VarAscii, sbe::Since<9>>> {};
 
 // The template ids 4, 5 and 8 are taken by a layer's answers and commands (cluster_member/layer.h). A command
 // begins with its correlationId.

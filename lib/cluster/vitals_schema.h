@@ -28,4 +28,14 @@ struct VitalsAnswer
 /// In the order of their template ids.
 using VitalsMessages = sbe::Messages<VitalsQuestion, VitalsAnswer>;
 
+struct LinkVitalsSchema : sbe::Schema<"fulmar.cluster.links", 7178, 1,
+                              sbe::Description<"The state of the links of a member's driver.">> {
+    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kLinks;
+};
+
+/// A member whose driver has a `secure-dir` sends it before each VitalsAnswer. mode: a layout::LinkMode.
+/// troubles: see health/trouble_list.h.
+struct LinkVitals : sbe::Message<LinkVitalsSchema, "LinkVitals", 1, ClusterIdField, FromField, ToField,
+                        sbe::Field<"mode", 4, std::uint8_t>, sbe::Data<"troubles", 5, sbe::VarBytes>> {};
+
 }  // namespace fulmar::cluster

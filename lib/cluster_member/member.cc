@@ -249,6 +249,7 @@ void Member::watch_health() {
         MemberHealth& facts = health_.facts();
         membership_.founding.describe(facts);
         facts.layer_state = layer_ ? layer_->state_for_peers() : std::uint8_t{0};
+        facts.silent_backups = requests_.backups().silent(health_.time().at(now_), now_);
         facts.lacks_ring = log_->lacks_ring();
         facts.has_lost_clients = sessions().has_lost_clients();
         facts.is_sought = clients_.ingress().is_sought();

@@ -73,6 +73,10 @@ inline constexpr std::int32_t kMayFoundAlone = 7476;  ///< MemberHealth::may_fou
 inline constexpr std::int32_t kIngressLost = 7477;    ///< MemberHealth::lacks_ingress
 inline constexpr std::int32_t kRanInMemory = 7478;    ///< MemberHealth::ran_in_memory
 inline constexpr std::int32_t kPeerSigns = 7479;      ///< PeerHealth::signs
+/// The id of the driver's counter that says why another member has no link (MemberHealth::refusals), or 0.
+inline constexpr std::int32_t kPeerRefusal = 7520;
+/// It exists only for MemberHealth::silent_backups, and its key names the backup.  units: ns
+inline constexpr std::int32_t kBackupSilence = 7521;
 }  // namespace counter_type
 
 /// A key has the cluster's id first, and a member's id at this offset.

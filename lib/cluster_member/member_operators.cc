@@ -60,7 +60,8 @@ std::string line_for_older_tools(const health::Troubles& troubles, const std::st
     constexpr std::array kUnknownToThem{Kind::kSuperseded, Kind::kSequencerDisabled, Kind::kClaimHigh,
         Kind::kClaimNearLimit, Kind::kClaimLost, Kind::kVoterLeaving, Kind::kRingMissing,
         Kind::kMayFoundAlone, Kind::kIngressLost, Kind::kWindowLimited, Kind::kPacketsTooLong,
-        Kind::kReloadFailed};
+        Kind::kReloadFailed, Kind::kMemberRefused, Kind::kRoleLost, Kind::kCertificateExpired,
+        Kind::kSecureFilesRejected, Kind::kCertificateExpiring, Kind::kBackupSilent};
     std::string line;
     for (const health::Trouble& trouble : troubles) {
         const std::string text = words_for(trouble, {dir}).text;
@@ -118,6 +119,8 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
             .set<"diskHigh">(member.disk.high)
             .set<"diskLow">(member.disk.low)
             .set<"protocol">(static_cast<std::uint16_t>(is_own ? kOwnProtocol : links_.protocol(member.id)));
+        const auto link_mode = health_.link_mode(member.id, now_);
+        entry.set<"linkMode">(link_mode ? static_cast<std::int8_t>(*link_mode) : std::int8_t{-1});
         entry.data<"ingress">(address != nullptr ? std::string_view(address->ingress) : std::string_view());
     }
     auto differences = answer.group<"differences">();
@@ -165,6 +168,7 @@ void Member::find_cause() {
 
 health::Troubles Member::own_troubles() const {
     health::Troubles troubles = troubles_of(health());
+    std::ranges::move(health_.link_troubles(now_), std::back_inserter(troubles));
     if (layer_) {
         std::ranges::move(layer_->troubles(), std::back_inserter(troubles));
     }

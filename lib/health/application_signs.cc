@@ -104,6 +104,19 @@ health::Troubles troubles_of(const ApplicationSigns& of) {
     return found;
 }
 
+std::size_t ReplicaPeak::look(std::size_t live, std::size_t standbys, Instant now) {
+    // A single replica and its successor run together for a while.
+    constexpr Duration kOverlapMax = seconds(3600);
+    constexpr Duration kRememberedFor = seconds(std::int64_t{24} * 3600);
+    several_since_ = live > 1 ? earlier(several_since_, now) : Instant::never();
+    const bool counts = live > 2 || (live == 2 && now - several_since_ > kOverlapMax);
+    if ((counts && live >= most_) || now - most_at_ > kRememberedFor) {
+        most_ = counts ? live : 0;
+        most_at_ = now;
+    }
+    return live == 1 && standbys == 0 ? most_ : 0;
+}
+
 std::optional<health::Trouble> old_snapshot(std::int64_t needed, std::int64_t allowed) {
     if (allowed < 0 || needed <= allowed / 2) {
         return std::nullopt;

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "fulmar/time.h"
 #include "health/trouble.h"
 
 namespace fulmar::sequencer {
@@ -62,6 +63,18 @@ struct ApplicationSigns {
 
 /// Removes that an application is away or slow if a fault says why, because those remedies would not help.
 void drop_explained(health::Troubles& troubles);
+
+/// Remembers how many replicas an application has had, since no setting says how many it should have.
+class ReplicaPeak {
+  public:
+    /// Returns that number while only one replica is left, or else 0.
+    [[nodiscard]] std::size_t look(std::size_t live, std::size_t standbys, Instant now);
+
+  private:
+    std::size_t most_ = 0;
+    Instant most_at_;
+    Instant several_since_ = Instant::never();
+};
 
 /// Judges the log that the applications of a cluster at level 1 need in order to start.  units: bytes
 [[nodiscard]] std::optional<health::Trouble> old_snapshot(std::int64_t needed, std::int64_t allowed);

@@ -46,6 +46,12 @@ class MemberJudge {
         for (const BackupHealth& backup : of_.backups) {
             judge_backup(backup);
         }
+        for (const auto& [name, silence] : of_.silent_backups) {
+            found_.push_back(health::Trouble{Kind::kBackupSilent, name}
+                                 .with("it", "backup '" + name + "'")
+                                 .with("time", base::duration_text(silence))
+                                 .with("members", of_.addresses));
+        }
         return std::move(found_);
     }
 
@@ -127,6 +133,14 @@ class MemberJudge {
 
     void judge_peer(const PeerHealth& peer) {
         judge_standing(peer.id, peer.standing);
+        if (const auto refused = of_.refusals.find(peer.id);
+            refused != of_.refusals.end() && peer.standing == Standing::kUnreachable) {
+            // A new cluster's first election needs all voters.
+            add(Kind::kMemberRefused, peer.id)
+                .with("by", of_.id)
+                .with("reason", refused->second.line)
+                .when("stops", of_.failures_bearable < 0 || (of_.is_new && !of_.has_leader));
+        }
         judge_lag(peer.id, peer.behind);
         if (peer.has(kSignLacksIngress)) {
             add(Kind::kIngressLost, peer.id);

@@ -5,12 +5,14 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "fulmar/time.h"
+#include "health/link_signs.h"
 #include "health/trouble.h"
 #include "raft/types.h"
 
@@ -151,6 +153,11 @@ struct MemberHealth {
 
     /// It is empty where a layer limits the log, since that layer then watches the claims.
     std::vector<BackupHealth> backups;
+    /// How long each backup that seems to have stopped has been silent. Only a leader knows it.
+    std::map<std::string, Duration> silent_backups;
+
+    /// The silent members with which the driver gets no link, because one end refuses the other.
+    std::map<raft::MemberId, health::AddressRefusal> refusals;
 
     /// A member that is not among the peers counts as unreachable.
     [[nodiscard]] PeerHealth peer(raft::MemberId member) const {

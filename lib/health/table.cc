@@ -93,6 +93,9 @@ constexpr auto kTable = std::to_array<KindRow>({
         "or `recover` helps, and a member that it does not list needs `add`; at a cluster's first start, a "
         "leader is elected when all voters are there|"
         "{?root}wait for the election; if that lasts, check the network between the members]]"},
+    {Kind::kMemberRefused, "member_refused", kCritical, kMember, "fulmar_troubles", "FulmarTroubleLasts",
+        "[[member {by} has|there is]] no link with {it}[[{?stops}, and too few members are left to go on]]",
+        "[[{reason}|one of the two refuses the other, and their output says why]]"},
     {Kind::kUnreachable, "unreachable", kCritical, kMember, "fulmar_cluster_peer_link",
         "FulmarClusterMemberUnreachable", "{it} cannot be reached",
         "[[{?root}start it, or check its machine and the network]]"},
@@ -226,6 +229,9 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kOnlyEager, "only_eager", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} is served only by eager replicas beside the leader, which may have to restart after an election",
         "start a replica beside another member, or one without --eager"},
+    {Kind::kLastReplica, "last_replica", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
+        "{it} has only one of its {replicas} replicas left",
+        "start another; if one is enough, this ends after a day, or with the next leader"},
     {Kind::kCanaryDiffers, "canary_differs", kNotice, kApplication, "fulmar_sequencer_canary_differences", "",
         "{it} has a canary that differs", "<sequencer status> says where"},
     {Kind::kNeedsSnapshot, "needs_snapshot", kWarning, kApplication, "fulmar_sequencer_log_needed_bytes",
@@ -267,6 +273,9 @@ constexpr auto kTable = std::to_array<KindRow>({
         "messages are held, and then refused",
         "see that a replica runs and can take one, or start a corrected build if that fails; if it is gone "
         "for good, give up its state with <sequencer retire {subject}>"},
+    {Kind::kBackupSilent, "backup_silent", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
+        "{it} has not reported for {time}",
+        "see that `fulmar backup run` runs[[, or end its claim with <backup retire {subject} --members {members}>]]"},
     {Kind::kSnapshotsUnusable, "snapshots_unusable", kWarning, kApplication, "fulmar_sequencer_snapshots",
         "FulmarSnapshotsNotKept",
         "{it} [[(version {version}) ]]has no usable snapshots[[ ({reason})]], so it cannot start again once"
@@ -345,6 +354,38 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kReloadFailed, "reload_failed", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
         "the last reload of the configuration failed, so the former logins and keys still count",
         "correct the file that <errors> names, and send SIGHUP again"},
+
+    // A driver's links
+    {Kind::kRoleLost, "role_lost", kCritical, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
+        "[[member {subject}|the driver]] has lost its role, so peers with the same `roles` refuse it",
+        "give {name} a role in the file `roles` of each `secure-dir`, and remove any `deny` line for it"},
+    {Kind::kCertificateExpired, "certificate_expired", kCritical, kProcess,
+        "fulmar_link_certificate_expiry_timestamp_seconds", "FulmarCertificateExpired",
+        "the certificate of [[member {subject}|the driver]] or of its authority has expired, so its links end "
+        "at their next handshake",
+        "check the clock, or put new files from `fulmar secure renew` into its `secure-dir`"},
+    {Kind::kLinkRefused, "link_refused", kWarning, kProcess, "fulmar_link_address_refused",
+        "FulmarLinkRefused", "there is no link with [[{address}|a peer]]",
+        "[[{reason}|the driver's output says why]]"},
+    {Kind::kSecureFilesRejected, "secure_files_rejected", kWarning, kProcess, "fulmar_troubles",
+        "FulmarTroubleLasts",
+        "[[member {subject}|the driver]] has rejected the changed files in its `secure-dir`, and keeps the "
+        "former ones",
+        "[[{reason}|its output says why]]"},
+    {Kind::kCertificateExpiring, "certificate_expiring", kWarning, kProcess,
+        "fulmar_link_certificate_expiry_timestamp_seconds", "FulmarCertificateExpiring",
+        "the certificate of [[member {subject}|the driver]] or of its authority expires in {time}",
+        "put new files from `fulmar secure renew` into its `secure-dir`"},
+    {Kind::kLinksNotRequired, "links_not_required", kWarning, kProcess, "fulmar_link_mode",
+        "FulmarLinksNotRequired",
+        "[[member {subject}|the driver]] has `secure` at {mode}, and only require protects"
+        "[[{?flows}; plain packets still flow|; no plain packet has passed for 5 s]]",
+        "[[{?accepts}when every driver has a `secure-dir`, restart each with `secure` at send|"
+        "{?flows}before the last round, restart every driver with `secure` at send|"
+        "when every driver says that, restart each with `secure` at require]]"},
+    {Kind::kPeersRefused, "peers_refused", kNotice, kProcess, "fulmar_link_refusals_total",
+        "FulmarPeersRefused", "[[member {subject}|the driver]] has had a refusal in the last minute",
+        "[[{reason}]]"},
 
     // What another member or version says
     {Kind::kOther, "other", kWarning, kCluster, "", "",

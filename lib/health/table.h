@@ -27,6 +27,7 @@ enum class Kind : std::uint8_t {
     kSourceIdsLow,
     // One member
     kNoLeader,
+    kMemberRefused,
     kUnreachable,
     kLostDisk,
     kRestarted,
@@ -57,6 +58,7 @@ enum class Kind : std::uint8_t {
     kAnswerLoop,
     kUnlisted,
     kOnlyEager,
+    kLastReplica,
     kCanaryDiffers,
     kNeedsSnapshot,
     kCannotLoad,
@@ -65,6 +67,7 @@ enum class Kind : std::uint8_t {
     kClaimNearLimit,
     kClaimLost,
     kLogFull,
+    kBackupSilent,
     kSnapshotsUnusable,
     kSnapshotsFailing,
     kSnapshotsDisputed,
@@ -89,6 +92,14 @@ enum class Kind : std::uint8_t {
     kWindowLimited,
     kPacketsTooLong,
     kReloadFailed,
+    // A driver's links. The subject is the member that runs on the driver, if there is one.
+    kRoleLost,
+    kCertificateExpired,
+    kLinkRefused,
+    kSecureFilesRejected,
+    kCertificateExpiring,
+    kLinksNotRequired,
+    kPeersRefused,
     // What a member of another version says
     kOther,
 };

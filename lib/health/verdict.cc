@@ -29,6 +29,7 @@ constexpr auto kStops = std::to_array<Stop>({
     {Kind::kSuperseded},
     {Kind::kNeedsRecovery},
     {Kind::kRemoved, Stops::kIf, "own"},
+    {Kind::kMemberRefused, Stops::kIf, "stops"},
     {Kind::kNoQuorum},
     {Kind::kNoLeader},
     {Kind::kSuspended},
@@ -83,6 +84,9 @@ bool explains(const Trouble& cause, const Trouble& other) {
         case kSuperseded: return other.kind != kSuperseded;
         case kNeedsRecovery:
             return needs_leader || is_one_of(other, {kNoQuorum, kNoLeader, kLostDisk, kRestarted});
+        case kMemberRefused:
+            return (is_same_subject && other.kind == kUnreachable) ||
+                   (cause.figures.contains("stops") && is_one_of(other, {kNoQuorum, kNoLeader}));
         case kNoQuorum: return needs_leader || is_one_of(other, {kNoLeader, kUnreachable});
         case kNoLeader: return needs_leader;
         case kSuspended: return is_one_of(other, {kStarting, kStalled, kApplicationBehind});

@@ -24,9 +24,18 @@ inline constexpr std::int32_t kLinkCertificateExpiry = 7505;
 inline constexpr std::int32_t kLinkFilesRejected = 7506;
 /// Packets that were sent or taken in the clear because the mode is not `require`.
 inline constexpr std::int32_t kLinkPlainPackets = 7507;
+/// When the last of those passed, in milliseconds since 1970, or 0.
+inline constexpr std::int32_t kLinkLastPlainPacket = 7508;
+/// It is 1, and exists only while an address that a channel names gets no link, because either end refuses.
+/// The key is `host:port`, and the label is `links: ` and the refusal's line. A plain driver has these too.
+inline constexpr std::int32_t kLinkRefusedAddress = 7509;
+/// The label is `links: ` and the driver's `secure-dir`.
+inline constexpr std::int32_t kLinkFolder = 7510;
 }  // namespace counter_type
 
 inline constexpr std::string_view kLinkLabelStart = "links: ";
+/// The labels of a sealed image's counters end with this and its peer's name.
+inline constexpr std::string_view kImagePeerMark = " link-peer=";
 
 enum class LinkMode : std::uint8_t {
     kOff,

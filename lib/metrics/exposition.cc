@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/units.h"
 #include "cluster_member/member_counters.h"
+#include "health/link_signs.h"
 #include "layout/stream_counters.h"
 #include "metrics/counter_fields.h"
 #include "sequencer/leader/counters.h"
@@ -71,6 +72,12 @@ std::string member_labels(std::span<const std::byte> key) {
            Exposition::label("member", std::to_string(key_field<std::int32_t>(key, cluster::kMemberIdInKey)));
 }
 
+std::string refusal_name(std::int64_t number) {
+    return number >= 0 && number < std::ssize(layout::kLinkRefusalWords)
+               ? std::string(layout::kLinkRefusalWords[static_cast<std::size_t>(number)].name)
+               : std::to_string(number);
+}
+
 std::string labels_of(const Family& family, const observe::CounterView& counter) {
     const auto label = &Exposition::label;
     switch (family.by) {
@@ -94,6 +101,8 @@ std::string labels_of(const Family& family, const observe::CounterView& counter)
             return label("client", first_number(counter.key)) + "," +
                    label("name", label_field(counter.label, "name="));
         case Family::By::kChannel: return label("channel", layout::channel_in_key(counter.key, 0));
+        case Family::By::kRefusal: return label("reason", refusal_name(counter.registration_id));
+        case Family::By::kAddress: return label("address", health::refused_address(counter));
         case Family::By::kCounter: break;
     }
     return label("type", std::to_string(counter.type_id)) + "," + label("id", std::to_string(counter.id)) +
@@ -148,7 +157,7 @@ void Exposition::add(const observe::CounterView& counter) {
         case Family::Kind::kStates:
             for (std::size_t state = 0; state < family.states.size() && counter.value >= 0; ++state) {
                 add(family, std::cmp_equal(state, counter.value) ? 1 : 0,
-                    labels + "," + label("state", family.states[state]));
+                    labels + (labels.empty() ? "" : ",") + label("state", family.states[state]));
             }
             return;
         case Family::Kind::kBucket:

@@ -8,6 +8,7 @@
 #include "cluster_member/member_counters.h"
 #include "health/path_troubles.h"
 #include "layout/counters.h"
+#include "layout/link_counters.h"
 #include "layout/path_counters.h"
 #include "layout/port_counters.h"
 #include "sequencer/client/gateway_signs.h"
@@ -95,6 +96,10 @@ constexpr std::array<Family, static_cast<std::size_t>(layout::SystemCounter::kCo
 }};
 
 namespace types = layout::counter_type;
+
+constexpr std::array kLinkModes{link_mode_name(layout::LinkMode::kOff),
+    link_mode_name(layout::LinkMode::kAccept), link_mode_name(layout::LinkMode::kSend),
+    link_mode_name(layout::LinkMode::kRequire)};
 
 constexpr std::array kTyped{
     Typed{types::kPublisherLimit,
@@ -278,6 +283,36 @@ constexpr std::array kTyped{
             Family::Kind::kGauge, Family::By::kProcess}},
     Typed{types::kPortResets,
         counter("fulmar_port_resets_total", "Resets that a device has asked for.", By::kPort)},
+    Typed{types::kLinkMode,
+        {.name = "fulmar_link_mode",
+            .help = "The setting `secure` of a driver that has a `secure-dir`. Only `require` protects.",
+            .kind = Kind::kStates,
+            .states = kLinkModes}},
+    Typed{types::kLinkFolder,
+        gauge("fulmar_link_folder", "It is 0. `fulmar stat` shows the `secure-dir` in its label.")},
+    Typed{types::kLinksUp, gauge("fulmar_links_up", "Other drivers with which this one has a sealed link.")},
+    Typed{
+        types::kLinkHandshakes, counter("fulmar_link_handshakes_total", "Handshakes that have given keys.")},
+    Typed{types::kLinkRefusals, counter("fulmar_link_refusals_total",
+                                    "Packets and handshakes that were refused, by `reason`.", By::kRefusal)},
+    Typed{types::kLinkLastRefusal,
+        gauge("fulmar_link_last_refusal_timestamp_seconds",
+            "Time of the last refusal that the driver's output names, or 0.", By::kNothing, kMilliseconds)},
+    Typed{types::kLinkRefusedAddress,
+        gauge("fulmar_link_address_refused",
+            "1 while an address that a channel names gets no link, because either end refuses.",
+            By::kAddress)},
+    Typed{types::kLinkCertificateExpiry,
+        gauge("fulmar_link_certificate_expiry_timestamp_seconds",
+            "When the driver's certificate or that of an authority above it expires.")},
+    Typed{types::kLinkFilesRejected, gauge("fulmar_link_files_rejected",
+                                         "1 while the changed files of the `secure-dir` are not in force.")},
+    Typed{types::kLinkPlainPackets,
+        counter("fulmar_link_plain_packets_total",
+            "Packets that were sent or taken in the clear, because `secure` is not `require`.")},
+    Typed{types::kLinkLastPlainPacket,
+        gauge("fulmar_link_last_plain_packet_timestamp_seconds", "Time of the last of those packets, or 0.",
+            By::kNothing, kMilliseconds)},
 };
 
 constexpr Family kOther =

@@ -35,6 +35,8 @@ struct Family {
         kProcess,
         kClient,
         kChannel,
+        kRefusal,  ///< a link's
+        kAddress,  ///< that has no link
         kCounter,  ///< type, id and text of a counter that has no family of its own
     };
 

@@ -21,6 +21,7 @@ class Look {
 
     [[nodiscard]] const std::string& dir() const { return dir_; }
     [[nodiscard]] Instant now() const { return now_; }
+    [[nodiscard]] std::int64_t epoch_ms() const { return epoch_ms_; }
     [[nodiscard]] const std::vector<observe::CounterView>& counters() const { return counters_; }
     /// Returns the name that the client has given itself, or else a text such as `client 7`.
     [[nodiscard]] std::string name_of(std::int64_t client) const;

@@ -1,5 +1,6 @@
 #include "metrics/member_reading.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "cluster_member/member_counters.h"
@@ -16,7 +17,7 @@ CounterValues& subject_of(const observe::CounterView& counter, MemberReading& me
     using namespace cluster::counter_type;
     const std::int32_t type = counter.type_id;
     if (type == kPeerAcknowledged || type == kPeerLink || type == kPeerStanding ||
-        type == kPeerClockDifference || type == kPeerSigns) {
+        type == kPeerClockDifference || type == kPeerSigns || type == kPeerRefusal) {
         return member.peers[key_field<std::int32_t>(counter.key, cluster::kMemberIdInKey)];
     }
     if ((type >= sequencer::counter_type::kApplicationState &&
@@ -26,14 +27,14 @@ CounterValues& subject_of(const observe::CounterView& counter, MemberReading& me
         const std::string name(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey));
         return (type == sequencer::counter_type::kGatewayState ? member.gateways : member.applications)[name];
     }
-    if (type >= sequencer::counter_type::kAnswerLoop && type <= sequencer::counter_type::kReplicasEager) {
+    if (type >= sequencer::counter_type::kAnswerLoop && type <= sequencer::counter_type::kLastOfReplicas) {
         return member
             .applications[std::string(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey))];
     }
     if (type >= sequencer::counter_type::kClaimBytes && type <= sequencer::counter_type::kSnapshotBytes) {
         return member.holders[std::string(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey))];
     }
-    if (type == kBackupClaimBytes || type == kBackupClaimState) {
+    if (type == kBackupClaimBytes || type == kBackupClaimState || type == kBackupSilence) {
         static_assert(cluster::kBackupNameInKey == sequencer::kNameLengthInKey, "both label metrics alike");
         return member.backups[std::string(layout::channel_in_key(counter.key, cluster::kBackupNameInKey))];
     }
@@ -62,7 +63,7 @@ std::optional<health::Cause> cause_of(const observe::CounterView& counter) {
 }
 
 /// A counter that an older member or Aeron's lacks counts as fine.
-cluster::MemberHealth health_of(const MemberReading& member) {
+cluster::MemberHealth health_of(const MemberReading& member, const Look& look) {
     using namespace cluster::counter_type;
     const CounterValues& own = member.own;
     cluster::MemberHealth health;
@@ -91,8 +92,18 @@ cluster::MemberHealth health_of(const MemberReading& member) {
     health.is_snapshot_failing = own.is_set(kSnapshotFailing);
     for (const auto& [id, values] : member.peers) {
         health.peers.push_back(peer_health(id, values));
+        if (values.is_set(kPeerRefusal)) {
+            const auto why =
+                std::ranges::find(look.counters(), values.find(kPeerRefusal), &observe::CounterView::id);
+            const bool is_there =
+                why != look.counters().end() && why->type_id == layout::counter_type::kLinkRefusedAddress;
+            health.refusals[id].line = is_there ? health::link_text(why->label) : "";
+        }
     }
     for (const auto& [name, values] : member.backups) {
+        if (values.is_set(kBackupSilence)) {
+            health.silent_backups[name] = nanoseconds(values.known(kBackupSilence).value_or(0));
+        }
         health.backups.push_back({name, values.known(kBackupClaimBytes).value_or(0),
             values.state<cluster::BackupClaimState>(kBackupClaimState)
                 .value_or(cluster::BackupClaimState::kFine)});
@@ -138,7 +149,7 @@ std::vector<MemberReading> read_members(const Look& look) {
         if (role.value == 1) {
             member.own.set(kLeaderId, raft::kNobody);
         }
-        member.health = health_of(member);
+        member.health = health_of(member, look);
         std::erase_if(member.peers, [](const auto& each) { return !each.second.known(kPeerLink); });
     }
     return members;

@@ -74,6 +74,9 @@ SourceRow application_row(
     if (values.is_set(of_source::kIsOnlyEager)) {
         add_trouble(row, {health::Kind::kOnlyEager, name}, look);
     }
+    if (const std::uint64_t had = number(of_source::kLastOfReplicas); had > 0) {
+        add_trouble(row, health::Trouble{health::Kind::kLastReplica, name}.with("replicas", had), look);
+    }
     return row;
 }
 

@@ -9,6 +9,7 @@ constexpr Duration kRefusalQuiet = seconds(10);
 /// So many different refusals are logged in that time.
 constexpr std::size_t kRefusalsLoggedMax = 64;
 constexpr std::size_t kUnreadLinesMax = 1024;
+constexpr std::size_t kUnreadAddressesMax = 256;
 
 }  // namespace
 
@@ -35,6 +36,7 @@ void Journal::tell(Instant now, const port::Endpoint& address, const Refusal& re
     if (layout::words_of(refusal.reason).remedy.empty()) {
         return;
     }
+    explain(address, refusal);
     std::string line = refusal_line(address, refusal);
     change([&](LinkReport& report) { report.last_refusal = line; });
     std::erase_if(quiet_until_, [now](const auto& each) { return now >= each.second; });
@@ -42,6 +44,19 @@ void Journal::tell(Instant now, const port::Endpoint& address, const Refusal& re
         quiet_until_.try_emplace({refusal.reason, address.ip, refusal.name}, now + kRefusalQuiet).second) {
         say(std::move(line));
     }
+}
+
+void Journal::explain(const port::Endpoint& address, const Refusal& refusal) {
+    // These three refuse one packet, and the link may be sound.
+    if (refusal.reason == LinkRefusal::kPlain || refusal.reason == LinkRefusal::kBadTag ||
+        refusal.reason == LinkRefusal::kNotOwner) {
+        return;
+    }
+    change([&](LinkReport& report) {
+        if (report.unlinked.size() < kUnreadAddressesMax) {
+            report.unlinked[address] = refusal_line(address, refusal);
+        }
+    });
 }
 
 std::optional<LinkReport> Journal::take_report() {
@@ -53,6 +68,7 @@ std::optional<LinkReport> Journal::take_report() {
     LinkReport taken = report_;
     report_.last_refusal.clear();
     report_.lines.clear();
+    report_.unlinked.clear();
     return taken;
 }
 

@@ -23,14 +23,16 @@ namespace fulmar::secure {
 struct LinkReport {
     std::string name;
     std::optional<LinkRole> role;
+    std::string folder;
     std::int64_t expires_at = 0;  ///< units: seconds since 1970
     std::size_t links = 0;
     std::uint64_t handshakes = 0;
     std::string rejected_files;  ///< why; empty while the files are in force
 
-    // These two are since the last report.
+    // These are since the last report.
     std::string last_refusal;
     std::vector<std::string> lines;
+    std::map<port::Endpoint, std::string> unlinked;  ///< the lines of refusals that leave no link
 };
 
 /// Returns what has happened, why, and how to fix it.
@@ -58,6 +60,8 @@ class Journal {
     void say(std::string line);
     /// Logs a refusal that was counted. One host's refusals for one reason get a line every ten seconds.
     void tell(Instant now, const port::Endpoint& address, const Refusal& refusal);
+    /// Reports a refusal as the reason why this address has no link. It is neither counted nor logged.
+    void explain(const port::Endpoint& address, const Refusal& refusal);
     void refuse(Instant now, const port::Endpoint& address, const Refusal& refusal) {
         count(refusal.reason);
         tell(now, address, refusal);

@@ -52,7 +52,7 @@ Status Keeper::use(Instant now, std::shared_ptr<const Credentials> credentials, 
         links_.renew_all(now, trusts_less);
     }
     credentials_ = std::move(credentials);
-    paused_until_.clear();
+    pauses_.clear();
     show_credentials();
     return Done{};
 }
@@ -81,7 +81,7 @@ int Keeper::poll(Instant now) {
         }
         return true;
     });
-    std::erase_if(paused_until_, [now](const auto& each) { return now >= each.second; });
+    std::erase_if(pauses_, [now](const auto& each) { return now >= each.second.until; });
     links_.poll(now);
     return work;
 }
@@ -99,8 +99,12 @@ Instant Keeper::due() const {
 
 void Keeper::read(Instant now, const Reach& reach) {
     const Claim claim{reach.place.address.ip, reach.run};
-    if (links_.has_just_renewed(now, reach.run, reach.generation) || paused_until_.contains(claim)) {
+    if (links_.has_just_renewed(now, reach.run, reach.generation)) {
         return;
+    }
+    // One handshake stands for all ports of a host.
+    if (const auto paused = pauses_.find(claim); paused != pauses_.end()) {
+        return journal_.explain(reach.place.address, paused->second.refusal);
     }
     if (reach.run == context_.run) {
         return link_with_self(now, reach);
@@ -131,7 +135,8 @@ void Keeper::link_with_self(Instant now, const Reach& reach) {
     std::ranges::copy(half, half.end());
     if (const auto refused = links_.add(now, agreement)) {
         journal_.refuse(now, reach.place.address, {*refused, credentials_->own().name});
-        paused_until_[{reach.place.address.ip, reach.run}] = now + kPauseAfterFailure;
+        pauses_[{reach.place.address.ip, reach.run}] = {
+            now + kPauseAfterFailure, {*refused, credentials_->own().name}};
     } else {
         confirm(now, number);
     }
@@ -239,7 +244,7 @@ void Keeper::settle(Instant now, Open& open) {
     if (const auto failure = handshake.take_failure()) {
         journal_.refuse(now, start.place.address, *failure);
         if (!start.is_server) {
-            paused_until_[{start.place.address.ip, start.run}] = now + kPauseAfterFailure;
+            pauses_[{start.place.address.ip, start.run}] = {now + kPauseAfterFailure, *failure};
         }
     }
     if (const auto key_number = handshake.take_confirmed()) {

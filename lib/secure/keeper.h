@@ -41,6 +41,10 @@ class Keeper {
         Instant began;
         std::string own_fingerprint;  ///< of the certificate that it shows
     };
+    struct Pause {
+        Instant until;
+        Refusal refusal;
+    };
 
     void read(Instant now, const Piece& piece);
     void read(Instant now, const Reach& reach);
@@ -59,7 +63,7 @@ class Keeper {
     LinkTable links_;
     const Handshake::Context context_;
     std::map<Key, Open> handshakes_;
-    std::map<Claim, Instant> paused_until_;  ///< after a failure
+    std::map<Claim, Pause> pauses_;  ///< after a failure
     Instant last_poll_;
 };
 

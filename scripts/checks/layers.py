@@ -51,7 +51,7 @@ ALLOWED = {
     'cluster_client': {'cluster', 'connecting', 'client', 'config', 'wire', 'base', 'fulmar'},
     'cluster': {'archive', 'base', 'fulmar', 'port', 'raft', 'wire'},
     'cluster_services': {'base', 'fulmar'},
-    'health': {'cluster', 'layout', 'raft', 'config', 'base', 'fulmar'},
+    'health': {'cluster', 'layout', 'observe', 'raft', 'config', 'base', 'fulmar'},
     'cluster_member': {'archive', 'archive_streams', 'base', 'client', 'cluster', 'cluster_log', 'fulmar', 'layout',
                        'health', 'config', 'port', 'raft', 'wire'},
     'metrics': {'archive_server', 'cluster_member', 'sequencer/client', 'sequencer/leader', 'observe', 'layout',

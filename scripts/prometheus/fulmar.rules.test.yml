@@ -947,3 +947,67 @@ tests:
             exp_annotations:
               summary: a has shown the trouble catching_up of 2 for a minute.
               description: "`fulmar top` describes it, and says what helps."
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_link_certificate_expiry_timestamp_seconds{instance="a"}', values: '2592120x36'}
+      - {series: 'fulmar_link_certificate_expiry_timestamp_seconds{instance="b"}', values: '30x36'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarCertificateExpiring}
+      - eval_time: 3m
+        alertname: FulmarCertificateExpiring
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: The certificate of a or of its authority expires within 30 days.
+              description: Put new files from `fulmar secure renew` into its `secure-dir`. It needs no restart.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_link_certificate_expiry_timestamp_seconds{instance="a"}', values: '120x36'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarCertificateExpired}
+      - eval_time: 3m
+        alertname: FulmarCertificateExpired
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: The certificate of a or of its authority has expired.
+              description: Its links end at their next handshake. Put new files from `fulmar secure renew` into its `secure-dir`.
+  - interval: 1m
+    input_series:
+      - {series: 'fulmar_link_mode{instance="a",state="send"}', values: '1x70'}
+      - {series: 'fulmar_link_mode{instance="b",state="require"}', values: '1x70'}
+    alert_rule_test:
+      - {eval_time: 50m, alertname: FulmarLinksNotRequired}
+      - eval_time: 65m
+        alertname: FulmarLinksNotRequired
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, state: send}
+            exp_annotations:
+              summary: "a has had `secure` at send for an hour."
+              description: Only require protects. `fulmar top` says whether the next round is safe.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_link_address_refused{instance="a",address="10.0.0.1:20000"}', values: '_x13 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarLinkRefused}
+      - eval_time: 3m
+        alertname: FulmarLinkRefused
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, address: "10.0.0.1:20000"}
+            exp_annotations:
+              summary: "a gets no link with 10.0.0.1:20000."
+              description: One end refuses the other. `fulmar top` says why.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_link_refusals_total{instance="a",reason="denied"}', values: '0+5x60'}
+      - {series: 'fulmar_link_refusals_total{instance="a",reason="foreign"}', values: '0+5x60'}
+      - {series: 'fulmar_link_refusals_total{instance="b",reason="denied"}', values: '0x3 9x57'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarPeersRefused}
+      - eval_time: 4m
+        alertname: FulmarPeersRefused
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, reason: denied}
+            exp_annotations:
+              summary: "a keeps refusing a known peer (denied)."
+              description: Its output has the peer's name and address, and says what helps.

@@ -58,6 +58,44 @@ groups:
           summary: The {{ $labels.agent }} of {{ $labels.instance }} was held up {{ $value | humanize }} times.
           description: Something else runs on its processor. `fulmar doctor` and `scripts/cpus` show what.
 
+  - name: fulmar-links
+    rules:
+      - alert: FulmarCertificateExpiring
+        expr: fulmar_link_certificate_expiry_timestamp_seconds - time() > 0 < 30 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: The certificate of {{ $labels.instance }} or of its authority expires within 30 days.
+          description: Put new files from `fulmar secure renew` into its `secure-dir`. It needs no restart.
+      - alert: FulmarCertificateExpired
+        expr: fulmar_link_certificate_expiry_timestamp_seconds - time() <= 0
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: The certificate of {{ $labels.instance }} or of its authority has expired.
+          description: Its links end at their next handshake. Put new files from `fulmar secure renew` into its `secure-dir`.
+      - alert: FulmarLinksNotRequired
+        expr: fulmar_link_mode{state=~"accept|send"} == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has had `secure` at {{ $labels.state }} for an hour."
+          description: Only require protects. `fulmar top` says whether the next round is safe.
+      - alert: FulmarLinkRefused
+        expr: fulmar_link_address_refused == 1
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} gets no link with {{ $labels.address }}."
+          description: One end refuses the other. `fulmar top` says why.
+      # Only a peer with a certificate of the authority can cause these reasons, so a stranger raises no alert.
+      - alert: FulmarPeersRefused
+        expr: increase(fulmar_link_refusals_total{reason=~"expired|no-role|denied|wrong-peer|not-owner|key-limit"}[2m]) > 0
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing a known peer ({{ $labels.reason }})."
+          description: Its output has the peer's name and address, and says what helps.
+
   - name: fulmar-streams
     rules:
       - alert: FulmarSubscriberStandsStill

@@ -49,6 +49,8 @@ ordered_json members_part(const MemberStatus& status) {
         const std::int64_t acknowledged = member.get<"acknowledged">();
         const bool is_lag_known = status->get<"isServing">() != 0 && id != health.id && acknowledged >= 0 &&
                                   standing != cluster::Standing::kOtherDisk;
+        // An older member has no sealed links, and cannot know of any.
+        const int mode = member.get<"linkMode">().value_or(id == health.id ? 0 : -1);
         list.push_back({{"id", id}, {"address", member.data<"ingress">()},
             {"state",
                 id == status->get<"leaderId">() && standing == cluster::Standing::kVoter
@@ -56,7 +58,8 @@ ordered_json members_part(const MemberStatus& status) {
                     : metrics::state_name(cluster::counter_type::kStanding, static_cast<int>(standing))},
             {"bytes_behind", known_if(is_lag_known,
                                  std::max<std::int64_t>(status->get<"commitPosition">() - acknowledged, 0))},
-            {"protocol", member.get<"protocol">().value_or(0)}});
+            {"protocol", member.get<"protocol">().value_or(0)},
+            {"links", known_if(mode >= 0, layout::link_mode_name(static_cast<layout::LinkMode>(mode)))}});
     }
     return list;
 }
@@ -84,11 +87,14 @@ ordered_json application_part(const SourceStatus& application, const OrderStatus
 nlohmann::ordered_json service_json(const ServiceView& view) {
     ordered_json all{{"verdict", watch::to_json(view.verdict, view.reader)}, {"cluster", nullptr},
         {"members", ordered_json::array()}, {"applications", ordered_json::array()},
-        {"backups", ordered_json::array()}};
+        {"backups", ordered_json::array()}, {"notes", ordered_json::array()}};
     if (view.member) {
         all["cluster"] = cluster_part(*view.member, view.order);
         all["members"] = members_part(*view.member);
         all["backups"] = history_json(*view.member)["backups"];
+        health::Troubles notes = troubles_in(*view.member);
+        std::erase_if(notes, [](const auto& each) { return each.kind != health::Kind::kPeersRefused; });
+        all["notes"] = watch::to_json(notes, view.reader);
     }
     if (view.order) {
         for (const SourceStatus& source : view.order->sources) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
+#include <set>
 
 #include "apps/fulmar/status/service_json.h"
 #include "apps/fulmar/top_screen.h"
@@ -62,6 +63,26 @@ std::string cluster_sentence(const ordered_json& cluster) {
     return text;
 }
 
+/// Returns the mode that all members have which tell one, or an empty text.
+std::string common_link_mode(const ordered_json& members) {
+    std::set<std::string> modes;
+    for (const ordered_json& member : members) {
+        if (!member["links"].is_null()) {
+            modes.insert(member["links"].get<std::string>());
+        }
+    }
+    return modes.size() > 1 ? "" : modes.empty() ? "off" : *modes.begin();
+}
+
+Table members_table(const ordered_json& members, bool is_plain) {
+    std::vector<JsonColumn> columns{
+        {"member", "id"}, {"address", "address"}, {"state", "state"}, {"behind", "bytes_behind"}};
+    if (!is_plain) {
+        columns.push_back({"secure", "links"});
+    }
+    return json_table(members, is_plain ? "<~<>" : "<~<><", columns);
+}
+
 }  // namespace
 
 std::vector<std::string> service_lines(const ServiceView& view, const Screen& screen) {
@@ -78,15 +99,21 @@ std::vector<std::string> service_lines(const ServiceView& view, const Screen& sc
     const ordered_json all = service_json(view);
     lines.emplace_back();
     append(screen.wrapped(cluster_sentence(all["cluster"])));
-    for (const Table& table :
-        {json_table(all["members"], "<~<>",
-             {{"member", "id"}, {"address", "address"}, {"state", "state"}, {"behind", "bytes_behind"}}),
-            json_table(all["applications"], "~<>>?>>>>",
-                {{"application", "name"}, {"state", "state"}, {"live", "live"}, {"parked", "parked"},
-                    {"diverged", "diverged"}, {"standbys", "standbys"}, {"version", "version"},
-                    {"behind", "messages_behind"}, {"snapshot", "snapshot_age_ns"}}),
-            json_table(all["backups"], "~>>",
-                {{"backup", "name"}, {"behind", "bytes_behind"}, {"last report", "report_age_ns"}})}) {
+    const std::string mode = common_link_mode(all["members"]);
+    append(screen.wrapped(mode == "off" ? "links are plain; `fulmar secure --help` says how to seal them"
+                          : mode == "require"
+                              ? "links are sealed"
+                              : "links are not protected until every driver has `secure` at require"));
+    for (const ordered_json& note : all["notes"]) {
+        append(screen.wrapped("note: " + note["text"].get<std::string>()));
+    }
+    for (const Table& table : {members_table(all["members"], mode == "off"),
+             json_table(all["applications"], "~<>>?>>>>",
+                 {{"application", "name"}, {"state", "state"}, {"live", "live"}, {"parked", "parked"},
+                     {"diverged", "diverged"}, {"standbys", "standbys"}, {"version", "version"},
+                     {"behind", "messages_behind"}, {"snapshot", "snapshot_age_ns"}}),
+             json_table(all["backups"], "~>>",
+                 {{"backup", "name"}, {"behind", "bytes_behind"}, {"last report", "report_age_ns"}})}) {
         if (table.size() > 0) {
             lines.emplace_back();
             append(table.lines({.width = screen.width, .has_colour = screen.has_colour}));

@@ -43,7 +43,7 @@ function verdictLines() {
 // A cause stands for the service's rows and for Fulmar's own streams. If it stops the service, it explains the others too.
 function isExplained(row) {
     return shown.verdict?.cause &&
-        (shown.verdict.state === 'stopped' || row.purpose || ['cluster', 'member', 'source', 'path'].includes(row.kind));
+        (shown.verdict.state === 'stopped' || row.purpose || ['cluster', 'member', 'source', 'path', 'links'].includes(row.kind));
 }
 
 // Rows with the same trouble share a line, so that a rare one is not pushed out of view.

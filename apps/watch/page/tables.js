@@ -61,6 +61,10 @@ const TABLES = {
         column('Port', 'name', 'name'), column('Link', 'link', '', isUp => isUp ? 'up' : 'down'),
         count('Packets received', 'received'), count('Sent', 'sent'), count('Missed', 'missed'), MATTER]},
     paths: {title: 'Network paths', limit: 10, columns: [column('Limit', 'name', 'name'), MATTER]},
+    links: {title: 'Sealed links', limit: 1, columns: [
+        column('Driver', 'name', 'name'), column('Role', 'role', '', role => role || '–'), column('Mode', 'mode', ''),
+        count('Links', 'links'), count('Plain packets', 'plain_packets'),
+        column('Certificate expires', 'expires_at_s', '', time => new Date(time ? time * 1000 : NaN).toJSON()?.split('T')[0] ?? '–'), MATTER]},
     streams: {title: 'Streams', limit: 50, columns: [
         column('Way', 'direction', ''), {...CHANNEL, show: channelWithPurpose}, STREAM,
         column('Session', 'session_id', 'number quiet', id => String(id || '–')),

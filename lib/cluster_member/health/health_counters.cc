@@ -48,38 +48,46 @@ void HealthCounters::set_histogram(
     });
 }
 
-void HealthCounters::set_backups(const std::vector<BackupHealth>& backups) {
-    std::erase_if(backups_, [&backups](const auto& each) {
-        return std::ranges::count(backups, each.first, &BackupHealth::name) == 0;
-    });
-    for (const BackupHealth& backup : backups) {
-        const auto show = [&](client::PendingCounter& counter, std::int32_t type_id, const char* what,
-                              std::int64_t value) {
-            if (!counter.is_asked()) {
-                constexpr std::size_t kNameAt = kBackupNameInKey + sizeof(std::int32_t);
-                const std::string name = base::printable(backup.name).substr(0, BackupClaims::kNameMax);
-                std::array<std::byte, kNameAt + BackupClaims::kNameMax> key{};
-                base::store_le<std::int32_t>(key.data(), 0, options_.cluster_id);
-                base::store_le<std::int32_t>(key.data(), kMemberIdInKey, options_.id);
-                base::store_le(key.data(), kBackupNameInKey, static_cast<std::int32_t>(name.size()));
-                std::ranges::copy(std::as_bytes(std::span(name)), key.begin() + kNameAt);
-                const std::string label = std::string(what) + name +
-                                          " - memberId=" + std::to_string(options_.id) +
-                                          " clusterId=" + std::to_string(options_.cluster_id);
-                counter = {client_, {.type_id = type_id, .key = key, .label = label}};
-            }
-            if (counter.poll()) {
-                counter.set(value);
-            }
-        };
-        BackupCounters& counters = backups_[backup.name];
-        show(counters.bytes, counter_type::kBackupClaimBytes, "Cluster backup claim bytes: ", backup.bytes);
-        show(counters.state, counter_type::kBackupClaimState,
-            "Cluster backup claim state: ", static_cast<std::int64_t>(backup.state));
+void HealthCounters::set_of_backup(client::PendingCounter& counter, const std::string& backup,
+    std::int32_t type_id, const char* what, std::int64_t value) {
+    if (!counter.is_asked()) {
+        constexpr std::size_t kNameAt = kBackupNameInKey + sizeof(std::int32_t);
+        const std::string name = base::printable(backup).substr(0, BackupClaims::kNameMax);
+        std::array<std::byte, kNameAt + BackupClaims::kNameMax> key{};
+        base::store_le<std::int32_t>(key.data(), 0, options_.cluster_id);
+        base::store_le<std::int32_t>(key.data(), kMemberIdInKey, options_.id);
+        base::store_le(key.data(), kBackupNameInKey, static_cast<std::int32_t>(name.size()));
+        std::ranges::copy(std::as_bytes(std::span(name)), key.begin() + kNameAt);
+        const std::string label = std::string(what) + name + " - memberId=" + std::to_string(options_.id) +
+                                  " clusterId=" + std::to_string(options_.cluster_id);
+        counter = {client_, {.type_id = type_id, .key = key, .label = label}};
+    }
+    if (counter.poll()) {
+        counter.set(value);
     }
 }
 
-void HealthCounters::set_peers(const std::vector<PeerHealth>& peers) {
+void HealthCounters::set_backups(const MemberHealth& health) {
+    std::erase_if(backups_, [&health](const auto& each) {
+        return std::ranges::count(health.backups, each.first, &BackupHealth::name) == 0;
+    });
+    for (const BackupHealth& backup : health.backups) {
+        BackupCounters& counters = backups_[backup.name];
+        set_of_backup(counters.bytes, backup.name, counter_type::kBackupClaimBytes,
+            "Cluster backup claim bytes: ", backup.bytes);
+        set_of_backup(counters.state, backup.name, counter_type::kBackupClaimState,
+            "Cluster backup claim state: ", static_cast<std::int64_t>(backup.state));
+    }
+    std::erase_if(
+        silent_backups_, [&health](const auto& each) { return !health.silent_backups.contains(each.first); });
+    for (const auto& [name, silence] : health.silent_backups) {
+        set_of_backup(silent_backups_[name], name, counter_type::kBackupSilence,
+            "Cluster backup silence, ns: ", silence.ns);
+    }
+}
+
+void HealthCounters::set_peers(const MemberHealth& health) {
+    const std::vector<PeerHealth>& peers = health.peers;
     std::erase_if(peers_,
         [&peers](const auto& each) { return std::ranges::count(peers, each.first, &PeerHealth::id) == 0; });
     for (const PeerHealth& peer : peers) {
@@ -92,6 +100,14 @@ void HealthCounters::set_peers(const std::vector<PeerHealth>& peers) {
                 counter_type::kPeerClockDifference, "Cluster peer clock difference, ns");
             counters.signs =
                 counter_about(peer.id, options_, client_, counter_type::kPeerSigns, "Cluster peer signs");
+        }
+        if (const auto refused = health.refusals.find(peer.id); refused == health.refusals.end()) {
+            counters.refusal = {};
+        } else if (!counters.refusal.is_asked()) {
+            counters.refusal = counter_about(
+                peer.id, options_, client_, counter_type::kPeerRefusal, "Cluster peer refusal, counter id");
+        } else if (counters.refusal.poll()) {
+            counters.refusal.set(refused->second.counter);
         }
         if (counters.signs.poll()) {
             counters.signs.set(peer.signs);
@@ -132,8 +148,8 @@ void HealthCounters::set(const MemberHealth& health, std::int64_t time_ns) {
     own(type::kMayFoundAlone, "Cluster may found alone", health.may_found_alone ? 1 : 0);
     own(type::kIngressLost, "Cluster ingress lost", health.lacks_ingress ? 1 : 0);
     own(type::kRanInMemory, "Cluster ran in memory", health.ran_in_memory ? 1 : 0);
-    set_backups(health.backups);
-    set_peers(health.peers);
+    set_backups(health);
+    set_peers(health);
     set_histogram(type::kCommitTimeBucket, type::kCommitTimeSum, "Cluster commit times", commit_times_);
     set_histogram(type::kSyncTimeBucket, type::kSyncTimeSum, "Cluster sync times", sync_times_);
 }

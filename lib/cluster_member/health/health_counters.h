@@ -29,8 +29,10 @@ class HealthCounters {
     template <class Make>
     void set_next(std::int64_t value, Make&& make);
     void set_about(raft::MemberId member, std::int32_t type_id, const char* name, std::int64_t value);
-    void set_backups(const std::vector<BackupHealth>& backups);
-    void set_peers(const std::vector<PeerHealth>& peers);
+    void set_backups(const MemberHealth& health);
+    void set_peers(const MemberHealth& health);
+    void set_of_backup(client::PendingCounter& counter, const std::string& backup, std::int32_t type_id,
+        const char* what, std::int64_t value);
     void set_histogram(
         std::int32_t bucket_type, std::int32_t sum_type, const char* name, const TimeHistogram& times);
 
@@ -45,10 +47,12 @@ class HealthCounters {
         client::PendingCounter state;
     };
     std::map<std::string, BackupCounters> backups_;
+    std::map<std::string, client::PendingCounter> silent_backups_;
     struct PeerCounters {
         client::PendingCounter standing;
         client::PendingCounter clock_difference;
         client::PendingCounter signs;
+        client::PendingCounter refusal;  ///< It exists only during one.
     };
     std::map<raft::MemberId, PeerCounters> peers_;
 };

@@ -1,17 +1,24 @@
 #include "cluster_member/health/health_watch.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 #include <utility>
 
 #include "cluster/state_machine.h"
 #include "cluster_member/membership/former_members.h"
 #include "cluster_member/snapshot_keeper.h"
+#include "health/trouble_list.h"
+#include "port/endpoint.h"
 
 namespace fulmar::cluster {
 namespace {
 
 constexpr Duration kHealthInterval = milliseconds(20);
+/// It takes a pass over all counters of the driver.
+constexpr Duration kLinkLookPause = milliseconds(500);
+/// What is left of a message between members.
+constexpr std::size_t kLinkTroublesBytesMax = 1050;
 
 /// Clocks are set one after another, and members answer one after another. Some troubles count only after
 /// this time.
@@ -140,6 +147,7 @@ void HealthWatch::look(Instant now) {
     look_at_clocks(now);
     look_at_disk(now);
     look_at_backups();
+    look_at_links(now);
     health_.is_suspended = parts_.state.is_suspended();
     health_.snapshot_time_ns = parts_.snapshots.newest_time_ns();
     health_.snapshot_failure = parts_.snapshots.failure();
@@ -272,6 +280,64 @@ void HealthWatch::look_at_backups() {
             health_.backups.push_back(judge_backup(claim, log));
         }
     }
+}
+
+void HealthWatch::look_at_links(Instant now) {
+    std::erase_if(health_.refusals, [this](const auto& each) { return health_.peer(each.first).answers; });
+    const bool is_plain_and_whole =
+        link_mode_ == layout::LinkMode::kOff && std::ranges::all_of(health_.peers, &PeerHealth::answers);
+    if (now < look_at_links_at_ || is_plain_and_whole) {
+        return;
+    }
+    look_at_links_at_ = now + kLinkLookPause;
+    const std::int64_t now_ms = parts_.clock.epoch_ms();
+    health::LinkSigns signs;
+    parts_.client.counters().for_each([&](const auto& counter) { signs.read(counter, now_ms); });
+    link_mode_ = signs.mode;
+
+    health_.refusals.clear();
+    for (const MemberAddress& member : parts_.options.members) {
+        const auto literal = port::parse_endpoint(member.consensus);
+        const auto found = signs.refused.find(literal ? port::to_string(*literal) : member.consensus);
+        if (found != signs.refused.end() && !health_.peer(member.id).answers) {
+            health_.refusals[member.id] = found->second;
+        }
+    }
+    if (signs.mode == layout::LinkMode::kOff) {
+        return;
+    }
+    signs.refused.clear();
+    health::Troubles told = link_troubles_ = troubles_of(signs, now_ms, std::to_string(health_.id));
+    for (health::Trouble& trouble : troubles_of(health_)) {
+        if (trouble.kind == health::Kind::kMemberRefused) {
+            trouble.figures.erase("stops");  // The member that hears it may have its quorum.
+            told.push_back(std::move(trouble));
+        }
+    }
+    vitals_.tell_links({signs.mode, health::encode_troubles(told, kLinkTroublesBytesMax)});
+}
+
+health::Troubles HealthWatch::link_troubles(Instant now) const {
+    // This member has its own trouble with one that it cannot reach.
+    const auto is_news = [this](const health::Trouble& told) {
+        return told.kind != health::Kind::kMemberRefused ||
+               std::ranges::any_of(health_.peers, [&told](const PeerHealth& peer) {
+                   return peer.answers && std::to_string(peer.id) == told.subject;
+               });
+    };
+    health::Troubles all = link_troubles_;
+    for (const PeerHealth& peer : health_.peers) {
+        if (const auto told = vitals_.told_links(peer.id, now);
+            told && !told->troubles.empty() && peer.standing != Standing::kRemoved) {
+            std::ranges::copy_if(health::decode_troubles(told->troubles), std::back_inserter(all), is_news);
+        }
+    }
+    return all;
+}
+
+std::optional<layout::LinkMode> HealthWatch::link_mode(raft::MemberId member, Instant now) const {
+    const auto told = vitals_.told_links(member, now);
+    return member == health_.id ? link_mode_ : told ? std::optional(told->mode) : std::nullopt;
 }
 
 }  // namespace fulmar::cluster

@@ -41,7 +41,7 @@ class HealthWatch {
 
     /// Returns whether it has renewed the health, which it does every few milliseconds.
     bool poll(Instant now) { return now >= look_at_ && (look(now), true); }
-    /// Returns false if the message is none of VitalsMessages.
+    /// Returns false if the message is not of vitals_schema.h.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
     /// MemberOptions::members has changed.
     void on_members();
@@ -59,6 +59,10 @@ class HealthWatch {
     void set_removed(bool was_removed) { was_removed_ = was_removed; }
 
     [[nodiscard]] const MemberHealth& health() const { return health_; }
+    /// Returns the troubles of the links of this member's driver, and those that the other members tell.
+    [[nodiscard]] health::Troubles link_troubles(Instant now) const;
+    /// Returns nothing for a silent member.
+    [[nodiscard]] std::optional<layout::LinkMode> link_mode(raft::MemberId member, Instant now) const;
     [[nodiscard]] LeaderTime& time() { return time_; }
     [[nodiscard]] const LeaderTime& time() const { return time_; }
     /// Returns this member's own wall clock.  units: ns since 1970
@@ -79,6 +83,7 @@ class HealthWatch {
     void look_at_seats();
     void look_at_disk(Instant now);
     void look_at_backups();
+    void look_at_links(Instant now);
     void warn(std::string line) const;
 
     const Parts parts_;
@@ -89,6 +94,9 @@ class HealthWatch {
     DiskRoom disk_;
     MemberHealth health_;
     HealthCounters counters_;
+    std::optional<layout::LinkMode> link_mode_;
+    health::Troubles link_troubles_;
+    Instant look_at_links_at_{};
     bool is_left_behind_ = false;
     bool was_removed_ = false;
     Instant look_at_{};

@@ -50,6 +50,14 @@ void PeerVitals::poll(Instant now, bool is_urgent) {
 }
 
 bool PeerVitals::on_message(const Direction& way, std::span<const std::byte> message, Told own) {
+    if (const auto told = sbe::Decoder<LinkVitals>::decode(message); told && direction_of(*told) == way) {
+        auto& [heard, links] = peers_links_[way.from];
+        const std::span<const std::byte> troubles = told->data<"troubles">();
+        heard = clock_.now();
+        links.mode = static_cast<layout::LinkMode>(told->get<"mode">());
+        links.troubles.assign(troubles.begin(), troubles.end());
+        return true;
+    }
     bool is_taken = false;
     (void)sbe::dispatch<VitalsMessages>(message, [&](const auto& vitals) {
         if (direction_of(vitals) == way) {
@@ -61,6 +69,12 @@ bool PeerVitals::on_message(const Direction& way, std::span<const std::byte> mes
 }
 
 void PeerVitals::on(raft::MemberId from, const sbe::Decoder<VitalsQuestion>& question, Told own) {
+    if (own_links_.mode != layout::LinkMode::kOff) {
+        links_.send<LinkVitals>(from, [this](auto& told) {
+            told.template set<"mode">(static_cast<std::uint8_t>(own_links_.mode));
+            told.template data<"troubles">(std::span<const std::byte>(own_links_.troubles));
+        });
+    }
     links_.send<VitalsAnswer>(from, [&](auto& answer) {
         answer.template set<"askedAt">(question.get<"askedAt">())
             .template set<"clock">(clock_.epoch_ns())
@@ -91,6 +105,16 @@ bool PeerVitals::answers(raft::MemberId member, Instant now) const {
 std::optional<PeerVitals::Told> PeerVitals::told(raft::MemberId member) const {
     const auto found = peers_.find(member);
     return found == peers_.end() ? std::nullopt : found->second.told;
+}
+
+std::optional<PeerVitals::ToldLinks> PeerVitals::told_links(raft::MemberId member, Instant now) const {
+    if (!answers(member, now)) {
+        return std::nullopt;
+    }
+    const auto found = peers_links_.find(member);
+    const bool is_current =
+        found != peers_links_.end() && peers_.at(member).heard - found->second.first <= kVitalsSilenceMax;
+    return is_current ? found->second.second : ToldLinks{};
 }
 
 }  // namespace fulmar::cluster

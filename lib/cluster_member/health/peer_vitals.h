@@ -5,6 +5,8 @@
 #include <map>
 #include <optional>
 #include <span>
+#include <utility>
+#include <vector>
 
 #include "cluster/vitals_schema.h"
 #include "cluster_member/consensus_links.h"
@@ -24,12 +26,17 @@ class PeerVitals {
         std::uint8_t signs = 0;
         std::uint8_t layer_state = 0;
     };
+    /// What a member says of its driver's links.
+    struct ToldLinks {
+        layout::LinkMode mode = layout::LinkMode::kOff;
+        std::vector<std::byte> troubles{};
+    };
 
     PeerVitals(const MemberOptions& options, ConsensusLinks& links, port::Clock& clock);
 
     /// Asks whoever is due. is_urgent: the clocks are needed now, so it asks as often as leaders beat.
     void poll(Instant now, bool is_urgent);
-    /// Answers with `own`, or takes an answer. Returns false if the message is none of VitalsMessages.
+    /// Answers with `own`, or takes an answer. Returns false if the message is not of vitals_schema.h.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message, Told own);
 
     [[nodiscard]] const QuorumClock& clocks() const { return clocks_; }
@@ -37,6 +44,9 @@ class PeerVitals {
     [[nodiscard]] bool answers(raft::MemberId member, Instant now) const;
     /// Returns what a member last said of itself. An older build says nothing.
     [[nodiscard]] std::optional<Told> told(raft::MemberId member) const;
+    /// Returns nothing for a silent member. One that answers and tells nothing has plain links.
+    [[nodiscard]] std::optional<ToldLinks> told_links(raft::MemberId member, Instant now) const;
+    void tell_links(ToldLinks own) { own_links_ = std::move(own); }
 
   private:
     struct Peer {
@@ -53,6 +63,8 @@ class PeerVitals {
     port::Clock& clock_;
     QuorumClock clocks_;
     std::map<raft::MemberId, Peer> peers_;
+    ToldLinks own_links_;
+    std::map<raft::MemberId, std::pair<Instant, ToldLinks>> peers_links_;
     std::optional<Instant> asked_;
 };
 

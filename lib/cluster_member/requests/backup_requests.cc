@@ -62,6 +62,9 @@ bool BackupRequests::take(Visit& visit, const sbe::Decoder<ReportBackup>& report
     if (visit.is_taken()) {
         return false;
     }
+    if (claim != nullptr) {
+        silences_.on_report(name, report.get<"goesOn">() == 1, now);
+    }
     std::ranges::copy(report.data<"head">(), head.begin());
     const std::span<const std::byte> expected = report.data<"expected">();
     const bool is_change = claim == nullptr ? expected.empty()
@@ -90,6 +93,11 @@ bool BackupRequests::take(Visit& visit, const sbe::Decoder<RetireBackup>& reques
             [&] { return parts_.appender.append_backup_retired(name); });
     }
     return true;
+}
+
+std::map<std::string, Duration> BackupRequests::silent(std::int64_t time_ns, Instant now) {
+    return silences_.look(
+        parts_.leadership.is_ours ? parts_.state.backups() : std::span<const BackupClaim>(), time_ns, now);
 }
 
 const BackupClaim* BackupRequests::find(std::string_view name) const {

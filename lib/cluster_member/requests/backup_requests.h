@@ -10,6 +10,7 @@
 #include "cluster/backup_schema.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/time.h"
+#include "health/backup_silences.h"
 
 namespace fulmar::cluster {
 
@@ -36,6 +37,8 @@ class BackupRequests {
 
     /// Returns false if the request is not one of its own.
     bool on_visit(Visit& visit, Instant now);
+    /// Returns MemberHealth::silent_backups.  time_ns: the cluster's time
+    [[nodiscard]] std::map<std::string, Duration> silent(std::int64_t time_ns, Instant now);
 
   private:
     // Each of these three returns false if it has refused the visit.
@@ -48,6 +51,7 @@ class BackupRequests {
 
     const Parts parts_;
     std::map<std::string, Instant, std::less<>> logged_at_;
+    BackupSilences silences_;
 };
 
 }  // namespace fulmar::cluster

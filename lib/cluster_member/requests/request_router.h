@@ -32,6 +32,7 @@ class RequestRouter {
     }
 
     [[nodiscard]] VisitServer& server() { return server_; }
+    [[nodiscard]] BackupRequests& backups() { return backups_; }
     [[nodiscard]] bool is_open() const { return server_.is_open(); }
 
   private:

@@ -77,6 +77,8 @@ inline constexpr std::int32_t kAnswerLoop = 7495;  ///< a number that all applic
 inline constexpr std::int32_t kIsUnlisted = 7496;  ///< 1 if `sequencer.applications` lacks it
 inline constexpr std::int32_t kIsOnlyEager = 7497;    ///< 1 if all replicas that serve it read ahead
 inline constexpr std::int32_t kReplicasEager = 7498;  ///< those that read ahead now
+/// How many replicas it has had while only one of them is left, or else 0.
+inline constexpr std::int32_t kLastOfReplicas = 7499;
 
 // Every member has these counters at level 2.
 inline constexpr std::int32_t kOldestIndex = 7300;  ///< the first index that this member can find

@@ -71,15 +71,18 @@ void Monitor::update(Instant now, const Facts& facts) {
         static_cast<std::int64_t>(leader_.counts().refused_in_log));
     set(totals_, counter_type::kLogNeeded, "log needed", facts.log.end - from);
     set(totals_, counter_type::kLogAllowed, "log allowed", facts.log.allowed);
-    old_snapshot_ =
-        facts.log.retention == nullptr ? old_snapshot(facts.log.end - from, facts.log.allowed) : std::nullopt;
+    troubles_.clear();
+    if (const auto old =
+            old_snapshot(facts.log.end - from, facts.log.retention == nullptr ? facts.log.allowed : -1)) {
+        troubles_.push_back(*old);
+    }
     update_inputs(now, facts);
     if (facts.log.retention != nullptr) {
         update_retention(*facts.log.retention);
     }
     update_canaries(facts.canaries.first(leads_ ? facts.canaries.size() : 0));
     if (leads_) {
-        update_sources(facts.log);
+        update_sources(now, facts.log);
     } else {
         update_as_follower();
     }
@@ -128,7 +131,7 @@ void Monitor::update_canaries(std::span<const CanaryRoster::Entry> canaries) {
     }
 }
 
-void Monitor::update_sources(const LogExtent& log) {
+void Monitor::update_sources(Instant now, const LogExtent& log) {
     std::size_t applications = 0;
     std::size_t gateways = 0;
     std::int64_t gone = 0;
@@ -154,7 +157,7 @@ void Monitor::update_sources(const LogExtent& log) {
                                                         : GatewayState::kOpen;
             set(subject, counter_type::kGatewayState, "gateway state", static_cast<std::int64_t>(state));
         } else {
-            update_application(subject, source, log);
+            update_application(now, subject, source, log);
         }
     }
     set_totals(static_cast<std::int64_t>(gateways) - gone, gone, not_shown);
@@ -162,6 +165,7 @@ void Monitor::update_sources(const LogExtent& log) {
 
 void Monitor::update_as_follower() {
     for (auto& [id, subject] : sources_) {
+        subject.peak = {};
         for (auto& [type_id, counter] : subject.counters) {
             const bool is_set_below =
                 type_id == counter_type::kApplicationState || type_id == counter_type::kApplicationAwaited;
@@ -237,7 +241,8 @@ void Monitor::update_faults(Subject& subject, const FaultSigns& signs) {
     }
 }
 
-void Monitor::update_application(Subject& subject, const SourceState& application, const LogExtent& log) {
+void Monitor::update_application(
+    Instant now, Subject& subject, const SourceState& application, const LogExtent& log) {
     const ApplicationHealth health = health_of(application, applied_, leader_, log);
     const auto show = [&](std::int32_t type_id, std::string_view label, auto value) {
         set(subject, type_id, label, static_cast<std::int64_t>(value));
@@ -252,6 +257,12 @@ void Monitor::update_application(Subject& subject, const SourceState& applicatio
     show_if_ever_set(counter_type::kIsUnlisted, "unlisted", leader_.is_unlisted(application) ? 1 : 0);
     show_if_ever_set(counter_type::kIsOnlyEager, "only eager", leader_.is_only_eager(application) ? 1 : 0);
     show_if_ever_set(counter_type::kReplicasEager, "replicas eager", leader_.eager_replicas(application));
+    const std::size_t last_of = subject.peak.look(health.live, health.standbys, now);
+    show_if_ever_set(counter_type::kLastOfReplicas, "last of replicas", static_cast<std::int64_t>(last_of));
+    if (last_of > 0) {
+        troubles_.push_back(
+            health::Trouble{health::Kind::kLastReplica, application.name}.with("replicas", last_of));
+    }
     show(counter_type::kReplicasLive, "replicas live", health.live);
     show(counter_type::kReplicasDiverged, "replicas diverged", health.diverged);
     show(counter_type::kStandbys, "standbys", health.standbys);

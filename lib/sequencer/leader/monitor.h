@@ -44,7 +44,8 @@ class Monitor {
     /// An update is due at each interval, and at once after a change of leadership.
     [[nodiscard]] bool is_due(Instant now, bool leads) const { return now >= update_due_ || leads != leads_; }
     void update(Instant now, const Facts& facts);
-    [[nodiscard]] std::optional<health::Trouble> old_snapshot_trouble() const { return old_snapshot_; }
+    /// Returns the troubles that the last update has found.
+    [[nodiscard]] const health::Troubles& troubles() const { return troubles_; }
 
   private:
     static constexpr Duration kUpdateInterval = milliseconds(50);
@@ -53,12 +54,13 @@ class Monitor {
         std::string name;
         std::map<std::int32_t, client::PendingCounter> counters;
         std::string fault;  ///< the one in its counter's label
+        ReplicaPeak peak;
     };
 
     void update_inputs(Instant now, const Facts& facts);
     void update_retention(const RetentionView& view);
     void update_canaries(std::span<const CanaryRoster::Entry> canaries);
-    void update_sources(const LogExtent& log);
+    void update_sources(Instant now, const LogExtent& log);
     /// Sets the values that only a leader knows to -1, and shows the problems that the log reveals.
     void update_as_follower();
     /// Removes the counters of a retired source. Returns whether it is one.
@@ -66,7 +68,8 @@ class Monitor {
     [[nodiscard]] Subject& subject_of(const SourceState& source);
     void set_state(Subject& subject, std::int64_t state, std::int64_t is_awaited);
     void set_totals(std::int64_t gateways_open, std::int64_t gateways_gone, std::int64_t not_shown);
-    void update_application(Subject& subject, const SourceState& application, const LogExtent& log);
+    void update_application(
+        Instant now, Subject& subject, const SourceState& application, const LogExtent& log);
     void update_faults(Subject& subject, const FaultSigns& signs);
     /// Asks the driver for the counter when it is set for the first time.
     void set(Subject& subject, std::int32_t type_id, std::string_view label, std::int64_t value);
@@ -78,7 +81,7 @@ class Monitor {
     ServiceWarnings warnings_;
     const Claims* claims_ = nullptr;
     const SwitchDesk* switches_ = nullptr;
-    std::optional<health::Trouble> old_snapshot_;
+    health::Troubles troubles_;
     Subject totals_;
     std::map<SourceId, Subject> sources_;
     std::map<std::string, Subject> holders_;

@@ -138,9 +138,7 @@ class SequencerLayer final : public OrderLayer {
         }
         std::ranges::transform(
             desk_.retention().view().alarms, std::back_inserter(all), &RetentionAlarm::trouble);
-        if (const auto old = monitor_.old_snapshot_trouble()) {
-            all.push_back(*old);
-        }
+        std::ranges::copy(monitor_.troubles(), std::back_inserter(all));
         std::ranges::move(leader_.troubles(), std::back_inserter(all));
         return all;
     }

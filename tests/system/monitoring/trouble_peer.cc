@@ -2,6 +2,7 @@
 // It first prints the table, with every command that each row can advise.
 #include <chrono>
 #include <cstring>
+#include <ctime>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <thread>
@@ -26,6 +27,7 @@ namespace {
 
 using health::Kind;
 namespace member = cluster::counter_type;
+namespace links = layout::counter_type;
 namespace order = sequencer::counter_type;
 using Values = std::map<std::int32_t, std::int64_t>;  // by the counter's type
 
@@ -46,6 +48,7 @@ Values symptoms_of(Kind kind) {
         case Kind::kRetentionShortened: return {{order::kRetentionShortened, 1}};
         case Kind::kSourceIdsLow: return {{order::kSourceIds, 60'000}};
         case Kind::kNoLeader: return {{member::kLeaderId, -1}};
+        case Kind::kMemberRefused: return {{member::kPeerLink, 0}, {member::kPeerRefusal, 1}};
         case Kind::kUnreachable: return {{member::kPeerLink, 0}};
         case Kind::kLostDisk: return {{member::kStanding, 3}};
         case Kind::kRestarted: return {{member::kStanding, 3}, {member::kInMemory, 1}};
@@ -76,6 +79,7 @@ Values symptoms_of(Kind kind) {
         case Kind::kAnswerLoop: return {{order::kAnswerLoop, 1}};
         case Kind::kUnlisted: return {{order::kIsUnlisted, 1}};
         case Kind::kOnlyEager: return {{order::kIsOnlyEager, 1}};
+        case Kind::kLastReplica: return {{order::kLastOfReplicas, 3}};
         case Kind::kCanaryDiffers: return {{order::kCanaries, 1}, {order::kCanaryDifferences, 1}};
         case Kind::kNeedsSnapshot: return {{order::kApplicationLog, 1}, {order::kLogNeeded, 1}};
         case Kind::kCannotRestart: return {{order::kApplicationLog, 2}};
@@ -83,6 +87,7 @@ Values symptoms_of(Kind kind) {
         case Kind::kClaimNearLimit: return {{order::kClaimState, 2}};
         case Kind::kClaimLost: return {{order::kClaimState, 3}};
         case Kind::kLogFull: return {{order::kClaimState, 4}};
+        case Kind::kBackupSilent: return {{member::kBackupSilence, seconds(70).ns}};
         case Kind::kSnapshotsUnusable: return {{order::kSnapshotsState, 2}};
         case Kind::kSnapshotsFailing: return {{order::kSnapshotsState, 1}};
         case Kind::kSnapshotsDisputed: return {{order::kSnapshotsState, 3}};
@@ -110,6 +115,14 @@ Values symptoms_of(Kind kind) {
         case Kind::kWindowLimited: return {{layout::counter_type::kWindowLimit, 212'992}};
         case Kind::kPacketsTooLong: return {{layout::counter_type::kLongPacketsLost, 8192}};
         case Kind::kReloadFailed: return {{health::kReloadFailedType, 1}};
+        case Kind::kRoleLost:
+        case Kind::kLinksNotRequired: return {{links::kLinkMode, 1}};
+        case Kind::kCertificateExpired: return {{links::kLinkCertificateExpiry, 1}};
+        case Kind::kLinkRefused: return {{links::kLinkRefusedAddress, 1}};
+        case Kind::kSecureFilesRejected: return {{links::kLinkFilesRejected, 1}};
+        case Kind::kCertificateExpiring:
+            return {{links::kLinkCertificateExpiry, std::time(nullptr) + 200'000}};
+        case Kind::kPeersRefused: return {{links::kLinkLastRefusal, INT64_MAX}, {links::kLinkRefusals, 1}};
         case Kind::kSilent:
         case Kind::kOther: break;
     }
@@ -128,9 +141,12 @@ struct Patient {
             values.insert({{order::kApplicationState, 0}, {order::kApplicationAwaited, 1}});
         }
         for (const auto& [type, value] : values) {
-            for (const std::int32_t id : type == member::kPeerLink ? std::vector{1, 2} : std::vector{0}) {
+            const bool is_of_peers = type == member::kPeerLink || type == member::kPeerRefusal;
+            for (const std::int32_t id : is_of_peers ? std::vector{1, 2} : std::vector{0}) {
                 const std::array<std::int32_t, 4> key{static_cast<std::int32_t>(row.kind), id, 1, 'a'};
-                const std::string label = "port " + std::string(row.name) + ": " + std::string(row.name);
+                const std::string label = row.kind == Kind::kRoleLost ? "links: a none accept"
+                                                                      : "port " + std::string(row.name) +
+                                                                            ": " + std::string(row.name);
                 counters.push_back(client->add_counter({type, std::as_bytes(std::span(key)), label}).value());
                 counters.back()->set(value);
             }
@@ -184,7 +200,7 @@ std::vector<std::byte> status_of(const watch::Overview& overview, std::int64_t c
     gather(overview.sources);
     return cluster::encode_visit<cluster::StatusAnswer>([&](sbe::Encoder<cluster::StatusAnswer>& answer) {
         answer.set<"correlationId">(correlation_id);
-        answer.data<"troubles">(encode_troubles(troubles, 5000));
+        answer.data<"troubles">(encode_troubles(troubles, 6000));
     });
 }
 

@@ -63,7 +63,7 @@ class Troubles(SequencerTest):
         await_that(lambda: browser.texts('tbody tr'), 'the tables', 30)
         self.await_all(lambda: {name: each for name, each in shown.items() if is_on_page(each['text'])}, shown.values())
         metrics = read(f'{address}metrics')[1]
-        self.assertEqual([row['metric'] for row in TABLE if f'\n{row["metric"]}{{' not in metrics], [])
+        self.assertEqual([row['metric'] for row in TABLE if not re.search(rf'^{row["metric"]}[{{ ]', metrics, re.M)], [])
         self.assertLessEqual(set(shown), set(re.findall(r'^fulmar_troubles\{trouble="(\w+)"', metrics, re.M)))
 
         peer.child.send_signal(signal.SIGSTOP)

@@ -1,0 +1,55 @@
+/// Finds the backups that seem to have stopped. Only a leader hears their reports.
+/// threads: one owner.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "cluster/backup_claims.h"
+#include "fulmar/time.h"
+
+namespace fulmar::cluster {
+
+class BackupSilences {
+  public:
+    /// A running backup reports every second.
+    static constexpr Duration kSilenceMax = seconds(30);
+    /// A backup that this leader has not heard running may be a nightly one with `--once`.
+    static constexpr Duration kClaimAgeMax = seconds(std::int64_t{26} * 3600);
+
+    void on_report(std::string_view name, bool goes_on, Instant now) {
+        heard_[std::string(name)] = {now, goes_on ? kSilenceMax : kClaimAgeMax};
+    }
+
+    /// Forgets the names that have no claim.  time_ns: the cluster's time
+    [[nodiscard]] std::map<std::string, Duration> look(
+        std::span<const BackupClaim> claims, std::int64_t time_ns, Instant now) {
+        std::erase_if(heard_, [claims](const auto& each) {
+            return std::ranges::count(claims, each.first, &BackupClaim::name) == 0;
+        });
+        std::map<std::string, Duration> silent;
+        for (const BackupClaim& claim : claims) {
+            const auto found = heard_.find(claim.name);
+            const Heard heard =
+                found != heard_.end() ? found->second : Heard{now - nanoseconds(time_ns - claim.time_ns)};
+            if (now - heard.at > heard.patience) {
+                silent[claim.name] = now - heard.at;
+            }
+        }
+        return silent;
+    }
+
+  private:
+    struct Heard {
+        Instant at;
+        Duration patience = kClaimAgeMax;
+    };
+
+    std::map<std::string, Heard> heard_;
+};
+
+}  // namespace fulmar::cluster

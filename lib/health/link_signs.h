@@ -1,0 +1,52 @@
+/// Reads and judges a driver's counters of sealed links, for its member, `top` and `doctor`.
+/// threads: values.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "health/trouble.h"
+#include "layout/link_counters.h"
+
+namespace fulmar::observe {
+struct CounterView;
+}
+
+namespace fulmar::health {
+
+/// Why an address has no link.
+struct AddressRefusal {
+    std::int32_t counter = 0;  ///< the driver's, whose label has the line
+    std::string line{};
+};
+
+struct LinkSigns {
+    layout::LinkMode mode = layout::LinkMode::kOff;
+    std::string name{};
+    std::string role{};
+    std::int64_t links = 0;
+    std::int64_t plain_packets = 0;
+    std::int64_t last_plain_packet_ms = 0;
+    std::int64_t expires_at = 0;                      ///< units: seconds since 1970
+    std::map<std::string, AddressRefusal> refused{};  ///< by `host:port`
+    Troubles found{};                                 ///< those that a single counter shows
+
+    /// It ignores counters of other types.  units: ms since 1970
+    void read(const observe::CounterView& counter, std::int64_t now_ms);
+};
+
+/// `member` is the id of the member on that driver, or empty. A member also sends to clients that may have
+/// been denied on purpose, so its refused addresses are only notices.  units: ms since 1970
+[[nodiscard]] Troubles troubles_of(const LinkSigns& of, std::int64_t now_ms, std::string_view member = {});
+
+/// Returns nothing while the end is more than 30 days away.  units: seconds since 1970
+[[nodiscard]] std::optional<Trouble> expiry_trouble(std::int64_t expires_at, std::int64_t now);
+
+/// Returns the text of a link counter's label.
+[[nodiscard]] std::string_view link_text(std::string_view label);
+/// Returns the address in the key of a kLinkRefusedAddress.
+[[nodiscard]] std::string refused_address(const observe::CounterView& counter);
+
+}  // namespace fulmar::health

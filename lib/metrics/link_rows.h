@@ -1,0 +1,40 @@
+/// Shows a driver's sealed links. A plain driver has a row only while a peer refuses it.
+/// threads: pure functions.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "health/link_signs.h"
+#include "metrics/member_reading.h"
+#include "metrics/severity.h"
+
+namespace fulmar::metrics {
+
+struct LinkRow {
+    std::string name;  ///< in the driver's certificate
+    health::LinkSigns signs{};
+    Severity severity = Severity::kNone;
+    std::string matter{};
+    health::Troubles troubles{};
+    static constexpr health::About kAbout = health::About::kProcess;
+};
+
+[[nodiscard]] inline std::vector<LinkRow> link_rows(const Look& look) {
+    LinkRow row;
+    for (const observe::CounterView& counter : look.counters()) {
+        row.signs.read(counter, look.epoch_ms());
+    }
+    if (row.signs.mode == layout::LinkMode::kOff && row.signs.refused.empty()) {
+        return {};
+    }
+    row.name = row.signs.name.empty() ? "plain driver" : row.signs.name;
+    const std::vector<MemberReading> members = read_members(look);
+    const std::string member = members.size() == 1 ? std::to_string(members.front().health.id) : "";
+    for (const health::Trouble& trouble : troubles_of(row.signs, look.epoch_ms(), member)) {
+        add_trouble(row, trouble, look);
+    }
+    return {row};
+}
+
+}  // namespace fulmar::metrics
