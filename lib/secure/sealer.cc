@@ -123,13 +123,13 @@ inline bool Sealer::open_sealed(Instant now, Station& station, port::RxPacket& p
         refuse(now, LinkRefusal::kBadTag, packet.source, peer);
         return false;
     }
-    key.window.add(counter);
     if (!keys->is_confirmed) [[unlikely]] {
         post_.to_keeper.offer(Confirm{keys->own_number});
         confirm(now, *keys);
     }
     const std::size_t length = sealed.size() - kTagBytes;
     if ((first & word::kSignal) != 0) [[unlikely]] {
+        key.window.add(counter);
         on_signal(now, station, packet.source, *keys, side, {out, length});
         return false;
     }
@@ -139,6 +139,7 @@ inline bool Sealer::open_sealed(Instant now, Station& station, port::RxPacket& p
         challenge(now, station, packet, *keys, side);
         return false;
     }
+    key.window.add(counter);  // Only now, or a copy from another address would spoil its original.
     path->second.heard = now;
     path->second.idle_sweeps = 0;
     packet.bytes = out;

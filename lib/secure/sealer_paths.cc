@@ -184,9 +184,11 @@ void Sealer::join(
         }
         return;
     }
-    if (path.keys() != nullptr && path.link != link &&
-        (path.heard >= path.asked || (!has_same_name(*path.link, *link) && now - path.heard <= kSilence))) {
-        return;
+    if (path.keys() != nullptr && (path.link != link || path.far_side != answer.side)) {
+        const bool has_restarted = path.link != link && has_same_name(*path.link, *link);
+        if (path.heard >= path.asked || (!has_restarted && now - path.heard <= kSilence)) {
+            return;
+        }
     }
     path.link = link;
     path.far_side = answer.side;

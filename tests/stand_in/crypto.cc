@@ -11,13 +11,16 @@ namespace {
 
 constexpr std::size_t kWordBytes = sizeof(std::uint64_t);
 
-class WordCipher final : public secure::Cipher {
+}  // namespace
+
+class Crypto::WordCipher final : public secure::Cipher {
   public:
-    WordCipher(std::uint64_t key, std::uint64_t& next_counter, std::uint64_t& repeats)
-        : key_(key), next_counter_(next_counter), repeats_(repeats) {}
+    WordCipher(Crypto& crypto, std::uint64_t key)
+        : crypto_(crypto), key_(key), next_counter_(crypto.next_counters_[key]) {}
 
     bool seal(std::uint64_t counter, secure::Bytes covered, secure::Bytes plain, std::byte* out) override {
-        repeats_ += counter < next_counter_ ? 1 : 0;
+        crypto_.last_key_ = key_;
+        crypto_.repeated_nonces_ += counter < next_counter_ ? 1 : 0;
         next_counter_ = std::max(next_counter_, counter + 1);
         mask(counter, plain, out);
         std::ranges::copy(tag(counter, covered, {out, plain.size()}), out + plain.size());
@@ -49,12 +52,10 @@ class WordCipher final : public secure::Cipher {
         return std::bit_cast<std::array<std::byte, secure::kTagBytes>>(std::array{sum, stir(sum, key_)});
     }
 
+    Crypto& crypto_;
     const std::uint64_t key_;
     std::uint64_t& next_counter_;
-    std::uint64_t& repeats_;
 };
-
-}  // namespace
 
 std::uint64_t stir(std::uint64_t state, secure::Bytes bytes) {
     std::size_t at = 0;
@@ -79,8 +80,11 @@ std::array<std::byte, 32> Crypto::sha256(secure::Bytes bytes) {
 }
 
 std::unique_ptr<secure::Cipher> Crypto::cipher(std::span<const std::byte, secure::kSecretBytes> secret) {
-    const std::uint64_t key = stir(0, secret);
-    return std::make_unique<WordCipher>(key, next_counters_[key], repeated_nonces_);
+    return std::make_unique<WordCipher>(*this, stir(0, secret));
+}
+
+std::unique_ptr<secure::Cipher> Crypto::last_sealer() {
+    return std::make_unique<WordCipher>(*this, last_key_);
 }
 
 void Crypto::wipe(std::span<std::byte> secret) {

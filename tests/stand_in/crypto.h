@@ -27,7 +27,8 @@ struct Identity {
     std::vector<std::uint8_t> trusted{0};
     std::uint32_t serial = 0;  ///< A renewed certificate has another.
     bool is_expired = false;
-    std::size_t chain_bytes = 0;  ///< of intermediate certificates
+    std::size_t chain_bytes = 0;                ///< of intermediate certificates
+    std::vector<std::byte> greeting_changes{};  ///< bits that a liar flips in what it writes inside TLS
 };
 
 /// Each argument changes the result, whatever the other is.
@@ -55,11 +56,16 @@ class Crypto final : public secure::Crypto {
 
     /// Counts the sealings whose counter was not above all earlier ones of the same secret, in any cipher.
     [[nodiscard]] std::uint64_t repeated_nonces() const { return repeated_nonces_; }
+    /// Returns another cipher with the secret of the last sealing, for a peer that lies.
+    [[nodiscard]] std::unique_ptr<secure::Cipher> last_sealer();
 
   private:
+    class WordCipher;
+
     base::Prng prng_;
-    std::map<std::uint64_t, std::uint64_t> next_counters_;  ///< by secret
+    std::map<std::uint64_t, std::uint64_t> next_counters_;  ///< by key
     std::uint64_t repeated_nonces_ = 0;
+    std::uint64_t last_key_ = 0;
 };
 
 }  // namespace fulmar::stand_in

@@ -1,6 +1,7 @@
 // A handshake with the flights of TLS 1.3: a hello, the server's certificate, and the client's. A record has
 // a type, a length, a body, and a sum over all that its sender has sent and over both ends' random numbers.
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -73,7 +74,12 @@ class Session final : public secure::TlsSession {
     [[nodiscard]] const std::optional<secure::Refusal>& failure() const override { return failure_; }
     [[nodiscard]] const std::optional<secure::Certificate>& peer() const override { return peer_; }
 
-    void write(Bytes bytes) override { send(Record::kData, bytes); }
+    void write(Bytes bytes) override {
+        std::vector<std::byte> changed = identity_.greeting_changes;
+        changed.resize(std::max(changed.size(), bytes.size()));
+        std::ranges::transform(bytes, changed, changed.begin(), std::bit_xor());
+        send(Record::kData, changed);
+    }
     void take_input(std::vector<std::byte>& out) override { append(input_, out); }
     [[nodiscard]] bool export_secrets(std::string_view label, std::span<std::byte> out) override {
         expand(stir(random_ ^ peers_random_, std::as_bytes(std::span(label))), out);

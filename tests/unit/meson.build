@@ -14,7 +14,7 @@ unit_groups = {}
 foreach module : ['base', 'ring', 'sbe', 'wire', 'layout', 'port', 'config', 'observe', 'net', 'term', 'transport', 'client', 'agent',
         'drivers', 'archive', 'raft', 'cluster', 'cluster_services', 'archive_client', 'cluster_client', 'archive_server',
         'cluster_log', 'cluster_member', 'exchange', 'sequencer', 'sequencer_leader', 'sequencer_places', 'sequencer_retention',
-        'sequencer_client', 'sequencer_snapshots', 'restore', 'health', 'metrics', 'backup', 'doctor']
+        'sequencer_client', 'sequencer_snapshots', 'restore', 'health', 'metrics', 'backup', 'doctor', 'secure']
     subdir(module)
 endforeach
 
