@@ -74,17 +74,19 @@ class Drivers(LinksTest):
                 judge.finish()
 
     def test_plain_peers(self):
-        secure, plain = self.linked(self.folder('judge.member.test')), self.linked(None)
-        inward, outward = self.stream(plain, secure), self.stream(secure, plain)
-        inward.offer()
-        outward.offer()
-        secure.await_count('refused plain')
-        secure.await_log('refused 127.0.0.1:', 'its packets are not sealed')
-        secure.await_count('refused peer-is-plain')
-        secure.await_log('refused 127.0.0.1:', 'it has no sealed links')
-        plain.await_log('has refused this driver', 'it takes only sealed packets')
-        self.assertIn('it takes only sealed packets', plain.shown(LAST_REFUSAL)[1])
-        self.assertEqual((inward.received(), outward.received(), secure.count('plain packets')), ([], [], 0))
+        secure = self.linked(self.folder('judge.member.test'))
+        for reason, words in (('plain', 'its packets are not sealed'), ('peer-is-plain', 'it has no sealed links')):
+            with self.subTest(reason):
+                plain = self.linked(None)
+                stream = self.stream(plain, secure) if reason == 'plain' else self.stream(secure, plain)
+                stream.offer()
+                secure.await_count(f'refused {reason}')
+                secure.await_log('refused 127.0.0.1:', words)
+                plain.await_log('has refused this driver', 'it takes only sealed packets')
+                self.assertIn('it takes only sealed packets', plain.shown(LAST_REFUSAL)[1])
+                self.assertEqual((stream.received(), secure.count('plain packets')), ([], 0))
+                stream.end()
+                plain.finish()
 
     def test_no_answer_makes_a_driver_fall_back(self):
         secure = self.linked(self.folder('judge.member.test'))
