@@ -25,7 +25,8 @@ class Authority:
         self.key = self.folder / 'key.pem'
         self.certificate = self.folder / 'certificate.pem'
         self.root = parent.root if parent else self
-        key, certificate = (parent or self).issue(name, ['basicConstraints=critical,CA:true', 'keyUsage=keyCertSign'], is_root=not parent)
+        extensions = ['basicConstraints=critical,CA:true', 'keyUsage=keyCertSign']
+        key, certificate = (parent or self).issue(name, extensions, is_root=not parent)
         self.key.write_bytes(key)
         self.certificate.write_bytes(certificate)
         self.chain = certificate + parent.chain if parent else b''
@@ -44,7 +45,8 @@ class Authority:
         folder = pathlib.Path(folder)
         folder.mkdir(parents=True, exist_ok=True)
         names = ','.join([f'DNS:{name}', *(f'IP:{address}' for address in addresses)])
-        key, certificate = self.issue(name, [f'subjectAltName={names}', 'extendedKeyUsage=serverAuth,clientAuth'], days, key_type=key_type)
+        extensions = [f'subjectAltName={names}', 'extendedKeyUsage=serverAuth,clientAuth']
+        key, certificate = self.issue(name, extensions, days, key_type=key_type)
         replace(folder / 'authority.pem', b''.join(each.root.certificate.read_bytes() for each in authorities or [self]))
         replace(folder / 'roles', roles.encode())
         replace(folder / 'key.pem', key)
