@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "apps/fulmar/cluster_option.h"
 #include "apps/watch/driver_view.h"
+#include "drivers/cluster_file/sealing.h"
 #include "drivers/flags/number_flags.h"
 
 namespace fulmar::cli {
@@ -72,7 +74,7 @@ Status await_driver(const Common& common, std::string_view verb) {
 
 }  // namespace
 
-Result<std::unique_ptr<Client>> connect(const Common& common, std::string_view verb) {
+Result<std::unique_ptr<Client>> connect_for_ipc(const Common& common, std::string_view verb) {
     FULMAR_TRY_VOID(await_driver(common, verb));
     ClientOptions client;
     client.dir = common.dir;
@@ -84,6 +86,12 @@ Result<std::unique_ptr<Client>> connect(const Common& common, std::string_view v
         }
     };
     return Client::connect(std::move(client));
+}
+
+Result<std::unique_ptr<Client>> connect(const Common& common, std::string_view verb) {
+    FULMAR_TRY(client, connect_for_ipc(common, verb));
+    FULMAR_TRY_VOID(drivers::Sealing::of(cluster_in_use()).check(*client));
+    return client;
 }
 
 Status offer_all(ExclusivePublication& publication, std::span<const std::byte> bytes) {

@@ -34,6 +34,9 @@ void add_destination_option(CLI::App& verb, StreamOptions& options, const char* 
 
 /// Waits for a driver that is starting. Named `fulmar-VERB` where counters show it.
 /// errors: kGeneric, there is no driver after the time that the library's clients wait.
+[[nodiscard]] Result<std::unique_ptr<Client>> connect_for_ipc(const Common& common, std::string_view verb);
+/// The same for a verb that may use the network.  errors: also if the driver seals less than the tool was
+/// told.
 [[nodiscard]] Result<std::unique_ptr<Client>> connect(const Common& common, std::string_view verb);
 
 /// Offers until the log takes it.

@@ -14,6 +14,7 @@
 #include "cluster_client/endpoints.h"
 #include "config/text.h"
 #include "config/toml_keys.h"
+#include "drivers/cluster_file/sealing.h"
 #include "drivers/memory_map/user_path.h"
 #include "drivers/secret_file/secret_file.h"
 
@@ -25,7 +26,16 @@ namespace fs = std::filesystem;
 constexpr std::size_t kNameMax = 40;
 constexpr std::string_view kProjectDriverPrefix = "/dev/shm/fulmar-dev-";
 constexpr std::string_view kMembersTable = "members.";
-constexpr std::array<std::string_view, 4> kKeys{"name", "credentials-file", "driver-dir", "members"};
+
+struct FileKey {
+    std::string_view name;
+    std::string ClusterFile::*value;
+    bool is_path = true;
+};
+constexpr std::array kFileKeys{FileKey{"name", &ClusterFile::name, false},
+    FileKey{"credentials-file", &ClusterFile::credentials_file},
+    FileKey{"driver-dir", &ClusterFile::driver_dir}, FileKey{"secure-dir", &ClusterFile::secure_dir},
+    FileKey{"secure", &ClusterFile::secure, false}};
 
 std::string_view variable(const char* name) {
     const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nothing sets the environment
@@ -56,23 +66,27 @@ Status take_key(ClusterFile& file, const config::TomlKey& key) {
     if (key.name == "members") {
         return refuse(place, R"(the members are a table: write [members], and below it 0 = "host:port")");
     }
-    std::string* const value = key.name == "name"               ? &file.name
-                               : key.name == "credentials-file" ? &file.credentials_file
-                               : key.name == "driver-dir"       ? &file.driver_dir
-                                                                : nullptr;
-    if (value == nullptr) {
-        const std::string meant = config::suggestion(key.name, kKeys);
-        return refuse(
-            place, "unknown key " + config::quoted(key.name) +
-                       (meant.empty() ? ": it has name, credentials-file, driver-dir and [members], "
-                                        "and is not a member's configuration"
-                                      : meant));
+    const auto* known = std::ranges::find(kFileKeys, key.name, &FileKey::name);
+    if (known == kFileKeys.end()) {
+        std::vector<std::string_view> names{"members"};
+        std::ranges::transform(kFileKeys, std::back_inserter(names), &FileKey::name);
+        const std::string meant = config::suggestion(key.name, names);
+        return refuse(place,
+            "unknown key " + config::quoted(key.name) +
+                (meant.empty()
+                        ? ": it has name, credentials-file, driver-dir, secure-dir, secure and [members], "
+                          "and is not a member's configuration"
+                        : meant));
     }
-    if (!value->empty() || key.value.empty()) {
+    std::string& value = file.*known->value;
+    if (!value.empty() || key.value.empty()) {
         return refuse(place, key.name + " needs one value");
     }
-    FULMAR_TRY(text, value == &file.name ? Result<std::string>(key.value) : expand_home(key.value));
-    *value = value == &file.name ? text : (resolved(file.path).parent_path() / text).string();
+    if (key.name == "secure" && find_link_mode(key.value) <= layout::LinkMode::kOff) {
+        return refuse(place, "secure is " + config::quoted(key.value) + ": write accept, send or require");
+    }
+    FULMAR_TRY(text, known->is_path ? expand_home(key.value) : Result<std::string>(key.value));
+    value = known->is_path ? (resolved(file.path).parent_path() / text).string() : text;
     return Done{};
 }
 
@@ -113,6 +127,9 @@ Result<std::optional<ClusterFile>> read_project_file() {
     const std::string inside = (resolved(".") / folder / "").string();
     if (!file.credentials_file.empty() && !resolved(file.credentials_file).string().starts_with(inside)) {
         return distrust("its credentials-file is outside its folder");
+    }
+    if (!file.secure_dir.empty() && !resolved(file.secure_dir).string().starts_with(inside)) {
+        return distrust("its secure-dir is outside its folder");
     }
     std::error_code unknown;
     if (file.driver_dir.starts_with(kProjectDriverPrefix)) {
@@ -171,6 +188,9 @@ Result<ClusterFile> read_cluster_file(const std::string& path) {
                                      ? R"(it has no name: add name = "..." above [members])"
                                      : R"(it has no members: add [members] with 0 = "host:port")");
     }
+    if (!file.secure.empty() && file.secure_dir.empty()) {
+        return refuse(file.path, "it has secure, but no secure-dir: add the folder with the certificate");
+    }
     if (const auto members = cluster_client::parse_endpoints(file.members); !members) {
         return refuse(file.path, members.error().message);
     }
@@ -212,8 +232,11 @@ std::string to_text(const ClusterFile& file) {
     const auto line = [](std::string_view key, const std::string& value) {
         return value.empty() ? "" : std::string(key) + " = " + toml_string(value) + "\n";
     };
-    std::string text = line("name", file.name) + line("credentials-file", file.credentials_file) +
-                       line("driver-dir", file.driver_dir) + "[members]\n";
+    std::string text;
+    for (const FileKey& key : kFileKeys) {
+        text += line(key.name, file.*key.value);
+    }
+    text += "[members]\n";
     const auto members = cluster_client::parse_endpoints(file.members);
     for (const auto& member : members.value()) {
         text += line(std::to_string(member.member_id), member.endpoint);

@@ -3,6 +3,8 @@
 ///     name = "prod"
 ///     credentials-file = "admin.login"          # optional
 ///     driver-dir = "/dev/shm/fulmar-node-prod"  # optional
+///     secure-dir = "admin.secure"               # optional: for a driver that the program starts itself
+///     secure = "require"                        # optional: the round
 ///     [members]
 ///     0 = "10.0.0.10:20000"
 ///
@@ -25,9 +27,11 @@ struct ClusterFile {
     std::string path{};
     std::string name{};
     std::string members{};  ///< as `--members` takes them
-    /// Either may be empty. A relative path in the file begins at its folder, and is absolute here.
+    /// These may be empty. A relative path in the file begins at its folder, and is absolute here.
     std::string credentials_file{};
     std::string driver_dir{};
+    std::string secure_dir{};
+    std::string secure{};
 };
 
 /// What a command line has said about its cluster.

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "drivers/cluster_file/cluster_file.h"
+#include "drivers/cluster_file/sealing.h"
 #include "drivers/flags/flags.h"
 #include "fulmar/sequencer.h"
 
@@ -30,6 +31,7 @@ struct ConnectionFlags {
     [[nodiscard]] Status find();
     /// Sets what the flags say, and else what the file says.  errors: the login cannot be read.
     [[nodiscard]] Status apply(ClientOptions& driver, SequencerOptions& sequencer) const;
+    [[nodiscard]] Sealing sealing() const { return Sealing::of(file ? &*file : nullptr); }
 };
 
 }  // namespace fulmar::drivers

@@ -19,7 +19,8 @@ Status probe_driver(const std::string& dir) {
     return Done{};
 }
 
-LastingClient::LastingClient(ClientOptions options) : options_(std::move(options)) {
+LastingClient::LastingClient(ClientOptions options, Sealing sealing)
+    : options_(std::move(options)), sealing_(std::move(sealing)) {
     options_.own_thread = true;
 }
 
@@ -29,6 +30,7 @@ Status LastingClient::connect() {
     }
     FULMAR_TRY_VOID(probe_driver(options_.dir));
     FULMAR_TRY(client, Client::connect(options_));
+    FULMAR_TRY_VOID(sealing_.check(*client));
     disconnect();
     client_ = std::move(client);
     waiter_.watch(*client_);

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "drivers/cluster_file/sealing.h"
 #include "fulmar/client.h"
 #include "fulmar/result.h"
 #include "fulmar/sequencer.h"
@@ -23,10 +24,12 @@ namespace fulmar::drivers {
 class LastingClient {
   public:
     /// The client gets a thread of its own, which keeps it alive while the program pauses.
-    explicit LastingClient(ClientOptions options = {});
+    explicit LastingClient(ClientOptions options = {}, Sealing sealing = Sealing::of());
 
     /// They apply to the next connection.
     [[nodiscard]] ClientOptions& options() { return options_; }
+    /// It refuses a driver that seals less.
+    [[nodiscard]] Sealing& sealing() { return sealing_; }
     /// Makes one attempt, unless it is connected.  errors: is_worth_waiting() says whether to try again.
     [[nodiscard]] Status connect();
     /// The same, and returns the channel on which these members reach it.
@@ -39,6 +42,7 @@ class LastingClient {
 
   private:
     ClientOptions options_;
+    Sealing sealing_;
     std::shared_ptr<Client> client_;
     Waiter waiter_;
 };

@@ -38,6 +38,7 @@ class ReplicaFlags {
 
     /// It is not for a replay.  errors: the login or the schema cannot be read.
     [[nodiscard]] Result<FollowerOptions> apply(ClientOptions& driver) const;
+    [[nodiscard]] Sealing sealing() const { return connection_.sealing(); }
     /// It is null if snapshots are not checked.
     [[nodiscard]] std::unique_ptr<sequencer::SnapshotChecker> checker() const;
     [[nodiscard]] const RehearsalFlags& rehearsal() const { return *rehearsal_; }

@@ -64,12 +64,15 @@ std::optional<int> ReplicaProgram::begin(Application& application, SnapshotCheck
         return print_failure(options.error());
     }
     follower_options_ = *std::move(options);
+    client_.sealing() = flags_->sealing();
     driver.name = options_.group;
     driver.on_error = [](const Error& error) { (void)print_failure(error); };
     follower_options_.sequencer.on_error = driver.on_error;
     follower_options_.on_progress = print_error_line;
     start_output();
-    if (const Status chosen = options_.choose_driver ? options_.choose_driver(driver.dir) : Done{}; !chosen) {
+    if (const Status chosen =
+            options_.choose_driver ? options_.choose_driver(driver.dir, client_.sealing()) : Done{};
+        !chosen) {
         return print_failure(chosen.error());
     }
     if (!follower_options_.waits_for_cluster) {

@@ -32,7 +32,7 @@ class ReplicaProgram {
         std::vector<std::string> arguments;  ///< The first is the program's name.
         Interpreted interpreted{};
         /// May replace the driver's directory, which is empty unless the flags or the cluster file name it.
-        std::function<Status(std::string& dir)> choose_driver{};
+        std::function<Status(std::string& dir, const Sealing& sealing)> choose_driver{};
     };
 
     explicit ReplicaProgram(Options options);

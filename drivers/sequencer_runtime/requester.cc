@@ -33,11 +33,21 @@ class Finally {
 
 class Requester::Core {
   public:
-    explicit Core(RequesterOptions options)
-        : client_(options.driver),
+    Core(RequesterOptions options, drivers::Sealing sealing)
+        : client_(options.driver, std::move(sealing)),
           sequencer_(options.sequencer),
           gateway_(std::move(options),
               static_cast<std::uint64_t>(now().ns) * static_cast<std::uint64_t>(::getpid())) {}
+
+    static Result<Requester> open(RequesterOptions options, drivers::Sealing sealing) {
+        if (options.driver.name.empty()) {
+            options.driver.name = options.name.substr(0, 100);
+        }
+        const auto gives_up = options.gives_up;
+        auto core = std::make_unique<Core>(std::move(options), std::move(sealing));
+        FULMAR_TRY_VOID(core->await_opening(gives_up));
+        return Requester(std::move(core));
+    }
 
     [[nodiscard]] Client& client() const { return *client_.get(); }
     [[nodiscard]] bool has_client() const { return client_.get() != nullptr; }
@@ -156,13 +166,7 @@ class Requester::Core {
 };
 
 Result<Requester> Requester::open(RequesterOptions options) {
-    if (options.driver.name.empty()) {
-        options.driver.name = options.name.substr(0, 100);
-    }
-    const auto gives_up = options.gives_up;
-    auto core = std::make_unique<Core>(std::move(options));
-    FULMAR_TRY_VOID(core->await_opening(gives_up));
-    return Requester(std::move(core));
+    return Core::open(std::move(options), drivers::Sealing::of());
 }
 
 Result<Requester> Requester::open(RequesterOptions options, int argc, char** argv) {
@@ -173,7 +177,7 @@ Result<Requester> Requester::open(RequesterOptions options, int argc, char** arg
     }
     FULMAR_TRY_VOID(flags.find());
     FULMAR_TRY_VOID(flags.apply(options.driver, options.sequencer));
-    FULMAR_TRY(requester, open(std::move(options)));
+    FULMAR_TRY(requester, Core::open(std::move(options), flags.sealing()));
     requester.core_->arguments = std::move(arguments);
     return requester;
 }

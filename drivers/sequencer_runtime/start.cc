@@ -25,9 +25,9 @@ Result<bool> StartAttempts::attempt(LastingClient& client, SequencerOptions& seq
     return false;
 }
 
-Result<std::shared_ptr<Client>> await_start(
-    ClientOptions driver, SequencerOptions& sequencer, const std::function<bool()>& gives_up) {
-    LastingClient client(std::move(driver));
+Result<std::shared_ptr<Client>> await_start(ClientOptions driver, SequencerOptions& sequencer,
+    const std::function<bool()>& gives_up, Sealing sealing) {
+    LastingClient client(std::move(driver), std::move(sealing));
     for (StartAttempts attempts; !gives_up();) {
         FULMAR_TRY(is_connected, attempts.attempt(client, sequencer));
         if (is_connected) {

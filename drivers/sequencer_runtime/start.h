@@ -25,7 +25,7 @@ class StartAttempts {
 };
 
 /// Repeats the attempts. Returns null once `gives_up` returns true.
-[[nodiscard]] Result<std::shared_ptr<Client>> await_start(
-    ClientOptions driver, SequencerOptions& sequencer, const std::function<bool()>& gives_up);
+[[nodiscard]] Result<std::shared_ptr<Client>> await_start(ClientOptions driver, SequencerOptions& sequencer,
+    const std::function<bool()>& gives_up, Sealing sealing = Sealing::of());
 
 }  // namespace fulmar::drivers

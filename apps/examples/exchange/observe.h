@@ -31,7 +31,8 @@ struct SequencerFlags {
     /// Waits for the driver, as an observer waits for the cluster. Null: Ctrl-C came first.
     [[nodiscard]] fulmar::Result<std::shared_ptr<fulmar::Client>> await_driver(const char* name) {
         driver.name = name;
-        return fulmar::drivers::await_start(driver, sequencer, [] { return !fulmar::examples::running; });
+        return fulmar::drivers::await_start(
+            driver, sequencer, [] { return !fulmar::examples::running; }, given.sealing());
     }
 };
 

@@ -135,7 +135,7 @@ std::vector<std::string> other_member_directories(const std::string& dir) {
 Result<std::unique_ptr<OperatorLine>> OperatorLine::open(
     const Common& common, std::string_view verb, Duration timeout) {
     FULMAR_TRY_VOID(await_member_driver(common.dir));
-    FULMAR_TRY(client, connect(common, verb));
+    FULMAR_TRY(client, connect_for_ipc(common, verb));
     auto line = std::make_unique<OperatorLine>(std::move(client), timeout);
     FULMAR_TRY(
         answers, line->client_->add_subscription(cluster::kOperatorChannel, cluster::kOperatorAnswerStream));

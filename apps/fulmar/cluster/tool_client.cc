@@ -8,8 +8,10 @@
 #include <unistd.h>
 #include <utility>
 
+#include "apps/fulmar/cluster_option.h"
 #include "apps/fulmar/stream_options.h"
 #include "apps/watch/driver_view.h"
+#include "drivers/cluster_file/private_driver.h"
 #include "layout/history.h"
 
 namespace fulmar::cli {
@@ -34,15 +36,6 @@ bool was_killed(const watch::DriverView& driver) {
     const bool is_free = ::flock(directory, LOCK_SH | LOCK_NB) == 0;
     (void)::close(directory);
     return is_free;
-}
-
-Result<std::unique_ptr<MediaDriver>> start_own_driver() {
-    MediaDriverOptions options;
-    options.threading = MediaDriverOptions::Threading::kShared;
-    options.dir = fmt::format("/dev/shm/fulmar-{}", ::getpid());
-    options.settings = {
-        "dir-delete-on-shutdown=true", "term-buffer-sparse-file=true", "counters-buffer-length=1m"};
-    return MediaDriver::start(std::move(options));
 }
 
 }  // namespace
@@ -78,9 +71,11 @@ bool is_driver_end(const Error& error) {
 Result<ToolClient> ToolClient::open(const Common& common, std::string_view verb) {
     ToolClient tool;
     Common used = common;
-    if (common.dir == default_directory() && !is_driver_running(common.dir)) {
+    const auto sealing = drivers::Sealing::of(cluster_in_use());
+    if (common.dir == default_directory() &&
+        !(is_driver_running(common.dir) && drivers::is_suitable_driver(common.dir, sealing))) {
         watch_signals();  // A signal must not leave the driver's directory behind.
-        FULMAR_TRY(driver, start_own_driver());
+        FULMAR_TRY(driver, drivers::start_private_driver(sealing));
         tool.driver_ = std::move(driver);
         used.dir = tool.driver_->dir();
     }

@@ -30,7 +30,8 @@ class DriverCheck {
 
 class ToolClient {
   public:
-    /// Uses the driver in --dir. If that is the default and no driver runs there, this starts a small one.
+    /// Uses the driver in --dir. If that is the default and no suitable driver runs there, this starts a
+    /// small one.
     [[nodiscard]] static Result<ToolClient> open(const Common& common, std::string_view verb);
 
     Client& operator*() const { return *client_; }

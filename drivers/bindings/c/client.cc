@@ -28,7 +28,8 @@ Loop::Loop(const char* const* options) {
     (void)value_or_raise(flags.apply(driver, sequencer_), FULMAR_INVALID);
     sequencer_.connect_timeout = given.time("connect-timeout").value_or(sequencer_.connect_timeout);
     driver.name = given.text("name").value_or(program_invocation_short_name).substr(0, kNameMax);
-    own_driver_ = value_or_raise(OwnDriver::unless_found(driver.dir), FULMAR_FAILED);
+    client_.sealing() = flags.sealing();
+    own_driver_ = value_or_raise(OwnDriver::unless_found(driver.dir, client_.sealing()), FULMAR_FAILED);
 }
 
 const SequencerOptions& Loop::sequencer() const {

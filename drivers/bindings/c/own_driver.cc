@@ -7,7 +7,7 @@
 #include <thread>
 #include <utility>
 
-#include "drivers/driver_runtime/inline_directory.h"
+#include "drivers/cluster_file/private_driver.h"
 #include "drivers/sequencer_runtime/lasting_client.h"
 #include "layout/counters.h"
 
@@ -22,15 +22,17 @@ constexpr std::size_t kOwedMax = 4096;
 
 struct Running {
     std::mutex mutex;
-    std::weak_ptr<OwnDriver> driver;
+    std::map<drivers::Sealing, std::weak_ptr<OwnDriver>> by_sealing;
 };
 /// It is never destroyed, since other threads may run during the exit. A forked child gets a new one.
 Running* running = new Running;
 
 void end_at_exit() {
     const std::lock_guard guard(running->mutex);
-    if (const auto driver = running->driver.lock()) {
-        driver->end();
+    for (const auto& [sealing, each] : running->by_sealing) {
+        if (const auto driver = each.lock()) {
+            driver->end();
+        }
     }
 }
 
@@ -45,22 +47,19 @@ bool is_set(const char* variable) {
 
 }  // namespace
 
-Result<std::shared_ptr<OwnDriver>> OwnDriver::unless_found(std::string& dir) {
+Result<std::shared_ptr<OwnDriver>> OwnDriver::unless_found(
+    std::string& dir, const drivers::Sealing& sealing) {
     if (!dir.empty() || is_set("FULMAR_DIR") || is_set("AERON_DIR")) {
         return std::shared_ptr<OwnDriver>();
     }
     const std::lock_guard guard(running->mutex);
-    std::shared_ptr<OwnDriver> own = running->driver.lock();
+    std::shared_ptr<OwnDriver> own = running->by_sealing[sealing].lock();
     if (own == nullptr) {
-        if (drivers::probe_driver({})) {
+        if (drivers::probe_driver({}) && drivers::is_suitable_driver({}, sealing)) {
             return own;
         }
-        FULMAR_TRY(driver,
-            MediaDriver::start({.threading = MediaDriverOptions::Threading::kShared,
-                .dir = drivers::new_inline_directory({}),
-                .settings = {"dir-delete-on-shutdown=true", "term-buffer-sparse-file=true",
-                    "counters-buffer-length=1m", "shared-idle-strategy=wake", "timer-interval=100ms"}}));
-        running->driver = own = std::make_shared<OwnDriver>(std::move(driver));
+        FULMAR_TRY(driver, drivers::start_private_driver(sealing));
+        running->by_sealing[sealing] = own = std::make_shared<OwnDriver>(std::move(driver));
     }
     dir = own->driver_->dir();
     return own;

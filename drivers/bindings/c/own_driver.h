@@ -8,15 +8,18 @@
 #include <mutex>
 #include <string>
 
+#include "drivers/cluster_file/sealing.h"
 #include "fulmar/driver.h"
 
 namespace fulmar::c {
 
 class OwnDriver {
   public:
-    /// Returns null if `dir` or the environment names a driver, or if one runs in the default directory.
-    /// Otherwise it starts this process's driver unless that runs, and sets `dir`.
-    [[nodiscard]] static Result<std::shared_ptr<OwnDriver>> unless_found(std::string& dir);
+    /// Returns null if `dir` or the environment names a driver, or if a suitable one runs in the default
+    /// directory. Otherwise it starts this process's driver for that sealing unless that runs, and sets
+    /// `dir`.
+    [[nodiscard]] static Result<std::shared_ptr<OwnDriver>> unless_found(
+        std::string& dir, const drivers::Sealing& sealing);
 
     explicit OwnDriver(std::unique_ptr<MediaDriver> driver) : driver_(std::move(driver)) {}
     ~OwnDriver() { end(); }

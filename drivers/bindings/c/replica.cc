@@ -44,8 +44,8 @@ class ReplicaObject final : public Object {
           factory_(factory),
           program_({factory_.name, factory_.table.version, arguments_of(argc, argv),
               {factory_.build, factory_.check_command, factory_.check_environment},
-              [this](std::string& dir) -> Status {
-                  FULMAR_TRY(driver, OwnDriver::unless_found(dir));
+              [this](std::string& dir, const drivers::Sealing& sealing) -> Status {
+                  FULMAR_TRY(driver, OwnDriver::unless_found(dir, sealing));
                   own_driver_ = std::move(driver);
                   return Done{};
               }}) {}

@@ -46,6 +46,7 @@ class ClusterFile(DevTest):
         for text, words in ((self.text.replace('name', 'nmae'), "did you mean 'name'"),
                             ('id = 0\n' + self.text, "not a member's"),
                             (self.text.replace('"dev"', 'dev'), 'in quotes'), ('', 'no name'), ('name = "x"\n', 'no members'),
+                            ('secure = "send"\n' + self.text, 'no secure-dir'), ('secure = "off"\n' + self.text, 'accept, send or require'),
                             ('name = "x"\nmembers = "0=a:1"\n', 'a table'), (self.text + 'login = "x"\n', 'host:port')):
             self.file.write_text(text)
             self.assert_refused(run(STATUS), 2, 'cluster.toml', words)
@@ -55,6 +56,7 @@ class ClusterFile(DevTest):
         outside.write_text('dev x\n')
         os.symlink(outside.resolve(), '.fulmar/link')
         for old, new, words in (('127.0.0.1', '192.0.2.1', 'loopback'), ('"login"', '"../secret"', 'outside'),
+                                ('[members]', 'secure-dir = ".."\n[members]', 'outside'),
                                 ('"login"', '"link"', 'outside'), ('/dev/shm/fulmar-dev-', '/dev/shm/', 'outside')):
             self.file.write_text(self.text.replace(old, new))
             self.assert_refused(run(STATUS), 2, words, '--cluster')

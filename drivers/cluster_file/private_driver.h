@@ -1,0 +1,46 @@
+/// The small driver that the tool and the C library start when they find no suitable one. Only programs that
+/// link a driver may include this.
+/// threads: any; blocks on files.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "drivers/cluster_file/sealing.h"
+#include "drivers/driver_runtime/inline_directory.h"
+#include "drivers/secure_dir/secure_folder.h"
+#include "fulmar/driver.h"
+
+namespace fulmar::drivers {
+
+[[nodiscard]] inline Result<std::unique_ptr<MediaDriver>> start_private_driver(const Sealing& sealing) {
+    MediaDriverOptions options{.threading = MediaDriverOptions::Threading::kShared,
+        .dir = new_inline_directory({}),
+        .settings = {"dir-delete-on-shutdown=true", "term-buffer-sparse-file=true",
+            "counters-buffer-length=1m", "shared-idle-strategy=wake", "timer-interval=100ms"}};
+    if (!sealing.dir.empty()) {
+        options.settings.insert(
+            options.settings.end(), {"secure-dir=" + sealing.dir, "secure=" + sealing.round});
+    }
+    return MediaDriver::start(std::move(options));
+}
+
+/// Returns whether a program may use the running driver in `dir` although nobody has named it. With a
+/// secure-dir, the driver must have the same name, so that the program never acts as somebody else unasked.
+[[nodiscard]] inline bool is_suitable_driver(const std::string& dir, const Sealing& sealing) {
+    if (sealing.dir.empty()) {
+        return true;
+    }
+    const auto folder = read_secure_folder(sealing.dir);
+    const auto client = Client::connect({.dir = dir, .own_thread = false});
+    if (!folder || !client || !sealing.check(**client)) {
+        return false;
+    }
+    const CountersReader counters = (*client)->counters();
+    const auto mode = counters.find(layout::counter_type::kLinkMode, 0);
+    return mode && counters.label(*mode).starts_with(
+                       std::string(layout::kLinkLabelStart) + folder->credentials->own().name + " ");
+}
+
+}  // namespace fulmar::drivers

@@ -1,0 +1,33 @@
+/// What a program was told about sealed links, and whether a driver does that (lib/decisions/0119).
+/// threads: any.
+#pragma once
+
+#include <compare>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "fulmar/client.h"
+#include "layout/link_counters.h"
+
+namespace fulmar::drivers {
+
+struct ClusterFile;
+
+/// Takes the name of a layout::LinkMode.
+[[nodiscard]] std::optional<layout::LinkMode> find_link_mode(std::string_view name);
+
+struct Sealing {
+    std::string dir{};    ///< It is empty for plain links.
+    std::string round{};  ///< a value of the setting `secure`
+
+    auto operator<=>(const Sealing&) const = default;
+
+    /// The file's keys come before FULMAR_SECURE_DIR and FULMAR_SECURE. The file may be null.
+    [[nodiscard]] static Sealing of(const ClusterFile* file = nullptr);
+
+    /// errors: kGeneric with the fix, if the client's driver would send or take more in the clear than this.
+    [[nodiscard]] Status check(const Client& client) const;
+};
+
+}  // namespace fulmar::drivers
