@@ -124,7 +124,7 @@ if __name__ == '__main__':
         os.environ['ALARMS_HAS_OWN_MOUNTS'] = '1'
         as_root = [] if IS_ROOT else ['--map-root-user']
         os.execvp('unshare', ['unshare', *as_root, '--mount', '--net', sys.executable, *sys.argv])
-    arguments = lab.parser(__doc__)
+    arguments = lab.parser(__doc__, has_secure=False)
     arguments.add_argument('--only', metavar='NAME', action='append', choices=list(TROUBLES),
                            help='bring about only this trouble, or several if it is repeated: %(choices)s')
     lab.main(arguments, play)

@@ -9,8 +9,9 @@ import threading
 import time
 
 from cluster import PATIENT, Cluster
-from harness import FULMAR, Driver, Process, await_that, limit, run
+from harness import FULMAR, Process, await_that, limit, run
 from network import Loopback
+from sealing import SEALING
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'system', 'own_bugs'))
 from book_rig import SMALL_LOG, Gateway, Replica  # noqa: E402
@@ -66,7 +67,7 @@ class Site:
         self.cluster.start_all()
         self.cluster.leader()
         # Each replica that dies leaves its buffers behind for a while.
-        driver = Driver(f'{self.cluster.driver_dirs}/clients', '--term-buffer-sparse-file', 'true')
+        driver = SEALING.driver('gateway', f'{self.cluster.driver_dirs}/clients', '--term-buffer-sparse-file', 'true')
         stack.callback(driver.finish)
         self.place = ['--dir', driver.dir, '--members', self.cluster.ingress()]
         self.export = stack.enter_context(Process([FULMAR, 'sequencer', 'log', '--json', *self.place]))

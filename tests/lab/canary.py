@@ -12,8 +12,9 @@ import time
 import lab
 from alarms_recorder import Recorder, fetch
 from cluster import PATIENT, Cluster
-from harness import FULMAR, Driver, Process, await_that, json_lines, run
+from harness import FULMAR, Process, await_that, json_lines, run
 from network import Loopback
+from sealing import SEALING
 
 PEER = os.environ.get('SEQUENCER_PEER', 'build/tests/system/sequencer_peer')
 COMPARE_INTERVAL = 1 << 20  # indexes between two state hashes
@@ -49,7 +50,7 @@ def play(run_):
         cluster.start_all()
         leader = cluster.leader()
         scratch = stack.enter_context(tempfile.TemporaryDirectory())
-        driver = Driver(f'{cluster.driver_dirs}/clients', '--term-buffer-sparse-file', 'true', small=False)
+        driver = SEALING.driver('gateway', f'{cluster.driver_dirs}/clients', '--term-buffer-sparse-file', 'true', small=False)
         stack.callback(driver.finish)
         where = ['--dir', driver.dir, '--members', cluster.ingress()]
 

@@ -10,6 +10,7 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'system'))
 from driver_files import Cnc  # noqa: E402
 from harness import FULMAR, SLOW, Process, await_that, run, udp_ports  # noqa: E402
+from sealing import SEALING  # noqa: E402
 
 NODE = os.environ.get('FULMAR_NODE', 'build/apps/fulmar-node/fulmar-node')
 LOAD = os.environ.get('CLUSTER_LOAD', 'build/tests/lab/cluster_load')
@@ -44,6 +45,7 @@ class Member:
         self.dir = directory
         self.driver_dir = driver_directory
         self.program = NODE
+        self.environment = SEALING.environment('member')
         self.process = None
         self.outputs = []  # of the processes before
         self._cnc = None
@@ -57,10 +59,11 @@ class Member:
         self._cnc = None
         if self.process is not None:
             self.outputs.append(self.process.stdout + self.process.stderr)
-        self.process = Process([self.program, '--config', config], netns=self.host.netns)
+        self.process = Process([self.program, '--config', config], self.environment, netns=self.host.netns)
 
     def await_ready(self):
         self.process.await_line('ready: member')
+        SEALING.watch('member', self.driver_dir)
 
     def is_up(self):
         return self.process is not None and self.process.poll() is None
@@ -223,7 +226,7 @@ class Load(Process):
 
     def __init__(self, host, ingress, *args):
         super().__init__([LOAD, '--json', '--every', '0.05', '--ingress', ingress, '--egress', host.address, *args],
-                         netns=host.netns)
+                         SEALING.environment('gateway'), netns=host.netns)
 
     def progress(self):
         """(time in ns, answers to each client), some milliseconds old."""

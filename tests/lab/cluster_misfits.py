@@ -139,4 +139,4 @@ def play(run):
 
 
 if __name__ == '__main__':
-    lab.main(lab.parser(__doc__), play)
+    lab.main(lab.parser(__doc__, has_secure=False), play)

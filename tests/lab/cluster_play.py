@@ -40,7 +40,7 @@ def play(run):
 
 
 if __name__ == '__main__':
-    arguments = lab.parser(__doc__)
+    arguments = lab.parser(__doc__, has_secure=False)
     arguments.add_argument('--members', type=int, default=3)
     arguments.add_argument('--memif', action='store_true', help='members talk over shared memory')
     lab.main(arguments, play)

@@ -8,6 +8,7 @@ import lab
 from cluster import Cluster
 from harness import Process
 from network import Loopback, Memif
+from sealing import SEALING
 
 PERF = os.environ.get('FULMAR_PERF', 'build/perf/e2e/fulmar-perf')
 
@@ -25,7 +26,7 @@ def measure(run, cluster, leader, *args):
     ports = [word for port in cluster.network.client_ports(cluster.members) for word in ('--port', port)]
     before = [cpu_seconds(member) for member in cluster.members]
     perf = Process([PERF, 'cluster', '--json', '--inline', *ports, '--ingress', ingress, '--egress',
-                    cluster.network.egress(leader), '--size', str(run.options.size), *args])
+                    cluster.network.egress(leader), '--size', str(run.options.size), *args], SEALING.environment('gateway'))
     assert perf.wait(600) == 0, perf.output()
     lines = [json.loads(line) for line in perf.stdout.splitlines()]
     after = [cpu_seconds(member) for member in cluster.members]

@@ -126,7 +126,7 @@ def play(run):
 
 
 if __name__ == '__main__':
-    arguments = lab.parser(__doc__)
+    arguments = lab.parser(__doc__, has_secure=False)
     arguments.add_argument('--commit', choices=list(release.TARGETS), default=next(iter(release.TARGETS)),
                            help='the release (default: %(default)s)')
     arguments.add_argument('--release', metavar='DIR',

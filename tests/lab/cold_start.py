@@ -7,13 +7,13 @@ import json
 import os
 import re
 import struct
-import tempfile
 import time
 
 import lab
 from cluster import COMMIT, Cluster
-from harness import FULMAR, Driver, Process, await_that, json_lines, run
+from harness import FULMAR, Process, await_that, json_lines, run
 from network import Loopback
+from sealing import SEALING
 
 PROGRAMS = os.environ.get('EXCHANGE_PROGRAMS', 'build/apps/examples/exchange')
 COMPARE_INTERVAL = 1 << 20  # indexes between two state hashes
@@ -53,8 +53,7 @@ def play(run_):
                             'sequencer': {'enabled': True, **({'log-max': options.log_max} if options.log_max else {})}}
         cluster.start_all()
         cluster.leader()
-        driver = Driver(stack.enter_context(tempfile.TemporaryDirectory(dir='/dev/shm')) + '/driver',
-                        '--term-buffer-sparse-file', 'true', small=False)
+        driver = SEALING.driver('gateway', f'{cluster.driver_dirs}/clients', '--term-buffer-sparse-file', 'true', small=False)
         stack.callback(driver.finish)
         where = ['--dir', driver.dir, '--members', cluster.ingress()]
 

@@ -12,8 +12,9 @@ import time
 import lab
 from cluster import Cluster
 from eager import EagerReplicas
-from harness import FULMAR, FULMARD, Process, await_that, limit
+from harness import FULMAR, Process, await_that, limit
 from network import Loopback
+from sealing import SEALING
 
 PROGRAMS = os.environ.get('EXCHANGE_PROGRAMS', 'build/apps/examples/exchange')
 KINDS = ('engine', 'gateway', 'leader', 'member')
@@ -35,8 +36,7 @@ class Exchange:
         self.files = {}  # of each gateway's name, what the newest was told
         engine = f'{PROGRAMS}/exchange_engine'
         self.eager = EagerReplicas(cluster, lambda *flags: Process([engine, *flags])) if has_eager else None
-        self.driver = Process([FULMARD, '--dir', f'{directory}/driver'])
-        self.driver.await_line('ready')
+        self.driver = SEALING.driver('gateway', f'{directory}/driver', small=False)
 
     def start(self, program, *args):
         return Process([f'{PROGRAMS}/exchange_{program}', '--dir', f'{self.directory}/driver', '--members',

@@ -8,13 +8,13 @@ import json
 import os
 import random
 import struct
-import tempfile
 import time
 
 import lab
 from cluster import COMMIT, Cluster
-from harness import FULMAR, Driver, Process, await_that, json_lines, run
+from harness import FULMAR, Process, await_that, json_lines, run
 from network import Loopback
+from sealing import SEALING
 
 PEER = os.environ.get('PLACE_PEER', 'build/tests/lab/place_peer')
 READ_MAX = 4_000_000
@@ -95,8 +95,7 @@ def play(run_):
                             'sequencer': {'enabled': True, 'log-max': f'{2 * options.megabytes + 1024}m'}}
         cluster.start_all()
         member = cluster.leader()
-        driver = Driver(stack.enter_context(tempfile.TemporaryDirectory(dir='/dev/shm')) + '/driver',
-                        '--term-buffer-sparse-file', 'true', small=False)
+        driver = SEALING.driver('gateway', f'{cluster.driver_dirs}/clients', '--term-buffer-sparse-file', 'true', small=False)
         stack.callback(driver.finish)
         where = ['--dir', driver.dir, '--members', cluster.ingress()]
 

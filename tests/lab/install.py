@@ -167,7 +167,7 @@ if __name__ == '__main__':
     if os.geteuid() != 0 or not shutil.which('debootstrap'):
         print('scripts/lab: install skipped; it needs root and debootstrap: apt-get install debootstrap')
         sys.exit(77)
-    arguments = lab.parser(__doc__)
+    arguments = lab.parser(__doc__, has_secure=False)
     arguments.add_argument('--release', default=own_release(), help='of Debian; [%(default)s]')
     arguments.add_argument('--packages', metavar='DIR', help='take what scripts/package made there')
     arguments.add_argument('--older', metavar='FILE', help='upgrade this package of an older build; else the same one with a '

@@ -11,6 +11,7 @@ import traceback
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 sys.path.insert(1, os.path.join(sys.path[0], '..', 'system'))
 from harness import REPORTS  # noqa: E402
+from sealing import SEALING  # noqa: E402
 
 
 class Run:
@@ -35,10 +36,13 @@ class Run:
                 file.writelines(json.dumps(line) + '\n' for line in lines)
 
 
-def parser(description, rounds=None, has_local=False):
+def parser(description, rounds=None, has_local=False, has_secure=True):
     arguments = argparse.ArgumentParser(description=description)
     arguments.add_argument('--json', action='store_true', help='only the result, as JSON')
     arguments.add_argument('--out', metavar='DIR', help='keep what happened there')
+    arguments.set_defaults(secure=False)
+    if has_secure:
+        arguments.add_argument('--secure', action='store_true', help='seal all links, with the role that each driver needs')
     if has_local:
         arguments.add_argument('--local', action='store_true', help='on loopback, also with root')
     if rounds:
@@ -60,7 +64,11 @@ def main(arguments, play):
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, _end)
     try:
+        if options.secure:
+            SEALING.begin()
         result = play(Run(options))
+        if options.secure and result['pass']:
+            result['sealed'] = SEALING.proof()
     except (AssertionError, OSError) as error:
         where = traceback.extract_tb(error.__traceback__)[-1]
         result = {'pass': False, 'why': str(error)[-4000:], 'where': f'{os.path.basename(where.filename)}:{where.lineno}'}

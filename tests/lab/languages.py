@@ -13,9 +13,10 @@ import tempfile
 
 import lab
 from cluster import PATIENT, Cluster
-from harness import Driver, Process, await_that
+from harness import Process, await_that
 from network import Loopback
 from parties import seconds_of
+from sealing import SEALING
 
 # perf/languages/meson.build writes the command of each language that is built.
 PROGRAMS = pathlib.Path(os.environ.get('ECHO_PROGRAMS', 'build/perf/languages/programs.json'))
@@ -50,7 +51,7 @@ class Echo(contextlib.ExitStack):
             self.cluster.settings = {'sequencer': {'enabled': True}, **PATIENT, **settings}
             self.cluster.start_all()
             directory = stack.enter_context(tempfile.TemporaryDirectory(prefix='fulmar-lab-', dir='/dev/shm'))
-            driver = Driver(f'{directory}/driver', small=False)
+            driver = SEALING.driver('gateway', f'{directory}/driver', small=False)
             stack.callback(driver.finish)
             self.cluster.leader()
             self.replica = start(*commands[application], '--members', self.cluster.ingress(), '--dir', driver.dir)

@@ -11,8 +11,9 @@ import time
 
 import lab
 from cluster import TERM, Cluster
-from harness import FULMAR, Driver, Process, limit, run
+from harness import FULMAR, Process, limit, run
 from network import Loopback
+from sealing import SEALING
 
 PEER = os.environ.get('STATE_PEER', 'build/tests/lab/state_peer')
 EXTRA_MB_MAX = 64
@@ -48,7 +49,7 @@ def play(run_):
         cluster = stack.enter_context(Cluster(Loopback(), run_.out, settings=settings))
         cluster.start_all()
         leader = cluster.leader()
-        driver = Driver(stack.enter_context(tempfile.TemporaryDirectory(dir='/dev/shm')) + '/driver')
+        driver = SEALING.driver('gateway', stack.enter_context(tempfile.TemporaryDirectory(dir='/dev/shm')) + '/driver')
         stack.callback(driver.finish)
 
         def peer(*args):

@@ -11,10 +11,14 @@ import lab
 from harness import IS_ROOT
 from networks_clusters import catch_up, dead_machines, distant_learner
 from networks_streams import beside_tcp, bottleneck
+from sealing import SEALING
 
 
 def behind_nat(_out):
-    tests = subprocess.run(['tests/system/isolated', 'tests/system/nat.py'], capture_output=True, text=True, check=False)
+    tests = subprocess.run(['tests/system/isolated', 'tests/system/nat.py', *(['--secure'] if SEALING.is_on else [])],
+                           capture_output=True, text=True, check=False)
+    if SEALING.is_on and tests.returncode == 0:
+        SEALING.include(json.loads(tests.stdout.splitlines()[-1]))
     figures = {'failure': (tests.stdout + tests.stderr)[-2000:]} if tests.returncode else {}
     return figures, {'gateways, replicas and the tool work behind NAT, through a change of leader': tests.returncode == 0}
 

@@ -151,7 +151,7 @@ def catch_up(out, log_mb, snapshot_mb=0):
         leader, term = cluster.leader(), sequencer.term()
         sites.narrow(SLOW_LINK_MBIT, 64)
         begin, sent_before = time.monotonic(), sum(map(bytes_sent, sites.near.hosts))
-        copy, driver = f'{sites.dir}/backup', sites.driver(sites.far.host())
+        copy, driver = f'{sites.dir}/backup', sites.driver(sites.far.host(), role='reader')
         backup = sequencer.client(FULMAR, 'backup', 'run', copy, '--piece-interval', 0.5, driver=driver)
         await_that(lambda: sum(file_sizes(copy, '*')) > 100_000, 'the backup begins', 30, backup)
         cluster.start(far)

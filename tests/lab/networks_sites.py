@@ -8,8 +8,9 @@ import os
 import sys
 import tempfile
 
-from harness import Driver, Process
+from harness import Process
 from network import Switch, _run
+from sealing import SEALING
 
 DELAY_LINE = os.path.join(os.path.dirname(os.path.abspath(__file__)), 'networks_delay.py')
 
@@ -91,13 +92,13 @@ class Sites(contextlib.ExitStack):
     def start(self, place, *args, **options):
         return self._own(Process(args, netns=place.netns, **options))
 
-    def driver(self, host, port='udp'):
+    def driver(self, host, port='udp', role='gateway'):
         """Starts a driver with default settings, except that its logs are sparse, so that many fit on one machine."""
         if port == 'af_packet':
             ip(host, 'addr flush dev eth0')
             port = f'af_packet:eth0,ip={host.address}/24,gw={host.router}'
-        driver = Driver(f'{self.dir}/{host.address}', '--port', port, '--term-buffer-sparse-file', 'true', small=False,
-                        netns=host.netns)
+        driver = SEALING.driver(role, f'{self.dir}/{host.address}', '--port', port, '--term-buffer-sparse-file', 'true',
+                                small=False, netns=host.netns)
         driver.host = host
         return self._own(driver)
 

@@ -8,11 +8,13 @@ import time
 from driver_files import Cnc
 from harness import await_that
 from networks_sites import Sites, bytes_sent, inside
+from sealing import SEALING, SEALING_BYTES
 
 MANY_STREAMS = os.environ.get('MANY_STREAMS', 'build/tests/system/many_streams')
 LINK_MBIT = 100
 MESSAGE = 1376  # It fills a packet.
-WIRE_PER_BYTE, TCP_WIRE_PER_BYTE = 1450 / 1408, 1514 / 1448
+FRAME, HEADERS = 1408, 42
+TCP_WIRE_PER_BYTE = 1514 / 1448
 SUBSCRIBER_POSITION = 4  # a counter's type
 SETTLE_S, MEASURE_S = 1, 3
 
@@ -21,7 +23,7 @@ class Streams:
     """Each sending driver has a near host, and the one receiving driver is far."""
 
     def __init__(self, sites, port, streams, senders):
-        receiver = sites.driver(sites.far.host(), port)
+        receiver = sites.driver(sites.far.host(), port, 'reader')
         self.senders = [sites.driver(sites.near.host(), port) for _ in range(senders)]
         self.cnc = Cnc(receiver.dir)
         # Each publisher fills half a term at once, which for dozens of streams would take longer than the measurement.
@@ -43,7 +45,8 @@ class Streams:
         time.sleep(MEASURE_S)
         end, after, sent = self.sample()
         assert before.keys() == after.keys(), 'a stream lost its image'
-        each = [(after[stream] - before[stream]) * WIRE_PER_BYTE for stream in after]
+        wire_per_byte = (FRAME + HEADERS + (SEALING_BYTES if SEALING.is_on else 0)) / FRAME
+        each = [(after[stream] - before[stream]) * wire_per_byte for stream in after]
         assert sum(each), 'all streams stand still'
         return {'mbit': round(sum(each) * 8e-6 / (end - begin), 1), 'sent_per_byte': round((sent - sent_before) / sum(each), 2),
                 'slowest_of_mean': round(min(each) * len(each) / sum(each), 2)}

@@ -18,6 +18,7 @@ import lab
 from cluster import COMMIT, PATIENT, TERM, Cluster
 from harness import FULMAR, Process, await_that
 from network import Loopback, Memif
+from sealing import SEALING
 
 PEER = os.environ.get('PARTY_PEER', 'build/tests/lab/party_peer')
 # What the members write after the last answer are idle entries, which a backup keeps back.
@@ -62,13 +63,14 @@ class Parties(contextlib.ExitStack):
 
     def start_peer(self, stack, party, role, *args, **options):
         command = [PEER, role, '--members', self.cluster.ingress(), '--replica', party, *args]
-        return self.add(stack, party, Process(command, env={'AERON_MTU_LENGTH': str(self.options.mtu)}, **options))
+        environment = {'AERON_MTU_LENGTH': str(self.options.mtu), **SEALING.environment('gateway')}
+        return self.add(stack, party, Process(command, environment, **options))
 
     def start_backup(self, stack):
         """No driver runs in that directory, so the tool starts one of its own."""
         self.add(stack, 'backup', Process(
             [FULMAR, 'backup', 'run', self.backup_dir, '--members', self.cluster.ingress(), '--piece-interval', '0.5'],
-            env={'FULMAR_DIR': os.path.join(self.cluster.driver_dirs, 'backup')}))
+            env={'FULMAR_DIR': os.path.join(self.cluster.driver_dirs, 'backup'), **SEALING.environment('reader')}))
 
     def spent(self):
         return {party: seconds_of(process) for party, process in self.processes.items()}

@@ -112,7 +112,7 @@ def play(run):
 
 
 if __name__ == '__main__':
-    arguments = lab.parser(__doc__)
+    arguments = lab.parser(__doc__, has_secure=False)
     arguments.add_argument('--nics', default=','.join(DEVICES), metavar='KIND,...',
                            help='only these; default: %(default)s; empty: only the machine that starts again')
     arguments.add_argument('--only', nargs='+', choices=SCENARIOS, metavar='SCENARIO',

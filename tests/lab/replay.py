@@ -52,7 +52,7 @@ def play(run_):
 
 
 if __name__ == '__main__':
-    arguments = lab.parser(__doc__)
+    arguments = lab.parser(__doc__, has_secure=False)
     arguments.add_argument('--messages', type=int, default=10_000_000,
                            help='half of them answers; two state hashes need 2,200,000 (default: %(default)s)')
     lab.main(arguments, play)

@@ -12,6 +12,7 @@ import lab
 from cluster import PATIENT, Cluster
 from harness import FULMAR, Driver, Process, await_that, json_lines, run
 from network import Loopback
+from sealing import SEALING
 
 PEER = os.environ.get('RESTORE_PEER', 'build/tests/lab/restore_peer')
 SETTINGS = {'services': [], 'log-term-length': '256k', 'segment-length': '256k', 'idle': 'sleep',
@@ -132,8 +133,8 @@ def play(run_: lab.Run) -> dict[str, object]:
     draws = random.Random(run_.options.seed)
     with contextlib.ExitStack() as stack:
         backup = stack.enter_context(tempfile.TemporaryDirectory(dir=run_.out)) + '/backup'
-        driver = Driver(stack.enter_context(tempfile.TemporaryDirectory(dir='/dev/shm')) + '/driver',
-                        '--term-buffer-sparse-file', 'true')
+        driver = SEALING.driver('gateway', stack.enter_context(tempfile.TemporaryDirectory(dir='/dev/shm')) + '/driver',
+                                '--term-buffer-sparse-file', 'true')
         stack.callback(driver.finish)
         with contextlib.ExitStack() as first:
             site = Site(first, driver, 1, log_max='2m')

@@ -13,8 +13,9 @@ import time
 
 import lab
 from cluster import Cluster
-from harness import Driver, Process, run
+from harness import Process, run
 from network import Loopback
+from sealing import SEALING
 
 PROGRAMS = os.environ.get('EXCHANGE_PROGRAMS', 'build/apps/examples/exchange')
 BARE_CHAIN = os.environ.get('BARE_CHAIN', 'build/tests/lab/bare_chain')
@@ -34,7 +35,7 @@ class Exchange(contextlib.ExitStack):
             self.cluster.start_all()
             self.cluster.leader()
             directory = stack.enter_context(tempfile.TemporaryDirectory(prefix='fulmar-lab-', dir='/dev/shm'))
-            self.driver = Driver(f'{directory}/driver', '--term-buffer-sparse-file', 'true', small=False)
+            self.driver = SEALING.driver('gateway', f'{directory}/driver', '--term-buffer-sparse-file', 'true', small=False)
             stack.callback(self.driver.finish)
             self.engine = self.start('engine')
             stack.callback(self.engine.finish)

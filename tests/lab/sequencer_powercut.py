@@ -10,8 +10,9 @@ import lab
 from cluster import Cluster
 from cluster_powercut import Disks, add_torn
 from eager import EagerReplicas
-from harness import FULMAR, FULMARD, Process, await_that
+from harness import FULMAR, Process, await_that
 from network import Loopback
+from sealing import SEALING
 
 PEER = os.environ.get('SEQUENCER_PEER', 'build/tests/system/sequencer_peer')
 GATEWAYS = ('north', 'south')
@@ -28,8 +29,7 @@ class Readers:
         self.eager = EagerReplicas(cluster, lambda *flags: Process([PEER, 'count', *flags])) if has_eager else None
         self.directory = directory
         self.client = ['--dir', f'{directory}/driver', '--members', cluster.ingress()]
-        self.driver = Process([FULMARD, '--dir', f'{directory}/driver'])
-        self.driver.await_line('ready')
+        self.driver = SEALING.driver('gateway', f'{directory}/driver', small=False)
         self.observer = self.log('observer.jsonl')
         self.replicas = {name: self.peer('count', name, '--replica', name) for name in REPLICAS}
         for replica in self.replicas.values():

@@ -10,8 +10,9 @@ import threading
 import time
 
 from cluster import PATIENT, Cluster
-from harness import FULMAR, Driver, Process, await_that, run
+from harness import FULMAR, Process, await_that, run
 from network import Loopback
+from sealing import SEALING
 
 APPLICATION = os.environ.get('YEAR_APPLICATION', 'build/tests/lab/year_application')
 GATEWAY = os.environ.get('YEAR_GATEWAY', 'build/tests/lab/year_gateway')
@@ -79,13 +80,19 @@ class Site:
             'services': [], 'key-file': f'{directory}/members.key', 'credentials-file': login, 'admins': ['year'],
             'log-term-length': SEGMENT, 'segment-length': SEGMENT, 'idle': 'sleep', **PATIENT,
             'heartbeat-interval': '50ms', 'sequencer': {'enabled': True, 'log-max': log_max}}))
-        self.driver = Driver(f'{shared_memory}/driver', '--term-buffer-sparse-file', 'true')
-        stack.callback(self.driver.finish)
-        self.where = ['--dir', self.driver.dir, '--members', self.cluster.ingress(), '--credentials-file', login]
+        self.driver = self._start_driver(stack, 'gateway', shared_memory)
+        self.backup_driver = self._start_driver(stack, 'reader', shared_memory) if SEALING.is_on else self.driver
+        self.access = ['--members', self.cluster.ingress(), '--credentials-file', login]
         self._is_over = threading.Event()
         self._watcher = threading.Thread(target=self._watch)
         self._watcher.start()
         stack.callback(self._close)
+
+    @staticmethod
+    def _start_driver(stack, role, shared_memory):
+        driver = SEALING.driver(role, f'{shared_memory}/{role}', '--term-buffer-sparse-file', 'true')
+        stack.callback(driver.finish)
+        return driver
 
     def _secret_file(self, name, line):
         path = f'{self.dir}/{name}'
@@ -177,7 +184,8 @@ class Site:
     def add_replica(self, application, replica, every, *flags, has_folder=False):
         name = f'{application}/{replica}'
         folder = f'{self.dir}/{application}-{replica}' if has_folder else None
-        args = [APPLICATION, application, every, '--replica', replica, '--halt-status', 0, *flags, *self.where]
+        args = [APPLICATION, application, every, '--replica', replica, '--halt-status', 0, *flags, '--dir', self.driver.dir,
+                *self.access]
         self.add(name, Service(args + (['--snapshots', folder] if folder else []), 'live at index', folder))
         return name
 
@@ -197,7 +205,8 @@ class Site:
     def begin_backup(self):
         """Each history has a directory of its own."""
         self.backups.append(f'{self.dir}/backup-{len(self.backups)}')
-        self.add('backup', Service([FULMAR, 'backup', 'run', self.backups[-1], '--piece-interval', 0.5, *self.where], ''))
+        self.add('backup', Service([FULMAR, 'backup', 'run', self.backups[-1], '--piece-interval', 0.5,
+                                    '--dir', self.backup_driver.dir, *self.access], ''))
 
     def await_backup(self):
         """Waits until the backup has all that is committed now. Returns the order's index before the call."""

@@ -1,4 +1,5 @@
-"""Gateways, replicas, backups, an archive's clients and the tool behind NAT, with their default channels."""
+"""Gateways, replicas, backups, an archive's clients and the tool behind NAT, with their default channels.
+With --secure all links are sealed."""
 import json
 import os
 import re
@@ -11,6 +12,7 @@ from harness import FULMAR, IS_ROOT, await_that, json_lines, main, run
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'lab'))
 from cluster import PATIENT, Cluster  # noqa: E402
 from nat_network import NatSwitch  # noqa: E402
+from sealing import SEALING  # noqa: E402
 
 PEER = os.environ.get('SEQUENCER_PEER', 'build/tests/system/sequencer_peer')
 CONNECT_PEER = os.environ.get('CONNECT_PEER', 'build/tests/system/writers/connect_peer')
@@ -31,8 +33,13 @@ class Nat(ArchiveTest):
         with open(os.open(self.login, os.O_CREAT | os.O_WRONLY, 0o600), 'w', encoding='ascii') as file:
             file.write('operator secret\n')
         # Both hosts then have the same ports, too.
-        self.drivers = [self.driver('--receiver-port-range', '20200-20299', directory=f'{self.dir}{number}', netns=host.netns)
+        self.drivers = [self.driver_on(host, f'{self.dir}{number}', '--receiver-port-range', '20200-20299')
                         for number, host in enumerate(self.hosts)]
+
+    def driver_on(self, host, directory, *args):
+        driver = SEALING.driver('gateway', directory, *args, netns=host.netns)
+        self.addCleanup(driver.finish)
+        return driver
 
     def members(self, count):
         self.cluster = Cluster(self.network, members=count, settings={
@@ -42,12 +49,13 @@ class Nat(ArchiveTest):
         self.cluster.start_all()
         return self.cluster.leader()
 
-    def launch(self, host, *args):
-        return self.start([*args, '--dir', self.drivers[host].dir, '--members', self.cluster.ingress(),
-                           '--credentials-file', self.login], netns=self.hosts[host].netns)
+    def launch(self, host, *args, env=None):
+        return self.start([*args, *([] if env else ['--dir', self.drivers[host].dir]), '--members', self.cluster.ingress(),
+                           '--credentials-file', self.login], env=env, netns=self.hosts[host].netns)
 
     def tool(self, host, *args):
-        tool = self.launch(host, FULMAR, *args)
+        """A sealed one has a driver of its own, since a gateway's may give no commands."""
+        tool = self.launch(host, FULMAR, *args, env=SEALING.environment('operator' if 'snapshot' in args else 'reader'))
         self.assertEqual(tool.wait(60), 0, tool.output())
         return tool.stdout
 
@@ -98,7 +106,7 @@ class Nat(ArchiveTest):
     def test_a_container_on_the_host_of_a_member(self):
         near = self.members(3)
         self.hosts[1] = self.network.hidden_host(on=near.host)
-        self.drivers[1] = self.driver(netns=self.hosts[1].netns)
+        self.drivers[1] = self.driver_on(self.hosts[1], self.dir)
         self.launch(0, PEER, 'count', '--replica', 'a').await_line('live at')
         gateway = self.gateway(1)
         self.await_answers(gateway)
@@ -119,7 +127,7 @@ class Nat(ArchiveTest):
         endpoint = f'{server.address}:8010'
         channel = f'aeron:udp?endpoint={endpoint}'
         self.start([ARCHIVE, '--dir', self.dir, '--archive-dir', f'{self.scratch}/archive', '--control-channel', channel, *SMALL],
-                   netns=server.netns).await_line('ready in')
+                   env=SEALING.environment('member'), netns=server.netns).await_line('ready in')
         count = 10_000  # several windows
         recording = self.recorded(1001, count)
         for host, driver, mode in zip(self.hosts, self.drivers, ('archive', 'archive-waiting')):
@@ -154,4 +162,9 @@ class Nat(ArchiveTest):
 
 
 if __name__ == '__main__':
+    if '--secure' in sys.argv:
+        sys.argv.remove('--secure')
+        SEALING.begin()
     main()
+    if SEALING.is_on:
+        print(json.dumps(SEALING.proof()))

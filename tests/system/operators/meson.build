@@ -6,3 +6,5 @@ foreach name : ['lost_disks', 'lost_ingress', 'member_commands', 'reloading', 'r
         depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, fulmar_archive_exe, sequencer_peer],
         suite: ['system', 'patient'], timeout: 300, is_parallel: true)
 endforeach
+test('system operators securing', system_python, args: [files('../../lab/securing.py'), '--json'], env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer], suite: ['system', 'long'], timeout: 900, is_parallel: false)
