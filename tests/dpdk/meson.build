@@ -38,3 +38,7 @@ test('dpdk_af_packet', find_program('af_packet_veth.sh'),
     suite: 'dpdk', protocol: 'exitcode', timeout: 600, is_parallel: false)
 # Preloaded, it has devices ask for a reset.
 ask_reset = shared_module('ask_reset', 'ask_reset.cc', name_prefix: '', dependencies: [dpdk_dep, threads_dep], build_by_default: false)
+test('dpdk_sealed', isolated, args: files('sealed.py'), depends: [fulmard_exe, fulmar_perf_exe],
+    env: {'FULMARD': fulmard_exe.full_path(), 'FULMAR_PERF': fulmar_perf_exe.full_path(), 'PYTHONDONTWRITEBYTECODE': '1',
+        'FULMAR_TEST_SLOW': get_option('b_sanitize') == 'none' ? '1' : '5'},
+    suite: ['dpdk', 'patient'], timeout: 300, is_parallel: has_namespaces)
