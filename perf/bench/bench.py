@@ -22,6 +22,7 @@ from typing import Any
 
 sys.dont_write_bytecode = True
 import rows as catalogue  # noqa: E402
+import sealed  # noqa: E402
 import wires  # noqa: E402
 from hosts import Failed, Host, through_ssh  # noqa: E402
 from page import PERCENTILES, duration, page, rate, remarks  # noqa: E402
@@ -132,7 +133,11 @@ def rows_of_one_machine(programs: Programs) -> list[Row]:
     loopback = wires.sockets((programs.here, programs.here), ('127.0.0.1', '127.0.0.1'))
     return [*catalogue.relay_rows(programs, loopback), *catalogue.ipc_rows(programs), *catalogue.archive_rows(programs),
             *catalogue.cluster_rows(programs), *catalogue.sequencer_rows(programs), *catalogue.separate_process_rows(programs),
-            *catalogue.language_rows(programs), *catalogue.full_book_rows(programs)]
+            *catalogue.language_rows(programs), *catalogue.full_book_rows(programs), *sealed.sequencer_rows(programs)]
+
+
+def socket_rows(programs: Programs, wire: wires.Wire, hosts: tuple[Host, Host]) -> list[Row]:
+    return catalogue.socket_rows(programs, wire) + sealed.link_rows(programs, wire, hosts, sealed.SOCKETS_P99_MAX)
 
 
 def rows_here(options: argparse.Namespace) -> tuple[Programs, list[Row]]:
@@ -140,13 +145,14 @@ def rows_here(options: argparse.Namespace) -> tuple[Programs, list[Row]]:
     programs = Programs(here, options.seconds, options.peer and options.peer.resolve())
     if options.peer:
         programs.stock_driver(here)
+    loopback = wires.sockets((here, here), ('127.0.0.1', '127.0.0.1'))
     rows = []
     if len(os.sched_getaffinity(0)) > 1:  # two that poll on one core would wait for each other
         rows += catalogue.device_rows(programs, wires.memif(here), wires.memif(here, is_as_card=True))
         for device in ('af_packet', 'af_xdp') if wires.can_make_veth() else ():
             rows += catalogue.second_device_rows(programs, wires.veth(here, device))
-    return programs, rows + catalogue.socket_rows(programs, wires.sockets((here, here), ('127.0.0.1', '127.0.0.1'))) + \
-        rows_of_one_machine(programs)
+        rows += sealed.link_rows(programs, wires.memif(here), (here, here))
+    return programs, rows + socket_rows(programs, loopback, (here, here)) + rows_of_one_machine(programs)
 
 
 def rows_between_hosts(options: argparse.Namespace) -> tuple[Programs, list[Row]]:
@@ -155,10 +161,11 @@ def rows_between_hosts(options: argparse.Namespace) -> tuple[Programs, list[Row]
     for host in (first, second) if options.peer else ():
         programs.stock_driver(host)
     addresses = options.addresses or (first.address(), second.address())
-    rows = catalogue.device_rows(programs, wires.cards((first, second), (options.port[0], options.port[-1]))) \
-        if options.port else []
-    return programs, rows + catalogue.socket_rows(programs, wires.sockets((first, second), addresses)) + \
-        rows_of_one_machine(programs)
+    hosts, rows = (first, second), []
+    if options.port:
+        cards = wires.cards(hosts, (options.port[0], options.port[-1]))
+        rows = catalogue.device_rows(programs, cards) + sealed.link_rows(programs, cards, hosts)
+    return programs, rows + socket_rows(programs, wires.sockets(hosts, addresses), hosts) + rows_of_one_machine(programs)
 
 
 def title(row: Row) -> str:

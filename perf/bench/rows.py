@@ -45,7 +45,7 @@ class Row:
     runs: int | None = None
 
 
-def _perf(*arguments: str) -> str:
+def perf(*arguments: str) -> str:
     return ' '.join(['fulmar-perf', *arguments])
 
 
@@ -67,16 +67,17 @@ def _channel(address: str, port: int) -> str:
     return f'aeron:udp?endpoint={address}:{port}'
 
 
-def _inline(programs: Programs, wire: Wire, test: str, roles: tuple[str, str], arguments: Sequence[str]) -> Side:
-    """Two processes, each with its driver inside or with the device alone."""
+def inline(programs: Programs, wire: Wire, test: str, roles: tuple[str, str], arguments: Sequence[str],
+           own: tuple[Sequence[str], Sequence[str]] = ((), ())) -> Side:
+    """Two processes, each with its driver inside or with the device alone. `own` are further arguments of each."""
     def run() -> Figures:
         with wire.ends() as (first, other):
             both = ['--inline', '--channel', _channel(other.address, REQUESTS), *arguments]
             if roles == ECHO and first.port == 'udp':
                 both += ['--reply-channel', _channel(first.address, REPLIES)]
             return programs.measure(
-                [test, f'--role={roles[0]}', '--port', first.port, *both, '--duration', str(programs.seconds)],
-                [test, f'--role={roles[1]}', '--port', other.port, *both], (first.host, other.host))
+                [test, f'--role={roles[0]}', '--port', first.port, *both, *own[0], '--duration', str(programs.seconds)],
+                [test, f'--role={roles[1]}', '--port', other.port, *both, *own[1]], (first.host, other.host))
     return run
 
 
@@ -98,33 +99,33 @@ def _attached(programs: Programs, wire: Wire, is_peer: bool, test: str, roles: t
 def _echo(programs: Programs, wire: Wire, size: int, rate: int | None = None, picture: str | None = None,
           as_card: Wire | None = None) -> Row:
     arguments = ['--size', str(size), *([] if rate is None else ['--rate', str(rate)])]
-    sides = {FULMAR: _inline(programs, wire, 'echo', ECHO, arguments),
-             **({f'{FULMAR}, as on a card': _inline(programs, as_card, 'echo', ECHO, arguments)} if as_card else {}),
-             DEVICE: _inline(programs, wire, 'raw', ECHO, arguments)}
+    sides = {FULMAR: inline(programs, wire, 'echo', ECHO, arguments),
+             **({f'{FULMAR}, as on a card': inline(programs, as_card, 'echo', ECHO, arguments)} if as_card else {}),
+             DEVICE: inline(programs, wire, 'raw', ECHO, arguments)}
     return Row('round trips', f'{size} B over {wire.name}' + ('' if rate is None else f', {rate:,}/s'),
-               _perf('echo', *arguments), True, sides, picture=picture)
+               perf('echo', *arguments), True, sides, picture=picture)
 
 
 def _among_idle(programs: Programs, wire: Wire, name: str, pace: Sequence[str]) -> Row:
     arguments = ['--size', '32', *pace]
     idle = [*arguments, '--idle', '1000']
-    return Row('round trips', f'{name} over {wire.name}', _perf('echo', *idle), True, {
-        'beside 1,000 idle streams each way': _inline(programs, wire, 'echo', ECHO, idle),
-        'without them': _inline(programs, wire, 'echo', ECHO, arguments)})
+    return Row('round trips', f'{name} over {wire.name}', perf('echo', *idle), True, {
+        'beside 1,000 idle streams each way': inline(programs, wire, 'echo', ECHO, idle),
+        'without them': inline(programs, wire, 'echo', ECHO, arguments)})
 
 
 def _stream(programs: Programs, wire: Wire, size: int, is_quick: bool = True) -> Row:
     arguments = ['--size', str(size), '--check', 'header']
-    return Row('streams', f'{size} B over {wire.name}', _perf('stream', *arguments), False, {
-        FULMAR: _inline(programs, wire, 'stream', STREAM, arguments),
-        f'{DEVICE}, one copy on each side': _inline(programs, wire, 'raw', STREAM, [*arguments, '--copy'])}, is_quick)
+    return Row('streams', f'{size} B over {wire.name}', perf('stream', *arguments), False, {
+        FULMAR: inline(programs, wire, 'stream', STREAM, arguments),
+        f'{DEVICE}, one copy on each side': inline(programs, wire, 'raw', STREAM, [*arguments, '--copy'])}, is_quick)
 
 
 def _lossy_stream(programs: Programs, wire: Wire) -> Row:
     arguments = ['--size', '288', '--check', 'header']
-    return Row('streams', f'288 B over {wire.name}, with loss', _perf('stream', *arguments), False, {
-        '1 % lost each way': _inline(programs, with_fault(wire, 'loss:0.01'), 'stream', STREAM, arguments),
-        'none lost': _inline(programs, wire, 'stream', STREAM, arguments)}, is_quick=False)
+    return Row('streams', f'288 B over {wire.name}, with loss', perf('stream', *arguments), False, {
+        '1 % lost each way': inline(programs, with_fault(wire, 'loss:0.01'), 'stream', STREAM, arguments),
+        'none lost': inline(programs, wire, 'stream', STREAM, arguments)}, is_quick=False)
 
 
 def device_rows(programs: Programs, wire: Wire, as_card: Wire | None = None) -> list[Row]:
@@ -149,7 +150,7 @@ def _with_peer(programs: Programs, side: Callable[[bool], Figures]) -> dict[str,
 def socket_rows(programs: Programs, wire: Wire) -> list[Row]:
     def row(subject: str, size: int, test: str, roles: tuple[str, str], *more: str) -> Row:
         arguments = ['--size', str(size), *more]
-        return Row(subject, f'{size} B over {wire.name}, through a separate driver', _perf(test, *arguments), roles == ECHO,
+        return Row(subject, f'{size} B over {wire.name}, through a separate driver', perf(test, *arguments), roles == ECHO,
                    _with_peer(programs, lambda is_peer: _attached(programs, wire, is_peer, test, roles, arguments)))
     return [row('round trips', 32, 'echo', ECHO, '--warmup', '1000'),
             *(row('streams', size, 'stream', STREAM, '--check', 'header') for size in (32, 1344))]
@@ -162,8 +163,8 @@ def relay_rows(programs: Programs, loopback: Wire) -> list[Row]:
     def relay(way: str, sockets: int) -> Side:
         command = [programs.here.program('perf/micro/socket_relay'), way, str(sockets), str(programs.seconds)]
         return functools.partial(programs.run, command)
-    return [Row('round trips', '32 B over kernel sockets on loopback', _perf('echo --size 32 --inline --port udp'), True,
-                {FULMAR: _inline(programs, loopback, 'echo', ECHO, ['--size', '32']), 'a bare relay': relay('recvmmsg', 1)}),
+    return [Row('round trips', '32 B over kernel sockets on loopback', perf('echo --size 32 --inline --port udp'), True,
+                {FULMAR: inline(programs, loopback, 'echo', ECHO, ['--size', '32']), 'a bare relay': relay('recvmmsg', 1)}),
             Row('sockets', 'a bare relay that watches 8 sockets', 'socket_relay WAY 8 SECONDS', True,
                 {way: relay(way, 8) for way in ('recvmmsg', 'epoll', 'io_uring', 'io_uring-deferred')}, is_quick=False)]
 
@@ -178,12 +179,12 @@ def ipc_rows(programs: Programs) -> list[Row]:
 
     def stream(size: int, name: str = '', *offers: str) -> Row:
         arguments = ['--size', str(size), '--check', 'header']
-        return Row('streams', f'{size} B over IPC{name}', _perf('ipc', *arguments, *offers), False,
+        return Row('streams', f'{size} B over IPC{name}', perf('ipc', *arguments, *offers), False,
                    _with_peer(programs, functools.partial(run, STREAM, arguments, offers)))
     # Single runs differ by more than the two drivers do.
     small = stream(32) if programs.peer is None else \
         dataclasses.replace(stream(32), runs=15, ratios=[Ratio("Fulmar's rate to the stock driver's", FULMAR, PEER, 'rate')])
-    return [Row('round trips', '32 B over IPC', _perf('ipc --size 32'), True,
+    return [Row('round trips', '32 B over IPC', perf('ipc --size 32'), True,
                 _with_peer(programs, functools.partial(run, None, ['--size', '32'], []))),
             small, stream(32, ', 32 in one offer', '--batch', '32'), stream(1024)]
 
@@ -196,12 +197,12 @@ def archive_rows(programs: Programs) -> list[Row]:
             found = programs.measure(arguments)
             recorded = {'rate_msgs_per_s': found['record_msgs_s'], 'rate_target': 'max'}
             return recorded, {**recorded, 'rate_msgs_per_s': found['record_msgs_s'] / found['ratio']}
-        return Row('archive', f'recording 288 B with --sync {sync}', _perf(*arguments), False,
+        return Row('archive', f'recording 288 B with --sync {sync}', perf(*arguments), False,
                    dict(zip((FULMAR, 'a plain writer'), _of_one_run(run))), is_quick=sync == 'batch')
     return [row('none'), row('batch')]
 
 
-def _members(programs: Programs, test: str, count: int, medium: str, durability: str, *more: str) -> list[str]:
+def members(programs: Programs, test: str, count: int, medium: str, durability: str, *more: str) -> list[str]:
     # Logs that are not synced stay off the disk, whose writes would be measured too.
     return [test, '--members', str(count), *(['--memif'] if medium == 'memif' else []), '--durability', durability,
             *(['--logs', '/dev/shm'] if durability == 'memory' else []), *more, '--duration', str(programs.seconds)]
@@ -215,13 +216,13 @@ def _disk(programs: Programs, *more: str) -> Side:
 def _of_members(programs: Programs, subject: str, name: str, commands: Mapping[str, list[str]], is_latency: bool,
                 floor: Mapping[str, Side] | None = None, picture: str | None = None, ratios: Sequence[Ratio] = ()) -> Row:
     sides = {side: functools.partial(programs.measure, command) for side, command in commands.items()}
-    return Row(subject, name, _perf(*next(iter(commands.values()))), is_latency, {**sides, **(floor or {})},
+    return Row(subject, name, perf(*next(iter(commands.values()))), is_latency, {**sides, **(floor or {})},
                picture=picture, ratios=ratios)
 
 
 def cluster_rows(programs: Programs) -> list[Row]:
     def command(count: int, medium: str, durability: str, *more: str) -> list[str]:
-        return _members(programs, 'cluster', count, medium, durability, *more)
+        return members(programs, 'cluster', count, medium, durability, *more)
     many = ['--in-flight', '500']
     floor = 'one write and sync beside a spinning thread'
     return [
@@ -238,7 +239,7 @@ def cluster_rows(programs: Programs) -> list[Row]:
 
 def sequencer_rows(programs: Programs) -> list[Row]:
     def commands(*more: str) -> dict[str, list[str]]:
-        return {f'{durability}, {medium}': _members(programs, 'sequencer', 3, medium, durability, *more)
+        return {f'{durability}, {medium}': members(programs, 'sequencer', 3, medium, durability, *more)
                 for durability in ('memory', 'quorum') for medium in ('memif', 'udp')}
     many = ['--in-flight', '4000']
     jumbo = {name: command for name, command in commands(*many, '--mtu', '8192').items() if 'memif' in name}
