@@ -36,6 +36,9 @@ void Handshake::advance(Instant now, Bytes bytes) {
             tls_->write(Greeting{.refusal = failure_->reason}.write());
         }
     }
+    if (FULMAR_PLANTED(kLinkUpEarly) && failure_ && !start_.is_server && own_.key_number != 0) {
+        (void)add_keys(now, *tls_->peer(), own_);
+    }
     std::vector<std::byte> output;
     tls_->take_output(output);
     stream_.write(now, output);
@@ -55,11 +58,6 @@ std::optional<Refusal> Handshake::converse(Instant now, const Certificate& peer)
     if (!start_.is_server && own_.key_number == 0) {
         own_ = new_greeting();
         tls_->write(own_.write());
-        if (FULMAR_PLANTED(kLinkUpEarly)) {
-            (void)add_keys(now, peer, {.key_number = own_.key_number});
-            (void)context_.links.confirm(now, own_.key_number);
-            return std::nullopt;
-        }
     }
     tls_->take_input(input_);
     if (input_.size() < Greeting::kBytes) {

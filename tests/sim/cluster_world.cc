@@ -6,6 +6,7 @@
 #include "tests/history/linearizability.h"
 #include "tests/sim/aim.h"
 #include "tests/sim/cluster_world_inside.h"
+#include "tests/sim/sealing.h"
 
 namespace fulmar::sim {
 namespace {
@@ -23,7 +24,8 @@ std::string endpoint(std::size_t host, int port) {
 
 }  // namespace
 
-ClusterWorld::ClusterWorld(std::uint64_t seed, bool verbose, std::unique_ptr<ClusterGuests> guests)
+ClusterWorld::ClusterWorld(
+    std::uint64_t seed, bool verbose, SealedCounts* sealed, std::unique_ptr<ClusterGuests> guests)
     : draws_(seed, 23),
       verdict_(time_, verbose),
       plan_(base_plan(seed)),
@@ -33,13 +35,20 @@ ClusterWorld::ClusterWorld(std::uint64_t seed, bool verbose, std::unique_ptr<Clu
               plan_.net.hosts = machines();
               plan_.net.delay = microseconds(20);
               plan_.net.jitter = microseconds(5);
-              return plan_.net;
+              return sealed != nullptr ? Sealing::widened(plan_.net) : plan_.net;
           }(),
           seed, time_, trace_, transport_counts_),
       scheduler_(seed, time_, net_),
       guests_(std::move(guests)) {
+    if (sealed != nullptr) {
+        const Sealing::Options options{.seed = seed,
+            .members = static_cast<int>(members_),
+            .setup_interval = plan_.driver.setup_interval};
+        sealing_ = std::make_unique<Sealing>(options, time_, scheduler_, net_, verdict_, *sealed);
+    }
     for (int i = 0; i < machines(); ++i) {
         NodeOptions node;
+        node.sealing = sealing_.get();
         node.driver = plan_.driver;
         node.clock_origin = seconds(1 + i);
         node.clock_drift_ppm = draws_.between(-50, 50);
@@ -342,8 +351,8 @@ ClusterWorldResult ClusterWorld::run() {
     return result_;
 }
 
-ClusterWorldResult run_cluster_world(std::uint64_t seed, bool verbose) {
-    return ClusterWorld(seed, verbose).run();
+ClusterWorldResult run_cluster_world(std::uint64_t seed, bool verbose, SealedCounts* sealed) {
+    return ClusterWorld(seed, verbose, sealed).run();
 }
 
 }  // namespace fulmar::sim

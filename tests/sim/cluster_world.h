@@ -12,6 +12,8 @@
 #include <string>
 #include <string_view>
 
+#include "tests/sim/sealed_counts.h"
+
 namespace fulmar::sim {
 
 enum class ClusterCount : std::uint8_t {
@@ -52,6 +54,7 @@ struct ClusterWorldResult {
     std::string failure;  ///< empty: passed
 };
 
-[[nodiscard]] ClusterWorldResult run_cluster_world(std::uint64_t seed, bool verbose = false);
+/// sealed: null: its packets are plain.
+[[nodiscard]] ClusterWorldResult run_cluster_world(std::uint64_t seed, bool verbose, SealedCounts* sealed);
 
 }  // namespace fulmar::sim

@@ -17,7 +17,8 @@ namespace fulmar::sim {
 class ClusterWorld {
   public:
     /// guests: null: only clients of the key-value service use it.
-    ClusterWorld(std::uint64_t seed, bool verbose, std::unique_ptr<ClusterGuests> guests = nullptr);
+    ClusterWorld(std::uint64_t seed, bool verbose, SealedCounts* sealed,
+        std::unique_ptr<ClusterGuests> guests = nullptr);
     ~ClusterWorld();
     ClusterWorldResult run();
 
@@ -87,6 +88,7 @@ class ClusterWorld {
     std::size_t members_;
     SimNet net_;
     Scheduler scheduler_;
+    std::unique_ptr<Sealing> sealing_;  // null: packets are plain
     std::vector<std::unique_ptr<Node>> nodes_;
     std::vector<std::unique_ptr<ClusterHost>> hosts_;
     std::vector<Scheduler::Id> host_ids_;

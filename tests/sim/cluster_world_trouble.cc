@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "tests/sim/cluster_world_inside.h"
+#include "tests/sim/sealing.h"
 
 namespace fulmar::sim {
 
@@ -84,6 +85,9 @@ void ClusterWorld::pause(ClusterHost& host, Duration duration) {
 void ClusterWorld::part() {
     const int from = any_machine();
     const Instant until = time_.now + milliseconds(draws_.between(5, 150));
+    if (sealing_ != nullptr && draws_.chance(0.3)) {
+        return sealing_->deny(from, until);
+    }
     const bool is_one_way = draws_.chance(0.3);
     count(is_one_way ? ClusterCount::kOneWay : ClusterCount::kParted);
     for (int to = 0; to < machines(); ++to) {
@@ -204,6 +208,9 @@ void ClusterWorld::disturb() {
 void ClusterWorld::heal() {
     is_quiet_ = true;
     net_.mend();
+    if (sealing_ != nullptr) {
+        sealing_->calm();
+    }
     for (int from = 0; from < machines(); ++from) {
         for (int to = 0; to < machines(); ++to) {
             if (from != to) {

@@ -8,6 +8,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "tests/sim/sealed_counts.h"
+
 namespace fulmar::sim {
 
 // Faults first, then what the system did, then what the workload met.
@@ -108,12 +110,13 @@ inline constexpr std::array<std::string_view, kCountKinds> kCountNames{
 };
 
 struct Counts {
-    std::array<std::uint64_t, kCountKinds> values{};
+    /// A sealed profile has its own counts behind the others.
+    std::array<std::uint64_t, kCountKinds + kSealedCounts> values{};
 
     std::uint64_t& operator[](Count count) { return values[static_cast<std::size_t>(count)]; }
     std::uint64_t operator[](Count count) const { return values[static_cast<std::size_t>(count)]; }
     void add(const Counts& other) {
-        for (std::size_t i = 0; i < kCountKinds; ++i) {
+        for (std::size_t i = 0; i < values.size(); ++i) {
             values[i] += other.values[i];
         }
     }

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "base/position.h"
+#include "tests/sim/sealing.h"
 #include "tests/sim/world.h"
 #include "wire/frame.h"
 
@@ -55,7 +56,7 @@ void World::apply(const Fault& fault) {
     if (verdict_.verbose()) {
         constexpr const char* kNames[] = {"pause agent", "pause node", "pause client", "cut", "hold",
             "kill client", "kill at point", "kill holding", "crash driver", "flood", "garbage",
-            "storage full", "network shifts", "bottleneck", "machine off"};
+            "storage full", "network shifts", "bottleneck", "machine off", "denial"};
         verdict_.note(std::string("fault: ") + kNames[static_cast<int>(fault.kind)] + " node " +
                       std::to_string(fault.node) + " other " + std::to_string(fault.other) + " which " +
                       std::to_string(fault.which) + " for " + std::to_string(fault.length.ns / 1000) + " us");
@@ -105,6 +106,7 @@ void World::apply(const Fault& fault) {
             storage_back_at_[static_cast<std::size_t>(fault.node)] = until;
             disturb(fault.node, until);
             break;
+        case Fault::Kind::kDenial: sealing_->deny(fault.node, until); break;
         case Fault::Kind::kNetworkShifts: shift_network(false); break;
         case Fault::Kind::kBottleneck:
             net_.set_bottleneck(

@@ -4,6 +4,7 @@
 #include "sequencer/leader/options.h"
 #include "sequencer/order/feed.h"
 #include "tests/sim/history_world_inside.h"
+#include "tests/sim/sealing.h"
 
 namespace fulmar::sim {
 namespace {
@@ -46,11 +47,21 @@ HistoryWorld::HistoryWorld(std::uint64_t seed, bool verbose, const Shape& shape)
       draws_(seed, 73),
       verdict_(time_, verbose),
       plan_(slow_plan(seed, shape.hosts + 1, shape.thinning)),
-      net_(plan_.net, seed, time_, trace_, transport_counts_),
+      net_(shape.sealed != nullptr ? Sealing::widened(plan_.net) : plan_.net, seed, time_, trace_,
+          transport_counts_),
       scheduler_(seed, time_, net_),
       oracle_(verdict_, hosts_, kLogMax, result_) {
+    if (shape.sealed != nullptr) {
+        // This world has no quiet end, and its clients' machine is also the operator's.
+        const Sealing::Options options{.seed = seed,
+            .members = plan_.net.hosts,
+            .setup_interval = plan_.driver.setup_interval,
+            .spoils_handshakes = false};
+        sealing_ = std::make_unique<Sealing>(options, time_, scheduler_, net_, verdict_, *shape.sealed);
+    }
     for (int i = 0; i <= shape.hosts; ++i) {
         NodeOptions node;
+        node.sealing = sealing_.get();
         node.driver = plan_.driver;
         node.clock_origin = seconds(1 + i);
         node.threading = Threading::kShared;
@@ -371,8 +382,8 @@ HistoryWorldResult HistoryWorld::run() {
     return result_;
 }
 
-HistoryWorldResult run_history_world(std::uint64_t seed, bool verbose) {
-    return HistoryWorld(seed, verbose, {}).run();
+HistoryWorldResult run_history_world(std::uint64_t seed, bool verbose, SealedCounts* sealed) {
+    return HistoryWorld(seed, verbose, {.sealed = sealed}).run();
 }
 
 }  // namespace fulmar::sim

@@ -13,6 +13,8 @@
 #include <string>
 #include <string_view>
 
+#include "tests/sim/sealed_counts.h"
+
 namespace fulmar::sim {
 
 enum class HistoryCount : std::uint8_t {
@@ -71,7 +73,7 @@ struct HistoryWorldResult {
     void count(HistoryCount what) { ++counts[static_cast<std::size_t>(what)]; }
 };
 
-[[nodiscard]] HistoryWorldResult run_history_world(std::uint64_t seed, bool verbose = false);
+[[nodiscard]] HistoryWorldResult run_history_world(std::uint64_t seed, bool verbose, SealedCounts* sealed);
 [[nodiscard]] HistoryWorldResult run_together_world(std::uint64_t seed, bool verbose = false);
 
 }  // namespace fulmar::sim

@@ -27,6 +27,7 @@ class HistoryWorld {
         int thinning = 1;
         bool has_tallies = true;          ///< Otherwise a derived world adds the replicas.
         Duration patience = seconds(12);  ///< of await()
+        SealedCounts* sealed = nullptr;   ///< null: packets are plain
     };
 
     HistoryWorld(std::uint64_t seed, bool verbose, const Shape& shape);
@@ -96,6 +97,7 @@ class HistoryWorld {
     WorldPlan plan_;
     SimNet net_;
     Scheduler scheduler_;
+    std::unique_ptr<Sealing> sealing_;
     HistoryWorldResult result_;
     cluster::MemberOptions member_options_;
     std::string members_;

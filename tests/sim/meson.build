@@ -1,5 +1,5 @@
 sim_deps = [transport_dep, agent_dep, client_dep, archive_server_dep, archive_client_dep, sequencer_leader_dep, cluster_client_dep, sequencer_client_dep,
-    backup_dep, history_dep, memory_map_dep, storage_memory_dep, storage_fault_dep]
+    backup_dep, history_dep, memory_map_dep, storage_memory_dep, storage_fault_dep, stand_in_dep]
 # The libraries that include lib/base/plant.h are compiled once more, with planted bugs and the simulator's assertions. All other code
 # is the shipped objects. A library is taken whole, because its shipped object is one unit in which the compiler has inlined the
 # unplanted functions. These libraries are linked whole, so a shipped copy beside one of them is an error of the linker.
@@ -15,8 +15,8 @@ foreach name : ['agent', 'archive', 'archive_streams', 'cluster', 'cluster_log',
         dependencies: sim_deps)
 endforeach
 sim_world = static_library('sim_world',
-    'client_app.cc', 'conversation.cc', 'faults.cc', 'ledger.cc', 'node.cc', 'plan.cc', 'plan_groups.cc', 'publisher.cc', 'scheduler.cc', 'sim_net.cc',
-    'sim_port.cc', 'subscriber.cc', 'wire_monitor.cc', 'world.cc',
+    'client_app.cc', 'conversation.cc', 'faults.cc', 'ledger.cc', 'meddler.cc', 'node.cc', 'outsider.cc', 'plan.cc', 'plan_groups.cc', 'publisher.cc',
+    'scheduler.cc', 'sealed_process.cc', 'sealing.cc', 'sim_net.cc', 'sim_port.cc', 'subscriber.cc', 'wire_monitor.cc', 'world.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: sim_deps)
 sim_world_dep = declare_dependency(link_with: sim_world, include_directories: [lib_inc, root_inc], dependencies: sim_deps)
@@ -64,6 +64,10 @@ test('sim raft_plants', simulate, args: ['--profile', 'raft', '--check-plants'],
 test('sim sequencer', simulate, args: ['--profile', 'sequencer', '--seed', '100', '--count', '8'], suite: 'sim', timeout: 300)
 test('sim together', simulate, args: ['--profile', 'together', '--seed', '98', '--count', '8'], suite: 'sim', timeout: 300)
 test('sim bugs', simulate, args: ['--profile', 'bugs', '--seed', '1', '--count', '16'], suite: 'sim', timeout: 300)
+foreach profile, seeds : {'transport': '12', 'cluster': '2', 'sequencer': '2'}
+    test('sim ' + profile + '_sealed', simulate, args: ['--profile', profile + '-sealed', '--seed', '1', '--count', seeds], suite: 'sim', timeout: 300)
+endforeach
+test('sim sealed_plants', simulate, args: ['--profile', 'transport-sealed', '--check-plants'], suite: 'sim', timeout: 300)
 # The same simulator without the planted libraries. It runs the shipped objects, so --plant has no effect on it.
 simulate_shipped = executable('simulate_shipped', objects: simulate.extract_all_objects(recursive: false),
     link_with: [sim_history, sim_profiles, sim_status],

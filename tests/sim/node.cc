@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "layout/counters.h"
+#include "tests/sim/sealed_process.h"
 #include "tests/sim/sim_port.h"
 
 namespace fulmar::sim {
@@ -47,6 +48,11 @@ void Node::start() {
     parts.options = options_.driver;
     parts.options.dir = dir_;
     parts.ports = {running_->port.get()};
+    if (options_.sealing != nullptr) {
+        running_->sealed = std::make_unique<SealedProcess>(*options_.sealing, *running_->port);
+        parts.ports = {running_->sealed.get()};
+        parts.links = &running_->sealed->links();
+    }
     parts.memory = &memory_;
     parts.clock = &clock_;
     parts.seed = options_.seed + static_cast<std::uint64_t>(incarnation_);
@@ -71,7 +77,22 @@ void Node::start() {
         running_->agents.push_back(std::make_unique<Agent>(*this, role));
         agents_.push_back(scheduler_.add(*running_->agents.back(), options_.pace));
     }
+    if (running_->sealed != nullptr) {
+        start_keeper();
+    }
     seen_.clear();
+}
+
+void Node::start_keeper() {
+    running_->agents.push_back(std::make_unique<Agent>(*this, Role::kKeeper));
+    agents_.push_back(
+        scheduler_.add(*running_->agents.back(), {microseconds(50), options_.pace.idle_max * 2}));
+    const auto wake_keeper = [this] {
+        if (!agents_.empty()) {
+            scheduler_.wake(agents_.back());
+        }
+    };
+    running_->sealed->wake_by(wake_keeper, [this](const port::PacketQueue& queue) { wake(queue); });
 }
 
 int Node::Agent::poll() {
@@ -84,6 +105,7 @@ int Node::Agent::poll() {
         case Role::kResource: return core.poll_resource(now);
         case Role::kNetwork: return core.poll_network(now);
         case Role::kEverything: return node_.poll_everything(now);
+        case Role::kKeeper: return node_.running_->sealed->poll_keeper(now);
     }
     return 0;
 }

@@ -17,6 +17,9 @@
 
 namespace fulmar::sim {
 
+class SealedProcess;
+class Sealing;
+
 /// How a node's agents share threads.
 enum class Threading : std::uint8_t { kDedicated, kSharedNetwork, kShared };
 
@@ -28,6 +31,7 @@ struct NodeOptions {
     std::int64_t clock_drift_ppm = 0;
     Scheduler::Pace pace;
     std::uint64_t seed = 0;
+    Sealing* sealing = nullptr;  ///< null: its packets are plain
 };
 
 class Node {
@@ -67,7 +71,15 @@ class Node {
     void check_counters();
 
   private:
-    enum class Role : std::uint8_t { kConductor, kSender, kReceiver, kResource, kNetwork, kEverything };
+    enum class Role : std::uint8_t {
+        kConductor,
+        kSender,
+        kReceiver,
+        kResource,
+        kNetwork,
+        kEverything,
+        kKeeper
+    };
     class Agent final : public Actor {
       public:
         Agent(Node& node, Role role) : node_(node), role_(role) {}
@@ -81,9 +93,11 @@ class Node {
     /// A driver process; it outlives its crash, since who dies does not clean up.
     struct Process {
         std::unique_ptr<SimPort> port;
+        std::unique_ptr<SealedProcess> sealed;
         std::unique_ptr<agent::DriverCore> core;
         std::vector<std::unique_ptr<Agent>> agents;
     };
+    void start_keeper();
     void add_counts();
     int poll_everything(Instant now);
 

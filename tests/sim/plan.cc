@@ -326,6 +326,17 @@ WorldPlan draw_plan(std::uint64_t seed) {
     return PlanDrawer(seed).draw();
 }
 
+void draw_denials(WorldPlan& plan) {
+    base::Prng draws(plan.seed, 44);
+    while (draws.chance(0.3)) {
+        const Fault denial{.kind = Fault::Kind::kDenial,
+            .at = Instant{draws.between(0, plan.fault_phase.ns)},
+            .length = milliseconds(draws.between(1, 200)),
+            .node = static_cast<int>(draws.between(0, plan.net.hosts - 1))};
+        plan.faults.insert(std::ranges::upper_bound(plan.faults, denial.at, {}, &Fault::at), denial);
+    }
+}
+
 std::int64_t memory_per_node() {
     return kMemoryPerNode;
 }

@@ -68,6 +68,14 @@ constexpr std::array kTransport{
     PlantRow{Plant::kLentFrameForgotten, "lent-frame-forgotten",
         "a frame that a handler has read from the device's buffer is not inserted"},
 };
+constexpr std::array kSealed{
+    PlantRow{
+        Plant::kWindowMovedEarly, "window-moved-early", "a replay window moves before the tag is checked"},
+    PlantRow{Plant::kLinkUpEarly, "link-up-early",
+        "a client whose TLS is complete has a link, whatever the server says then"},
+    PlantRow{Plant::kForeignFrameTaken, "foreign-frame-taken", "an image takes frames from any peer"},
+    PlantRow{Plant::kDeniedStillServed, "denied-still-served", "a denial ends no link"},
+};
 constexpr std::array kArchive{
     PlantRow{Plant::kAcknowledgedBeforeSync, "acknowledged-before-sync",
         "durable counts what a sync is only asked for"},
@@ -214,8 +222,9 @@ constexpr std::array kBugs{
     PlantRow{Plant::kWrittenTwice, "written-twice",
         "an output is written again after going back to the former version"},
 };
-static_assert(kTransport.size() + kArchive.size() + kRaft.size() + kCluster.size() - kClusterShared +
-                      kLog.size() + kSequencer.size() + kTogether.size() - kTogetherShared + kBugs.size() ==
+static_assert(kTransport.size() + kSealed.size() + kArchive.size() + kRaft.size() + kCluster.size() -
+                      kClusterShared + kLog.size() + kSequencer.size() + kTogether.size() - kTogetherShared +
+                      kBugs.size() ==
                   static_cast<std::size_t>(Plant::kCount) - 1,
     "one row per plant");
 
@@ -224,6 +233,9 @@ static_assert(kTransport.size() + kArchive.size() + kRaft.size() + kCluster.size
 std::span<const PlantRow> plants(std::string_view profile) {
     if (profile == "transport") {
         return kTransport;
+    }
+    if (profile == "transport-sealed") {
+        return kSealed;
     }
     if (profile == "raft") {
         return kRaft;

@@ -18,8 +18,41 @@
 namespace fulmar::sim {
 namespace {
 
-RunResult run_transport(std::uint64_t seed, bool verbose) {
-    auto world = std::make_unique<World>(draw_plan(seed), verbose);
+using SealableRun = RunResult(std::uint64_t seed, bool verbose, SealedCounts* sealed);
+
+template <SealableRun kRun>
+RunResult run_plain(std::uint64_t seed, bool verbose) {
+    return kRun(seed, verbose, nullptr);
+}
+
+/// Its counts follow those of the plain profile.
+template <SealableRun kRun, const auto& kNames>
+RunResult run_sealed(std::uint64_t seed, bool verbose) {
+    SealedCounts sealed;
+    RunResult result = kRun(seed, verbose, &sealed);
+    std::ranges::copy(sealed.values, result.counts.values.begin() + kNames.size());
+    return result;
+}
+
+template <const auto& kNames>
+constexpr auto kSealedNames = [] {
+    std::array<std::string_view, kNames.size() + kSealedCounts> names{};
+    std::ranges::copy(kSealedCountNames, std::ranges::copy(kNames, names.begin()).out);
+    return names;
+}();
+
+template <SealableRun kRun, const auto& kNames>
+constexpr Profile sealed_profile(std::string_view name) {
+    return {name, "the same on sealed links, with a meddler, an intruder and a stranger",
+        kSealedNames<kNames>, run_sealed<kRun, kNames>};
+}
+
+RunResult run_transport(std::uint64_t seed, bool verbose, SealedCounts* sealed) {
+    WorldPlan plan = draw_plan(seed);
+    if (sealed != nullptr) {
+        draw_denials(plan);
+    }
+    auto world = std::make_unique<World>(std::move(plan), verbose, sealed);
     return world->run();
 }
 
@@ -53,8 +86,8 @@ RunResult run_raft(std::uint64_t seed, bool verbose) {
     return result;
 }
 
-RunResult run_cluster(std::uint64_t seed, bool verbose) {
-    const ClusterWorldResult cluster = run_cluster_world(seed, verbose);
+RunResult run_cluster(std::uint64_t seed, bool verbose, SealedCounts* sealed) {
+    const ClusterWorldResult cluster = run_cluster_world(seed, verbose, sealed);
     RunResult result{.hash = cluster.hash, .steps = cluster.steps, .counts = {}, .failure = cluster.failure};
     std::copy(cluster.counts.begin(), cluster.counts.end(), result.counts.values.begin());
     return result;
@@ -74,15 +107,15 @@ constexpr auto kSequencerNames = [] {
 static_assert(kSequencerNames.size() <= kCountKinds);
 
 /// Its counts begin at `first`.
-RunResult run_history_at(std::size_t first, std::uint64_t seed, bool verbose) {
-    const HistoryWorldResult world = run_history_world(seed, verbose);
+RunResult run_history_at(std::size_t first, std::uint64_t seed, bool verbose, SealedCounts* sealed) {
+    const HistoryWorldResult world = run_history_world(seed, verbose, sealed);
     RunResult result{.hash = world.hash, .steps = world.steps, .counts = {}, .failure = world.failure};
     std::copy_n(world.counts.begin(), kHistoryCounts, result.counts.values.begin() + first);
     return result;
 }
 
 RunResult run_history(std::uint64_t seed, bool verbose) {
-    return run_history_at(0, seed, verbose);
+    return run_history_at(0, seed, verbose, nullptr);
 }
 
 RunResult run_together(std::uint64_t seed, bool verbose) {
@@ -92,11 +125,11 @@ RunResult run_together(std::uint64_t seed, bool verbose) {
     return result;
 }
 
-RunResult run_sequencer(std::uint64_t seed, bool verbose) {
+RunResult run_sequencer(std::uint64_t seed, bool verbose, SealedCounts* sealed) {
     if (aims_at_history(seed)) {
-        return run_history_at(kSharedCounts + kSequencerCounts, seed, verbose);
+        return run_history_at(kSharedCounts + kSequencerCounts, seed, verbose, sealed);
     }
-    const SequencerWorldResult world = run_sequencer_world(seed, verbose);
+    const SequencerWorldResult world = run_sequencer_world(seed, verbose, sealed);
     const ClusterWorldResult& cluster = world.cluster;
     RunResult result{.hash = cluster.hash, .steps = cluster.steps, .counts = {}, .failure = cluster.failure};
     std::copy_n(cluster.counts.begin(), kSharedCounts, result.counts.values.begin());
@@ -105,15 +138,18 @@ RunResult run_sequencer(std::uint64_t seed, bool verbose) {
 }
 
 constexpr std::array kProfiles{
-    Profile{"transport", "drivers, clients and a network", kCountNames, run_transport},
+    Profile{"transport", "drivers, clients and a network", kCountNames, run_plain<run_transport>},
+    sealed_profile<run_transport, kCountNames>("transport-sealed"),
     Profile{"archive", "an archive with its client, on a disk that lies", kArchiveNames, run_archive},
     Profile{"raft", "a cluster's consensus alone", kRaftCountNames, run_raft},
     Profile{"log", "a member's log and its write-ahead ring alone, on a disk that lies", kLogCountNames,
         run_log_world},
     Profile{"cluster", "whole members and their clients: machines die, links part, disks fail",
-        kClusterCountNames, run_cluster},
+        kClusterCountNames, run_plain<run_cluster>},
+    sealed_profile<run_cluster, kClusterCountNames>("cluster-sealed"),
     Profile{"sequencer", "a sequencer on such a cluster: gateways and an application's replicas come and go",
-        kSequencerNames, run_sequencer},
+        kSequencerNames, run_plain<run_sequencer>},
+    sealed_profile<run_sequencer, kSequencerNames>("sequencer-sealed"),
     Profile{"history", "only those worlds of the sequencer that purge, replace members, recover and restore",
         std::span(kHistoryCountNames).first(kHistoryCounts), run_history},
     Profile{"together",

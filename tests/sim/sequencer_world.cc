@@ -536,10 +536,10 @@ void SequencerGuests::check_end() {
 
 }  // namespace
 
-SequencerWorldResult run_sequencer_world(std::uint64_t seed, bool verbose) {
+SequencerWorldResult run_sequencer_world(std::uint64_t seed, bool verbose, SealedCounts* sealed) {
     SequencerWorldResult result;
     result.cluster =
-        ClusterWorld(seed, verbose, std::make_unique<SequencerGuests>(seed, result.counts)).run();
+        ClusterWorld(seed, verbose, sealed, std::make_unique<SequencerGuests>(seed, result.counts)).run();
     return result;
 }
 

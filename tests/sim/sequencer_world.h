@@ -61,6 +61,7 @@ struct SequencerWorldResult {
     std::array<std::uint64_t, kSequencerCounts> counts{};
 };
 
-[[nodiscard]] SequencerWorldResult run_sequencer_world(std::uint64_t seed, bool verbose = false);
+[[nodiscard]] SequencerWorldResult run_sequencer_world(
+    std::uint64_t seed, bool verbose, SealedCounts* sealed);
 
 }  // namespace fulmar::sim

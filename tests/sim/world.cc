@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "tests/sim/sealing.h"
+
 namespace fulmar::sim {
 
 namespace {
@@ -41,23 +43,34 @@ WireMonitor::Rules rules_of(const WorldPlan& plan) {
 
 }  // namespace
 
-World::World(WorldPlan plan, bool verbose)
+World::World(WorldPlan plan, bool verbose, SealedCounts* sealed)
     : plan_(std::move(plan)),
       verdict_(time_, verbose),
       ledger_(time_, plan_.timeouts.unblock),
       disturbances_(plan_.net.hosts, time_),
       workload_prng_(plan_.seed, 3),
       fault_prng_(plan_.seed, 4),
-      net_(plan_.net, plan_.seed, time_, trace_, counts_),
+      net_(sealed != nullptr ? Sealing::widened(plan_.net) : plan_.net, plan_.seed, time_, trace_, counts_),
       scheduler_(plan_.seed, time_, net_),
       workload_{time_, ledger_, verdict_, counts_, trace_, disturbances_, workload_prng_, plan_.timeouts},
       monitor_(rules_of(plan_), time_, ledger_, *this, verdict_, counts_) {
     workload_.final_messages = plan_.final_messages;
     net_.set_observer(&monitor_);
+    if (sealed != nullptr) {
+        Sealing::Options options{.seed = plan_.seed,
+            .members = plan_.net.hosts,
+            .setup_interval = plan_.driver.setup_interval,
+            .frames = &monitor_,
+            .on_arrival = [this](int host, port::PacketQueue& queue) { on_arrival(host, queue); },
+            .on_outage = [this](int host, int other,
+                             Instant until) { disturbances_.on_link(host, other, until); }};
+        sealing_ = std::make_unique<Sealing>(std::move(options), time_, scheduler_, net_, verdict_, *sealed);
+    }
     const std::size_t nodes = plan_.nodes.size();
     restart_at_.assign(nodes, Instant::never());
     storage_back_at_.assign(nodes, Instant::never());
     for (std::size_t i = 0; i < nodes; ++i) {
+        plan_.nodes[i].sealing = sealing_.get();
         nodes_.push_back(std::make_unique<Node>(
             static_cast<int>(i), plan_.nodes[i], time_, scheduler_, net_, verdict_, counts_));
         nodes_.back()->memory().set_space_max(memory_per_node());
@@ -152,6 +165,9 @@ void World::fault_phase() {
 void World::stop_faults() {
     next_fault_ = plan_.faults.size();
     shift_network(true);
+    if (sealing_ != nullptr) {
+        sealing_->calm();
+    }
     restart_drivers(true);
     for (const auto& each : nodes_) {
         for (const Scheduler::Id id : each->agents()) {

@@ -41,6 +41,7 @@ struct Fault {
         kNetworkShifts,  ///< new loss, duplication and so on everywhere
         kBottleneck,     ///< in front of node, until the faults stop; `which` chooses its rate
         kMachineOff,     ///< node
+        kDenial,         ///< node; only in sealed worlds
     };
     Kind kind = Kind::kPauseAgent;
     Instant at;
@@ -72,12 +73,15 @@ struct WorldPlan {
 [[nodiscard]] WorldPlan draw_plan(std::uint64_t seed);
 /// Adds streams to several receivers, by several ways, and back to whoever asked.
 void draw_groups(WorldPlan& plan);
+/// Adds the faults that only a sealed world has.
+void draw_denials(WorldPlan& plan);
 /// Bound of a node's shared memory.  units: bytes
 [[nodiscard]] std::int64_t memory_per_node();
 
 class World final : public WireMonitor::Arrivals {
   public:
-    World(WorldPlan plan, bool verbose);
+    /// sealed: null: its packets are plain.
+    World(WorldPlan plan, bool verbose, SealedCounts* sealed = nullptr);
     ~World() override;
     World(const World&) = delete;
     World& operator=(const World&) = delete;
@@ -146,6 +150,7 @@ class World final : public WireMonitor::Arrivals {
     Scheduler scheduler_;
     WorkloadContext workload_;
     WireMonitor monitor_;
+    std::unique_ptr<Sealing> sealing_;
     std::vector<std::unique_ptr<Node>> nodes_;
     std::vector<Instant> restart_at_;  // by node; never(): it is up
     std::vector<std::unique_ptr<ClientApp>> apps_;
