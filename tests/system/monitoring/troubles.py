@@ -112,6 +112,28 @@ class Troubles(SequencerTest):
         for look in (top, lambda directory: status(directory, 'sequencer')):
             self.assertEqual(await_that(lambda: look(follower.driver_dir).get('away'), 'the trouble')['subject'], 'counter')
 
+    def test_a_stopped_backup_and_a_last_replica_put_the_service_at_risk(self):
+        self.members(1, **{'serve-backups': True})
+        directory = self.leader.driver_dir
+        copy = [FULMAR, 'backup', 'run', f'{self.scratch}/saved', '--members', self.cluster.ingress(), '--dir', self.clients.dir]
+        backup = self.start(copy)
+        replicas = [self.peer('count', '--replica', name) for name in 'abc']
+
+        def service():
+            return json.loads(run([FULMAR, 'status', '--json', '--dir', directory]).stdout)
+        await_that(lambda: [each['live'] for each in service()['applications']] == [3], 'three replicas', 30)
+        await_that(lambda: service()['backups'], 'a claim', 30, backup)
+        self.assertEqual(service()['verdict']['state'], 'ok')
+        # A backup that is stopped in order makes a last report.
+        for process in (backup, *replicas[1:]):
+            process.stop()
+        await_that(lambda: {'last_replica', 'backup_silent'} <= top(directory).keys(), 'both troubles', 60)
+        verdict = service()['verdict']
+        self.assertEqual([each['name'] for each in (verdict['cause'], *verdict['others'])], ['last_replica', 'backup_silent'])
+        self.start(copy)
+        self.peer('count', '--replica', 'b')
+        await_that(lambda: service()['verdict']['state'] == 'ok' and not top(directory), 'their end', 30)
+
     def test_a_member_tells_what_the_paths_do_to_its_driver(self):
         self.members(1)
         for name, words in (('window_limited', '212992 bytes.*`sysctl -w net.core.rmem_max=4194304`'),
