@@ -8,12 +8,14 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "apps/fulmar/cluster_option.h"
 #include "apps/fulmar/command.h"
 #include "apps/fulmar/host_check.h"
 #include "apps/watch/driver_view.h"
 #include "apps/watch/monitor.h"
 #include "base/printable.h"
 #include "base/units.h"
+#include "drivers/cluster_file/sealing.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/secure_dir/secure_folder.h"
@@ -270,10 +272,12 @@ Run add_doctor(CLI::App& app) {
     verb->add_option("--data-dir", *directories,
         "also check the file system of this directory; that of a member or an archive which runs the driver is checked anyway");
     auto secure_dir = std::make_shared<std::string>();
-    verb->add_option(
-            "--secure-dir", *secure_dir, "also check the key, the certificates and the roles in this folder")
-        ->envname("FULMAR_SECURE_DIR");
-    return [common, directories, secure_dir] { return examine(*common, *directories, *secure_dir); };
+    verb->add_option("--secure-dir", *secure_dir,
+        "check the key, the certificates and the roles in this folder, instead of the cluster file's or FULMAR_SECURE_DIR");
+    return [common, directories, secure_dir] {
+        return examine(*common, *directories,
+            secure_dir->empty() ? drivers::Sealing::of(cluster_in_use()).dir : *secure_dir);
+    };
 }
 
 }  // namespace fulmar::cli
