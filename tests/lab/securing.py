@@ -181,15 +181,20 @@ class Deployment:
         return next(source for source in json_lines(status.stdout)[-1]['sources'] if source['name'] == name)
 
     def await_new_keys(self, changes):
-        """Waits until each driver has made so many handshakes for each of its links. Returns the sum of all drivers."""
-        drivers = [(links, links[HANDSHAKES], links[LINKS_UP]) for links in self.links()]
-        assert all(up for _, _, up in drivers), 'a driver has no link'
+        """Waits until the leader has made so many handshakes for each other driver, and each of those at least so many.
+        Returns the leader's. Other links may be idle, and then get no new keys."""
+        leader = self.cluster.leader()
+        drivers = {each: (links, links[HANDSHAKES]) for each, links in zip(self.names, self.links())}
+
+        def made(each):
+            links, before = drivers[each]
+            return links[HANDSHAKES] - before
 
         def has_all():
             self.await_answers()
-            return all(links[HANDSHAKES] - before >= changes * up for links, before, up in drivers)
-        await_that(has_all, f'{changes} changes of keys', 30 + changes)
-        return sum(links[HANDSHAKES] - before for links, before, _ in drivers)
+            return made(leader) >= changes * (len(drivers) - 1) and min(map(made, drivers)) >= changes
+        await_that(has_all, f'{changes} changes of keys', 30 + 2 * changes)
+        return made(leader)
 
     def count_messages(self):
         """Ends the load. The application's count must be the sum of what all gateways have put into the order."""
@@ -225,7 +230,7 @@ def play(run_):
         with deployment.without_election('the change of keys'):
             handshakes = deployment.await_new_keys(changes)
         messages = deployment.count_messages()
-    return {'test': 'securing', 'pass': True, 'messages': messages, 'changes_of_keys': changes, 'handshakes': handshakes,
+    return {'test': 'securing', 'pass': True, 'messages': messages, 'changes_of_keys': changes, 'leader_handshakes': handshakes,
             'cut_off_s': round(cut_off_s, 2), 'seconds': round(time.monotonic() - run_.begin)}
 
 
