@@ -35,7 +35,7 @@ Verbs add_verbs(CLI::App& app) {
     };
     add("Write an application", {add_new, add_dev, add_send});
     add("See whether it works", {add_status, add_top, add_report, add_doctor});
-    add("Deploy on your hosts", {add_init, add_site});
+    add("Deploy on your hosts", {add_init, add_site, add_secure});
     add("Operate a cluster", {add_sequencer, add_cluster, add_backup});
     add("Work with streams, recordings and schemas",
         {add_pub, add_sub, add_ping, add_pong, add_archive, add_sbe});

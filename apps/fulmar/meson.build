@@ -4,7 +4,7 @@ foreach folder, names : {
     '../examples/bank': ['bank.h', 'bank.cc', 'teller.cc', 'bank_test.cc', 'Makefile', '.gitignore'],
     '../examples/bank-java': ['Bank.java', 'Teller.java', 'BankTest.java', 'build.sh', '.gitignore'],
     '../examples/bank-python': ['bank.py', 'teller.py', 'test_bank.py', '.gitignore'],
-    'site/files': ['backup.env', 'deploy', 'gateway-ports.txt', 'gateway.toml', 'install', 'member-ports.txt', 'member.toml', 'replica.service'],
+    'site/files': ['backup.env', 'deploy', 'gateway-ports.txt', 'gateway.toml', 'install', 'member-ports.txt', 'member.toml', 'replica.service', 'roles'],
     '../../scripts/packaging': ['fulmar-backup@.service', 'fulmar-node@.service', 'fulmard@.service'],
 }
     foreach name : names

@@ -59,7 +59,7 @@ fulmar cluster shutdown 1 --timeout 120
 until [ "$(ssh 10.0.0.11 systemctl is-active fulmar-node@prod)" = inactive ]; do sleep 1; done
 test "$replica" = "$(systemctl show --property MainPID fulmar-replica@prod.bank.v1)"
 fulmar sequencer status --timeout 120
-systemctl is-enabled fulmar-node@prod fulmar-replica@prod.bank.v1 fulmard@prod
+systemctl is-enabled fulmar-node@prod fulmar-replica@prod.bank.v1 fulmard@prod.teller
 ''', 'gone, halted'))
 
 

@@ -1,14 +1,15 @@
-"""Runs the whole guide in one shell, as its reader does. No file is edited by hand.
+"""Runs the whole guide in one shell, as its reader does. No file is edited by hand. Its packets show nothing.
 
 A machine has its own network, processes, /etc, /var/lib and /dev/shm. A bridge joins the machines and the reader's shell."""
 import pathlib
 import shutil
 
+from capture import CAPTURE, leaks
 from pages import ALONE, BUILD, GUIDE, INSTALL, ROOT, TRAP, PageTest, blocks, table
 from harness import IS_ROOT, main
 
 DEPLOYING = 'apps/manual/guide/deploying.md'
-MACHINES = ['10.0.0.10', '10.0.0.11', '10.0.0.12', '10.0.0.20']
+MACHINES = ['10.0.0.10', '10.0.0.11', '10.0.0.12', '10.0.0.13', '10.0.0.20']
 # Each deployment copies the programs, so they are stripped.
 # The reader gives `fulmar dev` a terminal of its own. The default election timeout is too short beside other tests.
 READER = '''export CXXFLAGS='-O0 -s' FULMAR_NODE_ELECTION_TIMEOUT=1s
@@ -48,13 +49,13 @@ PRINTED = {
     'new-builds': ['"verdict":"equal"', '"verdict":"different"', 'version 2 by hand-over', 'alice now has 77\n'],
     'bugs': ['(unlucky): pass that event with `fulmar sequencer skip bank ', 'alice now has 91\n'],
     'upgrading': ['at the newest level'],
+    'security': ['night-shift.operator.prod', 'member 3 is added', ' denied ', 'Step 3 of 3', 'alice now has 92\n'],
 }
 # After the guide, the rotated login works, and the removed one does not.
-LAST = '''ssh 10.0.0.20 'teller --cluster /etc/fulmar/prod/teller.toml "alice 1"' | grep 'alice now has 92'
-ssh 10.0.0.20 'teller --cluster /etc/fulmar/prod/till.toml "alice 1"' 2>&1 | grep 'does not accept the credentials'
-exec 3<> /dev/tcp/10.0.0.10/9464
-printf 'GET /statusz HTTP/1.0\\r\\n\\r\\n' >&3
-grep '200 OK' <&3
+LAST = '''ssh 10.0.0.20 'teller --cluster /etc/fulmar/prod/teller.toml "alice 1"' | grep 'alice now has 93'
+if ssh 10.0.0.20 'teller --cluster /etc/fulmar/prod/till.toml "alice 1"'; then false; fi
+printf 'GET /metrics HTTP/1.0\\r\\nAuthorization: Bearer %s\\r\\n\\r\\n' "$(< prod/admin.secure/token)" |
+    openssl s_client -quiet -verify_return_error -verify_ip 10.0.0.13 -CAfile prod/admin.secure/authority.pem 10.0.0.13:9464 | grep '200 OK'
 '''
 
 
@@ -95,7 +96,7 @@ done
     def test_from_nothing_to_production(self):
         script = f'{TRAP}{INSTALL}{READER}'
         for page in GUIDE if IS_ROOT else GUIDE[:GUIDE.index(DEPLOYING)]:
-            script += f'{self.machines() if page == DEPLOYING else ""}echo "== {page}"\n{"".join(blocks(page))}'
+            script += f'{self.machines() + CAPTURE if page == DEPLOYING else ""}echo "== {page}"\n{"".join(blocks(page))}'
         try:
             shell = self.run_script(script + (LAST if IS_ROOT else ''), timeout=900)
         except AssertionError as error:
@@ -107,6 +108,7 @@ done
         self.assertNotIn('warning:', shell.stderr)
         if not IS_ROOT:
             self.skipTest('the first pages pass; the services of the others run as the user fulmar, which needs root')
+        self.assertEqual(leaks(self.folder), set())
 
 
 if __name__ == '__main__':

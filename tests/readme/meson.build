@@ -12,6 +12,8 @@ if get_option('b_sanitize') == 'none'
     test('readme programs', readme_python, args: [files('readme.py'), 'Programs'], kwargs: readme_options)
     test('readme commands', readme_python, args: [files('readme.py'), 'Commands'], priority: 1, kwargs: readme_options)
     test('readme guide', readme_python, args: files('guide.py'), priority: 1, kwargs: readme_options)
+    test('readme rounds', readme_python, args: files('rounds.py'),
+        kwargs: readme_options + {'suite': 'long', 'depends': [fulmard_exe, fulmar_exe, fulmar_node_exe, bank_exes]})
     # The README's first screen has it.
     test('demo', find_program('../../scripts/demo'), args: '--json', suite: 'long', timeout: 600, is_parallel: false)
 endif

@@ -67,9 +67,17 @@ bool Folder::is_removed(const std::string& path) const {
     return std::ranges::count(removed_, path) > 0;
 }
 
+bool Folder::exists() const {
+    std::error_code unknown;
+    return fs::exists(root_, unknown);
+}
+
 bool Folder::has(const std::string& path) const {
     std::error_code unknown;
-    return !is_removed(path) && (written_.contains(path) || fs::exists(root_ / path, unknown));
+    const auto below = written_.lower_bound(path + "/");
+    const bool is_new_folder = below != written_.end() && below->first.starts_with(path + "/");
+    return !is_removed(path) &&
+           (written_.contains(path) || is_new_folder || fs::exists(root_ / path, unknown));
 }
 
 Result<std::string> Folder::read(const std::string& path) const {
@@ -96,6 +104,19 @@ std::vector<std::string> Folder::names_in(const std::string& path) const {
 
 void Folder::write(const std::string& path, std::string bytes, bool is_program) {
     written_[path] = {std::move(bytes), is_program};
+}
+
+Status Folder::change(
+    const std::string& path, const std::function<Result<std::string>(const std::string&)>& edit) {
+    FULMAR_TRY(before, read(path));
+    auto after = edit(before);
+    if (!after) {
+        return fail(ErrorCode::kGeneric, (root_ / path).string() + ": " + after.error().message);
+    }
+    if (*after != before) {
+        write(path, *std::move(after));
+    }
+    return Done{};
 }
 
 Status Folder::write_below(const fs::path& top) const {

@@ -19,13 +19,24 @@ class Folder {
   public:
     explicit Folder(std::filesystem::path root) : root_(std::move(root)) {}
 
+    [[nodiscard]] bool exists() const;
     [[nodiscard]] bool has(const std::string& path) const;
     [[nodiscard]] Result<std::string> read(const std::string& path) const;
+    /// Returns an empty text for a file that cannot be read.
+    [[nodiscard]] std::string text_of(const std::string& path) const {
+        auto text = read(path);
+        return text ? *std::move(text) : "";
+    }
+    /// Returns whether `fulmar init` has written it.
+    [[nodiscard]] bool is_site() const { return has("host0/install"); }
     /// Returns the sorted names in a subfolder, or in the folder itself if `path` is empty.
     [[nodiscard]] std::vector<std::string> names_in(const std::string& path) const;
 
     /// Only the owner may use what is written.
     void write(const std::string& path, std::string bytes, bool is_program = false);
+    /// Replaces a file with what `edit` makes of it, unless that is the same.
+    [[nodiscard]] Status change(
+        const std::string& path, const std::function<Result<std::string>(const std::string&)>& edit);
     /// It may be a subfolder.
     void remove(const std::string& path) { removed_.push_back(path); }
 

@@ -28,6 +28,11 @@ bool is_host_name(const std::string& name) {
 
 }  // namespace
 
+bool is_host_folder(std::string_view name) {
+    return name.starts_with("host") && name.size() > 4 &&
+           std::isdigit(static_cast<unsigned char>(name[4])) != 0;
+}
+
 Result<Host> parse_host(const std::string& word) {
     const std::size_t colon = word.rfind(':');
     Host host{word.substr(0, colon)};

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "fulmar/result.h"
@@ -28,6 +29,8 @@ struct Host {
     /// Two clusters on one host have different ports, and so have their pages.
     [[nodiscard]] int http_port() const { return port == kUsualPort ? kUsualHttpPort : port; }
 };
+
+[[nodiscard]] bool is_host_folder(std::string_view name);
 
 /// Takes `HOST` or `HOST:PORT`.  errors: kGeneric, one line.
 [[nodiscard]] Result<Host> parse_host(const std::string& word);

@@ -7,15 +7,11 @@
 
 #include "apps/fulmar/site/executable.h"
 #include "apps/fulmar/site/forms.h"
+#include "apps/fulmar/site/settings_text.h"
 #include "config/text.h"
 
 namespace fulmar::site {
 namespace {
-
-bool is_host_folder(std::string_view name) {
-    return name.starts_with("host") && name.size() > 4 &&
-           std::isdigit(static_cast<unsigned char>(name[4])) != 0;
-}
 
 /// Returns the options as the end of a unit's command line, where some characters would mean something else.
 Result<std::string> unit_words(const std::vector<std::string>& options) {
@@ -46,9 +42,12 @@ std::string options_in(const std::string& unit) {
 
 }  // namespace
 
-Result<Site> Site::plan(Folder& folder, const std::string& name, const std::vector<Host>& hosts) {
+Result<Site> Site::plan(
+    Folder& folder, const std::string& name, const std::vector<Host>& hosts, bool is_plain) {
     FULMAR_TRY_VOID(drivers::check_name("a cluster's name", name));
-    drivers::ClusterFile cluster{.name = name, .credentials_file = "admin.login"};
+    drivers::ClusterFile cluster{.name = name,
+        .credentials_file = "admin.login",
+        .secure_dir = is_plain ? "" : "admin" + std::string(kSecureSuffix)};
     for (std::size_t id = 0; id < hosts.size(); ++id) {
         cluster.members += fmt::format("{}{}={}", id == 0 ? "" : ",", id, hosts[id].address());
     }
@@ -58,15 +57,17 @@ Result<Site> Site::plan(Folder& folder, const std::string& name, const std::vect
     Site site(folder, cluster);
     FULMAR_TRY(mark, draw(4));
     for (std::size_t id = 0; id < hosts.size(); ++id) {
-        site.add_member(id, hosts, mark);
+        site.add_member(static_cast<int>(id), hosts, mark, is_plain);
     }
-    FULMAR_TRY(key, draw(kKeyBytes));
-    site.write_for_members("members.key", key + "\n");
+    if (is_plain) {
+        FULMAR_TRY(key, draw(kKeyBytes));
+        site.write_for_members("members.key", key + "\n");
+    }
     site.write_for_members("logins", "");
     FULMAR_TRY(admin, site.add_login("admin"));
     folder.write(cluster.credentials_file, admin);
 
-    site.add_machine("backup", "backup", "fulmar-backup@.service");
+    site.add_machine("backup", "fulmar-backup@.service");
     FULMAR_TRY(backup, site.add_login("backup"));
     folder.write(site.in_etc("backup", "backup.login"), backup);
     folder.write("backup/etc/fulmar-backup-" + name + ".env",
@@ -80,40 +81,23 @@ std::vector<std::string> Site::hosts() const {
     return names;
 }
 
-void Site::add_machine(const std::string& machine, const std::string& role, const std::string& unit) {
+void Site::write_install(const std::string& machine) {
+    const std::string role = is_host_folder(machine) ? "member" : machine == "backup" ? "backup" : "gateway";
     folder_->write(machine + "/install", filled("install", {{"CLUSTER", name()}, {"ROLE", role}}), true);
-    folder_->write(machine + "/units/" + unit, filled(unit, {}));
 }
 
-void Site::add_member(std::size_t id, const std::vector<Host>& all, const std::string& mark) {
-    const Host& host = all[id];
-    const std::string machine = fmt::format("host{}", id);
-    std::string members;
-    for (std::size_t other = 0; other < all.size(); ++other) {
-        members += fmt::format("{} = \"{}\"\n", other, all[other].address());
-    }
-    const auto fill = [&](std::string_view file) {
-        return filled(
-            file, {{"CLUSTER", name()}, {"ID", std::to_string(id)}, {"MARK", mark}, {"HOST", host.name},
-                      {"MEMBERS", members}, {"INGRESS_PORT", std::to_string(host.port)},
-                      {"MEMBER_PORTS", host.ports(1, 3)}, {"FEED_PORT", std::to_string(host.port + 4)},
-                      {"CLIENT_PORTS", host.ports(Host::kClientPorts)},
-                      {"HTTP_PORT", std::to_string(host.http_port())}});
-    };
-    add_machine(machine, "member", "fulmar-node@.service");
-    folder_->write(machine + "/machines", host.name + "\n");
-    folder_->write(machine + "/ports.txt", fill("member-ports.txt"));
-    folder_->write(machine + "/etc/fulmar-node-" + name() + ".toml", fill("member.toml"));
+void Site::add_machine(const std::string& machine, const std::string& unit) {
+    write_install(machine);
+    folder_->write(machine + "/units/" + unit, filled(unit, {}));
 }
 
 void Site::add_client(const std::string& machine, const std::string& client, const std::string& login_line,
     const std::string& driver) {
     folder_->write(in_etc(machine, client + ".login"), login_line);
-    folder_->write(
-        in_etc(machine, client + ".toml"), drivers::to_text({.name = name(),
-                                               .members = cluster_.members,
-                                               .credentials_file = client + ".login",
-                                               .driver_dir = "/dev/shm/" + driver + "-" + name()}));
+    folder_->write(in_etc(machine, client + ".toml"), drivers::to_text({.name = name(),
+                                                          .members = cluster_.members,
+                                                          .credentials_file = client + ".login",
+                                                          .driver_dir = "/dev/shm/" + driver}));
 }
 
 Status Site::list_applications() {
@@ -124,7 +108,7 @@ Status Site::list_applications() {
         }
     }
     for (const std::string& host : hosts()) {
-        const std::string path = host + "/etc/fulmar-node-" + name() + ".toml";
+        const std::string path = settings_of(host);
         FULMAR_TRY(text, folder_->read(path));
         // Without the line, all applications may write.
         if (const std::size_t at = text.find("\napplications = ["); at != std::string::npos) {
@@ -148,7 +132,7 @@ Result<std::string> Site::put_build(const Build& build) {
     if (others.empty()) {
         FULMAR_TRY(login, add_login(application));
         for (const std::string& host : hosts()) {
-            add_client(host, application, login, "fulmar-node");
+            add_client(host, application, login, "fulmar-node-" + name());
         }
         FULMAR_TRY_VOID(list_applications());
     } else if (options.empty()) {
@@ -172,28 +156,74 @@ std::vector<std::string> Site::builds_of(const std::string& application) const {
     return builds;
 }
 
-Status Site::add_gateway(const std::string& gateway) {
-    FULMAR_TRY_VOID(drivers::check_name("a gateway's name", gateway));
-    FULMAR_TRY(login, add_login(gateway));
-    if (is_host_folder(gateway) || gateway == "undeployed" || folder_->has(gateway)) {
+Result<std::string> Site::add_folder_login(std::string_view what, const std::string& machine) {
+    FULMAR_TRY_VOID(drivers::check_name(what, machine));
+    FULMAR_TRY(login, add_login(machine));
+    if (is_host_folder(machine) || machine == kUndeployed || machine == kAuthorityFolder ||
+        folder_->has(machine)) {
         return fail(ErrorCode::kGeneric,
-            fmt::format("'{}' names something else in the site's folder: choose another name", gateway));
+            fmt::format("'{}' names something else in the site's folder: choose another name", machine));
     }
-    const std::string first = cluster_.members.substr(0, cluster_.members.find(','));
-    FULMAR_TRY(host, parse_host(first.substr(first.find('=') + 1)));
-    const std::string ports = host.ports(Host::kGatewayPorts);
-    add_machine(gateway, "gateway", "fulmard@.service");
-    add_client(gateway, gateway, login, "fulmard");
+    return login;
+}
+
+Status Site::add_gateway(const std::string& gateway) {
+    FULMAR_TRY(login, add_folder_login("a gateway's name", gateway));
+    const std::string ports = host_of("host0").value_or(Host{}).ports(Host::kGatewayPorts);
+    // Gateways on one machine have different certificates, so each has its own driver.
+    const std::string driver = "fulmard-" + name() + "." + gateway;
+    add_machine(gateway, "fulmard@.service");
+    add_client(gateway, gateway, login, driver);
     folder_->write(gateway + "/ports.txt", filled("gateway-ports.txt", {{"GATEWAY_PORTS", ports}}));
-    folder_->write(gateway + "/etc/fulmard-" + name() + ".toml",
-        filled("gateway.toml", {{"CLUSTER", name()}, {"GATEWAY_PORTS", ports}}));
+    folder_->write(gateway + "/etc/" + driver + ".toml",
+        filled("gateway.toml", {{"CLUSTER", name()}, {"GATEWAY", gateway}, {"GATEWAY_PORTS", ports}}));
     return Done{};
 }
 
+Result<std::vector<std::string>> Site::admins(const std::string& host) const {
+    FULMAR_TRY(text, folder_->read(settings_of(host)));
+    return SettingsText(text).list("admins");
+}
+
+Status Site::set_admin(const std::string& login, bool is_admin) {
+    for (const std::string& host : hosts()) {
+        FULMAR_TRY_VOID(
+            folder_->change(settings_of(host), [&](const std::string& text) -> Result<std::string> {
+                SettingsText settings(text);
+                FULMAR_TRY(names, settings.list("admins"));
+                std::erase(names, login);
+                names.insert(names.end(), is_admin ? 1 : 0, login);
+                settings.set_list("admins", names);
+                return settings.text();
+            }));
+    }
+    return Done{};
+}
+
+Status Site::add_user(const std::string& user, LinkRole role) {
+    FULMAR_TRY(login,
+        add_folder_login(role == LinkRole::kOperator ? "an operator's name" : "a reader's name", user));
+    folder_->write(fmt::format("{0}/{0}.login", user), login);
+    folder_->write(fmt::format("{}/{}", user, drivers::kClusterFileName),
+        drivers::to_text({.name = name(), .members = cluster_.members, .credentials_file = user + ".login"}));
+    return role == LinkRole::kOperator ? set_admin(user, true) : Done{};
+}
+
+Status Site::remove_driver(const std::string& machine) {
+    // Its certificate would let it read the feed until it expires.
+    Keyring ring = keyring();
+    const auto dir = ring.dir_of(machine);
+    if (const auto facts = dir ? ring.certificate_in(*dir) : std::nullopt) {
+        FULMAR_TRY_VOID(ring.set_denied(facts->subject.name, true));
+    }
+    FULMAR_TRY_VOID(is_user(machine) ? set_admin(machine, false) : Done{});
+    folder_->remove(machine);
+    return set_login_lines(machine, {});
+}
+
 Status Site::remove(const std::string& what) {
-    if (drivers::check_name("", what) && folder_->has(what + "/etc/fulmard-" + name() + ".toml")) {
-        folder_->remove(what);
-        return set_login_lines(what, {});
+    if (role_of(what) && !is_host_folder(what) && what != "backup") {
+        return remove_driver(what);
     }
     const std::string application = what.substr(0, what.find('.'));
     std::vector<std::string> removed = builds_of(application);
@@ -202,8 +232,8 @@ Status Site::remove(const std::string& what) {
     if (removed.empty()) {
         const std::vector<std::string> builds = folder_->names_in("host0/programs");
         return fail(ErrorCode::kGeneric,
-            fmt::format("{} is neither a gateway nor a build; the builds are: {}", config::quoted(what),
-                builds.empty() ? "none" : fmt::format("{}", fmt::join(builds, ", "))));
+            fmt::format("{} is neither a gateway, an operator, a reader nor a build; the builds are: {}",
+                config::quoted(what), builds.empty() ? "none" : fmt::format("{}", fmt::join(builds, ", "))));
     }
     const bool is_last = others == 0;
     for (const std::string& host : hosts()) {

@@ -1,16 +1,18 @@
 /// The folder from which a cluster is deployed (lib/decisions/0102). It has a subfolder for each member's
-/// host, each gateway and the backup. Their files are its only state.
+/// host, each gateway, operator and reader, and the backup. Their files are its only state.
 /// threads: one; blocks on files.  errors: kGeneric, one line. Nothing changes before Folder::commit.
 #pragma once
 
-#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "apps/fulmar/site/folder.h"
 #include "apps/fulmar/site/hosts.h"
+#include "apps/fulmar/site/keyring.h"
 #include "drivers/cluster_file/cluster_file.h"
+#include "drivers/cluster_file/sealing.h"
 
 namespace fulmar::site {
 
@@ -20,14 +22,11 @@ struct Build {
     std::vector<std::string> options{};
 };
 
-/// A secret changes in three steps, and all machines get each step before the next one.
-enum class Rotation : std::uint8_t { kAccepted, kUsed, kFormerDropped };
-
 class Site {
   public:
-    /// Plans a new site in an empty `folder`, which outlives it.
+    /// Plans a new site in an empty `folder`, which outlives it. Only a plain one gets a key for its members.
     [[nodiscard]] static Result<Site> plan(
-        Folder& folder, const std::string& name, const std::vector<Host>& hosts);
+        Folder& folder, const std::string& name, const std::vector<Host>& hosts, bool is_plain);
     Site(Folder& folder, drivers::ClusterFile cluster) : folder_(&folder), cluster_(std::move(cluster)) {}
 
     [[nodiscard]] const std::string& name() const { return cluster_.name; }
@@ -37,9 +36,25 @@ class Site {
     [[nodiscard]] Result<std::string> put_build(const Build& build);
     [[nodiscard]] std::vector<std::string> builds_of(const std::string& application) const;
     [[nodiscard]] Status add_gateway(const std::string& gateway);
-    /// Removes a gateway, a build, or all builds of an application. An application's login goes with its last
-    /// build.
+    /// A user is an operator or a reader, whose folder is handed out and not installed.
+    [[nodiscard]] Status add_user(const std::string& user, LinkRole role);
+    /// Removes a gateway, a user, a build, or all builds of an application. An application's login goes with
+    /// its last build. A removed driver is denied.
     [[nodiscard]] Status remove(const std::string& what);
+
+    // site_hosts.cc
+    /// Gives a new host the settings and programs of host0, unless it has a folder. Returns its member's id.
+    [[nodiscard]] Result<int> add_host(const Host& host);
+
+    // site_links.cc
+    [[nodiscard]] Keyring keyring() const { return {*folder_, name()}; }
+    [[nodiscard]] layout::LinkMode round() const;
+    [[nodiscard]] Status set_round(layout::LinkMode next);
+    /// Adds the secure-dirs and settings that the round needs. Call it after each change.
+    [[nodiscard]] Status seal();
+    /// Returns nothing unless the subfolder is a driver's.
+    [[nodiscard]] std::optional<LinkRole> role_of(const std::string& machine) const;
+    [[nodiscard]] std::vector<std::string> users() const;
 
     // site_secrets.cc. Each of these takes the next step.
     [[nodiscard]] Result<Rotation> rotate_key();
@@ -56,15 +71,38 @@ class Site {
     [[nodiscard]] std::string unit_of(const std::string& host, const std::string& build) const {
         return host + "/units/fulmar-replica@" + name() + "." + build + ".service";
     }
-    void add_machine(const std::string& machine, const std::string& role, const std::string& unit);
-    void add_member(std::size_t id, const std::vector<Host>& all, const std::string& mark);
+    [[nodiscard]] std::string settings_of(const std::string& host) const {
+        return host + "/etc/fulmar-node-" + name() + ".toml";
+    }
+    [[nodiscard]] bool is_user(const std::string& machine) const {
+        return folder_->has(machine + "/" + std::string(drivers::kClusterFileName));
+    }
+    void write_install(const std::string& machine);
+    void add_machine(const std::string& machine, const std::string& unit);
+    /// Returns the line of the login that a new subfolder gets.
+    [[nodiscard]] Result<std::string> add_folder_login(std::string_view what, const std::string& machine);
+    [[nodiscard]] Result<std::vector<std::string>> admins(const std::string& host) const;
+    [[nodiscard]] Status set_admin(const std::string& login, bool is_admin);
+    [[nodiscard]] Status remove_driver(const std::string& machine);
     /// Gives a machine the login and the cluster file of one client.
     void add_client(const std::string& machine, const std::string& client, const std::string& login_line,
         const std::string& driver);
     [[nodiscard]] Status list_applications();
 
+    // site_hosts.cc
+    /// Returns nothing for another subfolder than a member's.
+    [[nodiscard]] std::optional<Host> host_of(const std::string& machine) const;
+    /// Writes all but the member's settings, and returns the subfolder's name.
+    std::string add_host_machine(int id, const Host& host);
+    void add_member(int id, const std::vector<Host>& all, const std::string& mark, bool has_key);
+    [[nodiscard]] Status copy_host(const std::string& machine);
+    [[nodiscard]] Status tell_clients(int id, const Host& host);
+
+    // site_links.cc
+    [[nodiscard]] std::vector<std::string> cluster_files() const;
+    [[nodiscard]] Status seal_machine(const std::string& machine, LinkRole role);
+
     // site_secrets.cc
-    [[nodiscard]] static Result<std::string> draw(std::size_t bytes);
     void write_for_members(const std::string& file, const std::string& text);
     /// Returns the lines of the members' file that begin with `login`, or all others.
     [[nodiscard]] Result<std::vector<std::string>> login_lines(
@@ -72,7 +110,6 @@ class Site {
     [[nodiscard]] Status set_login_lines(const std::string& login, const std::vector<std::string>& lines);
     /// Returns the line of the new login.
     [[nodiscard]] Result<std::string> add_login(const std::string& login);
-    [[nodiscard]] Status begin_step();
 
     Folder* folder_;
     drivers::ClusterFile cluster_;

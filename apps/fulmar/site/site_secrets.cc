@@ -1,42 +1,19 @@
 // A site's key and logins, and how they change while the cluster runs.
-#include <cerrno>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <sstream>
-#include <sys/random.h>
-#include <system_error>
 
+#include "apps/fulmar/site/settings_text.h"
 #include "apps/fulmar/site/site.h"
 
 namespace fulmar::site {
 namespace {
 
 constexpr std::size_t kLoginBytes = 16;
-/// `deploy` removes this file when every machine has the folder.
-constexpr const char* kUndeployed = "undeployed";
 /// The second key of a file has one of these comments.
 constexpr std::string_view kNextKey = " # the next key";
 constexpr std::string_view kFormerKey = " # the former key";
 
-std::vector<std::string> lines_of(const std::string& text) {
-    std::vector<std::string> lines;
-    std::istringstream stream(text);
-    for (std::string line; std::getline(stream, line);) {
-        lines.push_back(line);
-    }
-    return lines;
-}
-
 }  // namespace
-
-Result<std::string> Site::draw(std::size_t bytes) {
-    std::vector<unsigned char> drawn(bytes);
-    if (::getrandom(drawn.data(), bytes, 0) != static_cast<ssize_t>(bytes)) {
-        return fail(
-            ErrorCode::kGeneric, "the system gives no randomness: " + std::generic_category().message(errno));
-    }
-    return fmt::format("{:02x}", fmt::join(drawn, ""));
-}
 
 void Site::write_for_members(const std::string& file, const std::string& text) {
     for (const std::string& host : hosts()) {
@@ -73,19 +50,13 @@ Result<std::string> Site::add_login(const std::string& login) {
     return line;
 }
 
-Status Site::begin_step() {
-    if (folder_->has(kUndeployed)) {
-        return fail(ErrorCode::kGeneric,
-            "the last step has not reached all machines: run the folder's `deploy`, or install it everywhere and remove its file `undeployed`");
-    }
-    folder_->write(
-        kUndeployed, "A secret is being changed, and the last step has not reached all machines.\n");
-    return Done{};
-}
-
 Result<Rotation> Site::rotate_key() {
-    FULMAR_TRY_VOID(begin_step());
     const std::string path = in_etc("host0", "members.key");
+    if (!folder_->has(path)) {
+        return fail(ErrorCode::kGeneric,
+            "these members know each other by certificates, and have no key: use `fulmar secure renew`");
+    }
+    FULMAR_TRY_VOID(begin_step(*folder_));
     FULMAR_TRY(text, folder_->read(path));
     const std::vector<std::string> keys = lines_of(text);
     if (keys.size() == 1) {
@@ -110,7 +81,10 @@ Result<Rotation> Site::rotate_login(const std::string& login) {
     FULMAR_TRY_VOID(drivers::check_name("a login's name", login));
     std::vector<std::string> files;
     for (const std::string& machine : folder_->names_in("")) {
-        const std::string file = machine == login + ".login" ? machine : in_etc(machine, login + ".login");
+        const std::string own = login + ".login";
+        const std::string file = machine == own     ? machine
+                                 : is_user(machine) ? fmt::format("{}/{}", machine, own)
+                                                    : in_etc(machine, own);
         if (folder_->has(file)) {
             files.push_back(file);
         }
@@ -118,9 +92,11 @@ Result<Rotation> Site::rotate_login(const std::string& login) {
     FULMAR_TRY(lines, login_lines(login, true));
     if (lines.empty() || files.empty()) {
         return fail(ErrorCode::kGeneric,
-            fmt::format("there is no login '{}': name admin, backup, an application or a gateway", login));
+            fmt::format(
+                "there is no login '{}': name admin, backup, an application, a gateway, an operator or a reader",
+                login));
     }
-    FULMAR_TRY_VOID(begin_step());
+    FULMAR_TRY_VOID(begin_step(*folder_));
     if (lines.size() == 1) {
         FULMAR_TRY(secret, draw(kLoginBytes));
         FULMAR_TRY_VOID(set_login_lines(login, {lines[0], login + " " + secret + "\n"}));

@@ -1,53 +1,28 @@
 #include "apps/fulmar/site/verbs.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <memory>
-#include <nlohmann/json.hpp>
-#include <sys/file.h>
-#include <unistd.h>
 
-#include "apps/fulmar/site/site.h"
-#include "base/printable.h"
+#include "apps/fulmar/site/outcome.h"
 #include "config/advice.h"
 
 namespace fulmar::cli {
 namespace {
 
-struct SiteOptions {
-    std::string dir;
-    bool json = false;
+struct SiteOptions : FolderOptions {
     std::string name;
     site::Build build;
     // Only `init` has these.
     std::vector<std::string> hosts;
     std::vector<std::string> programs;
     std::vector<std::string> gateways;
-};
-
-struct SiteOutcome {
-    std::string text;
-    std::vector<std::string> next;  ///< commands
+    std::vector<std::string> operators;
+    std::vector<std::string> readers;
+    bool is_plain = false;
 };
 
 std::string deploy_command(const SiteOptions& options) {
-    return config::shell_word((std::filesystem::path(options.dir) / "deploy").string());
-}
-
-int tell(std::string_view verb, const SiteOptions& options, const Result<SiteOutcome>& outcome) {
-    if (!outcome) {
-        return report(verb, outcome.error());
-    }
-    if (options.json) {
-        print_json(
-            {{"pass", true}, {"folder", options.dir}, {"outcome", outcome->text}, {"next", outcome->next}});
-        return kExitPass;
-    }
-    fmt::print("{}. Next:\n", base::printable(outcome->text));
-    for (const std::string& command : outcome->next) {
-        fmt::print("  {}\n", command);
-    }
-    return kExitPass;
+    return options.word("deploy");
 }
 
 Result<SiteOutcome> init_site(SiteOptions& options) {
@@ -62,7 +37,7 @@ Result<SiteOutcome> init_site(SiteOptions& options) {
                 " exists, and is not overwritten: name a new folder with --out, or change a site with `fulmar site`");
     }
     site::Folder folder(options.dir);
-    FULMAR_TRY(planned, site::Site::plan(folder, options.name, hosts));
+    FULMAR_TRY(planned, site::Site::plan(folder, options.name, hosts, options.is_plain));
     const std::string deploy = deploy_command(options);
     SiteOutcome outcome{
         fmt::format("{} is written. It has all the cluster's secrets, so keep it safe", options.dir), {}};
@@ -82,6 +57,13 @@ Result<SiteOutcome> init_site(SiteOptions& options) {
         outcome.next.push_back(fmt::format("{} {} MACHINE", deploy, gateway));
     }
     outcome.next.push_back(deploy + " backup MACHINE");
+    for (const std::string& user : options.operators) {
+        FULMAR_TRY_VOID(planned.add_user(user, LinkRole::kOperator));
+    }
+    for (const std::string& user : options.readers) {
+        FULMAR_TRY_VOID(planned.add_user(user, LinkRole::kReader));
+    }
+    FULMAR_TRY_VOID(planned.seal());
     FULMAR_TRY_VOID(folder.create());
     return outcome;
 }
@@ -89,19 +71,14 @@ Result<SiteOutcome> init_site(SiteOptions& options) {
 using SiteChange = Result<SiteOutcome> (*)(site::Site& site, const SiteOptions& options);
 
 Result<SiteOutcome> change_site(const SiteOptions& options, SiteChange change) {
-    // The lock ends with the process.
-    const int lock = ::open(options.dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    lock_folder(options);
     site::Folder folder(options.dir);
-    if (lock < 0 || !folder.has("host0/install")) {
-        return fail(ErrorCode::kGeneric,
-            options.dir +
-                " is no site that this user can read: give the folder that `fulmar init` has written");
-    }
-    (void)::flock(lock, LOCK_EX);
-    FULMAR_TRY(cluster, drivers::read_cluster_file(options.dir));
-    FULMAR_TRY_VOID(drivers::check_name("the name in cluster.toml", cluster.name));
-    site::Site opened(folder, std::move(cluster));
+    FULMAR_TRY(opened, open_site(options, folder));
     FULMAR_TRY(outcome, change(opened, options));
+    if (opened.round() != layout::LinkMode::kOff) {
+        FULMAR_TRY_VOID(opened.seal());
+        outcome.text += missing_certificates(opened.keyring());
+    }
     FULMAR_TRY_VOID(folder.commit());
     outcome.next.insert(outcome.next.begin(), deploy_command(options));
     return outcome;
@@ -173,16 +150,23 @@ Run add_init(CLI::App& app) {
             "a program, Python script or jar that each host runs as a replica; it may be repeated")
         ->type_name("PROGRAM")
         ->allow_extra_args(false);
-    verb->add_option(
-            "--gateway", options->gateways, "a gateway that gets a login and a folder; it may be repeated")
-        ->type_name("NAME")
-        ->allow_extra_args(false);
+    const auto add_names = [verb](const std::string& flag, std::vector<std::string>& names,
+                               const std::string& who) {
+        verb->add_option(flag, names, who + "; it gets a login and a folder, and may be repeated")
+            ->type_name("NAME")
+            ->allow_extra_args(false);
+    };
+    add_names("--gateway", options->gateways, "a program that writes");
+    add_names("--operator", options->operators, "somebody who reads and gives commands");
+    add_names("--reader", options->readers, "somebody who only reads");
+    verb->add_flag(
+        "--plain", options->is_plain, "no certificates: nothing is encrypted, so keep the network private");
     verb->add_option("--out", options->dir, "the new folder; by default, NAME")->type_name("DIR");
     verb->add_flag("--json", options->json, "one JSON object");
     verb->footer(
-        "It writes a folder for each host, for each gateway and for the backup, with settings, secrets, units and ports.\n"
+        "It writes a folder for each host, for each gateway and for the backup, with settings, certificates, secrets, units and ports.\n"
         "Copy each one to its machine and run its `install` as root, or let the folder's `deploy` do that over ssh.\n"
-        "The machines need Fulmar and systemd. `fulmar site` changes the folder later.");
+        "The machines need Fulmar and systemd. `fulmar site` and `fulmar secure` change the folder later.");
     return [options] { return tell("init", *options, init_site(*options)); };
 }
 
@@ -214,18 +198,20 @@ Run add_site(CLI::App& app) {
     add("gateway", "add a gateway's login, and a folder for its machines", add_gateway)
         ->add_option("NAME", options->name, "the name of the login")
         ->required();
-    add("remove", "remove a gateway's login or an application's build", remove_from_site)
+    add("remove", "remove an application's build, or remove and deny a gateway, operator or reader",
+        remove_from_site)
         ->footer(
             "`deploy` does not remove the active version, so switch to another one first, or retire the application.")
-        ->add_option(
-            "NAME", options->name, "a gateway, an application, or one of its builds, such as bank.v1")
+        ->add_option("NAME", options->name,
+            "a gateway, an operator, a reader, an application, or one of its builds, such as bank.v1")
         ->required();
     const std::string steps =
         "It takes three steps: accept the new one, use it, and drop the former one. Deploy after each.";
-    add("rotate-key", "take the next step in changing the members' key", rotate_key)->footer(steps);
+    add("rotate-key", "take the next step in changing a plain deployment's key", rotate_key)->footer(steps);
     add("rotate-login", "take the next step in changing a login's secret", rotate_login)
         ->footer(steps)
-        ->add_option("LOGIN", options->name, "admin, backup, an application or a gateway")
+        ->add_option(
+            "LOGIN", options->name, "admin, backup, an application, a gateway, an operator or a reader")
         ->required();
     return [group, options, changes = std::move(changes)] {
         const std::string& name = group->get_subcommands().front()->get_name();

@@ -3,7 +3,7 @@ teller_load = executable('teller_load', 'teller_load.cc', dependencies: sequence
     build_by_default: false)
 system_env.set('TELLER_LOAD', teller_load.full_path())
 system_env.set('FULMAR_EXAMPLES', meson.project_build_root() / 'apps/examples')
-foreach name : ['cluster_file', 'dev', 'requester', 'send', 'stored']
+foreach name : ['cluster_file', 'dev', 'requester', 'sealed', 'send', 'stored']
     test('system first steps ' + name.replace('_', ' '), system_python, args: files(name + '.py'), env: system_env,
         depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, bank_exes, exchange_exes, book_exe, teller_load],
         timeout: 600, kwargs: patient)

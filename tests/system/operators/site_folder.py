@@ -30,8 +30,8 @@ class SiteFolder(SystemTest):
     def init(self, *args):
         return run([FULMAR, 'init', '--out', self.site, *args])
 
-    def make(self):
-        made = self.init('prod', *HOSTS, '--application', self.bank, '--gateway', 'teller', '--json')
+    def make(self, *args):
+        made = self.init('prod', *HOSTS, '--application', self.bank, '--gateway', 'teller', '--json', *args)
         self.assertEqual(made.returncode, 0, made.output())
         return json.loads(made.stdout)
 
@@ -53,8 +53,9 @@ class SiteFolder(SystemTest):
     def settings(self, host='host2'):
         """They are checked by the member itself."""
         etc = self.site / host / 'etc'
-        checked = run([os.environ['FULMAR_NODE'], '--config', etc / 'fulmar-node-prod.toml', '--print-config',
-                       '--key-file', etc / 'prod/members.key', '--credentials-file', etc / 'prod/logins'])
+        trial = pathlib.Path(self.scratch, 'trial.toml')
+        trial.write_text((etc / 'fulmar-node-prod.toml').read_text().replace('/etc/fulmar/', f'{etc}/'))
+        checked = run([os.environ['FULMAR_NODE'], '--config', trial, '--print-config'])
         self.assertEqual((checked.returncode, checked.stderr), (0, ''))
         return tomllib.loads((etc / 'fulmar-node-prod.toml').read_text())
 
@@ -69,11 +70,13 @@ class SiteFolder(SystemTest):
         self.assertEqual((settings['id'], settings['http'], settings['members']['0'], settings['sequencer']['applications']),
                          (2, 'third.example:21000', '10.0.0.10:20000', ['bank']))
         self.assertIn('udp 21001-21003 ', (self.site / 'host2/ports.txt').read_text())
-        secrets = dict(self.for_members('logins'), key=self.for_members('members.key')[0][0])
-        self.assertEqual(len(set(secrets.values())), 5)
-        for machine in ('teller', 'backup'):
+        secrets = dict(self.for_members('logins'), **{
+            f'key of {file.parent.stem}': file.read_text() for file in self.site.rglob('key.pem')})
+        self.assertEqual(len(set(secrets.values())), 4 + 7)
+        self.assertNotIn('key-file', settings)
+        for machine, logins in (('teller', {'teller'}), ('backup', {'backup'}), ('host1', {'admin', 'backup', 'bank', 'teller'})):
             texts = ''.join(path.read_text() for path in (self.site / machine).rglob('*') if path.is_file())
-            self.assertEqual([name for name, secret in secrets.items() if secret in texts], [machine])
+            self.assertEqual({name for name, secret in secrets.items() if secret in texts}, {*logins, f'key of {machine}'})
         for path, content in self.files().items():
             self.assertNotRegex(content or b'', b'@[A-Z_]+@', path)
 
@@ -95,7 +98,7 @@ class SiteFolder(SystemTest):
         before = self.files()
         self.assert_refused(self.init('prod', 'a'), 1, 'exists')
         for words, *args in (('name', 'gateway', '../x'), ('already', 'gateway', 'bank'), ('neither', 'remove', '../prod/teller'),
-                             ('neither', 'remove', 'backup'), ('no login', 'rotate-login', 'nobody'),
+                             ('neither', 'remove', 'backup'), ('no login', 'rotate-login', 'nobody'), ('certificates', 'rotate-key'),
                              ('already', 'application', teller), ('name', 'application', odd),
                              ('identify', 'application', '/bin/true'),
                              ('unit', 'application', self.bank, '--', '--build', '%h $x')):
@@ -145,7 +148,7 @@ class SiteFolder(SystemTest):
         self.assert_refused(self.deploy(), 1, 'host1/machines is empty')
 
     def test_a_secret_changes_in_three_steps_that_are_each_deployed(self):
-        self.make()
+        self.make('--plain')
         self.assertEqual(self.deploy('teller', '10.0.0.20').returncode, 0)
 
         def steps(verb, look):

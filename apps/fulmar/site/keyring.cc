@@ -1,0 +1,271 @@
+#include "apps/fulmar/site/keyring.h"
+
+#include <algorithm>
+#include <cctype>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <set>
+#include <sstream>
+
+#include "apps/fulmar/site/forms.h"
+#include "apps/fulmar/site/settings_text.h"
+#include "config/text.h"
+#include "secure/roles.h"
+
+namespace fulmar::site {
+namespace {
+
+constexpr const char* kNextAuthority = "authority/next";
+constexpr const char* kFormerAuthority = "authority/former.pem";
+constexpr std::size_t kTokenBytes = 16;
+constexpr std::size_t kLabelMax = 48;
+
+/// Returns a part of a DNS name that resembles the text.
+std::string label_of(const std::string& text) {
+    std::string label = config::to_lower(text.substr(0, kLabelMax));
+    std::ranges::replace_if(
+        label, [](unsigned char each) { return std::isalnum(each) == 0; }, '-');
+    label.erase(label.find_last_not_of('-') + 1);
+    label.erase(0, label.find_first_not_of('-'));
+    return label.empty() ? "fulmar" : label;
+}
+
+std::string stem_of(const std::string& dir) {
+    return std::filesystem::path(dir).stem();
+}
+
+std::vector<std::string> words_in(const std::string& line) {
+    std::istringstream stream(config::to_lower(line.substr(0, line.find('#'))));
+    return {std::istream_iterator<std::string>(stream), {}};
+}
+
+std::string with_line_end(std::string text) {
+    return text.empty() || text.ends_with('\n') ? text : text + "\n";
+}
+
+std::string with_denial(const std::string& roles, const std::string& peer, bool is_denied) {
+    std::string text;
+    for (const std::string& line : lines_of(roles)) {
+        std::vector<std::string> words = words_in(line);
+        if (words.empty() || words[0] != "deny" || std::erase(words, peer) == 0) {
+            text += line + "\n";
+        } else if (is_denied) {
+            return roles;
+        } else if (words.size() > 1) {
+            text += fmt::format("{}\n", fmt::join(words, " "));
+        }
+    }
+    return is_denied ? text + "deny " + peer + "\n" : text;
+}
+
+}  // namespace
+
+std::vector<std::string> Keyring::dirs() const {
+    std::vector<std::string> found;
+    const auto search = [&](const std::string& path) {
+        for (const std::string& name : folder_->names_in(path)) {
+            if (name.ends_with(kSecureSuffix)) {
+                found.push_back(std::filesystem::path(path) / name);
+            }
+        }
+    };
+    search("");
+    if (folder_->is_site()) {
+        for (const std::string& machine : folder_->names_in("")) {
+            search(machine);
+            search(machine + "/etc/" + cluster_);
+        }
+    }
+    return found;
+}
+
+std::optional<CertificateFacts> Keyring::certificate_in(const std::string& dir) const {
+    return read_certificate(folder_->text_of(dir + "/certificate.pem"));
+}
+
+Result<LinkRole, layout::LinkRefusal> Keyring::role_in(const std::string& dir) const {
+    const auto facts = certificate_in(dir);
+    const auto roles = secure::Roles::parse(folder_->text_of(dir + "/roles"));
+    if (!facts || !roles) {
+        return Unexpected{layout::LinkRefusal::kNoRole};
+    }
+    return roles->judge({facts->subject.name, facts->fingerprint});
+}
+
+Result<std::string> Keyring::dir_of(const std::string& name) const {
+    std::vector<std::string> stems;
+    for (const std::string& dir : dirs()) {
+        const auto facts = certificate_in(dir);
+        if (stem_of(dir) == name || (facts && facts->subject.name == name)) {
+            return dir;
+        }
+        stems.push_back(stem_of(dir));
+    }
+    return fail(ErrorCode::kGeneric, stems.empty()
+                                         ? "this deployment is plain: secure it with `fulmar secure round`"
+                                         : fmt::format("no driver is called {}: name one of {}",
+                                               config::quoted(name), fmt::join(stems, ", ")));
+}
+
+Result<Identity> Keyring::identity_in(const std::string& dir) const {
+    FULMAR_TRY(key, folder_->read(dir + "/key.pem"));
+    FULMAR_TRY(certificate, folder_->read(dir + "/certificate.pem"));
+    return Identity{std::move(key), std::move(certificate)};
+}
+
+void Keyring::write_identity(const std::string& dir, const Identity& identity) {
+    folder_->write(dir + "/key.pem", identity.key);
+    folder_->write(dir + "/certificate.pem", identity.certificate);
+}
+
+bool Keyring::is_own(const std::string& dir) const {
+    const auto identity = identity_in(dir);
+    return identity && (is_issued_by(*identity, folder_->text_of("authority/certificate.pem")) ||
+                           is_issued_by(*identity, folder_->text_of(kFormerAuthority)));
+}
+
+/// Two drivers never share a name, and a new one does not get a name that is denied.
+std::string Keyring::new_name(const std::string& dir, LinkRole role) const {
+    const std::string middle = fmt::format(".{}.", link_role_name(role));
+    std::string end = middle + label_of(cluster_);
+    std::set<std::string> taken;
+    for (const std::string& line : lines_of(folder_->text_of(dir + "/roles"))) {
+        const std::vector<std::string> words = words_in(line);
+        taken.insert(words.begin(), words.end());
+        // The folder may have been renamed.
+        if (words.size() > 1 && words[0] == link_role_name(role) && words[1].starts_with("*" + middle)) {
+            end = words[1].substr(1);
+        }
+    }
+    for (const std::string& other : dirs()) {
+        taken.insert(certificate_in(other).value_or(CertificateFacts{}).subject.name);
+    }
+    const std::string label = label_of(stem_of(dir));
+    std::string name = label + end;
+    for (int number = 2; taken.contains(name); ++number) {
+        name = fmt::format("{}-{}{}", label, number, end);
+    }
+    return name;
+}
+
+Status Keyring::issue_into(const std::string& dir, const Subject& subject, int days) {
+    FULMAR_TRY(authority, identity_in(kAuthorityFolder));
+    FULMAR_TRY(identity, issue(authority, subject, days));
+    write_identity(dir, identity);
+    return Done{};
+}
+
+Status Keyring::add_first(const std::string& dir) {
+    if (!folder_->has("authority/key.pem") && !folder_->has("authority/certificate.pem")) {
+        FULMAR_TRY(authority, make_authority(label_of(cluster_)));
+        write_identity(kAuthorityFolder, authority);
+    }
+    FULMAR_TRY(certificate, folder_->read("authority/certificate.pem"));
+    FULMAR_TRY(token, draw(kTokenBytes));
+    folder_->write(dir + "/authority.pem", certificate);
+    folder_->write(dir + "/roles", filled("roles", {{"CLUSTER", label_of(cluster_)}}));
+    folder_->write(dir + "/token", token + "\n");
+    return Done{};
+}
+
+Status Keyring::add(const std::string& dir, LinkRole role, const std::vector<std::string>& addresses) {
+    if (const std::vector<std::string> others = dirs(); others.empty()) {
+        FULMAR_TRY_VOID(add_first(dir));
+    } else {
+        for (const char* file : {"/authority.pem", "/roles", "/token"}) {
+            FULMAR_TRY(text, folder_->read(others.front() + file));
+            folder_->write(dir + file, text);
+        }
+    }
+    return folder_->has("authority/key.pem")
+               ? issue_into(dir, {new_name(dir, role), addresses}, kCertificateDays)
+               : Done{};
+}
+
+Status Keyring::renew(const std::string& dir, int days) {
+    const auto facts = certificate_in(dir);
+    if (!facts || !is_own(dir)) {
+        return fail(ErrorCode::kGeneric,
+            dir +
+                " has no certificate of this folder's authority: put a new key.pem and certificate.pem there yourself");
+    }
+    return issue_into(dir, facts->subject, days);
+}
+
+Result<bool> Keyring::set_denied(const std::string& peer, bool is_denied) {
+    if (peer.find_first_of(" \t\r\n#") != std::string::npos ||
+        !secure::Roles::parse("reader *\ndeny " + peer)) {
+        return fail(ErrorCode::kGeneric,
+            config::quoted(peer) + " is no peer: give a driver's name, or sha256: and 64 hexadecimal digits");
+    }
+    bool has_changed = false;
+    for (const std::string& dir : dirs()) {
+        FULMAR_TRY(before, folder_->read(dir + "/roles"));
+        if (const std::string after = with_denial(before, config::to_lower(peer), is_denied);
+            with_line_end(after) != with_line_end(before)) {
+            folder_->write(dir + "/roles", after);
+            has_changed = true;
+        }
+    }
+    return has_changed;
+}
+
+std::optional<Rotation> Keyring::rotation() const {
+    return folder_->has(kFormerAuthority) ? std::optional(Rotation::kUsed)
+           : folder_->has(kNextAuthority) ? std::optional(Rotation::kAccepted)
+                                          : std::nullopt;
+}
+
+Status Keyring::trust_next_authority() {
+    if (std::ranges::none_of(dirs(), [this](const std::string& dir) { return is_own(dir); })) {
+        return fail(ErrorCode::kGeneric,
+            "no certificate is from this folder's authority: to change your own, edit each authority.pem");
+    }
+    FULMAR_TRY(next, make_authority(label_of(cluster_)));
+    write_identity(kNextAuthority, next);
+    for (const std::string& dir : dirs()) {
+        FULMAR_TRY(trusted, folder_->read(dir + "/authority.pem"));
+        folder_->write(dir + "/authority.pem", with_line_end(trusted) + next.certificate);
+    }
+    return Done{};
+}
+
+Status Keyring::use_next_authority() {
+    FULMAR_TRY(next, identity_in(kNextAuthority));
+    FULMAR_TRY(former, folder_->read("authority/certificate.pem"));
+    folder_->write(kFormerAuthority, former);
+    write_identity(kAuthorityFolder, next);
+    folder_->remove(kNextAuthority);
+    for (const std::string& dir : dirs()) {
+        // A denied fingerprint would not hold for a new certificate.
+        FULMAR_TRY_VOID(is_own(dir) && role_in(dir) ? renew(dir, kCertificateDays) : Done{});
+    }
+    return Done{};
+}
+
+Status Keyring::drop_former_authority() {
+    FULMAR_TRY(former, folder_->read(kFormerAuthority));
+    for (const std::string& dir : dirs()) {
+        FULMAR_TRY(trusted, folder_->read(dir + "/authority.pem"));
+        folder_->write(dir + "/authority.pem", without_certificate(trusted, former));
+    }
+    folder_->remove(kFormerAuthority);
+    return Done{};
+}
+
+Result<Rotation> Keyring::rotate_authority() {
+    const std::optional<Rotation> last = rotation();
+    FULMAR_TRY_VOID(begin_step(*folder_));
+    if (!last) {
+        FULMAR_TRY_VOID(trust_next_authority());
+        return Rotation::kAccepted;
+    }
+    if (last == Rotation::kAccepted) {
+        FULMAR_TRY_VOID(use_next_authority());
+        return Rotation::kUsed;
+    }
+    FULMAR_TRY_VOID(drop_former_authority());
+    return Rotation::kFormerDropped;
+}
+
+}  // namespace fulmar::site

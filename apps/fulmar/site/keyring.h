@@ -1,0 +1,65 @@
+/// The secure-dirs of a deployment's drivers, and the authority that issues their certificates
+/// (lib/decisions/0119). A secure-dir is called NAME.secure. Certificates of other authorities are never
+/// replaced.
+/// threads: one; blocks on files.  errors: kGeneric, one line. Nothing changes before Folder::commit.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "apps/fulmar/site/certificates.h"
+#include "apps/fulmar/site/steps.h"
+#include "fulmar/link_peer.h"
+#include "layout/link_counters.h"
+
+namespace fulmar::site {
+
+inline constexpr std::string_view kSecureSuffix = ".secure";
+inline constexpr const char* kAuthorityFolder = "authority";
+
+class Keyring {
+  public:
+    /// The folder outlives it. `cluster` ends the names of a new deployment.
+    Keyring(Folder& folder, std::string cluster) : folder_(&folder), cluster_(std::move(cluster)) {}
+
+    /// Returns the secure-dirs' paths.
+    [[nodiscard]] std::vector<std::string> dirs() const;
+    /// Takes the NAME of a secure-dir, or the name in its certificate.
+    [[nodiscard]] Result<std::string> dir_of(const std::string& name) const;
+    [[nodiscard]] std::optional<CertificateFacts> certificate_in(const std::string& dir) const;
+    /// Returns the role that a secure-dir's own file `roles` gives it.
+    [[nodiscard]] Result<LinkRole, layout::LinkRefusal> role_in(const std::string& dir) const;
+    /// Returns whether this folder's authority has issued its certificate.
+    [[nodiscard]] bool is_own(const std::string& dir) const;
+    /// Returns the last step of an unfinished change of the authority.
+    [[nodiscard]] std::optional<Rotation> rotation() const;
+
+    /// The first secure-dir brings an authority. Without the authority's key, a later one gets no
+    /// certificate.
+    [[nodiscard]] Status add(
+        const std::string& dir, LinkRole role, const std::vector<std::string>& addresses);
+    /// Gives one of its own secure-dirs a new key and certificate.
+    [[nodiscard]] Status renew(const std::string& dir, int days);
+    /// `peer` is a word of a `deny` line. Returns whether a file has changed.
+    [[nodiscard]] Result<bool> set_denied(const std::string& peer, bool is_denied);
+    /// Takes the next step.
+    [[nodiscard]] Result<Rotation> rotate_authority();
+
+  private:
+    [[nodiscard]] std::string new_name(const std::string& dir, LinkRole role) const;
+    [[nodiscard]] Status add_first(const std::string& dir);
+    [[nodiscard]] Status issue_into(const std::string& dir, const Subject& subject, int days);
+    [[nodiscard]] Result<Identity> identity_in(const std::string& dir) const;
+    void write_identity(const std::string& dir, const Identity& identity);
+    [[nodiscard]] Status trust_next_authority();
+    [[nodiscard]] Status use_next_authority();
+    [[nodiscard]] Status drop_former_authority();
+
+    Folder* folder_;
+    std::string cluster_;
+};
+
+}  // namespace fulmar::site

@@ -1,0 +1,150 @@
+#include "apps/fulmar/site/secure_status.h"
+
+#include <algorithm>
+#include <ctime>
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "apps/fulmar/command.h"
+#include "base/printable.h"
+#include "drivers/secure_dir/secure_folder.h"
+
+namespace fulmar::cli {
+namespace {
+
+constexpr std::int64_t kRenewalDue_s = std::int64_t{30} * 24 * 3600;
+
+struct DirState {
+    std::string dir;
+    site::CertificateFacts certificate;
+    std::string role;
+    std::optional<drivers::SecureFolder> usable{};
+    std::string fault{};  ///< A denied driver has none.
+};
+
+DirState state_of(const FolderOptions& options, const site::Keyring& keyring, const std::string& dir) {
+    const auto role = keyring.role_in(dir);
+    const bool is_denied = !role && role.error() == layout::LinkRefusal::kDenied;
+    DirState state{std::filesystem::path(options.dir) / dir,
+        keyring.certificate_in(dir).value_or(site::CertificateFacts{}),
+        std::string(role        ? link_role_name(*role)
+                    : is_denied ? "denied"
+                                : "none")};
+    if (auto folder = drivers::read_secure_folder(state.dir)) {
+        state.certificate.expiry = folder->credentials->expires_at();
+        state.usable = *std::move(folder);
+    } else if (!is_denied) {
+        state.fault = folder.error().message;
+    }
+    return state;
+}
+
+std::vector<std::string> notes_on(
+    const FolderOptions& options, const std::vector<DirState>& states, const site::Keyring& keyring) {
+    std::vector<std::string> notes;
+    const DirState* first = nullptr;
+    bool is_renewal_due = false;
+    for (const DirState& state : states) {
+        if (!state.usable) {
+            continue;
+        }
+        first = first != nullptr ? first : &state;
+        if (state.usable->roles != first->usable->roles) {
+            notes.push_back(fmt::format("{} has other roles than {}", state.dir, first->dir));
+        }
+        if (state.usable->credentials->authorities() != first->usable->credentials->authorities()) {
+            notes.push_back(fmt::format("{} trusts other authorities than {}", state.dir, first->dir));
+        }
+        is_renewal_due = is_renewal_due || state.certificate.expiry < std::time(nullptr) + kRenewalDue_s;
+    }
+    if (is_renewal_due) {
+        notes.push_back(
+            "A certificate expires within 30 days: run `fulmar secure renew " + options.word() + "`");
+    }
+    if (keyring.rotation()) {
+        notes.push_back("The authority is being changed: go on with `fulmar secure rotate-authority " +
+                        options.word() + "`");
+    }
+    if (site::Folder(options.dir).has(site::kUndeployed)) {
+        notes.emplace_back("The last step has not reached all machines");
+    }
+    return notes;
+}
+
+std::string date_of(std::int64_t seconds) {
+    return fmt::format("{:%F}", fmt::gmtime(static_cast<std::time_t>(seconds)));
+}
+
+nlohmann::ordered_json json_of(const DirState& state) {
+    using Json = nlohmann::ordered_json;
+    const site::CertificateFacts& own = state.certificate;
+    const auto if_read = [&](const std::string& text) {
+        return own.fingerprint.empty() ? Json() : Json(text);
+    };
+    return {{"folder", state.dir}, {"name", if_read(own.subject.name)}, {"role", state.role},
+        {"expires", if_read(date_of(own.expiry))}, {"fingerprint", if_read("sha256:" + own.fingerprint)},
+        {"fault", state.fault.empty() ? Json() : Json(state.fault)}};
+}
+
+void print_states(const std::vector<DirState>& states) {
+    std::size_t width = 0;
+    for (const DirState& state : states) {
+        width = std::max(width, state.certificate.subject.name.size());
+    }
+    fmt::print("{:{}}  role      expires     folder\n", "name", width);
+    for (const DirState& state : states) {
+        if (!state.certificate.fingerprint.empty()) {
+            fmt::print("{:{}}  {:8}  {}  {}\n", state.certificate.subject.name, width, state.role,
+                date_of(state.certificate.expiry), base::printable(state.dir));
+        }
+    }
+}
+
+}  // namespace
+
+int show_secure_status(
+    const FolderOptions& options, const site::Keyring& keyring, std::optional<layout::LinkMode> round) {
+    std::vector<DirState> states;
+    for (const std::string& dir : keyring.dirs()) {
+        states.push_back(state_of(options, keyring, dir));
+    }
+    std::vector<std::string> notes = notes_on(options, states, keyring);
+    if (round && round != layout::LinkMode::kRequire) {
+        notes.push_back(
+            fmt::format("The round is {}, which protects nothing: go on with `fulmar secure round {} {}`",
+                layout::link_mode_name(*round), options.word(),
+                layout::link_mode_name(static_cast<layout::LinkMode>(static_cast<int>(*round) + 1))));
+    }
+    const auto authority = keyring.certificate_in(site::kAuthorityFolder);
+    const bool is_usable =
+        std::ranges::all_of(states, [](const DirState& each) { return each.fault.empty(); });
+    if (options.json) {
+        using Json = nlohmann::ordered_json;
+        Json drivers = Json::array();
+        std::ranges::transform(
+            states, std::back_inserter(drivers), [](const DirState& each) { return json_of(each); });
+        print_json({{"pass", is_usable}, {"folder", options.dir},
+            {"round", round ? Json(layout::link_mode_name(*round)) : Json()},
+            {"authority_expires", authority ? Json(date_of(authority->expiry)) : Json()},
+            {"drivers", drivers}, {"notes", notes}});
+    } else {
+        if (!states.empty()) {
+            print_states(states);
+        }
+        if (authority) {
+            fmt::print("The authority expires on {}.\n", date_of(authority->expiry));
+        }
+        for (const std::string& note : notes) {
+            fmt::print("{}.\n", base::printable(note));
+        }
+    }
+    for (const DirState& state : states) {
+        if (!state.fault.empty()) {
+            (void)report("secure status", {ErrorCode::kGeneric, state.fault});
+        }
+    }
+    return is_usable ? kExitPass : kExitFailed;
+}
+
+}  // namespace fulmar::cli

@@ -1,0 +1,345 @@
+// `fulmar secure`, for the folder of `fulmar init` and for one that has only secure-dirs.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <memory>
+
+#include "apps/fulmar/site/outcome.h"
+#include "apps/fulmar/site/secure_status.h"
+#include "apps/fulmar/site/verbs.h"
+#include "config/text.h"
+
+namespace fulmar::cli {
+namespace {
+
+/// A deployment that was made by hand has its round in this file.
+constexpr const char* kRoundFile = "round";
+
+struct SecureOptions : FolderOptions {
+    std::string role;
+    std::string name;
+    std::vector<std::string> names;
+    std::vector<std::string> addresses;
+    std::string round;
+    int days = site::kCertificateDays;
+    bool undoes = false;
+};
+
+class Deployment {
+  public:
+    explicit Deployment(const SecureOptions& options) : options_(options), folder_(options.dir) {}
+
+    /// Only the first secure-dir, or the first round of a site, needs none to be there.
+    [[nodiscard]] Status open(bool may_be_new);
+    [[nodiscard]] Status save() const { return folder_.exists() ? folder_.commit() : folder_.create(); }
+    [[nodiscard]] int show() { return show_secure_status(options_, keyring(), round()); }
+
+    [[nodiscard]] Result<SiteOutcome> add();
+    [[nodiscard]] Result<SiteOutcome> renew();
+    [[nodiscard]] Result<SiteOutcome> deny();
+    [[nodiscard]] Result<SiteOutcome> rotate_authority();
+    [[nodiscard]] Result<SiteOutcome> set_round();
+
+  private:
+    [[nodiscard]] site::Keyring keyring();
+    [[nodiscard]] std::optional<layout::LinkMode> round() const;
+    [[nodiscard]] Result<SiteOutcome> add_to_site(LinkRole role);
+    [[nodiscard]] Result<SiteOutcome> add_secure_dir(LinkRole role);
+    [[nodiscard]] Status begin_round(layout::LinkMode last, layout::LinkMode next);
+    /// Adds how the changed files reach their drivers.
+    [[nodiscard]] SiteOutcome to_deliver(const std::string& text) const;
+
+    const SecureOptions& options_;
+    site::Folder folder_;
+    std::optional<site::Site> site_;
+};
+
+Status Deployment::open(bool may_be_new) {
+    lock_folder(options_);
+    if (folder_.is_site()) {
+        FULMAR_TRY(opened, open_site(options_, folder_));
+        site_ = std::move(opened);
+        return Done{};
+    }
+    if (!may_be_new && keyring().dirs().empty()) {
+        return fail(ErrorCode::kGeneric,
+            options_.dir +
+                " has no folder NAME.secure that this user can read: give the folder of `fulmar init`, or begin with `fulmar secure add`");
+    }
+    return Done{};
+}
+
+site::Keyring Deployment::keyring() {
+    std::error_code unknown;
+    return site_
+               ? site_->keyring()
+               : site::Keyring(folder_, std::filesystem::weakly_canonical(options_.dir, unknown).filename());
+}
+
+std::optional<layout::LinkMode> Deployment::round() const {
+    return site_ ? site_->round() : drivers::find_link_mode(config::trimmed(folder_.text_of(kRoundFile)));
+}
+
+SiteOutcome Deployment::to_deliver(const std::string& text) const {
+    if (!site_) {
+        return {text + ". Copy the changed folders to their drivers, which need no restart"};
+    }
+    std::vector<std::string> users = site_->users();
+    std::erase_if(users, [ring = site_->keyring()](const std::string& user) {
+        return !ring.role_in(fmt::format("{0}/{0}{1}", user, site::kSecureSuffix));
+    });
+    return {
+        users.empty() ? text : fmt::format("{}. Hand out new copies of: {}", text, fmt::join(users, ", ")),
+        {options_.word("deploy")}};
+}
+
+Result<SiteOutcome> Deployment::add_secure_dir(LinkRole role) {
+    FULMAR_TRY_VOID(drivers::check_name("a driver's name", options_.name));
+    const std::string dir = options_.name + std::string(site::kSecureSuffix);
+    site::Keyring ring = keyring();
+    const bool is_first = ring.dirs().empty();
+    if (!folder_.has(dir)) {
+        FULMAR_TRY_VOID(ring.add(dir, role, options_.addresses));
+    } else if (const auto had = ring.role_in(dir); had && *had != role) {
+        return fail(ErrorCode::kGeneric, fmt::format("{} has the role {} already: choose another name",
+                                             options_.name, link_role_name(*had)));
+    }
+    return SiteOutcome{fmt::format("{}Copy {} to its machine, and name it as the driver's secure-dir{}{}",
+        is_first ? options_.word(site::kAuthorityFolder) +
+                       " is the deployment's authority, and goes to no machine. "
+                 : "",
+        options_.word(dir), missing_certificates(ring),
+        round() ? ""
+                : ". If the drivers run in the clear now, begin with `fulmar secure round " +
+                      options_.word() + " accept`")};
+}
+
+Result<SiteOutcome> Deployment::add_to_site(LinkRole role) {
+    if (!options_.addresses.empty()) {
+        return fail(
+            ErrorCode::kGeneric, "--address is for a deployment that was made by hand: give a host as NAME");
+    }
+    const std::string deploy = options_.word("deploy");
+    const std::string& name = options_.name;
+    SiteOutcome outcome;
+    if (role == LinkRole::kMember) {
+        FULMAR_TRY(host, site::parse_host(config::to_lower(name)));
+        FULMAR_TRY(id, site_->add_host(host));
+        outcome = {fmt::format("{} is to be member {}", host.name, id),
+            {fmt::format("{} host{}", deploy, id),
+                fmt::format("fulmar cluster add {} {} --cluster {}", id, host.address(), options_.word()),
+                fmt::format("fulmar cluster promote {} --cluster {}", id, options_.word()), deploy}};
+    } else if (role == LinkRole::kGateway) {
+        FULMAR_TRY_VOID(site_->role_of(name) == role ? Done{} : site_->add_gateway(name));
+        outcome = {fmt::format("'{}' has a login and a folder", name),
+            {deploy, fmt::format("{} {} MACHINE", deploy, name)}};
+    } else {
+        FULMAR_TRY_VOID(
+            site_->role_of(name) == role && name != "backup" ? Done{} : site_->add_user(name, role));
+        outcome = {fmt::format("Give the folder {} to its owner, who names it in FULMAR_CLUSTER",
+                       options_.word(name)),
+            {deploy}};
+    }
+    FULMAR_TRY_VOID(site_->seal());
+    outcome.text += site_->round() == layout::LinkMode::kOff
+                        ? ". The deployment is plain, so it has no certificate"
+                        : missing_certificates(keyring());
+    return outcome;
+}
+
+Result<SiteOutcome> Deployment::add() {
+    const LinkRole role = find_link_role(options_.role).value_or(LinkRole::kReader);
+    return site_ ? add_to_site(role) : add_secure_dir(role);
+}
+
+Result<SiteOutcome> Deployment::renew() {
+    site::Keyring ring = keyring();
+    std::vector<std::string> dirs;
+    for (const std::string& name : options_.names) {
+        FULMAR_TRY(dir, ring.dir_of(name));
+        dirs.push_back(dir);
+    }
+    std::vector<std::string> left;
+    for (const std::string& dir : options_.names.empty() ? ring.dirs() : std::vector<std::string>()) {
+        (ring.is_own(dir) && ring.role_in(dir) ? dirs : left).push_back(dir);
+    }
+    if (dirs.empty()) {
+        return fail(ErrorCode::kGeneric,
+            "no certificate is from this folder's authority: put new key.pem and certificate.pem into the folders yourself");
+    }
+    for (const std::string& dir : dirs) {
+        FULMAR_TRY_VOID(ring.renew(dir, options_.days));
+    }
+    return to_deliver(fmt::format("{} a new key, and a certificate for {} days{}",
+        dirs.size() == 1 ? dirs.front() + " has" : fmt::format("{} drivers have", dirs.size()), options_.days,
+        left.empty() ? ""
+                     : fmt::format(". These are denied or from another authority, and stay: {}",
+                           fmt::join(left, ", "))));
+}
+
+Result<SiteOutcome> Deployment::deny() {
+    site::Keyring ring = keyring();
+    std::string peer = options_.name;
+    if (peer.find_first_of(".:") == std::string::npos || ring.dirs().empty()) {
+        FULMAR_TRY(dir, ring.dir_of(peer));
+        peer = ring.certificate_in(dir).value_or(site::CertificateFacts{}).subject.name;
+    }
+    FULMAR_TRY(has_changed, ring.set_denied(peer, !options_.undoes));
+    if (options_.undoes) {
+        return to_deliver(fmt::format("No `deny` line names {}{}", peer, has_changed ? " any more" : ""));
+    }
+    return to_deliver(fmt::format("{} is denied{}", peer, has_changed ? "" : " already"));
+}
+
+Result<SiteOutcome> Deployment::rotate_authority() {
+    FULMAR_TRY(step, keyring().rotate_authority());
+    SiteOutcome outcome = to_deliver(
+        step == site::Rotation::kAccepted ? "Step 1 of 3: all drivers are to trust a new authority too"
+        : step == site::Rotation::kUsed   ? "Step 2 of 3: the certificates are from the new authority"
+                                          : "Step 3 of 3: all drivers are to refuse the former authority");
+    if (!site_) {
+        outcome.next.push_back("rm " + options_.word(site::kUndeployed));
+    }
+    if (step != site::Rotation::kFormerDropped) {
+        outcome.next.push_back("fulmar secure rotate-authority " + options_.word());
+    }
+    return outcome;
+}
+
+/// Drivers that are two rounds apart cannot talk. A round that has reached only some may be taken back.
+Status Deployment::begin_round(layout::LinkMode last, layout::LinkMode next) {
+    const int distance = static_cast<int>(next) - static_cast<int>(last);
+    if (std::abs(distance) > 1) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format("the round is {}, and skipping one would cut drivers off: take {} first",
+                layout::link_mode_name(last),
+                layout::link_mode_name(
+                    static_cast<layout::LinkMode>(static_cast<int>(last) + (distance > 0 ? 1 : -1)))));
+    }
+    const std::string note = fmt::format("The machines may be in the round {} or {}.\n",
+        layout::link_mode_name(std::min(last, next)), layout::link_mode_name(std::max(last, next)));
+    if (site_ && distance != 0 && folder_.text_of(site::kUndeployed) != note) {
+        FULMAR_TRY_VOID(site::begin_step(folder_));
+        folder_.write(site::kUndeployed, note);
+    }
+    return Done{};
+}
+
+Result<SiteOutcome> Deployment::set_round() {
+    using enum layout::LinkMode;
+    const layout::LinkMode next = drivers::find_link_mode(options_.round).value_or(kOff);
+    FULMAR_TRY_VOID(begin_round(round().value_or(kOff), next));
+    const std::string text = next == kOff      ? "The drivers are to work in the clear"
+                             : next == kAccept ? "Round 1 of 3: the drivers are to accept sealed packets too"
+                             : next == kSend   ? "Round 2 of 3: the drivers are to send sealed packets"
+                                               : "Round 3 of 3: the drivers are to refuse plain packets";
+    SiteOutcome outcome;
+    if (site_) {
+        FULMAR_TRY_VOID(site_->set_round(next));
+        outcome =
+            to_deliver(text + ". `deploy` restarts them one at a time" + missing_certificates(keyring()));
+        outcome.text += next == kSend ? ". Let Prometheus and probes use https before the next round" : "";
+    } else {
+        folder_.write(kRoundFile, options_.round + "\n");
+        outcome.text = fmt::format(
+            "{}. {} for every driver, cluster file and backup, and restart the members one at a time", text,
+            next == kOff ? "Remove secure-dir and secure"
+                         : "Set secure-dir and secure = \"" + options_.round + "\"");
+    }
+    if (next == kAccept || next == kSend) {
+        outcome.next.push_back(
+            fmt::format("fulmar secure round {} {}", options_.word(), next == kAccept ? "send" : "require"));
+    }
+    return outcome;
+}
+
+using SecureChange = Result<SiteOutcome> (Deployment::*)();
+
+Result<SiteOutcome> change_deployment(const SecureOptions& options, SecureChange change) {
+    Deployment deployment(options);
+    FULMAR_TRY_VOID(deployment.open(change == &Deployment::add));
+    FULMAR_TRY(outcome, (deployment.*change)());
+    FULMAR_TRY_VOID(deployment.save());
+    return outcome;
+}
+
+int show_deployment(const SecureOptions& options) {
+    Deployment deployment(options);
+    const Status opened = deployment.open(false);
+    return opened ? deployment.show() : report("secure status", opened.error());
+}
+
+}  // namespace
+
+Run add_secure(CLI::App& app) {
+    auto options = std::make_shared<SecureOptions>();
+    auto* group =
+        app.add_subcommand("secure", "add, renew and deny certificates, and secure a running deployment");
+    group->require_subcommand(1);
+    group->footer(
+        "These commands change only the folder. In that of `fulmar init`, `deploy` then changes the machines.\n"
+        "For a deployment that was made by hand, `add` begins a new folder, whose parts you copy yourself.");
+    std::map<std::string, SecureChange> changes;
+    const auto add = [&](const std::string& name, const std::string& about, SecureChange change) {
+        auto* verb = group->add_subcommand(name, about);
+        verb->add_option("DIR", options->dir, "the folder of `fulmar init`, or of `fulmar secure add`")
+            ->required();
+        verb->add_flag("--json", options->json, "one JSON object");
+        changes.emplace(name, change);
+        return verb;
+    };
+
+    add("status", "show each driver's name, role and expiry, and check its files", nullptr)
+        ->footer(
+            "It fails if a driver could not start with its files. `fulmar status` shows the running drivers.");
+
+    auto* adding = add("add", "add a driver's folder, with a key and a certificate", &Deployment::add);
+    adding->add_option("ROLE", options->role, "what the driver may do")
+        ->required()
+        ->check(CLI::IsMember({"member", "gateway", "operator", "reader"}));
+    adding
+        ->add_option("NAME", options->name, "its name; for a member of `fulmar init`, its HOST or HOST:PORT")
+        ->required();
+    adding->add_option("--address", options->addresses, "an IP address of its live page; it may be repeated")
+        ->type_name("IP")
+        ->allow_extra_args(false)
+        ->check(
+            [](const std::string& text) { return site::is_ip_address(text) ? "" : "it is no IP address"; });
+    adding->footer("In the folder of `fulmar init`, it adds the login and the settings too.");
+
+    auto* renewing =
+        add("renew", "replace keys and certificates, except those of another authority", &Deployment::renew);
+    renewing->add_option("NAME", options->names, "drivers, such as host0 or teller; by default, all");
+    renewing->add_option("--days", options->days, "how long the new certificates last")
+        ->check(CLI::Range(1, site::kAuthorityDays))
+        ->capture_default_str();
+
+    auto* denying = add("deny", "make all drivers refuse a peer", &Deployment::deny);
+    denying
+        ->add_option(
+            "PEER", options->name, "a driver, a full name or pattern, or one certificate as sha256:DIGITS")
+        ->required();
+    denying->add_flag("--undo", options->undoes, "remove that denial");
+
+    add("rotate-authority", "take the next step in changing the authority", &Deployment::rotate_authority)
+        ->footer(
+            "It takes three steps: trust the new one, use it, and drop the former one. Deploy after each.");
+
+    add("round", "take a running deployment one round towards sealed links, or one back",
+        &Deployment::set_round)
+        ->footer(
+            "Take accept, send and require in this order, and deploy after each. Only the last one protects.")
+        ->add_option("ROUND", options->round, "the round that the drivers are to be in")
+        ->required()
+        ->check(CLI::IsMember({"accept", "send", "require", "off"}));
+
+    return [group, options, changes = std::move(changes)] {
+        const std::string& name = group->get_subcommands().front()->get_name();
+        const std::filesystem::path given = options->dir;
+        options->dir = given.has_filename() ? given : given.parent_path();
+        return name == "status"
+                   ? show_deployment(*options)
+                   : tell("secure " + name, *options, change_deployment(*options, changes.at(name)));
+    };
+}
+
+}  // namespace fulmar::cli

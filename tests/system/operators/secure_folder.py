@@ -1,0 +1,177 @@
+"""`fulmar secure` changes a folder of `fulmar init`, or one for a deployment that was made by hand.
+
+tests/readme/guide.py and tests/readme/rounds.py deploy such changes."""
+import json
+import os
+import pathlib
+import shutil
+import tomllib
+
+from certificates import Authority, openssl
+from harness import FULMAR, SystemTest, main, run
+
+DAY = 24 * 3600
+
+
+class SecureFolder(SystemTest):
+    def setUp(self):
+        super().setUp()
+        self.top = pathlib.Path(self.scratch, 'My_Orders')
+
+    def init(self, *args):
+        made = run([FULMAR, 'init', 'My_Orders', '10.0.0.10', '10.0.0.11', 'third.example', '--out', self.top, *args])
+        self.assertEqual(made.returncode, 0, made.output())
+
+    def attempt(self, verb, *args):
+        return run([FULMAR, 'secure', verb, self.top, *args])
+
+    def secure(self, verb, *args):
+        ended = self.attempt(verb, *args, '--json')
+        self.assertEqual(ended.returncode, 0, ended.output())
+        return json.loads(ended.stdout)
+
+    def drivers(self, key):
+        return {pathlib.Path(each['folder']).stem: each[key] for each in self.secure('status')['drivers']}
+
+    def dir_of(self, driver):
+        (found,) = self.top.rglob(f'{driver}.secure')
+        return found
+
+    def files(self):
+        return {str(path.relative_to(self.top)): path.read_bytes() for path in self.top.rglob('*') if path.is_file()}
+
+    def settings(self, host):
+        return tomllib.loads((self.top / host / 'etc/fulmar-node-My_Orders.toml').read_text())
+
+    def deploy(self):
+        deployed = run([self.top / 'deploy'], env={'SSH': 'true', 'PATH': f'{os.path.dirname(FULMAR)}:{os.environ["PATH"]}'})
+        self.assertEqual(deployed.returncode, 0, deployed.output())
+        return deployed.stdout
+
+    def assert_repeatable(self, *words):
+        self.secure(*words)
+        before = self.files()
+        self.secure(*words)
+        self.assertEqual(self.files(), before)
+
+    def test_names_roles_and_certificates(self):
+        self.init('--gateway', 'a_b', '--gateway', 'A-B_', '--operator', 'night-shift', '--reader', 'x' * 40)
+        self.assertEqual(set(self.drivers('name').values()), {f'{name}.my-orders' for name in (
+            'admin.member', 'host0.member', 'host1.member', 'host2.member', 'a-b.gateway', 'a-b-2.gateway',
+            'night-shift.operator', 'backup.reader', 'x' * 40 + '.reader')})
+        self.assertEqual(self.drivers('role')['night-shift'], 'operator')
+        self.assertEqual(self.settings('host1')['admins'], ['admin', 'night-shift'])
+        self.assertIn('secure-peer=member', self.settings('host1')['driver-settings'])
+        self.secure('renew')
+        host = self.dir_of('host1')
+        made = int((host / 'key.pem').stat().st_mtime)
+        for purpose, time in (('sslserver', made - DAY // 2), ('sslclient', made + 364 * DAY)):
+            openssl('verify', '-x509_strict', '-purpose', purpose, '-attime', time, '-verify_ip', '10.0.0.11',
+                    '-CAfile', host / 'authority.pem', host / 'certificate.pem')
+
+    def test_a_host_is_added_with_the_settings_of_the_others(self):
+        self.init()
+        file = self.top / 'host0/etc/fulmar-node-My_Orders.toml'
+        file.write_text('log-mtu = 1024\n'.join(file.read_text().partition('id = 0\n')[::2]).replace('dir = "log"', 'id=0\ndir = "log"'))
+        others = [self.settings(f'host{number}') for number in range(3)]
+        self.assert_repeatable('add', 'member', '10.0.0.13:21000')
+        self.assertEqual([self.settings(f'host{number}') for number in range(3)], others)
+        new = self.settings('host3')
+        self.assertEqual((new['id'], new['log-mtu'], new['http'], len(new['members']), new['driver-settings'][:2]), (
+            3, 1024, '10.0.0.13:21000', 4, ['receiver-port-range=21100-21199', 'secure-dir=/etc/fulmar/My_Orders/host3.secure']))
+        self.assertEqual(tomllib.loads((self.top / 'cluster.toml').read_text())['members'], new['members'])
+
+    def test_a_denied_or_removed_driver_stays_out(self):
+        self.init('--gateway', 'teller', '--operator', 'ann')
+        clean = self.files()
+        self.assert_repeatable('deny', 'host1')
+        self.assertIn('host1 is denied, so 10.0.0.11 gets nothing\n== host2 on', self.deploy())
+        self.secure('deny', 'host1', '--undo')
+        self.assertEqual(self.files(), clean)
+
+        self.secure('deny', self.drivers('fingerprint')['teller'])
+        self.secure('renew')
+        self.assertEqual(self.drivers('role')['teller'], 'denied')
+        self.secure('renew', 'teller')
+        self.assertEqual(self.drivers('role')['teller'], 'gateway')
+
+        self.assertEqual(run([FULMAR, 'site', 'remove', self.top, 'ann']).returncode, 0)
+        self.assertEqual(self.settings('host2')['admins'], ['admin'])
+        self.assert_repeatable('add', 'operator', 'ann')
+        self.assertEqual(self.drivers('name')['ann'], 'ann-2.operator.my-orders')
+        self.assertIn('deny ann.operator.my-orders\n', (self.dir_of('host2') / 'roles').read_text())
+
+    def test_the_authority_changes_and_a_firms_files_stay(self):
+        self.secure('add', 'member', 'one', '--address', '::1')
+        self.assert_repeatable('add', 'gateway', 'two')
+        firm = Authority(self.scratch)
+        theirs = firm.write_folder(pathlib.Path(self.scratch, 'theirs'), 'two.gateway.my-orders')
+        for folder in self.top.glob('*.secure'):
+            trusted = folder / 'authority.pem'
+            trusted.write_bytes((trusted.read_bytes() + firm.certificate.read_bytes()).replace(b'\n', b'\r\n').strip())
+        for name in ('key.pem', 'certificate.pem'):
+            shutil.copy(theirs / name, self.dir_of('two'))
+        first = self.drivers('fingerprint')
+        self.assert_refused(self.attempt('renew', 'two'), 1, 'yourself')
+        seen = []
+        for _ in range(3):
+            self.secure('rotate-authority')
+            self.assert_refused(self.attempt('rotate-authority'), 1, 'has not reached all machines')
+            (self.top / 'undeployed').unlink()
+            seen.append(((self.dir_of('two') / 'authority.pem').read_text().count('BEGIN'),
+                         [name for name, now in self.drivers('fingerprint').items() if now != first[name]]))
+        self.assertEqual(seen, [(3, []), (3, ['one']), (2, ['one'])])
+        self.assertIn('stay: two.secure', self.secure('renew', '--days', '20')['outcome'])
+        self.assertEqual(self.drivers('fingerprint')['two'], first['two'])
+        self.assertIn('within 30 days', self.attempt('status').stdout)
+
+        shutil.rmtree(self.top / 'authority')
+        self.assertIn('of your own authority into three.secure', self.secure('add', 'reader', 'three')['outcome'])
+        self.assert_refused(self.attempt('status'), 1, 'three.secure/key.pem')
+
+    def test_a_firms_intermediate_authority_may_sign(self):
+        root = Authority(self.scratch, 'root')
+        shutil.copytree(Authority(self.scratch, parent=root).folder, self.top / 'authority')
+        self.secure('add', 'member', 'one')
+        shutil.copy(root.certificate, self.dir_of('one') / 'authority.pem')
+        self.assertEqual(self.drivers('role'), {'one': 'member'})
+
+    def test_rounds_go_one_at_a_time_and_back(self):
+        self.init('--plain', '--gateway', 'teller', '--operator', 'ann')
+        plain = self.files()
+        file = self.top / 'host1/etc/fulmar-node-My_Orders.toml'
+        file.write_text(file.read_text().replace('driver-settings = [', 'driver-settings = [  # [ours]\n    '))
+        self.assert_refused(self.attempt('round', 'require'), 1, 'take accept first')
+        self.assert_repeatable('round', 'accept')
+        self.assert_refused(self.attempt('round', 'send'), 1, 'has not reached all machines')
+        self.secure('round', 'off')
+        self.assertEqual({name: content for name, content in self.files().items() if name in plain}, plain)
+        for name in ('accept', 'send', 'require'):
+            self.secure('round', name)
+            self.deploy()
+            status = self.secure('status')
+            self.assertEqual((status['round'], len(status['notes']), len(status['drivers'])), (name, name != 'require', 7))
+            settings = [content for path, content in self.files().items() if path.endswith(('.toml', '.env'))]
+            self.assertEqual([content.count(name.encode()) for content in settings], [1] * 8)
+        self.assertEqual(self.drivers('role')['ann'], 'operator')
+
+    def test_bad_input_gets_one_line_and_changes_nothing(self):
+        self.assert_refused(self.attempt('renew'), 1, 'fulmar secure add')
+        self.assert_refused(self.attempt('add', 'member', '../x'), 1, 'name')
+        self.assert_refused(self.attempt('add', 'member', 'x', '--address', '1.2.3.4,DNS:y'), 2, 'no IP address')
+        self.assertFalse(self.top.exists())
+        self.init('--gateway', 'teller')
+        (self.top / 'authority/key.pem').write_text('none')
+        before = self.files()
+        for words, *args in (('name one of', 'deny', 'tellr'), ('no peer', 'deny', 'a.b\nmember *'), ('no peer', 'deny', 'sha256:12'),
+                             ('name one of', 'renew', 'nobody'), ('already', 'add', 'reader', 'teller'),
+                             ('already', 'add', 'reader', 'backup'), ('something else', 'add', 'reader', 'authority'),
+                             ('own host', 'add', 'member', '10.0.0.10:21000'), ('no host', 'add', 'member', 'a;b'),
+                             ('not usable', 'renew'), ('take send first', 'round', 'accept')):
+            with self.subTest(args):
+                self.assert_refused(self.attempt(*args), 1, words)
+        self.assertEqual(self.files(), before)
+
+
+if __name__ == '__main__':
+    main()
