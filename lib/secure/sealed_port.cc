@@ -19,6 +19,15 @@ std::byte* align_opened(std::byte* at) {
     return at + (-reinterpret_cast<std::uintptr_t>(at) & (kOpenedAlignment - 1));
 }
 
+/// The sealer sends such a packet later, so the caller must not be told that it was left.
+bool is_to_be_held(Station& station, const port::TxPacket& packet) {
+    if (packet.length > Sealer::kHeldBytesMax || !station.request.dials || station.request.is_plain) {
+        return false;
+    }
+    const Path* path = station.find(packet.destination);
+    return path == nullptr || path->keys() == nullptr;
+}
+
 }  // namespace
 
 SealedQueue::SealedQueue(port::PacketQueue& inner, std::vector<Sealer*> sealers, std::size_t payload_max)
@@ -110,6 +119,9 @@ std::size_t SealedQueue::send(Instant now, std::span<const port::TxPacket> packe
                 break;
             }
             Station& station = Station::of(*packets[next].binding);
+            if (count > 0 && is_to_be_held(station, packets[next])) [[unlikely]] {
+                break;
+            }
             outgoing_[count] = station.sealer.seal(now, station, packets[next], sealed_.data() + used);
             if (outgoing_[count].length != 0) {
                 origins_[count++] = next;

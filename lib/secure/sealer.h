@@ -29,6 +29,7 @@ class Sealer {
   public:
     static constexpr std::size_t kPathsMax = 16'384;
     static constexpr std::size_t kHeldMax = 1024;
+    static constexpr std::size_t kHeldBytesMax = 64;  ///< of each
 
     Sealer(Side side, const LinkOptions& options, const RunId& run, Cookies cookies, Post& post,
         Journal& journal);
@@ -60,13 +61,11 @@ class Sealer {
   private:
     /// A setup or a status message that waits for its path.
     struct Held {
-        static constexpr std::size_t kBytesMax = 64;
-
         std::uint64_t station = 0;
         port::Endpoint address;
         Instant since;
         std::size_t length = 0;
-        std::array<std::byte, kBytesMax> bytes{};
+        std::array<std::byte, kHeldBytesMax> bytes{};
     };
     /// A dialled path whose peer says nothing for so long is in doubt.
     static constexpr Duration kSilence = seconds(1);

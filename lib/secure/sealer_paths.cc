@@ -73,7 +73,7 @@ port::TxPacket Sealer::send_without_keys(Instant now, Station& station, const po
     while (!held_.empty() && (held_.size() >= kHeldMax || now - held_.front().since > kHeldTime)) {
         held_.pop_front();
     }
-    if (packet.length <= Held::kBytesMax) {
+    if (packet.length <= kHeldBytesMax) {
         Held& held = held_.emplace_back(Held{station.number, packet.destination, now, packet.length});
         std::memcpy(held.bytes.data(), packet.bytes, packet.length);
     }
@@ -217,7 +217,7 @@ void Sealer::send_held(Instant now, Station& station, const port::Endpoint& addr
         if (held.station != station.number || held.address != address) {
             return false;
         }
-        std::array<std::byte, Held::kBytesMax + kSealingBytes> sealed;
+        std::array<std::byte, kHeldBytesMax + kSealingBytes> sealed;
         const Bytes plain = Bytes(held.bytes).first(held.length);
         if (now - held.since <= kHeldTime &&
             seal_with(*path.keys(), path.far_side, 0, station, address, plain, sealed.data()) != 0) {

@@ -16,7 +16,7 @@ class SealedProcess::Queue final : public port::PacketQueue {
     [[nodiscard]] std::size_t receive(Instant now, std::span<port::RxPacket> out) override {
         const std::size_t count = sealed_.receive(process_.hastened(now), out);
         denied = process_.denied_;
-        for (const port::RxPacket& packet : out.first(count)) {
+        for (const port::RxPacket& packet : out.first(is_alive() ? count : 0)) {
             process_.sealing_.on_opened(process_.wire_.host(), *this, packet);
         }
         return count;
@@ -24,7 +24,7 @@ class SealedProcess::Queue final : public port::PacketQueue {
     void release(std::span<const port::RxPacket> packets) override { sealed_.release(packets); }
     std::size_t send(Instant now, std::span<const port::TxPacket> packets) override {
         const std::size_t count = sealed_.send(process_.hastened(now), packets);
-        for (const port::TxPacket& packet : packets.first(count)) {
+        for (const port::TxPacket& packet : packets.first(is_alive() ? count : 0)) {
             process_.sealing_.on_offered(process_.wire_.host(), packet);
         }
         return count;
@@ -35,6 +35,9 @@ class SealedProcess::Queue final : public port::PacketQueue {
     int denied = Sealing::kNobody;  ///< as far as its agent knows
 
   private:
+    /// A driver that has crashed polls once more when the world ends.
+    [[nodiscard]] bool is_alive() const { return process_.wire_.is_connected(); }
+
     SealedProcess& process_;
     port::PacketQueue& sealed_;
 };

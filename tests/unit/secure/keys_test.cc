@@ -71,6 +71,20 @@ TEST_CASE("secure: what a short send has left gets new counters") {
     CHECK(rig.crypto.repeated_nonces() == 0);
 }
 
+TEST_CASE("secure: what a short send has left is not held for a link") {
+    Rig rig;
+    REQUIRE(rig.reaches(0, 1));
+    rig.start(2, {{"c.member.test"}});
+    const auto to = [&](int host) { return Host::packet(*rig[0].dialling, address(host, kAnswering), "x"); };
+    rig[0].tap.room = 0;
+    CHECK(rig[0].queue.send(rig.now, std::array{to(1), to(2)}) == 0);
+    rig[0].tap.room = SIZE_MAX;
+    rig.run(milliseconds(30));
+    CHECK(rig[0].queue.send(rig.now, std::array{to(1), to(2)}) == 2);
+    rig.run();
+    CHECK((rig[1].take() == "x " && rig[2].take() == "x "));
+}
+
 TEST_CASE("secure: keys change by age, by packets and by bytes, and nothing is lost") {
     for (const LinkOptions& options : {LinkOptions{.key_lifetime = milliseconds(200)},
              LinkOptions{.key_packets_max = 400}, LinkOptions{.key_bytes_max = 2000}}) {
