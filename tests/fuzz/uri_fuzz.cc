@@ -3,6 +3,7 @@
 #include "config/channel_params.h"
 #include "config/protocol_limits.h"
 #include "fuzz.h"
+#include "port/peer_rule.h"
 
 namespace uri_fuzz {
 namespace {
@@ -23,6 +24,7 @@ void check_limits(const fulmar::config::ChannelParams& params) {
                (*params.term_length >= kTermLengthMin && *params.term_length <= kTermLengthMax));
     FUZZ_CHECK(!params.linger || params.linger->ns >= 0);
     FUZZ_CHECK(!params.initial_position || params.initial_position->term_offset % 32 == 0);
+    FUZZ_CHECK(!params.peer || fulmar::port::PeerRule::is_valid(*params.peer));
     FUZZ_CHECK(!params.endpoint || !params.endpoint->host.empty());
 }
 
