@@ -16,7 +16,7 @@ import shutil
 import sys
 import tempfile
 
-from count import run_callgrind
+from count import output_under_callgrind
 
 # Arguments of echo_calls, with their names and limits.
 LIMITS = {'answer': ('from arrival to departure', 1300), 'empty': ('empty turn', 350)}
@@ -25,12 +25,12 @@ LIMITS = {'answer': ('from arrival to departure', 1300), 'empty': ('empty turn',
 def instructions(echo_calls: str, what: str, settings: list[str]) -> float:
     with tempfile.TemporaryDirectory() as scratch:
         out = pathlib.Path(scratch, 'out')
-        counted = run_callgrind(['--instr-atstart=no', '--collect-atstart=no'], str(out),
-                                [echo_calls, what, f'{scratch}/memif.sock', *settings])
+        said = output_under_callgrind(['--instr-atstart=no', '--collect-atstart=no'], str(out),
+                                      [echo_calls, what, f'{scratch}/memif.sock', *settings])
         total = re.search(r'^totals: ([1-9]\d*)', out.read_text(encoding='utf-8'), re.M)
     if total is None:
         sys.exit(f'callgrind has counted nothing in {echo_calls} {what}')
-    return int(total[1]) / counted
+    return int(total[1]) / int(said.split()[0])
 
 
 def main() -> int:

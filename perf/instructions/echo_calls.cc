@@ -4,11 +4,16 @@
 //   answer  from the call of MediaDriver::poll that finds the request, until the device's transmit function
 //           returns with the reply
 //   empty   one MediaDriver::poll and one Subscription::poll that find nothing, while both streams are active
+//   whole   both ends, through round trips and the turns between them, from one getppid to another;
+//           it also allocates once, which shows that the count finds allocations
 //
-// Both are means. They include the device's calls, the program's own loop and handler, and no reading of a
+// All are means. They include the device's calls, the program's own loop and handler, and no reading of a
 // clock. The empty turns include those that serve timers and the conductor.
+//
+// It prints how many it has counted, and how many counted answers left inside their offer, by the fast path.
 #include <array>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <rte_ethdev.h>
 #include <stdexcept>
@@ -19,6 +24,7 @@
 
 #include "fulmar/client.h"
 #include "fulmar/driver.h"
+#include "layout/link_counters.h"
 
 namespace {
 
@@ -28,6 +34,8 @@ using namespace fulmar;
 constexpr Duration kTurn = nanoseconds(100);
 constexpr std::size_t kCountedLength = 32;
 constexpr int kTurnsMax = 1'000'000;
+/// Two handshakes may cross at the start. The keys of the first are dropped two seconds after the second.
+constexpr Duration kAfterHandshake = seconds(3);
 
 template <class T>
 T needed(Result<T> result) {
@@ -74,6 +82,10 @@ struct End {
     [[nodiscard]] bool is_ready() const {
         return publication->available_window() > 0 && subscription->is_connected();
     }
+    [[nodiscard]] std::int64_t handshakes() const {
+        const auto counter = client->counters().find(layout::counter_type::kLinkHandshakes, 0);
+        return counter ? client->counters().value(*counter) : 0;
+    }
 
     std::unique_ptr<MediaDriver> driver;
     std::unique_ptr<Client> client;
@@ -87,7 +99,9 @@ class Echo {
         : pong_("memif:server:" + socket, "10.77.0.2:40123", "10.77.0.1:40124", settings),
           ping_("memif:client:" + socket, "10.77.0.1:40124", "10.77.0.2:40123", settings) {
         const Instant give_up = ping_.client->now() + seconds(60);
-        while (!ping_.is_ready() || !pong_.is_ready()) {
+        Instant settled;
+        std::int64_t handshakes = 0;
+        while (!ping_.is_ready() || !pong_.is_ready() || ping_.client->now() < settled) {
             if (ping_.client->now() > give_up) {
                 throw std::runtime_error("the two ends did not connect within a minute");
             }
@@ -95,7 +109,11 @@ class Echo {
                 end->driver->poll();
                 end->client->poll();
             }
-            ::usleep(100);  // The device library's own thread makes the connection.
+            if (const auto made = ping_.handshakes() + pong_.handshakes(); made != handshakes) {
+                handshakes = made;
+                settled = ping_.client->now() + kAfterHandshake;
+            }
+            ::usleep(1000);  // The device library's own thread makes the connection.
         }
         now_ = ping_.client->now();
         Departure::watch(0);  // It was opened first.
@@ -137,6 +155,8 @@ class Echo {
         check(messages == 0, "an empty turn found a message");
     }
 
+    [[nodiscard]] int fast_answers() const { return fast_answers_; }
+
   private:
     static void check(bool condition, const char* otherwise) {
         if (!condition) {
@@ -156,6 +176,7 @@ class Echo {
             // At a term's end the first try is an admin action.
             check(pong_.publication->offer(request) || pong_.publication->offer(request),
                 "a reply was not taken");
+            fast_answers_ += is_counted && !Departure::is_awaited ? 1 : 0;
         };
         toggle(is_counted);
         for (int turns = 0; turns < kTurnsMax; ++turns) {
@@ -172,6 +193,7 @@ class Echo {
     End ping_;
     Instant now_;
     unsigned number_ = 0;
+    int fast_answers_ = 0;
 };
 
 /// Returns how many answers were counted.
@@ -198,12 +220,28 @@ int count_empty_turns(Echo& echo) {
     return kPauses * kTurnsPerPause;
 }
 
+/// Returns how many round trips were counted.
+int count_whole(Echo& echo) {
+    constexpr int kRoundTrips = 2000;
+    (void)::getppid();
+    CALLGRIND_TOGGLE_COLLECT;
+    for (int i = 0; i < kRoundTrips; ++i) {
+        echo.round_trip(static_cast<std::size_t>(1 + i % 256), false);
+        echo.idle(i % 50, false);
+    }
+    void* volatile allocated = std::malloc(1);
+    std::free(allocated);
+    CALLGRIND_TOGGLE_COLLECT;
+    (void)::getppid();
+    return kRoundTrips;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
     const std::string_view what = argc >= 3 ? argv[1] : "";
-    if (what != "answer" && what != "empty") {
-        std::fputs("usage: echo_calls answer|empty SOCKET [DRIVER_SETTING=VALUE...]\n", stderr);
+    if (what != "answer" && what != "empty" && what != "whole") {
+        std::fputs("usage: echo_calls answer|empty|whole SOCKET [DRIVER_SETTING=VALUE...]\n", stderr);
         return 2;
     }
     Echo echo(argv[2], {argv + 3, argv + argc});
@@ -212,8 +250,10 @@ int main(int argc, char** argv) {
         echo.idle(10, false);
     }
     CALLGRIND_START_INSTRUMENTATION;
-    const int counted = what == "answer" ? count_answers(echo) : count_empty_turns(echo);
+    const int counted = what == "answer"  ? count_answers(echo)
+                        : what == "empty" ? count_empty_turns(echo)
+                                          : count_whole(echo);
     CALLGRIND_STOP_INSTRUMENTATION;
-    std::printf("%d\n", counted);
+    std::printf("%d %d\n", counted, echo.fast_answers());
     return 0;
 }
