@@ -24,7 +24,8 @@ subdir('fuzz')
 subdir('dpdk')
 subdir('lab')
 subdir('system')
-foreach topic : ['cluster', 'endings', 'history', 'links', 'operators', 'own_bugs', 'monitoring', 'readers', 'settings', 'writers', 'first_steps']
+foreach topic : ['cluster', 'endings', 'history', 'links', 'operators', 'own_bugs', 'monitoring', 'readers', 'roles', 'settings', 'writers',
+    'first_steps']
     subdir('system' / topic)
 endforeach
 subdir('bindings')

@@ -215,7 +215,7 @@ void add_identity(SettingTable& table, NodeOptions& o) {
         .becomes_list([&m] { m.further_own.clear(); });
     table
         .add({"key-file"}, o.key_file, UserPath{},
-            "The key by which members authenticate each other: 64 hexadecimal digits. A second key in the file is accepted too")
+            "The key by which members authenticate each other: 64 hexadecimal digits. A second key in the file is accepted too. Members that require sealed links need none")
         .defaults_to("none");
     table
         .add({"credentials-file"}, o.credentials_file, UserPath{},
@@ -332,6 +332,14 @@ void add_driver(SettingTable& table, NodeOptions& o) {
             "Where clients on this machine find the embedded driver")
         .defaults_to("/dev/shm/fulmar-<pid>");
     table.add_list({"driver-settings"}, o.driver.settings, "NAME=VALUE each, as fulmard takes them");
+    table
+        .add({"secure-dir"}, o.secure_dir, UserPath{},
+            "Folder with key.pem, certificate.pem, authority.pem and roles. With it, all links are authenticated and encrypted")
+        .defaults_to("FULMAR_SECURE_DIR");
+    table
+        .add({"secure"}, o.secure, config::Text{},
+            "With secure-dir: require refuses plain packets. A running cluster gets there by accept, and then send")
+        .defaults_to("require");
 }
 
 /// With the place that is to be mended, where the setting was given.
@@ -428,6 +436,12 @@ Status complete(const config::SettingsLoader& loader, NodeOptions& options) {
         [](const MemberAddress& a, const MemberAddress& b) { return a.id < b.id; });
     std::vector<std::string>& settings = options.driver.settings;
     settings.insert(settings.begin(), loader.others().begin(), loader.others().end());
+    if (!options.secure_dir.empty()) {
+        settings.push_back("secure-dir=" + options.secure_dir);
+    }
+    if (!options.secure.empty()) {
+        settings.push_back("secure=" + options.secure);
+    }
     return Done{};
 }
 

@@ -186,6 +186,23 @@ std::string warnings_after(MemberLine& line, OperatorVerb verb, bool is_finished
     return text;
 }
 
+/// A removed member's certificate keeps its role. Returns the rest of a line, which is empty for plain
+/// members.
+std::string denial_of(const MemberStatus& status, std::int32_t member) {
+    const std::string names = "\n" + std::string(status->data<"linkNames">());
+    const std::string start = fmt::format("\n{} ", member);
+    const std::size_t at = names.find(start);
+    if (at == std::string::npos) {
+        return names.size() == 1
+                   ? ""
+                   : "; to lock it out, find its name with `fulmar secure status`, and add `deny NAME` to each host's file `roles`";
+    }
+    const std::string rest = names.substr(at + start.size());
+    return fmt::format(
+        "; to lock it out, add `deny {0}` to each host's file `roles`, as `fulmar secure deny DIR {0}` does",
+        base::printable(rest.substr(0, rest.find('\n'))));
+}
+
 /// A member may never hear that it was removed, so another one is to watch that.
 Status turn_away_from(MemberLine& line, std::int32_t member) {
     FULMAR_TRY(status, line.status());
@@ -230,7 +247,8 @@ Status run_verb(const ClusterOptions& options, const Verb& known) {
     print_outcome(options.common,
         fmt::format(fmt::runtime(is_finished ? known.done : known.begun), member,
             line->with_reach("`fulmar cluster status`")) +
-            warnings_after(*line, known.verb, is_finished),
+            warnings_after(*line, known.verb, is_finished) +
+            (known.verb == OperatorVerb::kRemove ? denial_of(before, member) : ""),
         is_finished);
     return Done{};
 }

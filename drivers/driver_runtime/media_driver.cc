@@ -441,17 +441,20 @@ Status check_driver(const DriverSettings& settings) {
     return Done{};
 }
 
-Status check_driver(MediaDriverOptions options) {
+Result<DriverSettings> settings_of(MediaDriverOptions options) {
     if (options.dir.empty()) {
         options.dir = default_directory();  // Choosing an inline driver's directory removes stale ones.
     }
-    FULMAR_TRY(settings, load_settings(options));
+    return load_settings(options);
+}
+
+Status check_driver(MediaDriverOptions options) {
+    FULMAR_TRY(settings, settings_of(std::move(options)));
     return check_driver(settings);
 }
 
 Identity identity_of(MediaDriverOptions options) {
-    options.dir = default_directory();  // as above
-    const auto settings = load_settings(options);
+    const auto settings = settings_of(std::move(options));
     return settings ? settings->identity : Identity{};
 }
 

@@ -28,6 +28,9 @@ struct DriverCallbacks {
 [[nodiscard]] Status check_driver(const DriverSettings& settings);
 [[nodiscard]] Status check_driver(MediaDriverOptions options);
 
+/// Returns the settings that a driver with these options would have. Their directory may be another one.
+[[nodiscard]] Result<DriverSettings> settings_of(MediaDriverOptions options);
+
 /// Whom the process becomes when this driver starts. A program opens its own files after that, so that they
 /// do not belong to root. Wrong settings give an empty one.
 [[nodiscard]] Identity identity_of(MediaDriverOptions options);

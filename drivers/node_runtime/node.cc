@@ -21,6 +21,7 @@
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/node_runtime/ingress_watch.h"
+#include "drivers/node_runtime/link_checks.h"
 #include "drivers/node_runtime/secrets.h"
 #include "drivers/node_runtime/services.h"
 #include "drivers/storage_fault/fault_storage.h"
@@ -87,6 +88,7 @@ class RunningNode final : public Node {
 
   private:
     void install_sequencer();
+    Status prepare_links();
     Status read_secrets();
     [[nodiscard]] std::vector<std::string> take_secrets(NodeSecrets secrets);
     Status open_directory();
@@ -99,9 +101,11 @@ class RunningNode final : public Node {
     void watch_files();
     void end_with(Error error);
     void warn(const std::string& text) const;
+    [[nodiscard]] bool has_log() { return memory_.exists(options_.dir + "/" + archive::kCatalogFileName); }
     [[nodiscard]] bool sleeps() const { return options_.idle == config::IdleStrategy::kWake; }
 
     NodeOptions options_;
+    layout::LinkMode link_mode_ = layout::LinkMode::kOff;
     SystemClock clock_;
     FileMemoryMap memory_;
     std::vector<std::string> description_;
@@ -132,6 +136,7 @@ Status RunningNode::start() {
         options_.member.services += options_.member.services.empty() ? "sequencer" : ", sequencer";
     }
     install_sequencer();
+    FULMAR_TRY_VOID(prepare_links());
     if (!identity_of(options_.driver).empty()) {
         FULMAR_TRY_VOID(open_driver());
     }
@@ -154,7 +159,15 @@ void RunningNode::install_sequencer() {
         options_.member, options_.sequencer);
 }
 
+Status RunningNode::prepare_links() {
+    options_.driver.threading = MediaDriverOptions::Threading::kInline;
+    FULMAR_TRY(driver, settings_of(options_.driver));
+    link_mode_ = link_mode_of(driver);
+    return check_links(options_, driver, has_log());
+}
+
 Status RunningNode::check_options() {
+    FULMAR_TRY_VOID(prepare_links());
     FULMAR_TRY_VOID(read_secrets());
     if (const auto spec = parse_storage_fault(options_.storage_fault);
         !options_.storage_fault.empty() && !spec) {
@@ -163,7 +176,6 @@ Status RunningNode::check_options() {
     for (const std::string& service : options_.services) {
         FULMAR_TRY_VOID(check_service(service));
     }
-    options_.driver.threading = MediaDriverOptions::Threading::kInline;
     return check_driver(options_.driver);
 }
 
@@ -174,11 +186,12 @@ void RunningNode::warn(const std::string& text) const {
 }
 
 /// A new log keeps its MTU for ever. Only the driver knows whether its port, windows and buffers allow that
-/// MTU, so it is asked first, with a publication that has no destination.
+/// MTU, so it is asked first, with a publication that has no destination. Sealing leaves less room in a
+/// device's packets, also for an old log.
 Status RunningNode::check_log_mtu() {
     const cluster::MemberOptions& member = options_.member;
-    if (member.log_mtu <= cluster::MemberOptions().log_mtu ||
-        memory_.exists(options_.dir + "/" + archive::kCatalogFileName)) {
+    const bool is_sealed = link_mode_ != layout::LinkMode::kOff;
+    if (!is_sealed && (member.log_mtu <= cluster::MemberOptions().log_mtu || has_log())) {
         return Done{};
     }
     const std::string mtu = std::to_string(member.log_mtu);
@@ -187,8 +200,9 @@ Status RunningNode::check_log_mtu() {
             "|mtu=" + mtu,
         member.log_stream_id);
     if (!trial) {
+        const std::string fix = has_log() ? "raise the port's MTU by 24 bytes for sealed links" : "lower it";
         return fail(trial.error().code,
-            "log-mtu = " + mtu + " does not work here; lower it: " + trial.error().message);
+            "log-mtu = " + mtu + " does not work here; " + fix + ": " + trial.error().message);
     }
     return Done{};
 }
@@ -204,14 +218,16 @@ std::vector<std::string> RunningNode::take_secrets(NodeSecrets secrets) {
     member.key = secrets.keys.key;
     member.other_key = secrets.keys.other_key;
     const bool is_open = member.key == cluster::Secret{} || member.other_key == cluster::Secret{};
-    if (is_open && !options_.key_file.empty()) {
+    const bool requires_links = link_mode_ == layout::LinkMode::kRequire;
+    if (is_open && !requires_links && !options_.key_file.empty()) {
         warn(options_.key_file +
              ": the key is all zeros, which switches authentication off, so anybody on the network "
              "can impersonate a member; make a key with: openssl rand -hex 32");
     }
-    const std::string keys = is_open ? kNoKey
-                                     : "members: authenticated with " + options_.key_file +
-                                           (member.other_key ? ", which has two keys" : "");
+    const std::string keys = is_open
+                                 ? (requires_links ? "members: authenticated by their certificates" : kNoKey)
+                                 : "members: authenticated with " + options_.key_file +
+                                       (member.other_key ? ", which has two keys" : "");
     if (options_.credentials_file.empty()) {
         return {keys, "clients: everybody may connect"};
     }
@@ -293,7 +309,6 @@ Status RunningNode::open_storage() {
 }
 
 Status RunningNode::open_driver() {
-    options_.driver.threading = MediaDriverOptions::Threading::kInline;
     // A client beside a leader may ask for buffers that take longer to make than an election.
     options_.driver.has_resource_thread = true;
     // A new leader's log and its clients' streams are made while everybody waits: memory comes as it is used.

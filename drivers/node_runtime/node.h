@@ -33,7 +33,7 @@ struct NodeOptions {
     sequencer::LeaderOptions sequencer;
     /// `echo`, `kv`, or a shared object `/path/service.so`, with settings behind a `?`; in this order.
     std::vector<std::string> services;
-    /// The key that members share (cluster/member_key.h); empty: anybody may speak for a member.
+    /// The key that members share (cluster/member_key.h). Without it, only sealed links keep strangers out.
     std::string key_file;
     /// Who may connect, a line each (archive_server/credentials.h); empty: everybody.
     std::string credentials_file;
@@ -41,6 +41,10 @@ struct NodeOptions {
     std::string storage_fault;
     /// What a round without work is followed by, here and on the storage's thread.
     config::IdleStrategy idle = config::IdleStrategy::kWake;
+    /// The driver's settings `secure-dir` and `secure`, as a configuration names them. Empty: `driver`
+    /// decides.
+    std::string secure_dir;
+    std::string secure;
     /// The driver inside; its threading is always inline.
     MediaDriverOptions driver;
 };

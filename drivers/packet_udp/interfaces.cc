@@ -7,8 +7,10 @@
 #include <memory>
 #include <net/if.h>
 #include <string>
+#include <sys/ioctl.h>
 #include <system_error>
 
+#include "drivers/packet_udp/socket.h"
 #include "drivers/packet_udp/socket_address.h"
 
 namespace fulmar::drivers {
@@ -120,6 +122,13 @@ std::string Interfaces::name_of(const port::IpAddress& address) const {
 
 unsigned Interfaces::index_of(const port::IpAddress& address) const {
     return ::if_nametoindex(name_of(address).c_str());
+}
+
+int Interfaces::mtu_of(const port::IpAddress& address) const {
+    ifreq request{};
+    name_of(address).copy(request.ifr_name, sizeof request.ifr_name - 1);
+    const KernelSocket socket(address);
+    return ::ioctl(socket.fd(), SIOCGIFMTU, &request) == 0 ? request.ifr_mtu : 0;
 }
 
 bool Interfaces::leaves_by_device(const port::IpAddress& local) {

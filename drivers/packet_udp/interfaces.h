@@ -31,6 +31,8 @@ class Interfaces {
     [[nodiscard]] std::string name_of(const port::IpAddress& address) const;
     /// Returns the kernel's number of the interface that has the address, or 0.
     [[nodiscard]] unsigned index_of(const port::IpAddress& address) const;
+    /// Returns the MTU of the interface that has the address, or 0.
+    [[nodiscard]] int mtu_of(const port::IpAddress& address) const;
     /// Whether what is sent from this address leaves the machine by real devices, and not by a pair of
     /// virtual interfaces or a bridge. The any-address means all interfaces that are up.
     [[nodiscard]] bool leaves_by_device(const port::IpAddress& local);

@@ -10,10 +10,26 @@
 
 namespace fulmar::client {
 
-/// The mode does not change while a driver runs. The search may pass all counters, so keep the result.
+/// The mode does not change while a driver runs.
 [[nodiscard]] inline layout::LinkMode link_mode(const CountersReader& counters) {
-    const auto counter = counters.find(layout::counter_type::kLinkMode, 0);
-    return counter ? static_cast<layout::LinkMode>(counters.value(*counter)) : layout::LinkMode::kOff;
+    // A driver makes that counter before those of its clients, which may be many thousands.
+    for (std::int32_t id = 0;
+         counters.is_allocated(id) && counters.type_id(id) != layout::counter_type::kClientHeartbeat; ++id) {
+        if (counters.type_id(id) == layout::counter_type::kLinkMode) {
+            return static_cast<layout::LinkMode>(counters.value(id));
+        }
+    }
+    return layout::LinkMode::kOff;
+}
+
+/// Returns the name in the driver's certificate, or nothing.
+[[nodiscard]] inline std::string own_link_name(const CountersReader& counters) {
+    if (link_mode(counters) == layout::LinkMode::kOff) {
+        return {};
+    }
+    const std::int32_t id = counters.find(layout::counter_type::kLinkMode, 0).value_or(-1);
+    const std::string text = counters.label(id).erase(0, layout::kLinkLabelStart.size());
+    return text.substr(0, text.find(' '));
 }
 
 /// Returns the line of the last refusal by or of this driver, if it came after that time. It may explain a

@@ -11,6 +11,7 @@
 #include "config/call_tag.h"
 #include "config/text.h"
 #include "connecting/connector.h"
+#include "connecting/links.h"
 #include "fulmar/route.h"
 #include "fulmar/sbe/dispatch.h"
 
@@ -23,6 +24,8 @@ namespace {
 /// How long a member has to answer before another one is asked. A request that a member swallowed, because it
 /// was about to lead no more, is answered by nobody.
 constexpr Duration kAnswerWithin = seconds(1);
+
+constexpr std::size_t kReasonMax = 1024;
 
 using Received = sbe::Messages<cluster::SessionEvent, cluster::Challenge>;
 
@@ -128,7 +131,8 @@ ClusterResult<bool> Handshake::take_step(Instant now) {
 
 ClusterResult<bool> Handshake::await_subscription() {
     if (caller_ == nullptr) {
-        caller_ = std::make_unique<connecting::Caller>(client_, egress_.channel());
+        caller_ =
+            std::make_unique<connecting::Caller>(client_, connecting::to_members(client_, egress_.channel()));
         egress_.channel() = caller_->channel_to_subscribe();
     }
     FULMAR_TRY(is_there, egress_.await_subscription(client_));
@@ -294,7 +298,6 @@ void Handshake::on_event(const sbe::Decoder<cluster::SessionEvent>& event, std::
     if (!is_last) {
         return;
     }
-    const std::string said = config::quoted(event.data<"detail">());
     switch (code) {
         case EventCode::kOk: return;
         case EventCode::kRedirect: return on_redirect(event);
@@ -305,10 +308,12 @@ void Handshake::on_event(const sbe::Decoder<cluster::SessionEvent>& event, std::
             return;
         case EventCode::kAuthenticationRejected:
             return give_up({ClusterErrorCode::kAuthenticationRejected,
-                "connect: the cluster does not accept the credentials: " + said});
+                "connect: the cluster does not accept the credentials: " +
+                    config::quoted(event.data<"detail">())});
         case EventCode::kError: break;
     }
-    give_up({ClusterErrorCode::kRefused, "connect: the cluster opens no session: " + said});
+    give_up({ClusterErrorCode::kRefused, "connect: the cluster opens no session: " +
+                                             base::printable(event.data<"detail">().substr(0, kReasonMax))});
 }
 
 void Handshake::on_redirect(const sbe::Decoder<cluster::SessionEvent>& event) {

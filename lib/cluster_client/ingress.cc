@@ -5,6 +5,7 @@
 
 #include "client/offer_again.h"
 #include "cluster_client/endpoints.h"
+#include "connecting/links.h"
 
 namespace fulmar::cluster_client {
 
@@ -44,7 +45,7 @@ Result<std::unique_ptr<Ingress>> Ingress::create(Client& client, const ClusterCl
         return fail(ErrorCode::kInvalidChannel,
             "ingress_endpoints is empty: name the members, such as 0=host:port,1=host:port");
     }
-    const std::string whole = common->text();
+    const std::string whole = connecting::to_members(client, *common).text();
     if (is_ipc) {
         // Other members than the one beside us are reached by the network.
         *common =
@@ -62,6 +63,12 @@ Result<std::unique_ptr<Ingress>> Ingress::create(Client& client, const ClusterCl
     ingress->configured_ = ingress->members_.size();
     return ingress;
 }
+
+Ingress::Ingress(Client& client, ChannelUri common, std::int32_t stream_id, bool learns)
+    : client_(client),
+      common_(connecting::to_members(client, std::move(common))),
+      stream_id_(stream_id),
+      learns_(learns) {}
 
 Status Ingress::learn(std::string_view endpoints) {
     if (!learns_) {

@@ -59,8 +59,7 @@ class Ingress {
     /// errors: options that cannot be.
     static Result<std::unique_ptr<Ingress>> create(Client& client, const ClusterClientOptions& options);
     /// common: the channel to a member that is learnt, but for its endpoint.
-    Ingress(Client& client, config::ChannelUri common, std::int32_t stream_id, bool learns)
-        : client_(client), common_(std::move(common)), stream_id_(stream_id), learns_(learns) {}
+    Ingress(Client& client, config::ChannelUri common, std::int32_t stream_id, bool learns);
 
     /// Opens what is not open.
     void poll(Instant now);

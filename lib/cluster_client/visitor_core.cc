@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/prng.h"
+#include "connecting/links.h"
 
 namespace fulmar::cluster_client {
 namespace {
@@ -46,7 +47,7 @@ Status Visitor::Core::configure() {
     if (!own.find("sparse")) {
         own.set("sparse", "true");
     }
-    own_ = own;
+    own_ = connecting::to_members(sender_.client, own);
     FULMAR_TRY(members, parse_endpoints(options_.members));
     for (MemberEndpoint& member : members) {
         links_.push_back(std::make_unique<VisitLink>(sender_, std::move(member), links_.size()));
@@ -347,13 +348,16 @@ VisitResult Visitor::Core::explain(const Request& request) const {
     if (!driver_error_.empty()) {
         return {VisitFault::kUnreachable, driver_error_};
     }
+    const std::string refusal =
+        connecting::refusal_during(sender_.client, now_ - request.asked_at.value_or(now_));
     if (request.target.kind == VisitTarget::Kind::kMember || links_.size() == 1) {
         return {VisitFault::kUnreachable,
-            links_[index_of(request.target.member_id).value_or(0)]->explain_silence()};
+            links_[index_of(request.target.member_id).value_or(0)]->explain_silence() + refusal};
     }
     const auto connected = std::ranges::find_if(links_, &VisitLink::is_connected);
     return {VisitFault::kUnreachable,
-        "no member answers; " + (connected == links_.end() ? links_.front() : *connected)->explain_silence()};
+        "no member answers; " + (connected == links_.end() ? links_.front() : *connected)->explain_silence() +
+            refusal};
 }
 
 std::string Visitor::Core::why_waiting(VisitId id) const {

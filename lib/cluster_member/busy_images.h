@@ -27,6 +27,7 @@ class BusyImages {
     void forget(const Image& image);
 
     /// Busy and quiet images each deliver up to `limit` fragments, so that neither kind starves the other.
+    /// The call is `handler(image, fragment, header)`.
     template <class Handler>
     int poll(Handler& handler, int limit) {
         if (all_.size() <= kBusyMax) {
@@ -55,6 +56,12 @@ class BusyImages {
         bool is_busy = false;
     };
 
+    template <class Handler>
+    static int poll_one(Image& image, Handler& handler, int limit) {
+        return image.controlled_poll([&](std::span<const std::byte> fragment,
+                                         const Header& header) { return handler(image, fragment, header); },
+            limit);
+    }
     /// Each round begins with another image, so that the limit favours none.
     template <class Handler>
     int poll_each(const std::vector<Entry*>& entries, Handler& handler, int limit) {
@@ -62,7 +69,7 @@ class BusyImages {
         int total = 0;
         for (std::size_t n = entries.size(), i = first_; n > 0 && total < limit; --n) {
             Entry& entry = *entries[i];
-            const int fragments = entry.image->controlled_poll(handler, limit - total);
+            const int fragments = poll_one(*entry.image, handler, limit - total);
             entry.quiet_rounds = fragments > 0 ? 0 : entry.quiet_rounds + 1;
             total += fragments;
             i = i + 1 < entries.size() ? i + 1 : 0;
@@ -76,7 +83,7 @@ class BusyImages {
         int total = 0;
         for (std::size_t n = is_sweeping() ? kSweepStep : 1; n > 0 && total < limit; --n) {
             Entry& entry = next_in_sweep();
-            if (const int fragments = entry.image->controlled_poll(handler, limit - total); fragments > 0) {
+            if (const int fragments = poll_one(*entry.image, handler, limit - total); fragments > 0) {
                 total += fragments;
                 make_busy(entry);
             } else if (!entry.is_busy && !settle(*entry.image)) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster_member/channels.h"
+#include "cluster_member/peers.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -27,8 +28,9 @@ void CatchupServer::start(raft::MemberId follower, std::int32_t session_id, std:
         }
     }
     auto replay = std::make_unique<LogReplay>(client_, storage_, std::move(log), position);
-    const Status opened = replay->open(
-        catchup_channel(options_, address->catchup, session_id, position), options_.log_stream_id);
+    const Status opened = replay->open(catchup_channel(options_, address->catchup, session_id, position) +
+                                           role_parameter(options_, LinkRole::kMember),
+        options_.log_stream_id);
     if (!opened) {
         return report(follower, position, opened.error().message);
     }

@@ -1,6 +1,7 @@
 #include "cluster_member/channels.h"
 
 #include "base/position.h"
+#include "cluster_member/peers.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -13,26 +14,29 @@ std::string log_tag(raft::Term term, std::uint16_t attempt) {
 
 }  // namespace
 
-std::vector<std::string> own_addresses(const MemberOptions& options, std::string MemberAddress::*purpose) {
-    std::vector<std::string> addresses;
+std::vector<std::string> own_channels(const MemberOptions& options, std::string MemberAddress::*purpose) {
+    const std::string peer =
+        role_parameter(options, purpose == &MemberAddress::ingress ? LinkRole::kReader : LinkRole::kMember);
+    std::vector<std::string> channels;
     if (const MemberAddress* own = options.find(options.id)) {
-        addresses.push_back(own->*purpose);
+        channels.push_back(listen_channel(own->*purpose) + peer);
     }
     for (const MemberAddress& further : options.further_own) {
         if (!(further.*purpose).empty()) {
-            addresses.push_back(further.*purpose);
+            channels.push_back(listen_channel(further.*purpose) + peer);
         }
     }
-    return addresses;
+    return channels;
 }
 
 std::string listen_channel(const std::string& address) {
     return "aeron:udp?endpoint=" + address;
 }
 
-std::string consensus_channel(const std::string& address) {
+std::string consensus_channel(const MemberOptions& options, const std::string& address) {
     // What a member that is gone has not heard is worth nothing to who comes back.
-    return "aeron:udp?endpoint=" + address + "|term-length=64k|linger=0";
+    return "aeron:udp?endpoint=" + address + "|term-length=64k|linger=0" +
+           role_parameter(options, LinkRole::kMember);
 }
 
 std::string log_channel(const MemberOptions& options, raft::Term term, std::int64_t position,
@@ -41,7 +45,7 @@ std::string log_channel(const MemberOptions& options, raft::Term term, std::int6
         followers == 0 ? "fc=free|ssc=true" : "fc=quorum,g:/" + std::to_string(followers);
     return "aeron:udp?control-mode=manual|tags=" + log_tag(term, attempt) +
            "|session-id=" + std::to_string(log_session_id(term)) + "|linger=0|" + flow +
-           log_shape(options, position);
+           log_shape(options, position) + role_parameter(options, LinkRole::kMember);
 }
 
 std::string log_spy_channel(raft::Term term, std::uint16_t attempt) {
@@ -52,7 +56,8 @@ std::string log_spy_channel(raft::Term term, std::uint16_t attempt) {
 std::string snapshot_channel(
     const MemberOptions& options, const std::string& address, std::int32_t session_id) {
     return "aeron:udp?endpoint=" + address + "|session-id=" + std::to_string(session_id) +
-           "|term-length=1m|mtu=" + std::to_string(options.log_mtu);
+           "|term-length=1m|mtu=" + std::to_string(options.log_mtu) +
+           role_parameter(options, LinkRole::kMember);
 }
 
 std::string catchup_channel(const MemberOptions& options, const std::string& address, std::int32_t session_id,

@@ -14,12 +14,13 @@
 
 namespace fulmar::cluster {
 
-/// What this member listens on, of one purpose: its own address and those for single peers.
-[[nodiscard]] std::vector<std::string> own_addresses(
+/// What this member listens on, of one purpose: its own address and those for single peers. Anybody with a
+/// role may send to the ingress, and only members to the others.
+[[nodiscard]] std::vector<std::string> own_channels(
     const MemberOptions& options, std::string MemberAddress::*purpose);
 
 [[nodiscard]] std::string listen_channel(const std::string& address);
-[[nodiscard]] std::string consensus_channel(const std::string& address);
+[[nodiscard]] std::string consensus_channel(const MemberOptions& options, const std::string& address);
 
 /// A leader's log from `position` on, to as many as destinations are added; it goes on when `followers` of
 /// them have room for it, and by itself when that is 0.
@@ -31,7 +32,7 @@ namespace fulmar::cluster {
 /// A snapshot's bytes, to one who lacks it.
 [[nodiscard]] std::string snapshot_channel(
     const MemberOptions& options, const std::string& address, std::int32_t session_id);
-/// The log from `position` on, again, to one who has missed it.
+/// The log from `position` on, again, to one who has missed it. The caller adds who that may be.
 [[nodiscard]] std::string catchup_channel(
     const MemberOptions& options, const std::string& address, std::int32_t session_id, std::int64_t position);
 

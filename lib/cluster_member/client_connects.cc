@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster_member/peers.h"
+
 namespace fulmar::cluster {
 namespace {
 
@@ -30,27 +32,40 @@ std::string ingress_endpoints(const MemberOptions& options) {
     return text;
 }
 
-void ClientConnects::on_request(const sbe::Decoder<SessionConnectRequest>& request, Instant now) {
-    const auto channel = request.data<"responseChannel">();
-    if (pending_.size() >= kPendingMax || channel.size() > kChannelMax) {
+void ClientConnects::on_request(
+    const sbe::Decoder<SessionConnectRequest>& request, const LinkPeer* peer, Instant now) {
+    if (pending_.size() >= kPendingMax) {
+        return;
+    }
+    const auto channel = logged_channel(request.data<"responseChannel">(), peer);
+    if (!channel && peer != nullptr && options_.on_error) {
+        options_.on_error({ErrorCode::kInvalidChannel,
+            "refused a session to " + peer->name +
+                ": its response channel does not lead to its driver; give it aeron:udp?endpoint=HOST:PORT"});
+    }
+    if (!channel || channel->size() > kChannelMax) {
         return;
     }
     auto pending = std::make_unique<Pending>();
     pending->correlation_id = request.get<"correlationId">();
     pending->response_stream_id = request.get<"responseStreamId">();
     pending->version = request.get<"version">().value_or(0);
-    pending->response_channel = std::string(channel);
+    pending->response_channel = *channel;
+    pending->owner = peer_name(peer);
+    pending->role_refusal = has_right(peer, Right::kSession) ? "" : explain_role(*peer, Right::kSession);
     pending->credentials = copy(request.data<"encodedCredentials">());
     pending->deadline = now + kConnectPatience;
-    pending->egress =
-        std::make_unique<Egress>(client_, pending->response_channel, pending->response_stream_id);
+    pending->egress = std::make_unique<Egress>(
+        client_, session_way(options_, *channel).channel, pending->response_stream_id);
     pending_.push_back(std::move(pending));
 }
 
-void ClientConnects::on_challenge_response(const sbe::Decoder<ChallengeResponse>& response, Instant now) {
+void ClientConnects::on_challenge_response(
+    const sbe::Decoder<ChallengeResponse>& response, const LinkPeer* peer, Instant now) {
     const std::int64_t id = response.get<"clusterSessionId">();
     for (const auto& pending : pending_) {
-        if (pending->state == State::kChallenged && pending->authentication_id == id) {
+        if (pending->state == State::kChallenged && pending->authentication_id == id &&
+            pending->owner == peer_name(peer)) {
             pending->correlation_id = response.get<"correlationId">();
             pending->credentials = copy(response.data<"encodedCredentials">());
             authenticate(*pending, now);
@@ -137,6 +152,10 @@ bool ClientConnects::open(Pending& pending) {
 int ClientConnects::advance(Pending& pending, Instant now, const Leadership& leadership) {
     if (!pending.egress->is_connected()) {
         return 0;
+    }
+    if (!pending.role_refusal.empty() && pending.state == State::kNew) {
+        answer(pending, leadership, EventCode::kError, pending.role_refusal);
+        return 1;
     }
     if (!refusal_.empty() && pending.state == State::kNew) {
         const bool is_due = now >= pending.deadline - kConnectPatience + kTurnAwayAfter;

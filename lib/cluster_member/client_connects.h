@@ -18,6 +18,7 @@
 #include "cluster_member/egress.h"
 #include "cluster_member/log_appender.h"
 #include "cluster_member/options.h"
+#include "fulmar/link_peer.h"
 #include "fulmar/sbe/decoder.h"
 
 namespace fulmar::cluster {
@@ -37,8 +38,9 @@ class ClientConnects {
     ClientConnects(const MemberOptions& options, Client& client, LogAppender& log)
         : options_(options), client_(client), log_(log) {}
 
-    void on_request(const sbe::Decoder<SessionConnectRequest>& request, Instant now);
-    void on_challenge_response(const sbe::Decoder<ChallengeResponse>& response, Instant now);
+    void on_request(const sbe::Decoder<SessionConnectRequest>& request, const LinkPeer* peer, Instant now);
+    void on_challenge_response(
+        const sbe::Decoder<ChallengeResponse>& response, const LinkPeer* peer, Instant now);
 
     /// See ClientService::turn_away().
     void turn_away(std::string_view why) { refusal_ = why; }
@@ -65,7 +67,9 @@ class ClientConnects {
         std::int64_t authentication_id = 0;
         std::int32_t version = 0;
         std::int32_t response_stream_id = 0;
-        std::string response_channel;
+        std::string response_channel;  ///< as the log is to have it
+        std::string owner;
+        std::string role_refusal;  ///< It is empty if its peer may open a session.
         std::vector<std::byte> credentials;
         std::vector<std::byte> principal;
         std::unique_ptr<Egress> egress;

@@ -45,6 +45,7 @@ ClientSessions::Session& ClientSessions::add(
     session.egress = egress != nullptr ? std::move(egress) : stream_to(opening);
     session.correlation_id = opening.correlation_id;
     session.principal = opening.principal;
+    session.owner = session_way(options_, opening.response_channel).owner;
     session.heard = now;
     return session;
 }
@@ -56,7 +57,8 @@ std::unique_ptr<Egress> ClientSessions::stream_to(const SessionTable::Opening& o
             return std::move(spare.mapped());
         }
     }
-    return std::make_unique<Egress>(client_, opening.response_channel, opening.response_stream_id);
+    return std::make_unique<Egress>(
+        client_, session_way(options_, opening.response_channel).channel, opening.response_stream_id);
 }
 
 void ClientSessions::open_spare_streams(const SessionTable& open) {
@@ -120,6 +122,23 @@ void ClientSessions::tell_open(SessionId id, Session& session) {
                 std::string(session_detail::kCommandMax) + std::to_string(log_.payload_max()));
         },
         make_notice_ ? make_notice_() : std::vector<std::byte>());
+}
+
+bool ClientSessions::admit_sealed(Session& session, const LinkPeer& peer, Right right) {
+    if (!is_owner(options_, session.owner, peer)) {
+        if (options_.on_error) {
+            options_.on_error({ErrorCode::kGeneric,
+                "refused a message of " + peer.name + ": its session belongs to " +
+                    (session.owner.empty() ? "a program beside a member" : session.owner) +
+                    "; find out why it uses that session, or add a `deny` line to the file `roles`"});
+        }
+        return false;
+    }
+    const bool may = has_right(&peer, right);
+    if (!may && !session.is_ending) {
+        end(session, CloseReason::kServiceAction, explain_role(peer, right));
+    }
+    return may;
 }
 
 void ClientSessions::end_all(std::string_view detail) {

@@ -21,6 +21,7 @@
 #include "cluster_member/egress.h"
 #include "cluster_member/log_appender.h"
 #include "cluster_member/options.h"
+#include "cluster_member/peers.h"
 
 namespace fulmar::cluster {
 
@@ -31,6 +32,7 @@ class ClientSessions {
         std::unique_ptr<Egress> egress;
         std::int64_t correlation_id = 0;  ///< of the request that opened it
         std::vector<std::byte> principal;
+        std::string owner;            ///< the peer_name() of whoever has opened it
         Instant heard;                ///< when a message of it was last consumed
         std::optional<Instant> held;  ///< when a message of it was last left in its stream
         Instant assure_at;
@@ -74,6 +76,11 @@ class ClientSessions {
     [[nodiscard]] Session* find(SessionId id) {
         const auto found = sessions_.find(id);
         return found == sessions_.end() ? nullptr : &found->second;
+    }
+    /// Returns whether a message of `peer` may use the session so. Another peer's attempt is reported, and an
+    /// owner that lacks the right loses the session.
+    [[nodiscard]] bool admit(Session& session, const LinkPeer* peer, Right right) {
+        return peer == nullptr || admit_sealed(session, *peer, right);
     }
     /// The client's next message stays in its stream for now. Returns true when the caller is to tell it that
     /// the leader lives, so that it does not give the session up.
@@ -119,6 +126,7 @@ class ClientSessions {
     Session& add(const SessionTable::Opening& opening, std::unique_ptr<Egress> egress, Instant now);
     /// Returns the spare stream to the client if that is sound, or else a new one.
     [[nodiscard]] std::unique_ptr<Egress> stream_to(const SessionTable::Opening& opening);
+    [[nodiscard]] bool admit_sealed(Session& session, const LinkPeer& peer, Right right);
     void make_due(Session& session) {
         if (!std::exchange(session.is_due, true)) {
             due_.push_back(session.id);

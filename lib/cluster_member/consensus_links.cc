@@ -17,7 +17,7 @@ constexpr Duration kLinkRetry = seconds(1);
 ConsensusLinks::ConsensusLinks(const MemberOptions& options, Client& client, const Secret& draw, Instant now)
     : options_(options), client_(client), subscriptions_(client), draw_(draw) {
     on_members(now);
-    subscriptions_.listen(own_addresses(options, &MemberAddress::consensus), options.consensus_stream_id);
+    subscriptions_.listen(own_channels(options, &MemberAddress::consensus), options.consensus_stream_id);
 }
 
 void ConsensusLinks::on_members(Instant now) {
@@ -66,10 +66,10 @@ void ConsensusLinks::open(Link& link, Instant now) {
     if (link.publication != nullptr || now < link.retry_at) {
         return;
     }
-    const Status status =
-        link.publication.is_asked()
-            ? link.publication.look()
-            : link.publication.ask(client_, consensus_channel(link.address), options_.consensus_stream_id);
+    const Status status = link.publication.is_asked()
+                              ? link.publication.look()
+                              : link.publication.ask(client_, consensus_channel(options_, link.address),
+                                    options_.consensus_stream_id);
     if (!status) {
         link.retry_at = now + kLinkRetry;
         if (options_.on_error) {
@@ -83,7 +83,7 @@ int ConsensusLinks::receive(Instant now, ConsensusHandler& handler) {
         return subscription.poll(
             [&](std::span<const std::byte> datagram, const Header& header) {
                 if (header.is_unfragmented()) {
-                    take(datagram, now, handler);
+                    take(datagram, header, now, handler);
                 }
             },
             kFragmentsMax);
@@ -130,7 +130,8 @@ void ConsensusLinks::drop_unsent(raft::MemberId member) {
     }
 }
 
-void ConsensusLinks::take(std::span<const std::byte> datagram, Instant now, ConsensusHandler& handler) {
+void ConsensusLinks::take(
+    std::span<const std::byte> datagram, const Header& header, Instant now, ConsensusHandler& handler) {
     const auto claimed = MemberAuth::claimed_sender(datagram);
     Link* link = claimed ? find(*claimed) : nullptr;
     if (link == nullptr) {
@@ -145,6 +146,10 @@ void ConsensusLinks::take(std::span<const std::byte> datagram, Instant now, Cons
         ++counts_.refused;
     } else {
         link->last_handshake = now;
+        if (const Image* image = subscriptions_.image_by_session_id(header.session_id());
+            image != nullptr && image->peer() != nullptr) {
+            link->name = image->peer()->name;
+        }
         if (link->session != link->auth.session()) {
             link->session = link->auth.session();
             handler.on_session(link->way.to);
@@ -220,6 +225,11 @@ bool ConsensusLinks::has_session(raft::MemberId with) const {
 std::optional<Instant> ConsensusLinks::last_handshake(raft::MemberId of) const {
     const Link* link = find(of);
     return link == nullptr ? std::nullopt : link->last_handshake;
+}
+
+std::string_view ConsensusLinks::name_of(raft::MemberId member) const {
+    const Link* link = find(member);
+    return link == nullptr ? std::string_view() : link->name;
 }
 
 ProtocolVersion ConsensusLinks::protocol(raft::MemberId with) const {

@@ -97,6 +97,8 @@ class ConsensusLinks {
     [[nodiscard]] bool has_session(raft::MemberId with) const;
     /// When the member last asked for a session or granted one.
     [[nodiscard]] std::optional<Instant> last_handshake(raft::MemberId of) const;
+    /// Returns the name in the certificate that the member last had, or nothing.
+    [[nodiscard]] std::string_view name_of(raft::MemberId member) const;
     /// The latest protocol that both know; the first where that is not known.
     [[nodiscard]] ProtocolVersion protocol(raft::MemberId with) const;
     [[nodiscard]] bool is_open() const { return subscriptions_.is_open(); }
@@ -117,6 +119,7 @@ class ConsensusLinks {
         std::uint64_t session = 0;  // that was told to the handler
         std::optional<Instant> last_handshake{};
         std::string address;
+        std::string name;
     };
     /// No datagram is longer on a network with an MTU of 1500.
     static constexpr std::size_t kMessageMax = 1280;
@@ -125,7 +128,8 @@ class ConsensusLinks {
     [[nodiscard]] Link* find(raft::MemberId member);
     [[nodiscard]] const Link* find(raft::MemberId member) const;
     void open(Link& link, Instant now);
-    void take(std::span<const std::byte> datagram, Instant now, ConsensusHandler& handler);
+    void take(
+        std::span<const std::byte> datagram, const Header& header, Instant now, ConsensusHandler& handler);
     void take_message(const Link& link, std::span<const std::byte> message, ConsensusHandler& handler);
     void seal_and_offer(Link& link, std::size_t length);
     [[nodiscard]] bool offer(Link& link, std::size_t length);
@@ -134,7 +138,7 @@ class ConsensusLinks {
     Client& client_;
     std::vector<std::unique_ptr<Link>> links_;
     SubscriptionGroup subscriptions_;
-    BackupRefusals backups_{client_};
+    BackupRefusals backups_{options_, client_};
     std::array<std::byte, kMessageMax> buffer_{};
     Counts counts_;
     const Secret draw_;

@@ -22,7 +22,7 @@ FileFetch::FileFetch(
       subject_(std::move(subject)),
       draws_(subject_.seed, 32),
       subscriptions_(client) {
-    subscriptions_.listen(own_addresses(options, &MemberAddress::catchup), subject_.stream_id);
+    subscriptions_.listen(own_channels(options, &MemberAddress::catchup), subject_.stream_id);
 }
 
 std::int32_t FileFetch::start(Instant now, std::optional<std::int64_t> length) {

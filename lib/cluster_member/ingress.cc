@@ -30,11 +30,11 @@ Ingress::Ingress(const MemberOptions& options, Client& client, ClientConnects& c
     SubscriptionHandlers handlers;
     handlers.on_available_image = [this](Image& image) { images_.add(image); };
     handlers.on_unavailable_image = [this](Image& image) {
-        assembler_.remove_session(image.session_id());
+        assembler_.remove_session(assembly_id(image));
         images_.forget(image);
     };
     subscriptions_.listen(
-        own_addresses(options, &MemberAddress::ingress), options.ingress_stream_id, handlers);
+        own_channels(options, &MemberAddress::ingress), options.ingress_stream_id, handlers);
     subscriptions_.listen_on("aeron:ipc", options.ingress_stream_id, handlers);
 }
 
@@ -42,7 +42,13 @@ int Ingress::poll(Instant now, const Leadership& leadership, bool is_suspended) 
     now_ = now;
     leadership_ = leadership;
     is_suspended_ = is_suspended;
-    return subscriptions_.open() + images_.poll(assembler_, options_.ingress_turn_max);
+    const auto take_fragment = [this](const Image& image, std::span<const std::byte> fragment,
+                                   const Header& header) {
+        peer_ = image.peer();
+        return header.is_unfragmented() ? on_message(fragment)
+                                        : assemble(assembler_, image, fragment, header);
+    };
+    return subscriptions_.open() + images_.poll(take_fragment, options_.ingress_turn_max);
 }
 
 ControlledAction Ingress::on_message(std::span<const std::byte> message) {
@@ -53,7 +59,7 @@ ControlledAction Ingress::on_message(std::span<const std::byte> message) {
     const auto template_id = base::load_le<std::uint16_t>(message.data(), kTemplateAt);
     const auto schema = base::load_le<std::uint16_t>(message.data(), kSchemaAt);
     if (schema == layer_schema_) {
-        const auto action = layer_->on_ingress(message, now_);
+        const auto action = layer_->on_ingress(message, peer_, now_);
         return action ? *action : refuse();
     }
     switch (kind(schema, template_id)) {
@@ -65,9 +71,10 @@ ControlledAction Ingress::on_message(std::span<const std::byte> message) {
     return ControlledAction::kContinue;
 }
 
-ClientSessions::Session* Ingress::sender(SessionId id) {
+ClientSessions::Session* Ingress::sender(SessionId id, Right right) {
     ClientSessions::Session* session = leadership_.is_ours ? sessions_.find(id) : nullptr;
-    return session == nullptr || session->is_ending ? nullptr : session;
+    return session == nullptr || session->is_ending || !sessions_.admit(*session, peer_, right) ? nullptr
+                                                                                                : session;
 }
 
 ControlledAction Ingress::leave(ClientSessions::Session& session) {
@@ -91,7 +98,7 @@ ControlledAction Ingress::on_session_message(std::span<const std::byte> message)
     }
     const SessionId id = header->get<"clusterSessionId">();
     const auto payload = message.subspan(header->encoded_length());
-    ClientSessions::Session* session = sender(id);
+    ClientSessions::Session* session = sender(id, Right::kWrite);
     if (session == nullptr || is_too_long(*session, payload)) {
         return refuse();
     }
@@ -105,7 +112,7 @@ ControlledAction Ingress::on_command(std::span<const std::byte> message) {
         return refuse();
     }
     const auto payload = message.subspan(command->encoded_length());
-    ClientSessions::Session* session = sender(command->get<"clusterSessionId">());
+    ClientSessions::Session* session = sender(command->get<"clusterSessionId">(), Right::kWrite);
     if (session == nullptr || is_too_long(*session, payload)) {
         return refuse();
     }
@@ -154,8 +161,11 @@ bool Ingress::on_admin_request(const sbe::Decoder<AdminRequest>& request) {
     session->heard = now_;
     const AdminAction wanted = request.get<"requestType">();
     AdminResponseCode code = AdminResponseCode::kOk;
-    std::string_view message;
-    if (!options_.is_admin(session->principal)) {
+    std::string message;
+    if (!has_right(peer_, Right::kCommand)) {
+        code = AdminResponseCode::kUnauthorisedAccess;
+        message = explain_role(*peer_, Right::kCommand);
+    } else if (!options_.is_admin(session->principal)) {
         // In a stock member's words.
         code = AdminResponseCode::kUnauthorisedAccess;
         message = "Execution of the SNAPSHOT request was not authorised";
@@ -184,9 +194,9 @@ void Ingress::on_other(std::span<const std::byte> message) {
                                                                          const sbe::Decoder<M>& other) {
         if constexpr (std::is_same_v<M, SessionConnectRequest>) {
             sought_until_ = now_ + kLately;
-            connects_.on_request(other, now_);
+            connects_.on_request(other, peer_, now_);
         } else if constexpr (std::is_same_v<M, ChallengeResponse>) {
-            connects_.on_challenge_response(other, now_);
+            connects_.on_challenge_response(other, peer_, now_);
         } else if constexpr (std::is_same_v<M, SessionKeepAlive> || std::is_same_v<M, SessionCloseRequest>) {
             ClientSessions::Session* session = sender(other.template get<"clusterSessionId">());
             is_known = session != nullptr;

@@ -69,8 +69,9 @@ class Ingress {
     [[nodiscard]] ControlledAction on_read(std::span<const std::byte> message);
     void on_other(std::span<const std::byte> message);
     [[nodiscard]] bool on_admin_request(const sbe::Decoder<AdminRequest>& request);
-    /// The open session with this id, if this member leads. Null: refuse.
-    [[nodiscard]] ClientSessions::Session* sender(SessionId id);
+    /// The open session with this id, if this member leads and the message's peer may use it so. Null:
+    /// refuse.
+    [[nodiscard]] ClientSessions::Session* sender(SessionId id, Right right = Right::kSession);
     /// A client that reads no answers gets no more of them to wait for.
     [[nodiscard]] bool may_append(const ClientSessions::Session& session) const {
         return !is_suspended_ && session.egress->has_room();
@@ -106,6 +107,7 @@ class Ingress {
     Instant now_;
     Leadership leadership_;
     bool is_suspended_ = false;
+    const LinkPeer* peer_ = nullptr;  // of the present message
 };
 
 }  // namespace fulmar::cluster

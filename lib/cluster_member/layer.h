@@ -22,6 +22,7 @@
 namespace fulmar {
 class Client;
 class Image;
+struct LinkPeer;
 namespace archive {
 class StorageHub;
 }
@@ -90,8 +91,9 @@ class Layer : public StateLayer {
     /// The member calls this while it leads, and otherwise with the chores. Returns the work done.
     virtual int poll(Instant /*now*/) { return 0; }
     /// Takes a client's message of schema_id(). kAbort leaves it in its stream. No result: it is refused.
+    /// The layer must check what the message's peer may do (peers.h).
     [[nodiscard]] virtual std::optional<ControlledAction> on_ingress(
-        std::span<const std::byte> /*message*/, Instant /*now*/) {
+        std::span<const std::byte> /*message*/, const LinkPeer* /*peer*/, Instant /*now*/) {
         return std::nullopt;
     }
 

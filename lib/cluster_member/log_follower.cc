@@ -24,15 +24,15 @@ LogFollower::LogFollower(
     const MemberOptions& options, Client& client, ConsensusLinks& links, std::uint64_t seed)
     : options_(options), links_(links), draws_(seed, 31), live_(client), catchup_(client) {
     listen_live();
-    catchup_.listen(own_addresses(options, &MemberAddress::catchup), options.log_stream_id);
+    catchup_.listen(own_channels(options, &MemberAddress::catchup), options.log_stream_id);
 }
 
 void LogFollower::listen_live() {
     if (!live_.is_listening()) {
-        for (const std::string& address : own_addresses(options_, &MemberAddress::log)) {
+        for (const std::string& channel : own_channels(options_, &MemberAddress::log)) {
             // The window of a distant follower may grow, since the leader waits only for a quorum. It also
             // stays open while the log waits for disks.
-            live_.listen_on(listen_channel(address) + "|cc=cubic", options_.log_stream_id, {});
+            live_.listen_on(channel + "|cc=cubic", options_.log_stream_id, {});
         }
     }
 }

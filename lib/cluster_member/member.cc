@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/plant.h"
+#include "client/link_state.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -34,6 +35,11 @@ MemberOptions telling_once(MemberOptions options, port::Clock& clock) {
             }
         };
     }
+    return options;
+}
+
+MemberOptions with_link_mode(MemberOptions options, const Client& client) {
+    options.link_mode = client::link_mode(client.counters());
     return options;
 }
 
@@ -81,7 +87,7 @@ void count_learner_as_voter(raft::Node& node, raft::Message message, Instant now
 }  // namespace
 
 Member::Member(Init init, const Ports& ports, MemberOpening& opening)
-    : options_(telling_once(std::move(init.options), *ports.clock)),
+    : options_(telling_once(with_link_mode(std::move(init.options), *ports.client), *ports.clock)),
       client_(*ports.client),
       storage_(*ports.storage),
       flush_(ports.flush),

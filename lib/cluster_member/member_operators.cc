@@ -1,6 +1,7 @@
 // What a member tells its operators, and does for them.
 #include <algorithm>
 
+#include "client/link_state.h"
 #include "cluster/history_entries.h"
 #include "cluster_member/member.h"
 #include "health/path_troubles.h"
@@ -81,6 +82,19 @@ std::vector<std::byte> cause_for_tools(std::optional<health::Cause> cause, const
     return encode_cause(*cause);
 }
 
+std::string link_names(const MemberOptions& options, const ConsensusLinks& links, const Client& client) {
+    constexpr std::size_t kNamesBytesMax = 1024;
+    std::string lines;
+    for (const MemberAddress& member : options.members) {
+        const std::string name = member.id == options.id ? client::own_link_name(client.counters())
+                                                         : std::string(links.name_of(member.id));
+        if (!name.empty() && lines.size() < kNamesBytesMax) {
+            lines += std::to_string(member.id) + " " + name + "\n";
+        }
+    }
+    return lines;
+}
+
 bool is_peer(const MemberHealth& health, raft::MemberId member, Standing standing) {
     const auto peer = std::ranges::find(health.peers, member, &PeerHealth::id);
     return peer != health.peers.end() && peer->standing == standing;
@@ -143,13 +157,16 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
     const auto backups = encode_backup_claims(state_.backups());
     answer.data<"backups">(backups);
     find_cause();
+    const std::string names = link_names(options_, links_, client_);
     const std::size_t left =
-        kListsBytesMax - std::min(kDifferencesBytesMax - room + backups.size(), kListsBytesMax);
+        kListsBytesMax -
+        std::min(kDifferencesBytesMax - room + backups.size() + names.size(), kListsBytesMax);
     std::vector<std::byte> cause = cause_for_tools(cause_.cause(), options_);
     cause.resize(cause.size() <= left ? cause.size() : 0);
     std::vector<std::byte> list = encode_troubles(troubles, left - cause.size());
     list.insert(list.end(), cause.begin(), cause.end());
     answer.data<"troubles">(list);
+    answer.data<"linkNames">(names);
 }
 
 void Member::find_cause() {

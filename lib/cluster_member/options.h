@@ -22,6 +22,10 @@
 #include "fulmar/time.h"
 #include "raft/types.h"
 
+namespace fulmar::layout {
+enum class LinkMode : std::uint8_t;
+}
+
 namespace fulmar::cluster {
 
 /// Where a member is reached, as `host:port` each.
@@ -89,6 +93,8 @@ struct MemberOptions {
     Secret key{};
     /// Other members may use this one instead, while the key is being changed.
     std::optional<Secret> other_key;
+    /// A member sets this in its own copy, from its driver.
+    layout::LinkMode link_mode{};
 
     std::int32_t log_stream_id = 100;
     std::int32_t ingress_stream_id = 101;

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "cluster_member/channels.h"
-
 namespace fulmar::cluster {
 
 bool discard_unread(Image& image, std::int64_t frame_at) {
@@ -19,9 +17,9 @@ bool discard_unread(Image& image, std::int64_t frame_at) {
 }
 
 void SubscriptionGroup::listen(
-    const std::vector<std::string>& addresses, std::int32_t stream_id, const SubscriptionHandlers& handlers) {
-    for (const std::string& address : addresses) {
-        listen_on(listen_channel(address), stream_id, handlers);
+    const std::vector<std::string>& channels, std::int32_t stream_id, const SubscriptionHandlers& handlers) {
+    for (const std::string& channel : channels) {
+        listen_on(channel, stream_id, handlers);
     }
 }
 

@@ -17,14 +17,27 @@ namespace fulmar::cluster {
 /// An image whose position may lie within a frame needs `frame_at`, where a frame at or after it begins.
 bool discard_unread(Image& image, std::int64_t frame_at = 0);
 
+/// Senders choose their session ids, so two images may have the same one. An assembler gets this number in
+/// its place, or one peer could put a fragment into another one's message.
+[[nodiscard]] inline std::int32_t assembly_id(const Image& image) {
+    return static_cast<std::int32_t>(image.correlation_id());
+}
+
+template <class Assembler>
+auto assemble(
+    Assembler& assembler, const Image& image, std::span<const std::byte> fragment, const Header& header) {
+    Header::Stream stream = header.stream();
+    stream.session_id = assembly_id(image);
+    return assembler(fragment, Header(header.frame(), header.frame_length(), header.position(), stream));
+}
+
 class SubscriptionGroup {
   public:
     explicit SubscriptionGroup(Client& client) : client_(client) {}
 
-    /// Asks the driver for one at each `host:port`.
-    void listen(const std::vector<std::string>& addresses, std::int32_t stream_id,
+    /// Asks the driver for one on each channel.
+    void listen(const std::vector<std::string>& channels, std::int32_t stream_id,
         const SubscriptionHandlers& handlers = {});
-    /// Likewise, for one channel that has no address.
     void listen_on(
         const std::string& channel, std::int32_t stream_id, const SubscriptionHandlers& handlers = {});
     /// Takes what the driver has made since; returns how many.
@@ -49,6 +62,22 @@ class SubscriptionGroup {
         }
         return work;
     }
+    /// Polls as Subscription::poll does, but calls `handler(image, fragment, header)`.
+    template <class Handler>
+    int poll_images(Handler&& handler, int limit) {
+        return poll([&](const Subscription& subscription) {
+            const auto images = subscription.images();
+            int fragments = 0;
+            // The turn goes on where the limit has ended the last one, so that no image starves the others.
+            for (std::size_t left = images.size(); left > 0 && fragments < limit; --left) {
+                Image& image = *images[turn_++ % images.size()];
+                fragments += image.poll([&](std::span<const std::byte> fragment,
+                                            const Header& header) { handler(image, fragment, header); },
+                    limit - fragments);
+            }
+            return fragments;
+        });
+    }
     template <class Visit>
     void for_each_image(Visit&& visit) const {
         poll([&visit](const Subscription& subscription) {
@@ -63,6 +92,7 @@ class SubscriptionGroup {
     Client& client_;
     std::vector<client::Requested<Subscription>> subscriptions_;
     std::size_t open_ = 0;
+    std::size_t turn_ = 0;
     std::optional<Error> error_;
 };
 

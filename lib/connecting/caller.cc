@@ -95,7 +95,9 @@ Result<bool> Caller::await_address(Subscription& subscription) {
         }
     }
     if (address_.empty()) {
-        address_ = client::resolve_port(own_, subscription).value_or("");
+        config::ChannelUri told = own_;
+        told.erase("peer");  // It names the server, and would mean this client there.
+        address_ = client::resolve_port(told, subscription).value_or("");
     }
     return !address_.empty();
 }

@@ -22,6 +22,7 @@
 #include "client/heartbeat.h"
 #include "config/channel_uri.h"
 #include "connecting/endpoint_search.h"
+#include "connecting/links.h"
 #include "fulmar/client.h"
 #include "fulmar/credentials.h"
 
@@ -124,9 +125,11 @@ class Connector {
             }
         }
         if (now >= deadline_) {
-            return Unexpected{
+            Failure failure =
                 handshake_->timeout_error("connect: waited " + std::to_string(timeout_.ns / 1'000'000) +
-                                          " ms for " + std::string(step()))};
+                                          " ms for " + std::string(step()));
+            failure.message += refusal_during(client_, timeout_);
+            return Unexpected{std::move(failure)};
         }
         return Opened();
     }

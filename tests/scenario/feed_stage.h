@@ -16,6 +16,7 @@
 #include <doctest/doctest.h>
 
 #include "cluster/log_messages.h"
+#include "cluster_member/channels.h"
 #include "cluster_member/requests/visit_server.h"
 #include "cluster_member/subscription_group.h"
 #include "fulmar/sbe/dispatch.h"
@@ -83,7 +84,8 @@ class FeedMember final : public sim::Actor {
             client_ = connect_to(node_);
             if (client_ != nullptr) {
                 ingress_ = std::make_unique<cluster::SubscriptionGroup>(*client_);
-                ingress_->listen({options_.find(options_.id)->ingress}, options_.ingress_stream_id);
+                ingress_->listen_on(
+                    cluster::listen_channel(options_.find(options_.id)->ingress), options_.ingress_stream_id);
                 feed =
                     std::make_unique<sequencer::FeedPublisher>(options_, *client_, log_.hub(), *log_.store);
                 draw_new_key();
@@ -159,9 +161,9 @@ class FeedMember final : public sim::Actor {
         const sbe::Error error =
             sbe::dispatch<Requests>(message, [&]<class M>(const sbe::Decoder<M>& request) {
                 if constexpr (std::is_same_v<M, sequencer::ReplayRequest>) {
-                    replays->on_request(request, message);
+                    replays->on_request(request, message, {});
                 } else {
-                    replays->on_stop(request);
+                    replays->on_stop(request, {});
                 }
             });
         CHECK(error.fault == sbe::Fault::kNone);

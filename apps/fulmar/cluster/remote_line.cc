@@ -12,6 +12,7 @@
 #include "cluster_client/ingress.h"
 #include "connecting/caller.h"
 #include "connecting/connector.h"
+#include "connecting/links.h"
 #include "connecting/reply_stream.h"
 #include "fulmar/sbe/encoder.h"
 
@@ -37,7 +38,7 @@ class RemoteLine final : public MemberLine {
           reach_(std::move(reach)),
           client_(std::move(client)),
           options_(std::move(options)),
-          caller_(*client_, std::move(channel)),
+          caller_(*client_, connecting::to_members(*client_, std::move(channel))),
           answers_(caller_.channel_to_subscribe(), cluster::kOperatorAnswerStream,
               [this](std::span<const std::byte> answer) { on_answer(answer); }) {}
 
@@ -216,10 +217,11 @@ Unexpected<Error> RemoteLine::explain_silence() const {
     if (stop_requested()) {
         return fail(ErrorCode::kGeneric, "interrupted");
     }
+    const std::string refusal = connecting::refusal_during(*client_, options_.message_timeout);
     if (takes_questions()) {
-        return fail(
-            ErrorCode::kGeneric, "no answer came to " + endpoint_ +
-                                     ": give --channel an address of this machine that the members reach");
+        return fail(ErrorCode::kGeneric,
+            "no answer came to " + endpoint_ +
+                ": give --channel an address of this machine that the members reach" + refusal);
     }
     if (is_any_connected(*probes_)) {
         return fail(ErrorCode::kNotSupported,
@@ -228,7 +230,9 @@ Unexpected<Error> RemoteLine::explain_silence() const {
     }
     return fail(ErrorCode::kGeneric,
         "no member answers at " + options_.ingress_endpoints +
-            ": start the members, or correct --members; if they run, they are stopped or busy in a service's handler, so try a longer --timeout");
+            (refusal.empty()
+                    ? ": start the members, or correct --members; if they run, they are stopped or busy in a service's handler, so try a longer --timeout"
+                    : refusal));
 }
 
 Status RemoteLine::choose_member() {

@@ -7,6 +7,7 @@
 #include "cluster/seat_schema.h"
 #include "cluster/tagged_request.h"
 #include "cluster_member/channels.h"
+#include "cluster_member/peers.h"
 #include "config/advice.h"
 #include "config/call_tag.h"
 
@@ -22,20 +23,19 @@ constexpr int kRemoteRequestsMax = 8;
 RemoteStatus::RemoteStatus(
     const MemberOptions& options, Client& client, OperatorAnswers& answers, OperatorCommands& commands)
     : options_(options), client_(client), answers_(answers), commands_(commands), requests_(client) {
-    requests_.listen(own_addresses(options, &MemberAddress::ingress), kOperatorRequestStream);
+    requests_.listen(own_channels(options, &MemberAddress::ingress), kOperatorRequestStream);
 }
 
 int RemoteStatus::poll(Instant now, OperatorHandler& handler) {
-    int work = requests_.open() + requests_.poll([&](Subscription& subscription) {
-        return subscription.poll(
-            [&](std::span<const std::byte> message, const Header& header) {
-                const auto request = sbe::Decoder<RemoteRequest>::decode(message);
-                if (request && header.is_unfragmented()) {
-                    take(*request, message, now);
-                }
-            },
-            kRemoteRequestsMax);
-    });
+    int work = requests_.open() +
+               requests_.poll_images(
+                   [&](const Image& image, std::span<const std::byte> message, const Header& header) {
+                       const auto request = sbe::Decoder<RemoteRequest>::decode(message);
+                       if (request && header.is_unfragmented()) {
+                           take(*request, message, image.peer(), now);
+                       }
+                   },
+                   kRemoteRequestsMax);
     for (auto visitor = visitors_.begin(); visitor != visitors_.end();) {
         work += visitor->egress->poll();
         if (visitor->question && visitor->egress->is_connected() && visitor->egress->is_clear()) {
@@ -51,11 +51,12 @@ int RemoteStatus::poll(Instant now, OperatorHandler& handler) {
     return work;
 }
 
-void RemoteStatus::take(
-    const sbe::Decoder<RemoteRequest>& request, std::span<const std::byte> message, Instant now) {
+void RemoteStatus::take(const sbe::Decoder<RemoteRequest>& request, std::span<const std::byte> message,
+    const LinkPeer* peer, Instant now) {
     const std::string endpoint(request.data<"endpoint">());
     const std::string channel = "aeron:udp?endpoint=" + endpoint + "|term-length=64k|linger=0" +
-                                config::call_tag_parameter(call_tag_in<RemoteRequest>(message));
+                                config::call_tag_parameter(call_tag_in<RemoteRequest>(message)) +
+                                owner_parameter(options_, peer_name(peer));
     auto visitor = std::ranges::find(visitors_, channel, &Visitor::channel);
     if (visitor == visitors_.end()) {
         if (visitors_.size() >= kVisitorsMax || !is_plain_endpoint(endpoint)) {
@@ -69,16 +70,21 @@ void RemoteStatus::take(
     const auto rest = message.subspan(request.encoded_length());
     const auto wanted = sbe::Decoder<SeatWanted>::decode(rest);
     const auto seat = rest.first(wanted ? wanted->encoded_length() : 0);
+    const bool may = is_question(request.get<"verb">()) || has_right(peer, Right::kCommand);
     visitor->heard = now;
     visitor->question = Question{.correlation_id = request.get<"correlationId">(),
         .challenge_id = request.get<"challengeId">(),
         .verb = request.get<"verb">(),
         .first = request.get<"memberId">(),
         .credentials = {credentials.begin(), credentials.end()},
-        .seat = {seat.begin(), seat.end()}};
+        .seat = {seat.begin(), seat.end()},
+        .role_refusal = may ? "" : explain_role(*peer, Right::kCommand)};
 }
 
 void RemoteStatus::answer(Visitor& visitor, const Question& question, Instant now, OperatorHandler& handler) {
+    if (!question.role_refusal.empty()) {
+        return visitor.egress->post(answers_.outcome(question.correlation_id, {question.role_refusal}), {});
+    }
     const auto principal = log_in(visitor, question, now);
     if (!principal) {
         return;

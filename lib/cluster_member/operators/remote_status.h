@@ -47,6 +47,7 @@ class RemoteStatus {
         std::int32_t first = 0;
         std::vector<std::byte> credentials;
         std::vector<std::byte> seat;  ///< the SeatWanted that follows a command, if any
+        std::string role_refusal;     ///< It is empty if its peer may ask this.
     };
     struct Given {
         std::int64_t correlation_id = 0;
@@ -54,7 +55,7 @@ class RemoteStatus {
     };
     /// One run of a tool. It has at most one question open.
     struct Visitor {
-        std::string channel;
+        std::string channel;  ///< It names the peer too.
         std::unique_ptr<Egress> egress;
         Instant heard{};
         std::optional<Question> question{};
@@ -62,7 +63,8 @@ class RemoteStatus {
         std::optional<Given> given{};  ///< its latest command
     };
 
-    void take(const sbe::Decoder<RemoteRequest>& request, std::span<const std::byte> message, Instant now);
+    void take(const sbe::Decoder<RemoteRequest>& request, std::span<const std::byte> message,
+        const LinkPeer* peer, Instant now);
     void answer(Visitor& visitor, const Question& question, Instant now, OperatorHandler& handler);
     void give(Visitor& visitor, const Question& question, std::span<const std::byte> principal, Instant now,
         OperatorHandler& handler);

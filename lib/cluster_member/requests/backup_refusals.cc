@@ -50,8 +50,8 @@ bool BackupRefusals::take(std::span<const std::byte> message, Instant now) {
     const std::string endpoint(endpoint_in(query->data<"responseChannel">()));
     Answer answer{
         .correlation_id = query->get<"correlationId">(), .end = now + kAnswerTime, .publication = {}};
-    if (endpoint.empty() ||
-        !answer.publication.ask(client_, consensus_channel(endpoint), query->get<"responseStreamId">())) {
+    if (endpoint.empty() || !answer.publication.ask(client_, consensus_channel(options_, endpoint),
+                                query->get<"responseStreamId">())) {
         return false;
     }
     answers_.push_back(std::move(answer));

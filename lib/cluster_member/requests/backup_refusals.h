@@ -28,13 +28,15 @@ struct BackupQuery
           sbe::Data<"responseChannel", 4, sbe::VarAscii>, sbe::Data<"encodedCredentials", 5, sbe::VarBytes>> {
 };
 
+struct MemberOptions;
+
 class BackupRefusals {
   public:
     static constexpr std::size_t kAnswersMax = 4;
     /// The agent waits so long for an answer.
     static constexpr Duration kAnswerTime = seconds(5);
 
-    explicit BackupRefusals(Client& client) : client_(client) {}
+    BackupRefusals(const MemberOptions& options, Client& client) : options_(options), client_(client) {}
 
     /// Returns whether the message is a backup query that will be answered.
     [[nodiscard]] bool take(std::span<const std::byte> message, Instant now);
@@ -50,6 +52,7 @@ class BackupRefusals {
 
     int send(Instant now);
 
+    const MemberOptions& options_;
     Client& client_;
     std::vector<Answer> answers_;
 };

@@ -16,7 +16,8 @@ bool BackupRequests::on_visit(Visit& visit, Instant now) {
     if (!report && !retirement && !sbe::Decoder<ListBackups>::decode(visit.request())) {
         return false;
     }
-    if (admit(visit) && (!report || take(visit, *report, now)) && (!retirement || take(visit, *retirement))) {
+    if ((!retirement || visit.require(Right::kRetireBackup)) && admit(visit) &&
+        (!report || take(visit, *report, now)) && (!retirement || take(visit, *retirement))) {
         answer(visit);
     }
     return true;

@@ -42,6 +42,14 @@ std::uint16_t Visit::schema_id() const {
     return request_.size() < kHeaderBytes ? 0 : base::load_le<std::uint16_t>(request_.data(), kSchemaAt);
 }
 
+bool Visit::require(Right right) {
+    if (!has_right(caller_.peer, right)) {
+        refuse(VisitFault::kRefused, explain_role(*caller_.peer, right));
+        return false;
+    }
+    return require_login();
+}
+
 bool Visit::require_login() {
     if (!is_logged_in()) {
         refuse(VisitFault::kNotLoggedIn,

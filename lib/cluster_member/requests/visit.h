@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "cluster/visit_schema.h"
+#include "cluster_member/peers.h"
 
 namespace fulmar::cluster {
 
@@ -50,6 +51,7 @@ class Visit {
         std::uint64_t visitor_id = 0;
         bool is_logged_in = false;
         std::span<const std::byte> principal{};
+        const LinkPeer* peer = nullptr;
     };
 
     Visit(std::span<const std::byte> request, const Caller& caller, VisitReply reply)
@@ -64,6 +66,10 @@ class Visit {
     [[nodiscard]] bool is_logged_in() const { return caller_.is_logged_in; }
     /// Returns is_logged_in(), and refuses with advice if that is false.
     [[nodiscard]] bool require_login();
+    /// The same for a request that the visitor's role must permit too.
+    [[nodiscard]] bool require(Right right);
+    /// Returns the peer_name() of the visitor's driver. It ends with the handler's call.
+    [[nodiscard]] std::string_view peer() const { return peer_name(caller_.peer); }
     /// Returns whom the authenticator has accepted, or nothing. The bytes end with the handler's call.
     [[nodiscard]] std::span<const std::byte> principal() const { return caller_.principal; }
     /// Returns a random number that a visitor keeps until it has been idle for some seconds.

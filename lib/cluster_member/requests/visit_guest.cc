@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/bytes.h"
+#include "cluster_member/peers.h"
 #include "config/call_tag.h"
 
 namespace fulmar::cluster {
@@ -28,7 +29,9 @@ VisitGuest::VisitGuest(const House& house, const Name& name, Instant now)
       visitor_id_(name.visitor_id),
       endpoint_(name.endpoint),
       is_bulk_(name.is_bulk),
-      egress_(house.client, guest_channel(name), visit_streams(name.is_bulk).answer_stream_id),
+      peer_(name.peer),
+      egress_(house.client, guest_channel(name) + owner_parameter(house.options, name.peer),
+          visit_streams(name.is_bulk).answer_stream_id),
       heard_at_(now),
       connected_at_(now) {}
 

@@ -32,14 +32,17 @@ class VisitGuest {
         std::uint64_t visitor_id = 0;
         std::string_view endpoint;
         bool is_bulk = false;
+        std::string_view peer{};  ///< a peer_name()
     };
 
     VisitGuest(const House& house, const Name& name, Instant now);
 
     int poll(Instant now);
     [[nodiscard]] bool is(const Name& name) const {
-        return name.visitor_id == visitor_id_ && name.is_bulk == is_bulk_ && name.endpoint == endpoint_;
+        return name.visitor_id == visitor_id_ && name.is_bulk == is_bulk_ && name.endpoint == endpoint_ &&
+               name.peer == peer_;
     }
+    [[nodiscard]] const std::string& peer() const { return peer_; }
     [[nodiscard]] bool is_bulk() const { return is_bulk_; }
     [[nodiscard]] bool has_left(Instant now) const;
     void on_heard(Instant now) { heard_at_ = now; }
@@ -64,6 +67,7 @@ class VisitGuest {
     const std::uint64_t visitor_id_;
     const std::string endpoint_;
     const bool is_bulk_;
+    const std::string peer_;
     Egress egress_;
     Instant heard_at_;
     Instant connected_at_;

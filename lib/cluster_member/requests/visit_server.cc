@@ -13,9 +13,9 @@ namespace {
 constexpr int kVisitFragmentsMax = 96;
 
 template <class M>
-VisitGuest::Name guest_name(const sbe::Decoder<M>& envelope) {
+VisitGuest::Name guest_name(const sbe::Decoder<M>& envelope, const LinkPeer* peer) {
     return {envelope.template get<"visitorId">(), envelope.template data<"endpoint">(),
-        envelope.template get<"isBulk">() != 0};
+        envelope.template get<"isBulk">() != 0, peer_name(peer)};
 }
 
 }  // namespace
@@ -27,9 +27,9 @@ VisitServer::VisitServer(const MemberOptions& options, Client& client, const Sec
       assembler_(Taker{this}),
       requests_(client) {
     SubscriptionHandlers handlers;
-    handlers.on_unavailable_image = [this](Image& image) { assembler_.remove_session(image.session_id()); };
-    for (const std::string& address : own_addresses(options, &MemberAddress::ingress)) {
-        requests_.listen_on(listen_channel(address) + "|sparse=true", kVisitRequestStream, handlers);
+    handlers.on_unavailable_image = [this](Image& image) { assembler_.remove_session(assembly_id(image)); };
+    for (const std::string& channel : own_channels(options, &MemberAddress::ingress)) {
+        requests_.listen_on(channel + "|sparse=true", kVisitRequestStream, handlers);
     }
 }
 
@@ -37,9 +37,12 @@ int VisitServer::poll(Instant now, raft::MemberId leader, OpenReplays open_repla
     now_ = now;
     house_.leader = leader;
     tickets_.set_open_replays(open_replays);
-    int work = requests_.open() + requests_.poll([this](Subscription& subscription) {
-        return subscription.poll(assembler_, kVisitFragmentsMax);
-    });
+    const auto take_fragment = [this](const Image& image, std::span<const std::byte> fragment,
+                                   const Header& header) {
+        peer_ = image.peer();
+        assemble(assembler_, image, fragment, header);
+    };
+    int work = requests_.open() + requests_.poll_images(take_fragment, kVisitFragmentsMax);
     std::erase_if(guests_, [&](const std::shared_ptr<VisitGuest>& guest) {
         work += guest->poll(now);
         return guest->has_left(now);
@@ -49,11 +52,11 @@ int VisitServer::poll(Instant now, raft::MemberId leader, OpenReplays open_repla
 
 void VisitServer::take(std::span<const std::byte> message) {
     if (const auto request = sbe::Decoder<VisitRequest>::decode(message)) {
-        if (const auto guest = guest_of(guest_name(*request))) {
+        if (const auto guest = guest_of(guest_name(*request, peer_))) {
             return serve(guest, *request);
         }
     } else if (const auto login = sbe::Decoder<VisitLogin>::decode(message)) {
-        if (const auto guest = guest_of(guest_name(*login))) {
+        if (const auto guest = guest_of(guest_name(*login, peer_))) {
             return log_in(*guest, *login);
         }
     }
@@ -97,7 +100,7 @@ void VisitServer::serve(const std::shared_ptr<VisitGuest>& guest, const sbe::Dec
     if (make_notice_ && (!std::exchange(guest->has_notice, true) || is_hello)) {
         guest->post(id, VisitStep::kHistory, make_notice_());
     }
-    const auto holder = tickets_.check(request.data<"ticket">());
+    const auto holder = tickets_.check(request.data<"ticket">(), guest->peer());
     if (!holder) {
         return guest->post(id, VisitStep::kLoginNeeded);
     }
@@ -109,7 +112,7 @@ void VisitServer::serve(const std::shared_ptr<VisitGuest>& guest, const sbe::Dec
         guest->post(id, VisitStep::kMembers, members_);
     }
     Visit visit(request.data<"request">(),
-        {request.get<"visitorId">(), holder->is_logged_in, holder->principal}, VisitReply(guest, id));
+        {request.get<"visitorId">(), holder->is_logged_in, holder->principal, peer_}, VisitReply(guest, id));
     if (is_hello) {
         return visit.answer({});
     }
@@ -129,7 +132,7 @@ void VisitServer::log_in(VisitGuest& guest, const sbe::Decoder<VisitLogin>& logi
     const std::span<const std::byte> credentials = login.data<"credentials">();
     archive::Authenticator* const authenticator = house_.options.authenticator;
     if (authenticator == nullptr) {
-        return guest.post(id, VisitStep::kTicket, tickets_.issue({.is_logged_in = true}));
+        return guest.post(id, VisitStep::kTicket, tickets_.issue({.is_logged_in = true}, guest.peer()));
     }
     if (credentials.size() > kVisitCredentialsMax) {
         return reject(guest, id, true);
@@ -152,14 +155,15 @@ void VisitServer::log_in(VisitGuest& guest, const sbe::Decoder<VisitLogin>& logi
                                  " bytes: give it a shorter name in the members' `credentials-file`";
         guest.post(id, VisitStep::kRejected, std::as_bytes(std::span(text)));
     } else {
-        guest.post(id, VisitStep::kTicket, tickets_.issue({true, decision.bytes}));
+        guest.post(id, VisitStep::kTicket, tickets_.issue({true, decision.bytes}, guest.peer()));
     }
 }
 
 void VisitServer::reject(VisitGuest& guest, std::int64_t request_id, bool has_credentials) {
     switch (has_credentials ? OpenReplays::kOff : tickets_.open_replays()) {
         case OpenReplays::kUndecided: return;  // The visitor tries again.
-        case OpenReplays::kOn: return guest.post(request_id, VisitStep::kTicket, tickets_.issue({}));
+        case OpenReplays::kOn:
+            return guest.post(request_id, VisitStep::kTicket, tickets_.issue({}, guest.peer()));
         case OpenReplays::kOff:
             return guest.post(
                 request_id, VisitStep::kRejected, std::as_bytes(std::span(login_advice(has_credentials))));

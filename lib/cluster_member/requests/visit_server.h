@@ -79,6 +79,7 @@ class VisitServer {
     SubscriptionGroup requests_;
     std::vector<std::shared_ptr<VisitGuest>> guests_;
     Instant now_;
+    const LinkPeer* peer_ = nullptr;               // of the present request
     std::int64_t logins_ = std::int64_t{1} << 62;  // The ids of RemoteStatus's logins begin at 1.
     std::function<std::vector<std::byte>()> make_notice_;
     std::vector<std::byte> members_;

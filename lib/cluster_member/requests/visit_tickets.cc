@@ -14,6 +14,13 @@ Secret ticket_secret(const Secret& draw) {
     return MacKey(draw).sign(std::as_bytes(std::span(kPurpose)));
 }
 
+/// No name contains a zero.
+std::vector<std::byte> signed_bytes(std::span<const std::byte> content, std::string_view peer) {
+    std::vector<std::byte> bytes(peer.size() + 1 + content.size());
+    std::ranges::copy(content, std::ranges::copy(std::as_bytes(std::span(peer)), bytes.begin()).out + 1);
+    return bytes;
+}
+
 }  // namespace
 
 VisitTickets::VisitTickets(bool are_needed, const Secret& draw)
@@ -24,22 +31,23 @@ void VisitTickets::revoke_all() {
     key_ = ShortMacKey(secret_);
 }
 
-std::vector<std::byte> VisitTickets::issue(const Holder& holder) const {
+std::vector<std::byte> VisitTickets::issue(const Holder& holder, std::string_view peer) const {
     FULMAR_ASSERT(holder.principal.size() <= kPrincipalMax, "the principal fits into a ticket");
     std::vector<std::byte> ticket(kMacBytes + 1 + holder.principal.size());
     const std::span<std::byte> content = std::span(ticket).subspan(kMacBytes);
     content[0] = static_cast<std::byte>(holder.is_logged_in);
     std::ranges::copy(holder.principal, content.begin() + 1);
-    key_.sign(content, std::span(ticket).first<kMacBytes>());
+    key_.sign(signed_bytes(content, peer), std::span(ticket).first<kMacBytes>());
     return ticket;
 }
 
-std::optional<VisitTickets::Holder> VisitTickets::check(std::span<const std::byte> ticket) const {
+std::optional<VisitTickets::Holder> VisitTickets::check(
+    std::span<const std::byte> ticket, std::string_view peer) const {
     if (!are_needed_) {
         return Holder{.is_logged_in = true};
     }
     if (ticket.size() <= kMacBytes || ticket.size() > kVisitTicketMax ||
-        !key_.is_signed(ticket.subspan(kMacBytes), ticket.first<kMacBytes>())) {
+        !key_.is_signed(signed_bytes(ticket.subspan(kMacBytes), peer), ticket.first<kMacBytes>())) {
         return std::nullopt;
     }
     const Holder holder{ticket[kMacBytes] != std::byte{0}, ticket.subspan(kMacBytes + 1)};

@@ -2,6 +2,7 @@
 ///
 /// A ticket holds the principal and is signed with a key that the member draws at its start. So the member
 /// keeps nothing about a login, and a ticket is valid at this member until it restarts or revokes all.
+/// The signature also covers `peer`, the name of the visitor's driver, so the ticket is worthless on another.
 /// threads: the member's.
 #pragma once
 
@@ -9,6 +10,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string_view>
 #include <vector>
 
 #include "cluster/mac.h"
@@ -36,12 +38,12 @@ class VisitTickets {
     VisitTickets(bool are_needed, const Secret& draw);
 
     /// The principal has at most kPrincipalMax bytes.
-    [[nodiscard]] std::vector<std::byte> issue(const Holder& holder) const;
+    [[nodiscard]] std::vector<std::byte> issue(const Holder& holder, std::string_view peer) const;
     /// Returns who shows this ticket, or nothing if they have to log in. The principal lies in `ticket`.
-    [[nodiscard]] std::optional<Holder> check(std::span<const std::byte> ticket) const;
+    [[nodiscard]] std::optional<Holder> check(std::span<const std::byte> ticket, std::string_view peer) const;
     /// Whether the ticket is of somebody who has logged in, or nobody has to.
-    [[nodiscard]] bool is_logged_in(std::span<const std::byte> ticket) const {
-        return check(ticket).value_or(Holder{}).is_logged_in;
+    [[nodiscard]] bool is_logged_in(std::span<const std::byte> ticket, std::string_view peer) const {
+        return check(ticket, peer).value_or(Holder{}).is_logged_in;
     }
 
     /// Every holder has to log in again.

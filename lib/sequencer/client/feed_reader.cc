@@ -8,6 +8,7 @@
 #include "cluster_client/endpoints.h"
 #include "cluster_client/ingress.h"
 #include "config/text.h"
+#include "connecting/links.h"
 #include "sequencer/order/feed.h"
 
 namespace fulmar::sequencer {
@@ -74,6 +75,7 @@ Status FeedReader::make_streams(const std::string& listed) {
             "channel=" + channel_ +
                 " must be aeron:udp?endpoint=host:port, an address that the members can reach");
     }
+    own = connecting::to_members(client_, std::move(own));
     FULMAR_TRY(members, cluster_client::parse_endpoints(listed));
     members = unshunned(members);
     std::vector<FeedLive::Feed> feeds;

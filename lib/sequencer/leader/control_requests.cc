@@ -63,14 +63,18 @@ ControlledAction obey(std::span<const std::byte> message, const ControlContext& 
     const auto request = sbe::Decoder<ControlRequest>::decode(message);
     const cluster::SessionId id = request ? request->get<"clusterSessionId">() : -1;
     cluster::ClientSessions::Session* session = context.sessions.find(id);
-    if (session == nullptr || session->is_ending) {
+    if (session == nullptr || session->is_ending ||
+        !context.sessions.admit(*session, context.peer, cluster::Right::kSession)) {
         return ControlledAction::kContinue;  // The operator's tool asks the current leader again.
     }
     session->heard = context.now;
     const auto correlation_id = request->get<"correlationId">();
     const std::string_view fault =
         find_fault(*request, context.options.is_admin(session->principal), context.options);
-    if (!fault.empty()) {
+    if (!cluster::has_right(context.peer, cluster::Right::kCommand)) {
+        answer_operator(context.sessions, id, correlation_id,
+            cluster::explain_role(*context.peer, cluster::Right::kCommand));
+    } else if (!fault.empty()) {
         answer_operator(context.sessions, id, correlation_id, fault);
     } else if (is_instruction(request->get<"verb">())) {
         context.sequencer.instruct(*request, context.now);

@@ -23,6 +23,7 @@ struct ControlContext {
     Leader& sequencer;
     Instant now;
     OperatorCommands* commands = nullptr;  ///< It retires names and withdraws snapshots.
+    const LinkPeer* peer = nullptr;        ///< of the request
 };
 
 /// Returns what the request asks for, with its session's login as the author. That session is open.

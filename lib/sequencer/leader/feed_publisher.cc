@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "client/offer_again.h"
 #include "cluster_member/channels.h"
+#include "cluster_member/peers.h"
 #include "wire/frame.h"
 
 namespace fulmar::sequencer {
@@ -36,7 +37,7 @@ std::string feed_channel(const cluster::MemberOptions& options, std::int64_t pos
     return "aeron:udp?control=" + (own != nullptr ? own->feed : "") +
            "|control-mode=dynamic|session-id=" + std::to_string(kFeedSessionId) +
            "|fc=free|ssc=true|eos=false|linger=0" + std::string(kUntethered) +
-           cluster::log_shape(options, position);
+           cluster::log_shape(options, position) + cluster::role_parameter(options, LinkRole::kReader);
 }
 
 /// A member keeps its own feed connected with this channel.

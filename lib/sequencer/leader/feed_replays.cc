@@ -6,6 +6,7 @@
 
 #include "cluster/tagged_request.h"
 #include "cluster_member/channels.h"
+#include "cluster_member/peers.h"
 #include "config/call_tag.h"
 #include "wire/frame.h"
 
@@ -27,7 +28,8 @@ std::string_view reader_address(std::string_view channel) {
 
 }  // namespace
 
-void FeedReplays::on_request(const sbe::Decoder<ReplayRequest>& request, std::span<const std::byte> message) {
+void FeedReplays::on_request(
+    const sbe::Decoder<ReplayRequest>& request, std::span<const std::byte> message, std::string_view peer) {
     const std::span<const std::byte> ticket = message.subspan(request.encoded_length());
     const auto session_id = request.get<"sessionId">();
     const bool is_known = std::any_of(replays_.begin(), replays_.end(),
@@ -35,7 +37,7 @@ void FeedReplays::on_request(const sbe::Decoder<ReplayRequest>& request, std::sp
     if (is_known || replays_.size() == kReplaysMax || log_.is_cutting()) {
         return;
     }
-    const bool is_logged_in = tickets_.is_logged_in(ticket);
+    const bool is_logged_in = tickets_.is_logged_in(ticket, peer);
     if (!is_logged_in && !are_open()) {
         // Newer readers put at least one byte after the request, and their visitors tell them the reason.
         if (ticket.empty() && tickets_.open_replays() == cluster::OpenReplays::kOff) {
@@ -57,17 +59,18 @@ void FeedReplays::on_request(const sbe::Decoder<ReplayRequest>& request, std::sp
     const Status opened =
         replay->open(cluster::catchup_channel(options_, std::string(address), session_id, position) +
                          config::call_tag_parameter(cluster::call_tag_in<ReplayRequest>(message)) +
+                         cluster::owner_parameter(options_, peer) +
                          "|pub-wnd=" + std::to_string(std::min(kReplayWindow, options_.log_term_length / 2)),
             options_.feed_stream_id);
     if (!opened) {
         return report("a reader of the feed cannot be reached: " + opened.error().message);
     }
-    replays_.push_back({session_id, is_logged_in, std::move(replay)});
+    replays_.push_back({session_id, is_logged_in, std::string(peer), std::move(replay)});
 }
 
-void FeedReplays::on_stop(const sbe::Decoder<ReplayStop>& stop) {
+void FeedReplays::on_stop(const sbe::Decoder<ReplayStop>& stop, std::string_view peer) {
     for (const Replay& replay : replays_) {
-        if (replay.session_id == stop.get<"sessionId">()) {
+        if (replay.session_id == stop.get<"sessionId">() && replay.peer == peer) {
             replay.replay->stop();
         }
     }

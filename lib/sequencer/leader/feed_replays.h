@@ -14,6 +14,8 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "cluster_log/log_store.h"
@@ -34,8 +36,10 @@ class FeedReplays {
         : options_(options), client_(client), storage_(storage), log_(log), tickets_(tickets) {}
 
     /// A repeated request is ignored.  message: the request's bytes, and then its ticket.
-    void on_request(const sbe::Decoder<ReplayRequest>& request, std::span<const std::byte> message);
-    void on_stop(const sbe::Decoder<ReplayStop>& stop);
+    /// peer: a cluster::peer_name(). Only that driver gets the replay, and can stop it.
+    void on_request(const sbe::Decoder<ReplayRequest>& request, std::span<const std::byte> message,
+        std::string_view peer);
+    void on_stop(const sbe::Decoder<ReplayStop>& stop, std::string_view peer);
     int poll(Instant now, std::int64_t commit);
 
     [[nodiscard]] std::size_t size() const { return replays_.size(); }
@@ -44,6 +48,7 @@ class FeedReplays {
     struct Replay {
         std::int32_t session_id = 0;
         bool is_logged_in = false;
+        std::string peer;
         std::unique_ptr<cluster::LogReplay> replay;
     };
 

@@ -55,6 +55,42 @@ cluster::ClientSessions::Session* Leader::open_session(cluster::SessionId id) {
     return session == nullptr || session->is_ending ? nullptr : session;
 }
 
+bool Leader::admit(std::span<const std::byte> message, const LinkPeer& peer) {
+    using cluster::Right;
+    if (sbe::Decoder<Standby>::decode(message)) {
+        return cluster::has_right(&peer, Right::kReplica);  // Its attendance tells it why not.
+    }
+    const auto eager = sbe::Decoder<EagerBatch>::decode(message);
+    const auto own = eager ? message.subspan(eager->encoded_length()) : message;
+    cluster::ClientSessions::Session* session =
+        own.size() < kBlockAt ? nullptr : sessions_.find(sender_of(own));
+    const auto opening = sbe::Decoder<Opened>::decode(message);
+    return session != nullptr &&
+           sessions_.admit(*session, &peer, opening ? Right::kSession : Right::kWrite) &&
+           (!opening || admit_opening(*opening, peer));
+}
+
+/// An opening with a known id moves that writer to the new session, and every reader of the feed knows the
+/// id.
+bool Leader::admit_opening(const sbe::Decoder<Opened>& opening, const LinkPeer& peer) {
+    const cluster::SessionId session = opening.get<"clusterSessionId">();
+    const std::uint64_t open_id = opening.get<"openId">();
+    if (!cluster::has_right(&peer, cluster::Right::kWrite)) {
+        refuse_opening(session, open_id, cluster::explain_role(peer, cluster::Right::kWrite));
+        return false;
+    }
+    const auto is_anothers = [&](const Writer& writer) {
+        const auto* held = writer.open_id == open_id ? sessions_.find(writer.session) : nullptr;
+        return held != nullptr && !cluster::is_owner(sessions_.options(), held->owner, peer);
+    };
+    const SourceState* source = applied_.find(opening.data<"name">());
+    if (source != nullptr && std::ranges::any_of(source->writers, is_anothers)) {
+        refuse_opening(session, open_id, "that writer belongs to another peer: open the name with a new id");
+        return false;
+    }
+    return true;
+}
+
 ControlledAction Leader::on_message(std::span<const std::byte> message, Instant now) {
     return order_ ? finish(dispatch(message, now), message, now) : refuse();
 }

@@ -68,6 +68,8 @@ class Leader {
     /// A superseded cluster has no ticks, so that its readers stop being live.
     void set_superseded(bool is_superseded) { is_superseded_ = is_superseded; }
 
+    /// Returns whether a writer's message that has come over a sealed link may go on to the calls below.
+    [[nodiscard]] bool admit(std::span<const std::byte> message, const LinkPeer& peer);
     /// Handles a BatchRequest. It waits while the cluster is suspended. A suspension stops nothing else, so
     /// writers can still open and replicas can still report.
     [[nodiscard]] ControlledAction on_batch(
@@ -157,6 +159,7 @@ class Leader {
     /// Appends a Tick if one is owed, if a replica's timer is due, or if the log has been idle for long.
     void tick();
     [[nodiscard]] ControlledAction dispatch(std::span<const std::byte> message, Instant now);
+    [[nodiscard]] bool admit_opening(const sbe::Decoder<Opened>& opening, const LinkPeer& peer);
     [[nodiscard]] ControlledAction on_opening(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_report(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_reads_ahead(std::span<const std::byte> message);

@@ -39,10 +39,10 @@ int RetentionDesk::poll(Instant now) {
 
 void RetentionDesk::on_visit(cluster::Visit& visit) {
     if (const auto canary = sbe::Decoder<CanaryRequest>::decode(visit.request())) {
-        return visit.require_login() ? answer_canary(canary_of(*canary), visit) : void();
+        return visit.require(cluster::Right::kReplica) ? answer_canary(canary_of(*canary), visit) : void();
     }
     std::optional<Attendance> attendance = decode_attendance(visit.request());
-    if (!attendance || !visit.require_login()) {
+    if (!attendance || !visit.require(cluster::Right::kReplica)) {
         return;
     }
     const Principal principal = principal_of(visit);

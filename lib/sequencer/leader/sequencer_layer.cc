@@ -80,17 +80,25 @@ class SequencerLayer final : public OrderLayer {
     int poll(Instant now) override { return leader_.poll(now, member_.leadership); }
     [[nodiscard]] Instant next_due(Instant now) const override { return leader_.next_due(now); }
 
-    std::optional<ControlledAction> on_ingress(std::span<const std::byte> message, Instant now) override {
-        switch (base::load_le<std::uint16_t>(message.data(), cluster::kTemplateIdAt)) {
+    std::optional<ControlledAction> on_ingress(
+        std::span<const std::byte> message, const LinkPeer* peer, Instant now) override {
+        const auto kind = base::load_le<std::uint16_t>(message.data(), cluster::kTemplateIdAt);
+        switch (kind) {
+            case ReplayRequest::kId:
+            case ReplayStop::kId: return on_replay(message, cluster::peer_name(peer));
+            case ControlRequest::kId:
+                return sequencer::obey(
+                    message, {member_.options, member_.sessions, leader_, now, &commands_, peer});
+            default: break;
+        }
+        if (peer != nullptr && !leader_.admit(message, *peer)) {
+            return std::nullopt;
+        }
+        switch (kind) {
             case BatchRequest::kId:
                 return leader_.on_batch(message, member_.state.is_suspended() && leads(), now);
             case EagerBatch::kId:
                 return leader_.on_eager_batch(message, member_.state.is_suspended() && leads(), now);
-            case ReplayRequest::kId:
-            case ReplayStop::kId: return on_replay(message);
-            case ControlRequest::kId:
-                return sequencer::obey(
-                    message, {member_.options, member_.sessions, leader_, now, &commands_});
             default: return leader_.on_message(message, now);
         }
     }
@@ -199,11 +207,11 @@ class SequencerLayer final : public OrderLayer {
     }
 
     /// Every member replays its log, whoever leads.
-    std::optional<ControlledAction> on_replay(std::span<const std::byte> message) {
+    std::optional<ControlledAction> on_replay(std::span<const std::byte> message, std::string_view peer) {
         if (const auto request = sbe::Decoder<ReplayRequest>::decode(message)) {
-            replays_.on_request(*request, message);
+            replays_.on_request(*request, message, peer);
         } else if (const auto stop = sbe::Decoder<ReplayStop>::decode(message)) {
-            replays_.on_stop(*stop);
+            replays_.on_stop(*stop, peer);
         } else {
             return std::nullopt;
         }

@@ -32,18 +32,18 @@ bool takes_uploads(cluster::Visit& visit, const TransferDesk& desk) {
 }
 
 Uploads::Sender sender_of(const cluster::Visit& visit, std::string_view replica = {}) {
-    return {visit.visitor_id(), replica, visit.principal()};
+    return {visit.visitor_id(), replica, visit.principal(), visit.peer()};
 }
 
 void on_transfer(cluster::Visit& visit, const TransferDesk& desk, const sbe::Decoder<SnapshotOffer>& offer) {
-    if (takes_uploads(visit, desk)) {
+    if (visit.require(cluster::Right::kStoreSnapshot) && takes_uploads(visit, desk)) {
         const Uploads::Sender sender = sender_of(visit, offer.data<"replica">());
         send_progress(visit.defer(), desk.uploads.offer(snapshot_of(offer), sender, desk.now));
     }
 }
 
 void on_transfer(cluster::Visit& visit, const TransferDesk& desk, const sbe::Decoder<SnapshotPart>& part) {
-    if (takes_uploads(visit, desk)) {
+    if (visit.require(cluster::Right::kStoreSnapshot) && takes_uploads(visit, desk)) {
         desk.uploads.part(SnapshotKey::in(part), sender_of(visit), part.get<"offset">(), part.data<"bytes">(),
             desk.now,
             [reply = std::make_shared<cluster::VisitReply>(visit.defer())](
@@ -53,7 +53,7 @@ void on_transfer(cluster::Visit& visit, const TransferDesk& desk, const sbe::Dec
 
 void on_transfer(
     cluster::Visit& visit, const TransferDesk& desk, const sbe::Decoder<SnapshotFinish>& finish) {
-    if (takes_uploads(visit, desk)) {
+    if (visit.require(cluster::Right::kStoreSnapshot) && takes_uploads(visit, desk)) {
         send_progress(
             visit.defer(), desk.uploads.finish(SnapshotKey::in(finish), sender_of(visit), desk.now));
     }

@@ -44,7 +44,7 @@ Uploads::Answer unknown_upload() {
 Uploads::Upload* Uploads::find(const SnapshotKey& key, const Sender& sender) {
     const auto found = std::ranges::find_if(uploads_, [&](const Upload& upload) {
         return SnapshotKey::of(upload.snapshot) == key && upload.visitor_id == sender.visitor_id &&
-               std::ranges::equal(upload.principal, sender.principal);
+               std::ranges::equal(upload.principal, sender.principal) && upload.peer == sender.peer;
     });
     return found == uploads_.end() ? nullptr : &*found;
 }
@@ -87,6 +87,7 @@ Uploads::Answer Uploads::offer(const KeptSnapshot& snapshot, const Sender& sende
         .visitor_id = sender.visitor_id,
         .replica = std::string(sender.replica),
         .principal = {sender.principal.begin(), sender.principal.end()},
+        .peer = std::string(sender.peer),
         .since = now,
         .file = std::make_shared<cluster::GrowingFile>(cluster::GrowingFile{name, snapshot.length}),
         .output = std::make_unique<cluster::SnapshotOutput>(hub_, name)});

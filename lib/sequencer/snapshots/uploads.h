@@ -61,6 +61,7 @@ class Uploads {
         std::uint64_t visitor_id = 0;
         std::string_view replica{};
         std::span<const std::byte> principal{};
+        std::string_view peer{};
     };
     /// A SnapshotProgress, or a fault with its text.
     struct Answer {
@@ -107,6 +108,7 @@ class Uploads {
         std::uint64_t visitor_id = 0;
         std::string replica{};
         std::vector<std::byte> principal{};
+        std::string peer{};
         Stage stage = Stage::kReceiving;
         Instant since{};  // the sender was last heard while it sent, or the stage began
         std::uint64_t received = 0;

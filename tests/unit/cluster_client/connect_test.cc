@@ -102,7 +102,7 @@ TEST_CASE("cluster client: a refusal has the cluster's words on one line") {
     };
     const ClusterError refused = refusal(at);
     CHECK(refused.cluster_code == ClusterErrorCode::kRefused);
-    CHECK(refused.message == "connect: the cluster opens no session: 'no?room'");
+    CHECK(refused.message == "connect: the cluster opens no session: no\\x0aroom");
     code = EventCode::kAuthenticationRejected;
     CHECK(refusal(at).cluster_code == ClusterErrorCode::kAuthenticationRejected);
     code = EventCode::kRedirect;

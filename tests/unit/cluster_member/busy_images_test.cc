@@ -52,7 +52,7 @@ class Crowd {
     /// Returns the clients that were heard, once for each message.
     std::vector<int> poll(int rounds, int limit = 10) {
         std::vector<int> heard;
-        auto handler = [&](std::span<const std::byte>, const Header& header) {
+        auto handler = [&](const Image&, std::span<const std::byte>, const Header& header) {
             if (!has_room) {
                 return ControlledAction::kAbort;
             }

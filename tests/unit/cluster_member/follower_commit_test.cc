@@ -1,4 +1,5 @@
 // What whole members do where followers commit by themselves.
+#include "cluster_member/channels.h"
 #include "cluster_scene.h"
 #include "tests/unit/raft/alone.h"
 
@@ -78,7 +79,7 @@ TEST_CASE("follower commit: a leader in memory records all that it has sent befo
     ConsensusLinks links(options, *client, {}, world.clock.now());
     LogStreams streams({options, *client, hub, links, at.node, *log}, 1);
     SubscriptionGroup follower(*client);  // It gives the stream room.
-    follower.listen({options.members[1].log}, options.log_stream_id);
+    follower.listen_on(listen_channel(options.members[1].log), options.log_stream_id);
     LogAppender appender;
     const auto until = [&](const auto& is_done) {
         for (int turn = 0; !is_done(); ++turn) {

@@ -115,7 +115,7 @@ class LeaderScene : public cluster::test::SessionScene {
       public:
         explicit IngressLayer(LeaderScene& scene) : scene_(scene) {}
         std::optional<ControlledAction> on_ingress(
-            std::span<const std::byte> message, Instant /*now*/) override {
+            std::span<const std::byte> message, const LinkPeer* /*peer*/, Instant /*now*/) override {
             return scene_.say(message);
         }
 

@@ -1,0 +1,15 @@
+/// What a member with a `secure-dir` must have before it starts.
+/// threads: start-up. It may wait for a name server.
+#pragma once
+
+#include "drivers/driver_runtime/driver_settings.h"
+#include "drivers/node_runtime/node.h"
+#include "fulmar/result.h"
+
+namespace fulmar::drivers {
+
+/// has_log: the directory has a log, which keeps its `log-mtu`.
+/// errors: the driver's name has not the role member, or a sealed frame of the log fits into no packet.
+[[nodiscard]] Status check_links(const NodeOptions& options, const DriverSettings& driver, bool has_log);
+
+}  // namespace fulmar::drivers

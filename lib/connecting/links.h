@@ -1,0 +1,21 @@
+/// What clients of archives and clusters need to know about their driver's sealed links.
+/// threads: the client's.
+#pragma once
+
+#include <string>
+
+#include "config/channel_uri.h"
+#include "fulmar/client.h"
+#include "fulmar/time.h"
+
+namespace fulmar::connecting {
+
+/// Returns the channel with `peer=member` if the driver has sealed links. A channel that names a peer or is
+/// plain stays as it is.
+[[nodiscard]] config::ChannelUri to_members(const Client& client, config::ChannelUri channel);
+
+/// Returns the text to append to the error of a wait of this length. It is empty unless the driver has
+/// refused a peer in that time, or was refused.
+[[nodiscard]] std::string refusal_during(const Client& client, Duration wait);
+
+}  // namespace fulmar::connecting
