@@ -4,8 +4,11 @@
 #include <openssl/core_names.h>
 #include <openssl/evp.h>
 #include <openssl/rand.h>
+#include <optional>
+#include <utility>
 
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "drivers/secure_dir/openssl.h"
 #include "drivers/secure_dir/openssl_handles.h"
 
@@ -42,9 +45,8 @@ class GcmCipher final : public secure::Cipher {
     }
 
     bool seal(std::uint64_t counter, Bytes covered, Bytes plain, std::byte* out) override {
-        auto tag = tag_at(out + plain.size());
-        return run(true, counter, covered, plain, out, nullptr) &&
-               EVP_CIPHER_CTX_get_params(context_.get(), tag.data()) == 1;
+        return begin(true, counter) && finish(covered, plain, out) &&
+               EVP_CIPHER_CTX_get_params(context_.get(), tag_at(out + plain.size()).data()) == 1;
     }
 
     bool open(std::uint64_t counter, Bytes covered, Bytes sealed, std::byte* out) override {
@@ -53,8 +55,16 @@ class GcmCipher final : public secure::Cipher {
         }
         std::array<std::byte, kTagBytes> expected;
         std::ranges::copy(sealed.last<kTagBytes>(), expected.begin());
-        return run(false, counter, covered, sealed.first(sealed.size() - kTagBytes), out,
-            tag_at(expected.data()).data());
+        return begin(false, counter) &&
+               EVP_CIPHER_CTX_set_params(context_.get(), tag_at(expected.data()).data()) == 1 &&
+               finish(covered, sealed.first(sealed.size() - kTagBytes), out);
+    }
+
+    /// Setting the nonce is a third of a short packet's work.
+    void expect(bool seals, std::uint64_t counter) override {
+        if (begin(seals, counter)) {
+            begun_ = {seals, counter};
+        }
     }
 
   private:
@@ -64,23 +74,29 @@ class GcmCipher final : public secure::Cipher {
             OSSL_PARAM{}};
     }
 
-    bool run(bool encrypts, std::uint64_t counter, Bytes covered, Bytes in, std::byte* out,
-        const OSSL_PARAM* tag) {
-        std::array<std::byte, secure::kIvBytes> nonce = iv_;
-        for (std::size_t i = 0; i < sizeof counter; ++i) {
-            nonce[nonce.size() - 1 - i] ^= static_cast<std::byte>(counter >> (8 * i));
+    bool begin(bool seals, std::uint64_t counter) {
+        if (std::exchange(begun_, std::nullopt) == std::pair(seals, counter)) {
+            return true;
         }
+        constexpr std::size_t kCounterAt = secure::kIvBytes - sizeof counter;
+        std::array<std::byte, secure::kIvBytes> nonce = iv_;
+        base::store_le(nonce.data(), kCounterAt,
+            base::load_le<std::uint64_t>(iv_.data(), kCounterAt) ^ __builtin_bswap64(counter));
+        return EVP_CipherInit_ex2(
+                   context_.get(), nullptr, nullptr, as_input(nonce.data()), seals ? 1 : 0, nullptr) == 1;
+    }
+
+    bool finish(Bytes covered, Bytes in, std::byte* out) {
         int length = 0;
         const auto update = [&](std::byte* to, Bytes from) {
             return from.empty() || EVP_CipherUpdate(context_.get(), as_output(to), &length,
                                        as_input(from.data()), static_cast<int>(from.size())) == 1;
         };
-        return EVP_CipherInit_ex2(
-                   context_.get(), nullptr, nullptr, as_input(nonce.data()), encrypts ? 1 : 0, tag) == 1 &&
-               update(nullptr, covered) && update(out, in) &&
+        return update(nullptr, covered) && update(out, in) &&
                EVP_CipherFinal_ex(context_.get(), as_output(out + in.size()), &length) == 1;
     }
 
+    std::optional<std::pair<bool, std::uint64_t>> begun_;
     std::unique_ptr<EVP_CIPHER_CTX, openssl::Free<EVP_CIPHER_CTX_free>> context_{EVP_CIPHER_CTX_new()};
     std::array<std::byte, secure::kIvBytes> iv_{};
 };

@@ -35,6 +35,8 @@ class Cipher {
     [[nodiscard]] virtual bool seal(std::uint64_t counter, Bytes covered, Bytes plain, std::byte* out) = 0;
     /// `sealed` ends with its tag. Returns false if the tag is wrong, and `out` must then not be read.
     [[nodiscard]] virtual bool open(std::uint64_t counter, Bytes covered, Bytes sealed, std::byte* out) = 0;
+    /// The next call will probably seal, or open, with this counter. The cipher may begin that now.
+    virtual void expect(bool /*seals*/, std::uint64_t /*counter*/) {}
 };
 
 /// threads: one at a time.

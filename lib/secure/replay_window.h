@@ -18,6 +18,8 @@ class ReplayWindow {
                (highest_ - counter < kLength && (words_[counter / kBits % kWords] & bit_of(counter)) == 0);
     }
 
+    [[nodiscard]] std::uint32_t highest() const { return highest_; }
+
     /// Call this only for a fresh counter whose tag was right.
     void add(std::uint32_t counter) {
         if (counter > highest_) {

@@ -64,6 +64,7 @@ std::size_t SealedQueue::receive(Instant now, std::span<port::RxPacket> out) {
             sealer->poll(now);
         }
         if (count == 0) {
+            std::ranges::for_each(sealers_, &Sealer::prepare);
             return 0;
         }
         const std::size_t opened = open_all(now, count, out);

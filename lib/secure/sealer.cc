@@ -73,6 +73,7 @@ std::size_t Sealer::seal_with(Keys& keys, Side to, std::uint32_t flags, const St
                                 (side_ == Side::kReceiver ? word::kFromReceiver : 0);
     const std::uint32_t counter = key.counter++;
     key.bytes += plain.size();
+    last_sealed_ = &key;
     const Covered covered = covered_bytes(first, counter, dials ? address.port : station.port);
     std::memcpy(out, covered.data(), kSealedHeaderBytes);
     return key.cipher->seal(counter, covered, plain, out + kSealedHeaderBytes) ? plain.size() + kSealingBytes
@@ -123,6 +124,7 @@ inline bool Sealer::open_sealed(Instant now, Station& station, port::RxPacket& p
         refuse(now, LinkRefusal::kBadTag, packet.source, peer);
         return false;
     }
+    last_opened_ = &key;
     if (!keys->is_confirmed) [[unlikely]] {
         post_.to_keeper.offer(Confirm{keys->own_number});
         confirm(now, *keys);
@@ -246,6 +248,8 @@ void Sealer::read(Instant /*now*/, DropKeys& dropped) {
         links_.erase(link.facts->run);
     }
     recent_keys_ = nullptr;
+    last_sealed_ = nullptr;
+    last_opened_ = nullptr;
     keys_.erase(dropped.key_number);
 }
 

@@ -14,6 +14,7 @@
 #include <map>
 #include <memory>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "base/statistic.h"
@@ -51,6 +52,16 @@ class Sealer {
         Instant now, Station& station, const port::TxPacket& packet, std::byte* out);
     /// Returns false unless the packet is for the agent. Its bytes are then in `out`, and it has its peer.
     [[nodiscard]] bool open(Instant now, Station& station, port::RxPacket& packet, std::byte* out);
+
+    /// Call this while no packet waits. The ciphers that were used last get ready for their next packets.
+    void prepare() {
+        if (Keys::Outgoing* key = std::exchange(last_sealed_, nullptr)) {
+            key->cipher->expect(true, key->counter);
+        }
+        if (Keys::Incoming* key = std::exchange(last_opened_, nullptr)) {
+            key->cipher->expect(false, key->window.highest() + 1);
+        }
+    }
 
     /// Counts a refusal, and has some of them logged. The agent calls it too.
     void refuse(Instant now, LinkRefusal reason, const port::Endpoint& address,
@@ -116,6 +127,8 @@ class Sealer {
 
     std::unordered_map<std::uint32_t, std::unique_ptr<Keys>> keys_;  ///< by their own number
     Keys* recent_keys_ = nullptr;
+    Keys::Outgoing* last_sealed_ = nullptr;
+    Keys::Incoming* last_opened_ = nullptr;
     std::map<RunId, std::shared_ptr<Link>> links_;
     std::map<std::uint64_t, Station*> stations_;
     std::uint64_t last_station_ = 0;
