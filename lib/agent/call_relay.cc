@@ -13,7 +13,7 @@ constexpr std::size_t kCallRingBytes = 256 * 1024;
 bool CallRelay::take(ReceiveTransport& transport, const port::RxPacket& packet) {
     const auto id = static_cast<std::uint64_t>(transport.registration_id);
     const wire::FrameType type = wire::read_frame_header(packet.bytes).type;
-    if (packet.length > kFrameMax || transport.is_multicast()) {
+    if (packet.length > kFrameMax || transport.is_multicast() || transport.endpoint.link.is_plain) {
         return false;
     }
     if (type == wire::FrameType::kStatusMessage) {

@@ -46,6 +46,10 @@ Status Conductor::check_response(PendingAdd& add) const {
             "image.correlationId=" + std::to_string(*id) + " did not request a response channel");
     }
     add.requester = image->peer;
+    if (image->peer == nullptr && services_.link_mode == layout::LinkMode::kRequire && !add.link.is_plain) {
+        return fail(
+            ErrorCode::kInvalidChannel, "a plain request has no peer for a sealed response: add ats=false");
+    }
     if (image->peer != nullptr && add.link.is_plain) {
         return fail(
             ErrorCode::kInvalidChannel, "a sealed request gets no plain response: leave out ats=false");

@@ -33,6 +33,24 @@ constexpr Duration kPendingCheckInterval = milliseconds(100);
     return base::load_le<std::int32_t>(packet.bytes, wire::field::kFrameLength) == 0;
 }
 
+/// Stock clients believe each frame's own session id, so a peer must not hide another's behind its first
+/// frame.
+[[nodiscard, gnu::noinline]] bool has_one_session(const port::RxPacket& packet) {
+    const auto field = [&](std::size_t frame, std::size_t offset) {
+        return base::load_le<std::int32_t>(packet.bytes, frame + offset);
+    };
+    for (std::size_t at = 0;
+         at + wire::kDataHeaderLength <= packet.length && !wire::is_padding(packet.bytes + at);) {
+        if (field(at, wire::field::kSessionId) != field(0, wire::field::kSessionId) ||
+            field(at, wire::field::kStreamId) != field(0, wire::field::kStreamId)) {
+            return false;
+        }
+        at += static_cast<std::size_t>(wire::align_frame(
+            std::clamp(field(at, wire::field::kFrameLength), wire::kDataHeaderLength, wire::kMtuMax)));
+    }
+    return true;
+}
+
 [[nodiscard]] transport::PacketOrigin origin_of(
     const ReceiveTransport& transport, const port::RxPacket& packet) {
     return {packet.binding, transport.control.valid() ? transport.control : packet.source};
@@ -312,8 +330,14 @@ void Receiver::on_data(Instant now, ReceiveTransport& transport, const port::RxP
     const SessionEntry* entry = stream.entries.find(key_of(session_id));
     if (entry != nullptr && entry->image != nullptr) {
         transport::Image& image = *entry->image;
-        if (!is_from_owner(now, image, packet)) {
-            return;
+        if (packet.peer != nullptr) {
+            if (!has_one_session(packet)) {
+                return context_.sealer->refuse(
+                    now, layout::LinkRefusal::kNotOwner, packet.source, packet.peer);
+            }
+            if (!is_from_owner(now, image, packet)) {
+                return;
+            }
         }
         if (endpoint.timestamps.media_receive || endpoint.timestamps.channel_receive) {
             write_timestamps(endpoint.timestamps, packet);

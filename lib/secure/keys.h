@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "fulmar/link_peer.h"
+#include "fulmar/time.h"
 #include "secure/format.h"
 #include "secure/replay_window.h"
 
@@ -40,6 +41,7 @@ struct Link {
     Keys* sealing = nullptr;  ///< null while the peer may not have any keys yet, and after the link's end
     bool wants_keys = false;
     int keys = 0;
+    Instant next_lost_keys;  ///< Before then, a peer is not believed to have lost its keys again.
 };
 
 struct Keys {

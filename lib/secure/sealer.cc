@@ -68,6 +68,9 @@ std::size_t Sealer::seal_with(Keys& keys, Side to, std::uint32_t flags, const St
             return 0;
         }
     }
+    if (owner_.is_ancestor()) [[unlikely]] {
+        return 0;  // A forked child would use its parent's next counters.
+    }
     const bool dials = station.request.dials;
     const std::uint32_t first = word::kMark | flags | keys.peer_number | (dials ? 0 : word::kAnswers) |
                                 (side_ == Side::kReceiver ? word::kFromReceiver : 0);

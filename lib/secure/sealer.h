@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/owning_process.h"
 #include "base/statistic.h"
 #include "secure/cookies.h"
 #include "secure/journal.h"
@@ -121,6 +122,7 @@ class Sealer {
     const Side side_;
     const LinkOptions options_;
     const RunId run_;
+    const base::OwningProcess owner_;
     Cookies cookies_;
     Post& post_;
     Journal& journal_;

@@ -26,6 +26,14 @@ bool has_same_name(const Link& a, const Link& b) {
     return a.facts->peer->name == b.facts->peer->name;
 }
 
+/// Half of a binding's paths are kept for peers that have few.
+bool has_room_for(const Station& station, const LinkPeer* peer) {
+    constexpr std::ptrdiff_t kFew = 256;
+    const auto is_its = [peer](const auto& each) { return each.second.link->facts->peer == peer; };
+    return station.paths.size() < Sealer::kPathsMax / 2 ||
+           (station.paths.size() < Sealer::kPathsMax && std::ranges::count_if(station.paths, is_its) < kFew);
+}
+
 }  // namespace
 
 void Sealer::send(Instant now, Station& station, const port::Endpoint& address, Bytes bytes) {
@@ -154,8 +162,12 @@ void Sealer::on_answer(
     const Place place{side_, station.number, address};
     const bool is_silent = path.keys() == nullptr || path.heard < path.asked;
     const auto link = find_link(answer.run);
-    const bool has_lost_keys =
-        link != nullptr && std::exchange(path.lost_key, 0) == link->sealing->peer_number && is_silent;
+    const bool has_lost_keys = link != nullptr &&
+                               std::exchange(path.lost_key, 0) == link->sealing->peer_number && is_silent &&
+                               now >= link->next_lost_keys;
+    if (has_lost_keys) {
+        link->next_lost_keys = now + kSilence;
+    }
     const bool may_move = station.request.dials && is_silent;
     if (link == nullptr ? may_move : (link->wants_keys && link == path.link) || has_lost_keys) {
         post_.to_keeper.offer(
@@ -278,7 +290,7 @@ void Sealer::on_proof(Instant now, Station& station, const port::Endpoint& sourc
     }
     Path* path = station.find(source);
     if (path == nullptr && !station.request.dials) {
-        if (station.paths.size() >= kPathsMax) {
+        if (!has_room_for(station, peer)) {
             return refuse(now, LinkRefusal::kBusy, source, peer);
         }
         path = &station.paths[source];

@@ -1,5 +1,6 @@
 // Whole drivers with sealed links: modes, `peer=`, `ats=`, and whom an image belongs to.
 #include "client/link_state.h"
+#include "config/call_tag.h"
 #include "fulmar/client.h"
 #include "tests/stand_in/crypto.h"
 #include "tests/unit/agent/driver_harness.h"
@@ -199,6 +200,32 @@ TEST_CASE("secure: a peer cannot write into another's image") {
     CHECK(site[1].refused(LinkRefusal::kNotOwner) > 0);
     CHECK(site.pass(*owner, *subscription) == "order");
     CHECK(peer_of(*subscription) == "a.gateway.test gateway");
+}
+
+TEST_CASE("secure: a peer cannot hide a frame of another session behind its own") {
+    SealedSite site;
+    const auto subscription = site[1].subscribe(kUdp).value();
+    const auto intruder = site[2].publish(kUdp).value();
+    REQUIRE(site.pass(*intruder, *subscription) == "order");
+    REQUIRE(intruder->offer(std::as_bytes(std::span("own"))));
+    BufferClaim claim;
+    REQUIRE(intruder->try_claim(8, claim));
+    base::store_le(
+        claim.data().data() - wire::kDataHeaderLength, wire::field::kSessionId, intruder->session_id() + 1);
+    claim.commit();
+    CHECK(site.pass(*intruder, *subscription) == "");
+    CHECK(site[1].refused(LinkRefusal::kNotOwner) > 0);
+}
+
+TEST_CASE("secure: a plain call takes no sealed stream") {
+    SealedSite site({{.name = "b.member.test", .allows_plain_channels = true}, {"plain", LinkMode::kOff}});
+    const std::string tag = config::call_tag_parameter(config::make_call_tag(7));
+    const auto open = site[0].subscribe("aeron:udp?endpoint=10.77.0.1:40123|ats=false").value();
+    const auto answers = site[0].publish("aeron:udp?endpoint=10.77.0.3:40124" + tag).value();
+    const auto caller =
+        site[1].subscribe("aeron:udp?control-mode=dynamic|control=10.77.0.1:40123" + tag).value();
+    site.run(seconds(2));
+    CHECK(site.pass(*answers, *caller) == "");
 }
 
 TEST_CASE("secure: a subscription with control= takes frames only from that driver") {

@@ -35,6 +35,28 @@ TEST_CASE("secure: a forged \"unknown key\" ends no link") {
     }
 }
 
+TEST_CASE("secure: forged \"unknown key\" packets cause one handshake a second at most") {
+    Rig rig;
+    REQUIRE(rig.reaches(0, 1));
+    for (int i = 0; i < 18; ++i) {
+        const std::uint32_t number = rig.intercept(0, 1, "x").word(0) & word::kKeyNumber;
+        rig[0].tap.inject({address(1, kAnswering), address(0, kDialling),
+            written({.type = LinkPacket::Type::kUnknownKey, .number = number})});
+        rig.run(milliseconds(100));
+    }
+    CHECK(rig[0].report.handshakes <= 3);
+}
+
+TEST_CASE("secure: a forked child seals nothing") {
+    Rig rig;
+    REQUIRE(rig.reaches(0, 1));
+    const std::size_t before = rig[0].tap.sent.size();
+    ++base::fork_depth;
+    rig[0].send(1, "x");
+    --base::fork_depth;
+    CHECK(rig[0].tap.sent.size() == before);
+}
+
 TEST_CASE("secure: a changed answer does not disturb a path that works") {
     Rig rig({.key_lifetime = milliseconds(200)});
     REQUIRE(rig.reaches(0, 1));
