@@ -2,6 +2,7 @@
 
 #include "client/hosts.h"
 #include "connecting/caller.h"
+#include "fulmar/link_peer.h"
 #include "fulmar/route.h"
 
 namespace fulmar::archive_client {
@@ -51,18 +52,43 @@ std::string reachable_replay_channel(std::string channel, const ArchiveClientOpt
     return "aeron:udp?endpoint=" + std::string(client::host_of(endpoint)) + ":0";
 }
 
+std::string archive_peer(const ArchiveClientOptions& options) {
+    const auto requests = ChannelUri::parse(options.control_request_channel);
+    const std::string_view peer = requests ? requests->find("peer").value_or("") : "";
+    return find_link_role(peer) || peer.find('*') != std::string_view::npos ? "" : std::string(peer);
+}
+
+std::string from_archive(std::string channel, const ArchiveClientOptions& options) {
+    const std::string peer = archive_peer(options);
+    auto uri = ChannelUri::parse(channel);
+    if (peer.empty() || !uri || uri->find("peer") || uri->find("ats") == "false") {
+        return channel;
+    }
+    uri->set("peer", peer);
+    return uri->text();
+}
+
+std::string for_archive(std::string channel) {
+    auto uri = ChannelUri::parse(channel);
+    if (!uri || !uri->find("peer")) {
+        return channel;
+    }
+    uri->erase("peer");
+    return uri->text();
+}
+
 std::string prepare_replay(Client& client, ChannelUri& replay, const ArchiveClientOptions& options) {
     const auto requests = ChannelUri::parse(options.control_request_channel);
     const auto responses = ChannelUri::parse(options.control_response_channel);
     const std::int64_t tag = responses ? connecting::call_tag_of(*responses) : 0;
     if (tag == 0 || !requests || replay.find("control")) {
-        return replay.text();
+        return from_archive(replay.text(), options);
     }
     set_number(replay, "gtag", connecting::derive_call_tag(client, tag));
     ChannelUri calling = replay;
     calling.set("control", std::string(client::unicast_endpoint(*requests)));
     calling.set("control-mode", "dynamic");
-    return calling.text();
+    return from_archive(calling.text(), options);
 }
 
 }  // namespace fulmar::archive_client

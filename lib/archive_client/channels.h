@@ -28,8 +28,18 @@ void set_number(config::ChannelUri& channel, std::string_view key, std::int64_t 
 /// archive sends its responses. Other channels come back as they are.
 [[nodiscard]] std::string reachable_replay_channel(std::string channel, const ArchiveClientOptions& options);
 
-/// Returns the channel on which to subscribe to one replay at a free port. If the session has had to call the
-/// archive (decisions/0083), `replay` gets a new call tag, and the returned channel calls with it.
+/// Returns the name of the archive's driver, which a sealed session keeps in its options. It is empty for
+/// another session.
+[[nodiscard]] std::string archive_peer(const ArchiveClientOptions& options);
+/// Returns a channel that takes frames only from the archive, unless it names a peer or is plain.
+[[nodiscard]] std::string from_archive(std::string channel, const ArchiveClientOptions& options);
+/// Returns what the archive is told of a subscription's channel. Its `peer=` means the archive, so it is left
+/// out.
+[[nodiscard]] std::string for_archive(std::string channel);
+
+/// Returns the channel on which to subscribe to one replay at a free port, from the archive alone. If the
+/// session has had to call the archive (decisions/0083), `replay` gets a new call tag, and the returned
+/// channel calls with it.
 [[nodiscard]] std::string prepare_replay(
     Client& client, config::ChannelUri& replay, const ArchiveClientOptions& options);
 

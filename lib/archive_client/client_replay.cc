@@ -6,6 +6,7 @@
 
 namespace fulmar {
 
+using archive_client::for_archive;
 using archive_client::ReplayFields;
 using archive_client::Session;
 using config::ChannelUri;
@@ -68,7 +69,7 @@ ArchiveResult<std::unique_ptr<Subscription>> ArchiveClient::replay(std::int64_t 
         FULMAR_TRY(subscription, client().add_subscription(channel, stream_id, std::move(handlers)));
         ReplayParams response_params = params;
         response_params.subscription_registration_id = subscription->registration_id();
-        FULMAR_TRY_VOID(start_replay(recording_id, channel, stream_id, response_params));
+        FULMAR_TRY_VOID(start_replay(recording_id, for_archive(channel), stream_id, response_params));
         return subscription;
     }
     if (client::has_wildcard_port(uri)) {
@@ -78,10 +79,10 @@ ArchiveResult<std::unique_ptr<Subscription>> ArchiveClient::replay(std::int64_t 
         std::optional<std::string> resolved;
         FULMAR_TRY_VOID(wait_until(*session_, "the port of " + channel,
             [&] { return (resolved = client::resolve_port(uri, *subscription)).has_value(); }));
-        FULMAR_TRY_VOID(start_replay(recording_id, *resolved, stream_id, params));
+        FULMAR_TRY_VOID(start_replay(recording_id, for_archive(*resolved), stream_id, params));
         return subscription;
     }
-    FULMAR_TRY(replay_session_id, start_replay(recording_id, channel, stream_id, params));
+    FULMAR_TRY(replay_session_id, start_replay(recording_id, for_archive(channel), stream_id, params));
     archive_client::set_number(uri, "session-id", static_cast<std::int32_t>(replay_session_id));
     auto subscription = client().add_subscription(uri.text(), stream_id, std::move(handlers));
     if (!subscription) {

@@ -4,6 +4,7 @@
 #include "archive_client/texts.h"
 #include "base/semantic_version.h"
 #include "client/hosts.h"
+#include "client/wildcard_port.h"
 #include "connecting/connector.h"
 #include "fulmar/sbe/dispatch.h"
 
@@ -59,6 +60,11 @@ ArchiveResult<std::unique_ptr<Handshake>> Handshake::create(Client& client, Arch
     }
     FULMAR_TRY(
         response, connecting::session_channel("control_response_channel", options.control_response_channel));
+    // A fixed port may be shared with channels that admit other peers.
+    if (const auto peer = request.find("peer");
+        peer && client::has_wildcard_port(response) && !response.find("peer") && !response.find("ats")) {
+        response.set("peer", *peer);
+    }
     apply_control_defaults(request, options);
     apply_control_defaults(response, options);
     return std::make_unique<Handshake>(client, std::move(options), std::move(request), std::move(response));
@@ -313,6 +319,14 @@ ArchiveError Handshake::timeout_error(std::string text) const {
 }
 
 std::unique_ptr<Session> Handshake::finish() {
+    // The options keep the archive's name. Replays are taken only from it.
+    const auto images = responses_.subscription().images();
+    auto requests = config::ChannelUri::parse(options_.control_request_channel);
+    if (images.size() == 1 && images.front()->peer() != nullptr && requests &&
+        requests->media() == config::Media::kUdp && requests->find("ats") != "false") {
+        requests->set("peer", images.front()->peer()->name);
+        options_.control_request_channel = requests->text();
+    }
     SessionInit init{&client_, std::move(options_), std::move(*writer_), responses_.take(),
         std::exchange(control_session_id_, -1), archive_id_, protocol_version_};
     writer_.reset();

@@ -180,8 +180,8 @@ ArchiveStatus PersistentSubscription::ask_for_replay(const std::string& channel)
     if (request_ == -1) {
         ReplayParams params;
         params.position = position_;
-        FULMAR_TRY(id,
-            archive_.async_start_replay(options_.recording_id, channel, options_.replay_stream_id, params));
+        FULMAR_TRY(id, archive_.async_start_replay(options_.recording_id,
+                           archive_client::for_archive(channel), options_.replay_stream_id, params));
         request_ = id;
         return Done{};
     }

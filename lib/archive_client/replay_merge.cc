@@ -51,8 +51,9 @@ std::string_view to_string(ReplayMerge::State state) {
 
 ArchiveResult<std::unique_ptr<ReplayMerge>> ReplayMerge::create(
     ArchiveClient& archive, Subscription& subscription, ReplayMergeOptions options) {
-    options.replay_destination =
-        archive_client::reachable_replay_channel(options.replay_destination, archive.options());
+    options.replay_destination = archive_client::from_archive(
+        archive_client::reachable_replay_channel(options.replay_destination, archive.options()),
+        archive.options());
     std::unique_ptr<ReplayMerge> merge(new ReplayMerge(archive, subscription, std::move(options)));
     if (auto begun = merge->begin(); !begun) {
         merge->state_ = State::kClosed;  // nothing was begun that has to be undone

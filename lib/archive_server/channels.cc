@@ -35,16 +35,48 @@ void answer_over_request(ChannelUri& uri, std::int64_t image_correlation_id) {
     }
 }
 
+void copy_link(const ChannelUri& asked, ChannelUri& uri) {
+    for (const char* key : {"peer", "ats"}) {
+        if (const auto value = asked.find(key)) {
+            uri.set(key, *value);
+        }
+    }
+}
+
+/// The driver then sends to no other peer. A tag or an id would tie the stream to somebody else's.
+void send_only_to(const LinkPeer& peer, ChannelUri& uri) {
+    uri.erase("tags");
+    uri.erase("response-correlation-id");
+    uri.set("peer", peer.name);
+}
+
+bool is_network(const ChannelUri& uri) {
+    return uri.media() == config::Media::kUdp && !uri.is_spy();
+}
+
 }  // namespace
 
+std::string for_every_role(const std::string& channel, bool has_links) {
+    auto uri = ChannelUri::parse(channel);
+    if (!has_links || !uri || !is_network(*uri) || uri->find("peer") || uri->find("ats") == "false") {
+        return channel;
+    }
+    uri->set("peer", link_role_name(LinkRole::kReader));
+    return uri->text();
+}
+
 Result<RecordingChannel> recording_channel(
-    std::string_view channel, std::int32_t stream_id, SourceLocation source) {
+    std::string_view channel, std::int32_t stream_id, SourceLocation source, bool has_links) {
     FULMAR_TRY(uri, ChannelUri::parse(channel));
     RecordingChannel made;
-    made.stripped = only(uri, kKept).text();
-    const bool spies =
-        source == SourceLocation::kLocal && uri.media() == config::Media::kUdp && !uri.is_spy();
-    made.subscribed = (spies ? "aeron-spy:" : "") + made.stripped;
+    ChannelUri kept = only(uri, kKept);
+    made.stripped = kept.text();
+    const bool spies = source == SourceLocation::kLocal && is_network(uri);
+    made.is_local = spies || !is_network(uri);
+    if (has_links && !made.is_local) {
+        copy_link(uri, kept);
+    }
+    made.subscribed = (spies ? "aeron-spy:" : "") + kept.text();
     made.key = std::to_string(stream_id) + (uri.media() == config::Media::kUdp ? ":udp" : ":ipc");
     for (const std::string_view key : kKeyed) {
         if (const auto value = uri.find(key)) {
@@ -54,10 +86,20 @@ Result<RecordingChannel> recording_channel(
     return made;
 }
 
-Result<std::string> response_channel(
-    std::string_view channel, std::int64_t image_correlation_id, const ServerOptions& options) {
+Result<std::string> response_channel(std::string_view channel, std::int64_t image_correlation_id,
+    const Rights& rights, const ServerOptions& options) {
     FULMAR_TRY(asked, ChannelUri::parse(channel));
     ChannelUri uri = only(asked, kKept);
+    if (!is_network(uri) && !rights.peer.acts_as(LinkRole::kMember)) {
+        return fail(
+            ErrorCode::kInvalidChannel, "it is in this machine's shared memory, but the client is on " +
+                                            rights.peer.name + "; give the client a UDP channel");
+    }
+    if (is_network(uri) && rights.is_sealed()) {
+        send_only_to(rights.peer, uri);
+    } else if (rights.has_links) {
+        copy_link(asked, uri);
+    }
     answer_over_request(uri, image_correlation_id);
     const auto of_client = [&](std::string_view key, const std::string& ours) {
         const auto value = asked.find(key);
@@ -71,10 +113,25 @@ Result<std::string> response_channel(
     return uri.text();
 }
 
-Result<std::string> replay_channel(std::string_view channel, const Recording& recording,
-    std::int64_t position, std::int64_t image_correlation_id, const ServerOptions& options) {
-    FULMAR_TRY(asked, ChannelUri::parse(channel));
+ArchiveResult<std::string> replay_channel(std::string_view channel, const Recording& recording,
+    std::int64_t position, std::int64_t image_correlation_id, const Rights& rights,
+    const ServerOptions& options) {
+    const auto parsed = ChannelUri::parse(channel);
+    if (!parsed) {
+        return fail(
+            ArchiveErrorCode::kGeneric, "failed to process replayChannel - " + parsed.error().message);
+    }
+    const ChannelUri& asked = *parsed;
     ChannelUri uri = only(asked, kKept);
+    if (!rights.peer.acts_as(LinkRole::kOperator)) {
+        if (!is_network(asked) || asked.find("ats") == "false") {
+            return fail(ArchiveErrorCode::kUnauthorisedAction,
+                rights.refusal("only an operator may have a replay sent to shared memory or in the clear"));
+        }
+        send_only_to(rights.peer, uri);
+    } else if (rights.has_links) {
+        copy_link(asked, uri);
+    }
     answer_over_request(uri, image_correlation_id);
     for (const char* key : {"eos", "sparse"}) {
         if (const auto value = asked.find(key)) {
@@ -92,7 +149,7 @@ Result<std::string> replay_channel(std::string_view channel, const Recording& re
     const auto linger = asked.find("linger");
     uri.set(
         "linger", linger ? std::string(*linger) : std::to_string(options.replay_linger_timeout.ns) + "ns");
-    return uri.text();
+    return for_every_role(uri.text(), rights.is_sealed());
 }
 
 }  // namespace fulmar::archive

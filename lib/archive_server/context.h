@@ -13,6 +13,7 @@
 #include "archive_server/options.h"
 #include "config/advice.h"
 #include "fulmar/client.h"
+#include "layout/link_counters.h"
 #include "port/clock.h"
 
 namespace fulmar::archive {
@@ -39,6 +40,12 @@ enum class Obstacle : std::uint8_t {
 inline constexpr const char* kFilesAreChanging =
     "its segments are being deleted or moved; ask again after the DELETE signal";
 
+/// Where the answer to a request goes: who asked, and which of their requests it was.
+struct Asker {
+    std::int64_t control_session_id = -1;
+    std::int64_t correlation_id = -1;
+};
+
 struct ServerContext {
     const ServerOptions& options;
     Client& client;
@@ -48,6 +55,7 @@ struct ServerContext {
     EventStream& events;
     port::Clock& clock;
     std::int64_t archive_id = -1;
+    layout::LinkMode link_mode = layout::LinkMode::kOff;  ///< of the archive's driver
     /// By recording: those that recovery found damaged, which are read as far as they go and not extended,
     /// and those of which a replay found that.
     std::unordered_map<std::int64_t, DamagedRecording> damaged{};
@@ -58,6 +66,10 @@ struct ServerContext {
 
     /// A catalog entry, with the end that recovery found where the entry has none.
     [[nodiscard]] Recording recording_at(std::size_t index) const;
+
+    [[nodiscard]] bool has_links() const { return link_mode != layout::LinkMode::kOff; }
+    /// Tells the asker and the error log that its role does not allow the request.
+    void deny(Asker asker, std::string why);
 
     /// A replay came to something that is not what was recorded.
     void note_damage(const Damage& found) {
@@ -73,12 +85,6 @@ struct ServerContext {
             options.on_error({code, config::with_archive_directory(std::move(message), options.advised_dir)});
         }
     }
-};
-
-/// Where the answer to a request goes: who asked, and which of their requests it was.
-struct Asker {
-    std::int64_t control_session_id = -1;
-    std::int64_t correlation_id = -1;
 };
 
 }  // namespace fulmar::archive

@@ -14,6 +14,7 @@
 #include "archive_server/counters.h"
 #include "archive_server/options.h"
 #include "archive_server/responder.h"
+#include "archive_server/rights.h"
 #include "client/requested.h"
 #include "fulmar/client.h"
 
@@ -45,6 +46,7 @@ class ControlSession {
         PendingCounter counter;  ///< shows the client to tools; the session does without, too
         std::int64_t image_correlation_id = 0;
         std::int32_t image_session_id = 0;
+        Rights rights;
         std::string description;  ///< who it is, for errors
         std::string rejection;    ///< why it cannot be served at all; empty: it can
         std::vector<std::byte> credentials;
@@ -72,6 +74,7 @@ class ControlSession {
     [[nodiscard]] bool ended_abnormally() const { return is_abnormal_; }
     [[nodiscard]] const std::string& end_reason() const { return end_reason_; }
     [[nodiscard]] const std::string& description() const { return init_.description; }
+    [[nodiscard]] const Rights& rights() const { return init_.rights; }
     [[nodiscard]] const std::vector<std::byte>& principal() const { return principal_; }
 
     [[nodiscard]] Responder& responder() { return responder_; }

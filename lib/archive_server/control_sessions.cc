@@ -29,7 +29,7 @@ Status ControlSessions::connect(
     now_ = now;
     const std::string_view info = request.data<"clientInfo">();
     const std::string who = std::string(info.substr(0, kClientInfoMax)) + (info.empty() ? "" : " ") +
-                            "sourceIdentity=" + image.source_identity() +
+                            "sourceIdentity=" + source_identity_of(image) +
                             " sessionId=" + std::to_string(image.session_id());
     if (sessions_.size() >= kSessionsMax) {
         return fail(ErrorCode::kGeneric, "refused a control session of " + who + ": there are " +
@@ -45,7 +45,9 @@ Status ControlSessions::connect(
             "refused a control session of sourceIdentity=" + image.source_identity() + ": " +
                 std::to_string(pending) + " on its stream wait for their clients");
     }
-    auto channel = response_channel(request.data<"responseChannel">(), image.correlation_id(), options_);
+    Rights rights = Rights::of(image, client_.counters());
+    auto channel =
+        response_channel(request.data<"responseChannel">(), image.correlation_id(), rights, options_);
     if (!channel) {
         return fail(channel.error().code,
             "refused a control session of " + who + ": its response channel: " + channel.error().message);
@@ -62,6 +64,7 @@ Status ControlSessions::connect(
     init.publication = std::move(publication);
     init.image_correlation_id = image.correlation_id();
     init.image_session_id = image.session_id();
+    init.rights = std::move(rights);
     init.description = who;
     const std::int32_t version = request.get<"version">().value_or(0);
     if (version >> 16 != kControlProtocolVersion >> 16) {

@@ -92,12 +92,15 @@ void Recordings::release_stops(Asker asker, std::int64_t subscription_id) {
 
 ArchiveResult<std::int64_t> Recordings::begin(Asker asker, const StartRequest& request, bool is_quiet) {
     FULMAR_TRY_VOID(may_start(request));
-    auto channel = recording_channel(request.channel, request.stream_id, request.source);
+    auto channel =
+        recording_channel(request.channel, request.stream_id, request.source, context_.has_links());
     if (!channel) {
         return fail(ArchiveErrorCode::kGeneric, channel.error().message);
     }
     for (const Subscriber& other : subscribers_) {
-        if (other.key == channel->key && !other.is_stopping) {
+        const bool overlaps =
+            other.sender.empty() || request.sender.empty() || other.sender == request.sender;
+        if (other.key == channel->key && overlaps && !other.is_stopping) {
             return fail(ArchiveErrorCode::kActiveSubscription,
                 "recording exists for streamId=" + std::to_string(request.stream_id) +
                     " channel=" + std::string(request.channel));
@@ -108,6 +111,7 @@ ArchiveResult<std::int64_t> Recordings::begin(Asker asker, const StartRequest& r
     subscriber.key = std::move(channel->key);
     subscriber.stripped = std::move(channel->stripped);
     subscriber.original = std::string(request.channel);
+    subscriber.sender = request.sender;
     subscriber.stream_id = request.stream_id;
     subscriber.auto_stop = request.auto_stop;
     subscriber.extends = request.extends;
@@ -121,8 +125,9 @@ ArchiveResult<std::int64_t> Recordings::begin(Asker asker, const StartRequest& r
         }
     };
     handlers.on_unavailable_image = [this](Image& image) { forget(image); };
-    if (const Status asked = subscriber.subscription.ask(
-            context_.client, channel->subscribed, request.stream_id, std::move(handlers));
+    if (const Status asked = subscriber.subscription.ask(context_.client,
+            for_every_role(channel->subscribed, context_.has_links() && !request.sender.empty()),
+            request.stream_id, std::move(handlers));
         !asked) {
         subscribers_.pop_back();
         return fail(ArchiveErrorCode::kGeneric, asked.error().message);
@@ -155,37 +160,38 @@ Recordings::Subscriber* Recordings::find_subscriber(std::int64_t id) {
     return nullptr;
 }
 
-void Recordings::stop(Asker asker, std::string_view channel, std::int32_t stream_id) {
+void Recordings::stop(Asker asker, const Rights& rights, std::string_view channel, std::int32_t stream_id) {
     auto named = recording_channel(channel, stream_id, SourceLocation::kRemote);
     if (!named) {
         context_.sessions.error(asker, ArchiveErrorCode::kGeneric, named.error().message);
         return;
     }
+    Subscriber* found = nullptr;
     for (Subscriber& subscriber : subscribers_) {
-        if (subscriber.key == named->key && !subscriber.is_stopping) {
-            subscriber.stop_askers.push_back(asker);
-            subscriber.stop_answers.push_back(0);
-            stop(subscriber);
-            return;
+        if (subscriber.key == named->key && !subscriber.is_stopping &&
+            (found == nullptr || subscriber.sender == rights.peer.name)) {
+            found = &subscriber;
         }
+    }
+    if (found != nullptr) {
+        stop_for(asker, rights, *found, 0);
+        return;
     }
     context_.sessions.error(asker, ArchiveErrorCode::kUnknownSubscription,
         "no recording found for streamId=" + std::to_string(stream_id) + " channel=" + std::string(channel));
 }
 
-void Recordings::stop_subscription(Asker asker, std::int64_t subscription_id) {
+void Recordings::stop_subscription(Asker asker, const Rights& rights, std::int64_t subscription_id) {
     Subscriber* subscriber = find_subscriber(subscription_id);
     if (subscriber == nullptr) {
         context_.sessions.error(asker, ArchiveErrorCode::kUnknownSubscription,
             "no recording subscription found for subscriptionId=" + std::to_string(subscription_id));
         return;
     }
-    subscriber->stop_askers.push_back(asker);
-    subscriber->stop_answers.push_back(0);
-    stop(*subscriber);
+    stop_for(asker, rights, *subscriber, 0);
 }
 
-void Recordings::stop_recording(Asker asker, std::int64_t recording_id) {
+void Recordings::stop_recording(Asker asker, const Rights& rights, std::int64_t recording_id) {
     const Catalog& catalog = context_.catalog.catalog();
     if (catalog.find(recording_id) == catalog.size()) {
         context_.sessions.unknown_recording(asker, recording_id);
@@ -196,9 +202,17 @@ void Recordings::stop_recording(Asker asker, std::int64_t recording_id) {
         context_.sessions.ok(asker, 0);
         return;
     }
-    Subscriber& subscriber = *found->second->subscriber;
+    stop_for(asker, rights, *found->second->subscriber, 1);
+}
+
+void Recordings::stop_for(Asker asker, const Rights& rights, Subscriber& subscriber, std::int64_t answer) {
+    if (!rights.may_stop(subscriber.sender)) {
+        context_.deny(
+            asker, rights.refusal("only an operator may stop a recording that another has started"));
+        return;
+    }
     subscriber.stop_askers.push_back(asker);
-    subscriber.stop_answers.push_back(1);
+    subscriber.stop_answers.push_back(answer);
     stop(subscriber);
 }
 

@@ -33,6 +33,7 @@ class Recordings {
         std::string key;
         std::string stripped;
         std::string original;
+        std::string sender;  ///< see StartRequest
         std::int32_t stream_id = 0;
         bool auto_stop = false;
         std::int64_t extends = -1;            ///< a recording that its image goes on with
@@ -54,6 +55,8 @@ class Recordings {
         SourceLocation source = SourceLocation::kLocal;
         bool auto_stop = false;
         std::int64_t extends = -1;
+        /// Only this peer's streams are recorded, and it may stop that. Empty: all streams are.
+        std::string sender{};
     };
 
     Recordings(ServerContext& context, Recorder& recorder);
@@ -65,9 +68,9 @@ class Recordings {
     [[nodiscard]] ArchiveResult<std::int64_t> start_quietly(Asker asker, const StartRequest& request);
     /// Sends the STOP signals that were kept back. Later ones are sent at once.
     void release_stops(Asker asker, std::int64_t subscription_id);
-    void stop(Asker asker, std::string_view channel, std::int32_t stream_id);
-    void stop_subscription(Asker asker, std::int64_t subscription_id);
-    void stop_recording(Asker asker, std::int64_t recording_id);
+    void stop(Asker asker, const Rights& rights, std::string_view channel, std::int32_t stream_id);
+    void stop_subscription(Asker asker, const Rights& rights, std::int64_t subscription_id);
+    void stop_recording(Asker asker, const Rights& rights, std::int64_t recording_id);
     /// Without an answer to anybody. False: there is no such subscription.
     bool stop_quietly(std::int64_t subscription_id);
     /// No more of anything: the archive ends.
@@ -122,6 +125,8 @@ class Recordings {
     [[nodiscard]] ArchiveStatus may_extend(std::int64_t recording_id, const Image& image) const;
     void forget(const Image& image);
     void signal_stop(const Subscriber& subscriber, const Signal& signal);
+    /// The asker gets `answer` when the subscriber has stopped.
+    void stop_for(Asker asker, const Rights& rights, Subscriber& subscriber, std::int64_t answer);
     void stop(Subscriber& subscriber);
     void stop(Active& active);
     [[nodiscard]] std::unique_ptr<FrameSearch> search_end(std::int64_t recording_id);
@@ -132,6 +137,8 @@ class Recordings {
     void answer_stop(const Subscriber& subscriber);
     [[nodiscard]] static int let_pass(Subscriber& subscriber);
     void on_image(const Arrival& arrival);
+    /// Returns false for a stream of another peer than the subscriber's sender.
+    [[nodiscard]] bool admit(const Subscriber& subscriber, const Image& image);
     [[nodiscard]] bool begin_new(Subscriber& subscriber, Image& image, Active& active);
     [[nodiscard]] bool begin_extension(Subscriber& subscriber, Image& image, Active& active);
     int poll_active(Active& active);

@@ -7,6 +7,32 @@
 
 namespace fulmar::archive {
 
+bool Recordings::admit(const Subscriber& subscriber, const Image& image) {
+    const LinkPeer* peer = image.peer();
+    if (subscriber.sender.empty() || (peer != nullptr ? peer->name == subscriber.sender
+                                                      : context_.link_mode != layout::LinkMode::kRequire)) {
+        return true;
+    }
+    // Gateways may share a channel, and each then sees the others' streams.
+    const bool is_anothers =
+        peer != nullptr && std::ranges::any_of(subscribers_, [&](const Subscriber& other) {
+            return other.sender == peer->name && other.stream_id == subscriber.stream_id;
+        });
+    if (is_anothers) {
+        return false;
+    }
+    std::string why = "the stream from " + source_identity_of(image) + " is not recorded: the recording of " +
+                      subscriber.stripped + " is only for streams of " + subscriber.sender +
+                      "; let its own sender ask for it, or a member";
+    // A reader must not be able to raise errors in somebody else's session.
+    if (!subscriber.is_quiet && (peer == nullptr || peer->acts_as(LinkRole::kGateway))) {
+        context_.deny(subscriber.asker, std::move(why));
+    } else {
+        context_.report(ErrorCode::kGeneric, std::move(why));
+    }
+    return false;
+}
+
 void Recordings::on_image(const Arrival& arrival) {
     Subscriber& subscriber = *arrival.subscriber;
     Image& image = *arrival.image;
@@ -14,8 +40,9 @@ void Recordings::on_image(const Arrival& arrival) {
     active->subscriber = &subscriber;
     active->image = &image;
     active->is_extension = subscriber.extends >= 0;
-    const bool begun = active->is_extension ? begin_extension(subscriber, image, *active)
-                                            : begin_new(subscriber, image, *active);
+    const bool begun =
+        admit(subscriber, image) && (active->is_extension ? begin_extension(subscriber, image, *active)
+                                                          : begin_new(subscriber, image, *active));
     if (!begun) {
         subscriber.let_pass.push_back(&image);
         return;
@@ -58,7 +85,7 @@ bool Recordings::begin_new(Subscriber& subscriber, Image& image, Active& active)
     recording.stream_id = subscriber.stream_id;
     recording.stripped_channel = subscriber.stripped;
     recording.original_channel = subscriber.original;
-    recording.source_identity = image.source_identity();
+    recording.source_identity = source_identity_of(image);
     auto id = context_.catalog.catalog().add(recording);
     if (!id) {
         context_.sessions.error(subscriber.asker, ArchiveErrorCode::kStorageSpace, id.error().message);

@@ -31,16 +31,20 @@ void Replays::start(Asker asker, const Request& request) {
     const Recording recording = context_.recording_at(index);
     auto replay = std::make_unique<Replay>();
     replay->asker = asker;
+    replay->rights = request.rights;
     if (!set_range(asker, request, recording, replay->init)) {
         return;
     }
     // A position that is none of a frame's is refused by the session, which knows what is near.
     const std::int64_t aligned = replay->init.position - replay->init.position % wire::kFrameAlignment;
-    auto channel =
-        replay_channel(request.channel, recording, aligned, request.image_correlation_id, context_.options);
+    auto channel = replay_channel(
+        request.channel, recording, aligned, request.image_correlation_id, request.rights, context_.options);
+    if (!channel && channel.error().archive_code == ArchiveErrorCode::kUnauthorisedAction) {
+        context_.deny(asker, channel.error().message);
+        return;
+    }
     if (!channel) {
-        context_.sessions.error(asker, ArchiveErrorCode::kGeneric,
-            "failed to process replayChannel - " + channel.error().message);
+        context_.sessions.error(asker, channel.error().archive_code, channel.error().message);
         return;
     }
     if (const Status asked = replay->publication.ask(context_.client, *channel, request.stream_id); !asked) {
@@ -136,10 +140,14 @@ bool Replays::set_range(
     return true;
 }
 
-void Replays::stop(Asker asker, std::int64_t replay_session_id) {
+void Replays::stop(Asker asker, const Rights& rights, std::int64_t replay_session_id) {
     for (auto& replay : replays_) {
         // A replay has no id before it has a session.
         if (replay->session != nullptr && replay->id == replay_session_id) {
+            if (!rights.may_stop(replay->rights.peer.name)) {
+                context_.deny(asker, rights.refusal("only an operator may stop another's replay"));
+                return;
+            }
             stop(*replay);
             stops_.push_back({asker, replay->init.recording_id});
             return;
@@ -148,8 +156,8 @@ void Replays::stop(Asker asker, std::int64_t replay_session_id) {
     context_.sessions.ok(asker);
 }
 
-void Replays::stop_all(Asker asker, std::int64_t recording_id) {
-    stop_all_quietly(recording_id);
+void Replays::stop_all(Asker asker, const Rights& rights, std::int64_t recording_id) {
+    stop_all_quietly(recording_id, rights);
     stops_.push_back({asker, recording_id});
 }
 
@@ -167,9 +175,10 @@ int Replays::answer_stops() {
     return static_cast<int>(std::erase_if(stops_, answer));
 }
 
-void Replays::stop_all_quietly(std::int64_t recording_id) {
+void Replays::stop_all_quietly(std::int64_t recording_id, const Rights& rights) {
     for (auto& replay : replays_) {
-        if (recording_id == kNullValue || replay->init.recording_id == recording_id) {
+        if ((recording_id == kNullValue || replay->init.recording_id == recording_id) &&
+            rights.may_stop(replay->rights.peer.name)) {
             stop(*replay);
         }
     }
@@ -244,7 +253,11 @@ void Replays::on_event(const ReplayerEvent& event) {
     }
     using Outcome = ReplaySession::Outcome;
     if (replay.session->outcome() == Outcome::kFailed) {
-        context_.sessions.error(replay.asker, replay.session->error_code(), replay.session->error());
+        std::string why = replay.session->error();
+        if (why.ends_with(ReplaySession::kNobodyJoined) && !replay.rights.peer.acts_as(LinkRole::kOperator)) {
+            why += "; it goes only to " + replay.rights.peer.name + ", unless an operator asks for it";
+        }
+        context_.sessions.error(replay.asker, replay.session->error_code(), why);
         replay.is_answered = true;
         if (const auto& damage = replay.session->damage()) {
             context_.note_damage(*damage);

@@ -33,16 +33,17 @@ class Replays {
         std::string_view channel;
         /// Of the image that the request came by, for replays over a response channel.
         std::int64_t image_correlation_id = -1;
+        Rights rights{};
     };
 
     Replays(ServerContext& context, Recordings& recordings, Replayer& replayer, std::uint64_t seed);
 
     void start(Asker asker, const Request& request);
     /// Answers when the replay has let go of its recording, as stop_all does.
-    void stop(Asker asker, std::int64_t replay_session_id);
-    /// recording_id -1: of all recordings.
-    void stop_all(Asker asker, std::int64_t recording_id);
-    void stop_all_quietly(std::int64_t recording_id);
+    void stop(Asker asker, const Rights& rights, std::int64_t replay_session_id);
+    /// Stops those that the asker may stop. recording_id -1: of all recordings.
+    void stop_all(Asker asker, const Rights& rights, std::int64_t recording_id);
+    void stop_all_quietly(std::int64_t recording_id, const Rights& rights = {});
 
     /// A token for a replay of this recording by a second request stream.
     void give_token(Asker asker, std::int64_t recording_id);
@@ -60,6 +61,7 @@ class Replays {
   private:
     struct Replay {
         Asker asker;
+        Rights rights;
         std::int64_t id = -1;
         client::Requested<ExclusivePublication> publication;
         ReplaySession::Init init;

@@ -1,5 +1,6 @@
 // How a replication begins: from the source's descriptor to a replay that is asked for.
 #include "archive/segment.h"
+#include "archive_client/channels.h"
 #include "archive_server/replication.h"
 #include "config/channel_uri.h"
 
@@ -170,11 +171,12 @@ void Replication::subscribe() {
     if (has_destinations()) {
         ChannelUri destination = *uri;
         for (const config::UriParam& param : uri->params()) {
-            if (param.key != "endpoint" && param.key != "interface") {
+            if (param.key != "endpoint" && param.key != "interface" && param.key != "peer" &&
+                param.key != "ats") {
                 destination.erase(param.key);
             }
         }
-        replay_destination_ = destination.text();
+        replay_destination_ = archive_client::from_archive(destination.text(), source_->options());
         uri->erase("endpoint");
         uri->set("control-mode", "manual");
         uri->set("tags", std::to_string(request_.channel_tag.value_or(request_.id)) + "," +
@@ -185,11 +187,13 @@ void Replication::subscribe() {
         uri->set("session-id", std::to_string(replay_session_));
     }
     const std::string channel = uri->text();
-    auto started = recordings_.start_quietly(request_.asker, {.channel = channel,
-                                                                 .stream_id = descriptor_->stream_id,
-                                                                 .source = SourceLocation::kRemote,
-                                                                 .auto_stop = true,
-                                                                 .extends = request_.destination_id});
+    auto started = recordings_.start_quietly(request_.asker,
+        {.channel = channel,
+            .stream_id = descriptor_->stream_id,
+            .source = SourceLocation::kRemote,
+            .auto_stop = true,
+            .extends = request_.destination_id,
+            .sender = has_destinations() ? "" : archive_client::archive_peer(source_->options())});
     if (!started) {
         fail(started.error().archive_code, started.error().message);
         return;
@@ -233,6 +237,7 @@ std::optional<std::string> Replication::replay_channel() {
             uri.set("endpoint", std::string(endpoint->substr(0, colon)) + address.substr(address.rfind(':')));
         }
     }
+    uri.erase("peer");  // It says who may send here.
     if (is_merging()) {
         uri.set("linger", "0");
         uri.set("eos", "false");

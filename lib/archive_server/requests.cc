@@ -24,22 +24,11 @@ std::string kept_channel(std::string_view channel) {
 template <class M>
 inline constexpr bool kIsReplay = std::is_same_v<M, ReplayRequest> || std::is_same_v<M, BoundedReplayRequest>;
 
-using Incoming = sbe::Messages<CloseSessionRequest, StartRecordingRequest, StopRecordingRequest,
-    ReplayRequest, StopReplayRequest, ListRecordingsRequest, ListRecordingsForUriRequest,
-    ListRecordingRequest, ExtendRecordingRequest, RecordingPositionRequest, TruncateRecordingRequest,
-    StopRecordingSubscriptionRequest, StopPositionRequest, FindLastMatchingRecordingRequest,
-    ListRecordingSubscriptionsRequest, BoundedReplayRequest, StopAllReplaysRequest, ReplicateRequest,
-    StopReplicationRequest, StartPositionRequest, DetachSegmentsRequest, DeleteDetachedSegmentsRequest,
-    PurgeSegmentsRequest, AttachSegmentsRequest, MigrateSegmentsRequest, AuthConnectRequest,
-    ChallengeResponse, KeepAliveRequest, TaggedReplicateRequest, StartRecordingRequest2,
-    ExtendRecordingRequest2, StopRecordingByIdentityRequest, ReplicateRequest2, MaxRecordedPositionRequest,
-    ArchiveIdRequest, PurgeRecordingRequest, ReplayTokenRequest, UpdateChannelRequest>;
-
 }  // namespace
 
 void Requests::on_message(const Image& image, std::span<const std::byte> message) {
     const sbe::Error error =
-        sbe::dispatch<Incoming>(message, [&](const auto& request) { accept(image, request); });
+        sbe::dispatch<ControlRequests>(message, [&](const auto& request) { accept(image, request); });
     // A kind of message that we do not know may be one of a later protocol.
     if (error && error.fault != sbe::Fault::kWrongTemplate) {
         context_.report(ErrorCode::kGeneric, "dropped a message of " + image.source_identity() +
@@ -83,10 +72,11 @@ void Requests::accept_replay(const Image& image, const sbe::Decoder<M>& request)
     const std::int64_t token = request.template get<"replayToken">().value_or(kNullValue);
     ControlSession* session = context_.sessions.find(asker.control_session_id);
     std::int64_t token_session = kNullValue;
-    const bool by_token = token != kNullValue && replays_.take_token(token, recording_id, &token_session) &&
+    const bool by_token = token != kNullValue && session != nullptr && session->rights().is_peer_of(image) &&
+                          replays_.take_token(token, recording_id, &token_session) &&
                           token_session == asker.control_session_id;
     // With a token the request comes by a stream of its own, which the replay answers.
-    if (!by_token || session == nullptr) {
+    if (!by_token) {
         session = session_of(image, asker.control_session_id, M::kId);
     }
     if (session == nullptr || !is_authorised(*session, M::kId, asker)) {
@@ -98,7 +88,8 @@ void Requests::accept_replay(const Image& image, const sbe::Decoder<M>& request)
         .file_io_max_length = request.template get<"fileIoMaxLength">().value_or(-1),
         .stream_id = request.template get<"replayStreamId">(),
         .channel = request.template data<"replayChannel">(),
-        .image_correlation_id = image.correlation_id()};
+        .image_correlation_id = image.correlation_id(),
+        .rights = session->rights()};
     if constexpr (std::is_same_v<M, BoundedReplayRequest>) {
         replay.limit_counter_id = request.template get<"limitCounterId">();
     }
@@ -109,9 +100,35 @@ void Requests::accept_replay(const Image& image, const sbe::Decoder<M>& request)
         });
 }
 
-void Requests::extend(Asker asker, const Recordings::StartRequest& request) {
+// Every reader can replay what is recorded, so only a stream's sender may decide to have it recorded.
+bool Requests::confine(const Rights& rights, Asker asker, Recordings::StartRequest& request) {
+    if (rights.peer.acts_as(LinkRole::kMember)) {
+        return true;
+    }
+    const auto channel = recording_channel(request.channel, request.stream_id, request.source);
+    if (channel && channel->is_local) {
+        context_.deny(asker, rights.refusal("only a member may record IPC, a spy or a LOCAL source"));
+        return false;
+    }
+    const Catalog& catalog = context_.catalog.catalog();
+    if (request.extends >= 0 &&
+        !may_be_from(catalog.at(catalog.find(request.extends)).source_identity, rights.peer.name)) {
+        context_.deny(asker, rights.refusal("only its sender or a member may extend a recording"));
+        return false;
+    }
+    request.sender = rights.peer.name;
+    return true;
+}
+
+void Requests::record(const ControlSession& session, Asker asker, Recordings::StartRequest request) {
+    if (confine(session.rights(), asker, request)) {
+        recordings_.start(asker, request);
+    }
+}
+
+void Requests::extend(const ControlSession& session, Asker asker, Recordings::StartRequest request) {
     // A negative id would begin a new recording.
-    if (!exists(asker, request.extends)) {
+    if (!exists(asker, request.extends) || !confine(session.rights(), asker, request)) {
         return;
     }
     waiting_.run({RecordingUse::kExtend, request.extends},
@@ -135,7 +152,7 @@ ControlSession* Requests::session_of(const Image& image, std::int64_t id, std::u
     if (session == nullptr || session->image_correlation_id() != image.correlation_id()) {
         // Without the session's id: a client that tries them all is one error.
         context_.report(ErrorCode::kGeneric,
-            "dropped request " + std::to_string(template_id) + " of " + image.source_identity() +
+            "dropped request " + std::to_string(template_id) + " of " + source_identity_of(image) +
                 ": its control session " + (session == nullptr ? "does not exist" : "is another client's"));
         return nullptr;
     }
@@ -143,6 +160,10 @@ ControlSession* Requests::session_of(const Image& image, std::int64_t id, std::u
 }
 
 bool Requests::is_authorised(ControlSession& session, std::uint16_t template_id, Asker asker) {
+    if (std::string why = session.rights().why_not(template_id); !why.empty()) {
+        context_.deny(asker, std::move(why));
+        return false;
+    }
     Authoriser* authoriser = context_.options.authoriser;
     if (authoriser == nullptr || authoriser->may(template_id, session.principal())) {
         return true;
@@ -179,52 +200,58 @@ void Requests::handle(ControlSession&, const sbe::Decoder<ArchiveIdRequest>& req
     context_.sessions.ok(asker_of(request), context_.archive_id);
 }
 
-void Requests::handle(ControlSession&, const sbe::Decoder<StartRecordingRequest>& request) {
-    recordings_.start(asker_of(request), {.channel = request.data<"channel">(),
-                                             .stream_id = request.get<"streamId">(),
-                                             .source = request.get<"sourceLocation">()});
+void Requests::handle(ControlSession& session, const sbe::Decoder<StartRecordingRequest>& request) {
+    record(session, asker_of(request),
+        {.channel = request.data<"channel">(),
+            .stream_id = request.get<"streamId">(),
+            .source = request.get<"sourceLocation">()});
 }
 
-void Requests::handle(ControlSession&, const sbe::Decoder<StartRecordingRequest2>& request) {
-    recordings_.start(asker_of(request), {.channel = request.data<"channel">(),
-                                             .stream_id = request.get<"streamId">(),
-                                             .source = request.get<"sourceLocation">(),
-                                             .auto_stop = request.get<"autoStop">() == Boolean::kTrue});
+void Requests::handle(ControlSession& session, const sbe::Decoder<StartRecordingRequest2>& request) {
+    record(session, asker_of(request),
+        {.channel = request.data<"channel">(),
+            .stream_id = request.get<"streamId">(),
+            .source = request.get<"sourceLocation">(),
+            .auto_stop = request.get<"autoStop">() == Boolean::kTrue});
 }
 
-void Requests::handle(ControlSession&, const sbe::Decoder<ExtendRecordingRequest>& request) {
-    extend(asker_of(request), {.channel = request.data<"channel">(),
-                                  .stream_id = request.get<"streamId">(),
-                                  .source = request.get<"sourceLocation">(),
-                                  .extends = request.get<"recordingId">()});
+void Requests::handle(ControlSession& session, const sbe::Decoder<ExtendRecordingRequest>& request) {
+    extend(session, asker_of(request),
+        {.channel = request.data<"channel">(),
+            .stream_id = request.get<"streamId">(),
+            .source = request.get<"sourceLocation">(),
+            .extends = request.get<"recordingId">()});
 }
 
-void Requests::handle(ControlSession&, const sbe::Decoder<ExtendRecordingRequest2>& request) {
-    extend(asker_of(request), {.channel = request.data<"channel">(),
-                                  .stream_id = request.get<"streamId">(),
-                                  .source = request.get<"sourceLocation">(),
-                                  .auto_stop = request.get<"autoStop">() == Boolean::kTrue,
-                                  .extends = request.get<"recordingId">()});
+void Requests::handle(ControlSession& session, const sbe::Decoder<ExtendRecordingRequest2>& request) {
+    extend(session, asker_of(request),
+        {.channel = request.data<"channel">(),
+            .stream_id = request.get<"streamId">(),
+            .source = request.get<"sourceLocation">(),
+            .auto_stop = request.get<"autoStop">() == Boolean::kTrue,
+            .extends = request.get<"recordingId">()});
 }
 
-void Requests::handle(ControlSession&, const sbe::Decoder<StopRecordingRequest>& request) {
-    recordings_.stop(asker_of(request), request.data<"channel">(), request.get<"streamId">());
+void Requests::handle(ControlSession& session, const sbe::Decoder<StopRecordingRequest>& request) {
+    recordings_.stop(
+        asker_of(request), session.rights(), request.data<"channel">(), request.get<"streamId">());
 }
 
-void Requests::handle(ControlSession&, const sbe::Decoder<StopRecordingSubscriptionRequest>& request) {
-    recordings_.stop_subscription(asker_of(request), request.get<"subscriptionId">());
+void Requests::handle(
+    ControlSession& session, const sbe::Decoder<StopRecordingSubscriptionRequest>& request) {
+    recordings_.stop_subscription(asker_of(request), session.rights(), request.get<"subscriptionId">());
 }
 
-void Requests::handle(ControlSession&, const sbe::Decoder<StopRecordingByIdentityRequest>& request) {
-    recordings_.stop_recording(asker_of(request), request.get<"recordingId">());
+void Requests::handle(ControlSession& session, const sbe::Decoder<StopRecordingByIdentityRequest>& request) {
+    recordings_.stop_recording(asker_of(request), session.rights(), request.get<"recordingId">());
 }
 
-void Requests::handle(ControlSession&, const sbe::Decoder<StopReplayRequest>& request) {
-    replays_.stop(asker_of(request), request.get<"replaySessionId">());
+void Requests::handle(ControlSession& session, const sbe::Decoder<StopReplayRequest>& request) {
+    replays_.stop(asker_of(request), session.rights(), request.get<"replaySessionId">());
 }
 
-void Requests::handle(ControlSession&, const sbe::Decoder<StopAllReplaysRequest>& request) {
-    replays_.stop_all(asker_of(request), request.get<"recordingId">());
+void Requests::handle(ControlSession& session, const sbe::Decoder<StopAllReplaysRequest>& request) {
+    replays_.stop_all(asker_of(request), session.rights(), request.get<"recordingId">());
 }
 
 void Requests::handle(ControlSession&, const sbe::Decoder<ReplayTokenRequest>& request) {

@@ -1,7 +1,7 @@
 /// Requests of clients: told apart, checked for who may ask, and handed to who does it.
 ///
-/// A request counts only on the image that its session was opened by. What cannot be read, or names no
-/// session, is an entry in the archive's error log and changes nothing.
+/// A request counts only on the image that its session was opened by, and within its Rights. What cannot be
+/// read, or names no session, is an entry in the archive's error log and changes nothing.
 /// threads: the conductor's.
 #pragma once
 
@@ -45,7 +45,10 @@ class Requests {
     /// Whether the recording exists; tells the asker otherwise.
     [[nodiscard]] bool exists(Asker asker, std::int64_t recording_id);
     [[nodiscard]] bool may_list(ControlSession& session, Asker asker);
-    void extend(Asker asker, const Recordings::StartRequest& request);
+    void record(const ControlSession& session, Asker asker, Recordings::StartRequest request);
+    void extend(const ControlSession& session, Asker asker, Recordings::StartRequest request);
+    /// Restricts a gateway's request to its own streams. Returns false if it is refused.
+    [[nodiscard]] bool confine(const Rights& rights, Asker asker, Recordings::StartRequest& request);
     /// Calls `operation` of SegmentOps with the request's asker and recording and with `more`, when the
     /// recording is free.
     template <class M, class Operation, class... More>

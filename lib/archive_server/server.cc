@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "archive_server/channels.h"
+#include "client/link_state.h"
+
 namespace fulmar::archive {
 namespace {
 
@@ -27,6 +30,11 @@ Recording ServerContext::recording_at(std::size_t index) const {
     return recording;
 }
 
+void ServerContext::deny(Asker asker, std::string why) {
+    sessions.error(asker, ArchiveErrorCode::kUnauthorisedAction, why);
+    report(ErrorCode::kGeneric, std::move(why));
+}
+
 Server::Server(ServerOptions options, const ServerPorts& ports, StartUp& start_up)
     : options_(std::move(options)),
       catalog_(*ports.storage, start_up.catalog_file(), start_up.take_catalog(),
@@ -41,7 +49,8 @@ Server::Server(ServerOptions options, const ServerPorts& ports, StartUp& start_u
           .sessions = sessions_,
           .events = events_,
           .clock = *ports.clock,
-          .archive_id = archive_id_of(options_, *ports.client)},
+          .archive_id = archive_id_of(options_, *ports.client),
+          .link_mode = client::link_mode(ports.client->counters())},
       recorder_(*ports.recorder_storage),
       replayer_(*ports.replayer_storage),
       recordings_(context_, recorder_),
@@ -77,8 +86,8 @@ void Server::subscribe(const std::string& channel, std::int32_t stream_id) {
         assembler_.remove_session(image.session_id());
         sessions_.on_image_gone(image.correlation_id());
     };
-    if (const Status asked =
-            streams_.emplace_back().ask(context_.client, channel, stream_id, std::move(handlers));
+    if (const Status asked = streams_.emplace_back().ask(
+            context_.client, for_every_role(channel, context_.has_links()), stream_id, std::move(handlers));
         !asked) {
         error_ = asked.error();
     }
@@ -153,8 +162,11 @@ int Server::poll_streams() {
             continue;
         }
         if (!is_closing_) {
-            polled_ = stream.get();
-            work += stream->poll(assembler_, kFragmentsMax);
+            // A session id does not tell who has sent a request: a new image may have that of one that ends.
+            for (Image* image : stream->images()) {
+                polled_ = image;
+                work += image->poll(assembler_, kFragmentsMax);
+            }
         }
     }
     if (!has_counters_ && counters_.poll()) {
@@ -165,12 +177,6 @@ int Server::poll_streams() {
     is_ready_ =
         all_there && has_counters_ && events_.is_ready() && !error_ && (is_ready_ || catalog_.is_idle());
     return work;
-}
-
-void Server::on_message(std::span<const std::byte> message, const Header& header) {
-    if (const Image* image = polled_->image_by_session_id(header.session_id())) {
-        requests_.on_message(*image, message);
-    }
 }
 
 void Server::ask_for_space() {

@@ -74,14 +74,13 @@ class Server {
   private:
     struct OnFragment {
         Server* server;
-        void operator()(std::span<const std::byte> message, const Header& header) const {
-            server->on_message(message, header);
+        void operator()(std::span<const std::byte> message, const Header&) const {
+            server->requests_.on_message(*server->polled_, message);
         }
     };
 
     void subscribe(const std::string& channel, std::int32_t stream_id);
     int poll_streams();
-    void on_message(std::span<const std::byte> message, const Header& header);
     void ask_for_space();
     void count(Instant now);
     void count_damaged();
@@ -118,7 +117,7 @@ class Server {
     Requests requests_;
     FragmentAssembler<OnFragment> assembler_{OnFragment{this}};
     std::vector<client::Requested<Subscription>> streams_;  ///< their handlers use the members above
-    Subscription* polled_ = nullptr;
+    const Image* polled_ = nullptr;
     Space space_{*this};
     bool is_ready_ = false;
     bool is_closing_ = false;

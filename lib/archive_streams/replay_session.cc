@@ -91,8 +91,7 @@ int ReplaySession::poll(Instant now) {
                 shown_until_ = now + kShownEmpty;
                 work += 1;
             } else if (now > deadline_) {
-                fail(
-                    ArchiveErrorCode::kGeneric, "no subscriber joined the replay within the connect timeout");
+                fail(ArchiveErrorCode::kGeneric, kNobodyJoined);
             }
             break;
         case State::kReplaying:

@@ -64,6 +64,8 @@ class ReplaySession {
         Instant now;
     };
 
+    static constexpr const char* kNobodyJoined = "no subscriber joined the replay within the connect timeout";
+
     ReplaySession(Init init, StorageHub& storage);
 
     int poll(Instant now);

@@ -78,8 +78,9 @@ ArchiveErrorCode code_of(const ArchiveResult<T>& result) {
 class Bench {
   public:
     explicit Bench(bool own_thread = false) : Bench(control_channel(), own_thread) {}
-    explicit Bench(const std::string& channel, bool own_thread = false) {
+    explicit Bench(const std::string& channel, bool own_thread = false, const std::string& dir = "") {
         ClientOptions options;
+        options.dir = dir;
         options.name = "archive-peer";
         options.own_thread = own_thread;
         options.on_error = [](const Error& error) { FAIL_CHECK(error.message); };
