@@ -58,7 +58,8 @@ cli11_dep = dependency('CLI11', required: with_apps)
 driver_required = drivers_option.allowed() and (with_apps or drivers_option.enabled() or dpdk_option.enabled() or not is_part)
 tomlpp_dep = dependency('tomlplusplus', required: driver_required)
 with_drivers = drivers_option.allowed() and tomlpp_dep.found()
-openssl_dep = dependency('openssl', version: '>=3.0', required: with_drivers)
+# It is shared, so that its updates and its FIPS provider apply. A driver that is built without it refuses a secure-dir.
+openssl_dep = dependency('openssl', version: '>=3.0', method: 'pkg-config', static: false, required: with_apps)
 with_dpdk = false
 if not lacks_dpdk
     # DPDK, hwloc and libnuma reach pmd_glue and its users only.

@@ -28,17 +28,22 @@ if cli11_dep.found()
         libraries: ['-L${libdir}', '-lfulmar_sequencer'])
 endif
 
+# As OpenSSL names them to the linker. No public header includes one of its own.
+openssl_links = []
+if with_drivers and openssl_dep.found()
+    openssl_links = run_command(find_program('pkg-config'), '--libs', 'openssl', check: true).stdout().split()
+endif
 if with_drivers
     driver_libs = [driver_runtime_lib, settings_lib, toml_keys_lib, agent_lib, secure_lib, secure_dir_lib, secret_file_lib, transport_lib, net_lib, packet_fault_lib, packet_udp_lib,
         port_owner_lib, placement_lib, workers_lib]
     fulmar_socket_driver_lib = static_library('fulmar_socket_driver', link_whole: [driver_libs, no_hardware_lib],
         build_by_default: not is_part, install: not is_part)
-    meson.override_dependency('fulmar-socket-driver', declare_dependency(link_with: fulmar_socket_driver_lib, dependencies: fulmar_part))
+    meson.override_dependency('fulmar-socket-driver', declare_dependency(link_with: fulmar_socket_driver_lib, link_args: openssl_links, dependencies: fulmar_part))
     pkgconfig.generate(
         name: 'fulmar-socket-driver',
         description: 'Media driver of Fulmar on kernel sockets, to run inside a program',
         requires: 'fulmar = ' + meson.project_version(),
-        libraries: ['-L${libdir}', '-lfulmar_socket_driver'])
+        libraries: ['-L${libdir}', '-lfulmar_socket_driver'] + openssl_links)
 endif
 
 # As DPDK names them to the linker. Its own flags for the compiler are left out, as no public header includes one of DPDK's.
@@ -47,6 +52,7 @@ if with_dpdk
     fulmar_driver_lib = static_library('fulmar_driver', link_whole: [driver_libs, dpdk_hardware_lib, packet_dpdk_lib, pmd_glue_lib],
         build_by_default: not is_part, install: not is_part)
     driver_links = run_command(find_program('pkg-config'), '--libs', 'libdpdk', 'hwloc', 'numa', 'fmt', check: true).stdout().strip().split(' ') + ['-lrte_bus_vdev']
+    driver_links += openssl_links
     meson.override_dependency('fulmar-driver', declare_dependency(link_with: fulmar_driver_lib, link_args: driver_links, dependencies: fulmar_part))
     pkgconfig.generate(
         name: 'fulmar-driver',
@@ -63,6 +69,7 @@ foreach file : ['fulmar-config.cmake', 'fulmar-config-version.cmake']
             'prefix': get_option('prefix'),
             'includedir': get_option('includedir'),
             'libdir': get_option('libdir'),
+            'openssl_links': ';'.join(openssl_links),
             'driver_links': ';'.join(driver_links),
         })
 endforeach

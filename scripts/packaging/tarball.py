@@ -1,10 +1,12 @@
 """Packs the programs with their shared libraries, so that they run from any folder without an installation.
 
-The C library is not packed: the machine's own has to be at least as new as the one that the programs were built with.
+The C library is not packed: the machine's own has to be at least as new as the one that the programs were built with. The packed
+OpenSSL is only for a machine without version 3, because the machine's own gets its updates.
 """
 from __future__ import annotations
 
 import pathlib
+import platform
 import re
 import shutil
 import subprocess
@@ -14,7 +16,9 @@ HERE = pathlib.Path(__file__).resolve().parent
 LAUNCHER = '''#!/bin/sh
 # Runs the program of the same name with the libraries that came with it.
 top=$(dirname "$(dirname "$(readlink -f "$0")")")
-LD_LIBRARY_PATH="$top/lib${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}" exec "$top/libexec/%s" "$@"
+openssl=":$top/lib/openssl"
+for own in /usr/lib64/libssl.so.3 /usr/lib/%s/libssl.so.3; do [ ! -e "$own" ] || openssl=; done
+LD_LIBRARY_PATH="$top/lib$openssl${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}" exec "$top/libexec/%s" "$@"
 '''
 
 
@@ -40,14 +44,14 @@ def copy_machine_scripts(prefix: pathlib.Path) -> None:
 def write_tarball(programs: list[pathlib.Path], name: str, to: pathlib.Path) -> pathlib.Path:
     with tempfile.TemporaryDirectory(prefix='fulmar-tarball-') as folder:
         top = pathlib.Path(folder, name)
-        for part in ('bin', 'lib', 'libexec', 'licenses'):
+        for part in ('bin', 'lib/openssl', 'libexec', 'licenses'):
             (top / part).mkdir(parents=True)
         for program in programs:
             subprocess.run(['strip', '--strip-unneeded', '-o', top / 'libexec' / program.name, program], check=True)
-            (top / 'bin' / program.name).write_text(LAUNCHER % program.name)
+            (top / 'bin' / program.name).write_text(LAUNCHER % (f'{platform.machine()}-linux-gnu', program.name))
             (top / 'bin' / program.name).chmod(0o755)
         for library, package in libraries_of(programs).items():
-            shutil.copy(library, top / 'lib')
+            shutil.copy(library, top / ('lib/openssl' if library.name.startswith(('libssl.', 'libcrypto.')) else 'lib'))
             terms = pathlib.Path('/usr/share/doc', package, 'copyright')
             if terms.exists():
                 shutil.copy(terms, top / 'licenses' / package)

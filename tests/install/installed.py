@@ -15,7 +15,7 @@ BUILD = os.environ['FULMAR_BUILD']
 # What the releases installed.
 RELEASES = [os.path.join(HERE, f'../golden/{name}/installed_headers.txt')
             for name in ('release', 'release-579fdcf', 'release-f94f2fc1')]
-RUNTIME = {'libc', 'libm', 'libstdc++', 'libgcc_s'}
+RUNTIME = {'libc', 'libm', 'libstdc++', 'libgcc_s', 'libssl', 'libcrypto'}
 
 
 class Installed(SystemTest):
@@ -43,7 +43,7 @@ class Installed(SystemTest):
         program = os.path.join(self.scratch, 'client')
         self.output_of(['g++', '-I', USER, os.path.join(USER, 'client.cc'), '-o', program, *self.flags('fulmar')])
         libraries = self.output_of(['ldd', program])
-        self.assertNotIn('librte_', libraries)
+        self.assertNotRegex(libraries, 'librte_|libssl')
         self.driver()
         self.assertEqual(self.output_of([program], env={'FULMAR_DIR': self.dir}), 'hello\n')
 

@@ -59,10 +59,12 @@ class SubprojectParts(SystemTest):
         commands = self.output_of('ninja', '-C', f'{self.scratch}/build', '-t', 'commands', 'all')
         self.assertIn('libfulmar_socket_driver.a', commands)
         self.assertIn('libfulmar_c.so', commands)
+        self.assertIn('no_openssl.cc', commands)
+        self.assertNotRegex(commands, 'libssl|-lssl')
         sources = [pathlib.Path(self.scratch, 'build', name) for name in re.findall(r' -c (\S+)', commands)]
         self.assertGreater(len(sources), 100)
         self.assertEqual([source for source in sources if source.exists() and
-                          re.search(r'#include <(rte_|hwloc|numa|fmt/)', source.read_text(encoding='utf-8'))], [])
+                          re.search(r'#include <(rte_|hwloc|numa|fmt/|openssl/)', source.read_text(encoding='utf-8'))], [])
 
 
 if __name__ == '__main__':

@@ -20,6 +20,8 @@ class Unpacked(SystemTest):
         self.assertEqual(run(['tar', '-xf', write_tarball(programs, 'fulmar', folder), '-C', folder]).returncode, 0)
         loaded = run([folder / 'fulmar/bin/fulmard', '--version'], env={'LD_DEBUG': 'libs'}).stderr
         self.assertEqual(re.findall(r'calling init: (.*)/librte_eal', loaded), [f'{folder}/fulmar/lib'])
+        self.assertRegex(loaded, r'calling init: (/usr)?/lib\S*/libssl')
+        self.assertTrue((folder / 'fulmar/lib/openssl/libssl.so.3').exists())
         port = udp_ports(13)
         passed = run([folder / 'fulmar/selftest', port], 60)
         self.assertEqual((passed.returncode, passed.stdout.splitlines()[-1], passed.stderr), (0, 'PASS', ''), passed.output())

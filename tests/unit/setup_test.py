@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PROGRAMS = ('bash', 'c++', 'meson', 'ninja', 'pkg-config', 'python3', 'git', 'ip', 'nft', 'valgrind')
+PROGRAMS = ('bash', 'c++', 'meson', 'ninja', 'pkg-config', 'python3', 'git', 'ip', 'nft', 'openssl', 'valgrind')
 
 
 class WithoutApt(unittest.TestCase):

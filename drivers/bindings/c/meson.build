@@ -1,6 +1,7 @@
 # The stable C interface. It has a driver on kernel sockets inside.
 fulmar_c_inc = include_directories('.')
-# It needs only the C and C++ runtimes, so that a wheel or a jar can carry it. A system without pugixml's archive gets its shared library.
+# It needs only the C and C++ runtimes and OpenSSL, so that a wheel or a jar can carry it.
+# A system without pugixml's archive gets its shared library.
 static_pugixml_dep = dependency('pugixml', static: true)
 fulmar_c_link_args = ['-Wl,--version-script=' + meson.current_source_dir() / 'exports.map', '-Wl,--gc-sections',
     # Its own calls reach its own functions, even if a process has loaded two versions of it.

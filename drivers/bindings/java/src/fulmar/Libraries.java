@@ -66,7 +66,7 @@ final class Libraries {
             System.load(glue.getPath()); // It finds the C library beside itself.
         } catch (UnsatisfiedLinkError e) {
             throw new UnsatisfiedLinkError("cannot load Fulmar's libraries (" + e.getMessage()
-                    + "): install libstdc++, or use a fulmar.jar that was built on this system");
+                    + "): install libstdc++ and OpenSSL 3, or use a fulmar.jar that was built on this system");
         }
     }
 }
