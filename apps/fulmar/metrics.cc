@@ -20,8 +20,18 @@ struct MetricsOptions {
 Status serve(MetricsOptions& options) {
     FULMAR_TRY_VOID(watch::read_token(options.http));
     watch_signals();
+    drivers::PageSecurity security = watch::page_security(options.dir);
     FULMAR_TRY(server, watch::serve_pages(options.http, options.dir));
+    // The driver may come later, or restart in another round. While it is away, nothing changes.
     while (wait_seconds(1)) {
+        const auto driver = watch::DriverView::open(options.dir);
+        if (driver && driver->heartbeat_age_ms() >= 0 &&
+            watch::page_security(driver->counters()) != security) {
+            security = watch::page_security(driver->counters());
+            server.reset();
+            FULMAR_TRY(next, watch::serve_pages(options.http, options.dir));
+            server = std::move(next);
+        }
     }
     return Done{};
 }

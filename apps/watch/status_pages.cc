@@ -1,16 +1,17 @@
 #include "apps/watch/status_pages.h"
 
+#include <cstdlib>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
+#include <unistd.h>
 #include <utility>
 
 #include "apps/watch/driver_view.h"
 #include "apps/watch/monitor.h"
 #include "apps/watch/watch_page.h"
-#include "base/text_encoding.h"
 #include "base/units.h"
+#include "client/link_state.h"
 #include "drivers/output/output.h"
-#include "drivers/secret_file/secret_file.h"
 #include "metrics/exposition.h"
 #include "metrics/member_reading.h"
 
@@ -134,39 +135,54 @@ void add_derived(Exposition& exposition, const Overview& overview) {
     }
 }
 
+drivers::PageSecurity security_by_variables() {
+    const char* dir = std::getenv("FULMAR_SECURE_DIR");
+    const char* mode = std::getenv("FULMAR_SECURE");
+    if (dir == nullptr || *dir == '\0') {
+        return {};
+    }
+    const std::string_view round = mode != nullptr ? mode : "";
+    return {.secure_dir = dir, .takes_plain = round == "accept" || round == "send"};
+}
+
 }  // namespace
 
 void add_settings(config::SettingTable& table, HttpOptions& options) {
     table
         .add({"http"}, options.address, config::Text{},
             "Serve the live page, /metrics, /api/overview, /healthz, /readyz and /statusz at this host:port. "
-            "A port alone, such as 9464, listens on loopback")
+            "A port alone, such as 9464, listens on loopback. With a secure-dir it serves TLS")
         .defaults_to("nowhere");
     table
         .add({"http-token-file"}, options.token_file, config::Text{},
             "File with the token that readers of these pages have to send as `Authorization: Bearer "
             "TOKEN`. The probes /healthz, /readyz and /statusz need none")
-        .defaults_to("none");
+        .defaults_to("none; with a secure-dir and off loopback, its file `token`");
 }
 
 Status read_token(HttpOptions& options) {
-    const std::string& path = options.token_file;
-    if (path.empty()) {
-        return Done{};
+    if (!options.token_file.empty()) {
+        FULMAR_TRY(token, drivers::read_token_file(options.token_file));
+        options.token = std::move(token);
     }
-    FULMAR_TRY(bytes, drivers::read_secret_file(path, drivers::Readers::kOwnerAndGroup));
-    FULMAR_TRY(text, base::marked_to_utf8(bytes));
-    constexpr std::string_view kBlank = " \t\r\n";
-    const std::size_t begin = text.find_first_not_of(kBlank);
-    if (begin == std::string::npos) {
-        return fail(ErrorCode::kGeneric, path + " is empty; write a token into it: one word");
-    }
-    const std::size_t end = text.find_first_of(kBlank, begin);
-    if (text.find_first_not_of(kBlank, end) != std::string::npos) {
-        return fail(ErrorCode::kGeneric, path + " has more than one word; a token must be a single word");
-    }
-    options.token = text.substr(begin, end - begin);
     return Done{};
+}
+
+drivers::PageSecurity page_security(const CountersReader& counters) {
+    const drivers::PageSecurity own = security_by_variables();
+    const auto folder = counters.find(layout::counter_type::kLinkFolder, 0);
+    if (!folder) {
+        return own;
+    }
+    const std::string dir = counters.label(*folder).erase(0, layout::kLinkLabelStart.size());
+    const bool is_readable = ::access((dir + "/key.pem").c_str(), R_OK) == 0;
+    return {.secure_dir = is_readable || own.secure_dir.empty() ? dir : own.secure_dir,
+        .takes_plain = client::link_mode(counters) != layout::LinkMode::kRequire};
+}
+
+drivers::PageSecurity page_security(const std::string& dir) {
+    const auto driver = DriverView::open(dir);
+    return driver ? page_security(driver->counters()) : security_by_variables();
 }
 
 /// Opens the driver's files for each answer, since a driver that restarts makes new ones.
@@ -195,6 +211,7 @@ Result<std::unique_ptr<drivers::StatusServer>> serve_pages(
         return std::unique_ptr<drivers::StatusServer>();
     }
     const auto monitor = std::make_shared<Monitor>(dir);
+    const drivers::PageSecurity security = page_security(dir);
     drivers::StatusServer::Pages pages{
         {"/",
             [] { return StatusPage{.type = "text/html; charset=utf-8", .text = std::string(watch_page())}; }},
@@ -208,20 +225,22 @@ Result<std::unique_ptr<drivers::StatusServer>> serve_pages(
             [dir, why = std::move(why_not_ready)] {
                 return probe(dir, [&why](const metrics::Look& look) { return readiness_of(look, why); });
             }},
-        {"/statusz", [dir, has_token = !options.token.empty()] {
+        {"/statusz", [dir, has_token = !options.token.empty() || !security.secure_dir.empty()] {
              return probe(
                  dir, [has_token](const metrics::Look& look) { return verdict_page(look, has_token); });
          }}};
     for (const char* list : kOverviewLists) {
         pages[std::string("/api/") + list] = [monitor, list] { return api_page(*monitor, list); };
     }
-    FULMAR_TRY(
-        server, drivers::StatusServer::start({.address = options.address,
-                                                 .token = options.token,
-                                                 .open_paths = {"/", "/healthz", "/readyz", "/statusz"}},
-                    pages));
-    drivers::print_line(
-        fmt::format("http://{0}/ has a page, http://{0}/metrics what Prometheus reads", server->address()));
+    FULMAR_TRY(server,
+        drivers::StatusServer::start(
+            {.address = options.address,
+                .token = options.token,
+                .open_paths = {"/", "/healthz", "/readyz", "/statusz"},
+                .security = security,
+                .on_warning = [](const std::string& text) { drivers::print_error_line("warning: " + text); }},
+            pages));
+    drivers::print_line(fmt::format("{0}/ has a page, {0}/metrics what Prometheus reads", server->url()));
     return server;
 }
 

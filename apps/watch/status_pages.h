@@ -9,6 +9,7 @@
 
 #include "config/setting_table.h"
 #include "drivers/status_server/status_server.h"
+#include "fulmar/counters_reader.h"
 #include "fulmar/result.h"
 
 namespace fulmar::watch {
@@ -28,12 +29,18 @@ void add_settings(config::SettingTable& table, HttpOptions& options);
 /// errors: kGeneric, one line: the file cannot be read, others can read it, or it has more than one word.
 [[nodiscard]] Status read_token(HttpOptions& options);
 
+/// Pages use their driver's secure-dir, in its round. FULMAR_SECURE_DIR stands in if there is no such driver,
+/// or if this process cannot read its key.
+[[nodiscard]] drivers::PageSecurity page_security(const CountersReader& counters);
+/// dir: the driver's
+[[nodiscard]] drivers::PageSecurity page_security(const std::string& dir);
+
 /// Why a process cannot serve its clients although its driver lives; empty: it can. Any thread.
 using WhyNotReady = std::function<std::string()>;
 
 /// Returns without a server where nobody asked for one, and else prints where it is.
 /// dir: the driver's
-/// errors: kGeneric, one line: the address cannot be had.
+/// errors: kGeneric, one line: the address cannot be had, or the certificate cannot be used.
 [[nodiscard]] Result<std::unique_ptr<drivers::StatusServer>> serve_pages(
     const HttpOptions& options, const std::string& dir, WhyNotReady why_not_ready = {});
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <cstring>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <poll.h>
@@ -64,7 +65,18 @@ std::uint16_t Connections::port() const {
     return ntohs(address.sin6_port);
 }
 
-void Connections::run(const Handler& handler) {
+bool Connections::is_loopback() const {
+    sockaddr_in6 address{};
+    socklen_t length = sizeof address;
+    (void)::getsockname(listener_.get(), reinterpret_cast<sockaddr*>(&address), &length);
+    sockaddr_in ipv4{};
+    std::memcpy(&ipv4, &address, sizeof ipv4);
+    return address.sin6_family == AF_INET
+               ? ntohl(ipv4.sin_addr.s_addr) >> 24 == IN_LOOPBACKNET
+               : std::memcmp(&address.sin6_addr, &in6addr_loopback, sizeof in6addr_loopback) == 0;
+}
+
+void Connections::run(const Handler& handler, const FolderSecrets* secrets) {
     using Stage = Connection::Stage;
     constexpr int kDeadlineCheckMs = 250;
     std::vector<pollfd> polled;
@@ -74,8 +86,8 @@ void Connections::run(const Handler& handler) {
         });
         polled = {{listener_.get(), POLLIN, 0}, {wake_up_.get(), POLLIN, 0}};
         for (const auto& [id, connection] : open_) {
-            const short events = connection.stage == Stage::kReading ? POLLIN : POLLOUT;
-            polled.push_back({connection.stage == Stage::kWaiting ? -1 : connection.socket.get(), events, 0});
+            const short events = connection.events();
+            polled.push_back({events == 0 ? -1 : connection.socket.get(), events, 0});
         }
         if (::poll(polled.data(), polled.size(), open_.empty() ? -1 : kDeadlineCheckMs) <= 0) {
             continue;
@@ -86,10 +98,9 @@ void Connections::run(const Handler& handler) {
                 continue;
             }
             if (connection.stage == Stage::kReading) {
-                connection.read(id, handler);
-            } else {
-                connection.write();
+                connection.read(id, handler, secrets);
             }
+            connection.write();
         }
         if (polled.front().revents != 0) {
             accept();
@@ -118,37 +129,62 @@ void Connections::accept() {
     open_.emplace(next_id_++, Connection{std::move(socket), Clock::now() + kRequestTime});
 }
 
-void Connections::Connection::read(Id id, const Handler& handler) {
+short Connections::Connection::events() const {
+    return static_cast<short>((stage == Stage::kReading ? POLLIN : 0) | (sent < output.size() ? POLLOUT : 0));
+}
+
+void Connections::Connection::read(Id id, const Handler& handler, const FolderSecrets* secrets) {
     std::array<char, kRequestBytesMax> buffer;
-    const ssize_t count = ::recv(socket.get(), buffer.data(), buffer.size() - text.size(), 0);
+    const std::size_t room = buffer.size() - (tls != nullptr ? 0 : request.size());
+    const ssize_t count = ::recv(socket.get(), buffer.data(), room, 0);
     if (count <= 0) {
         stage = count < 0 && errno == EAGAIN ? stage : Stage::kEnded;
         return;
     }
-    text.append(buffer.data(), static_cast<std::size_t>(count));
-    if (has_whole_head(text)) {
+    const bool goes_on = take({buffer.data(), static_cast<std::size_t>(count)}, secrets);
+    if (has_whole_head(std::string_view(request).substr(0, kRequestBytesMax))) {
         stage = Stage::kWaiting;
         deadline = Clock::now() + kAnswerTime;
-        if (auto answer = handler(id, text)) {
-            begin_answer(std::move(*answer));
+        if (const auto answer = handler(id, request, tls != nullptr)) {
+            begin_answer(*answer);
         }
-    } else if (text.size() == kRequestBytesMax) {
+    } else if (request.size() >= kRequestBytesMax) {
         begin_answer(http_answer({.status = 431,
             .text =
                 "A request may have " + std::to_string(kRequestBytesMax) + " bytes. Send fewer headers.\n"}));
+    } else if (!goes_on) {
+        stage = Stage::kWriting;  // An alert tells the client why.
     }
 }
 
-void Connections::Connection::begin_answer(std::string answer) {
-    text = std::move(answer);
+bool Connections::Connection::take(std::string_view bytes, const FolderSecrets* secrets) {
+    const bool is_first = received == 0;
+    received += bytes.size();
+    if (is_first && secrets != nullptr && bytes.front() == TlsStream::kFirstByte) {
+        tls = secrets->tls()->accept();
+    } else if (tls == nullptr) {
+        request += bytes;
+        return true;
+    }
+    return tls != nullptr && tls->receive(bytes, request, output) && received < kWireBytesMax;
+}
+
+void Connections::Connection::begin_answer(std::string_view answer) {
+    if (tls != nullptr) {
+        tls->finish(answer, output);
+    } else {
+        output = answer;
+    }
     stage = Stage::kWriting;
-    write();
 }
 
 void Connections::Connection::write() {
-    const ssize_t count = ::send(socket.get(), text.data() + sent, text.size() - sent, MSG_NOSIGNAL);
-    sent += static_cast<std::size_t>(std::max(count, ssize_t{0}));
-    if (sent == text.size() || (count < 0 && errno != EAGAIN)) {
+    if (sent < output.size()) {
+        const ssize_t count = ::send(socket.get(), output.data() + sent, output.size() - sent, MSG_NOSIGNAL);
+        sent += static_cast<std::size_t>(std::max(count, ssize_t{0}));
+        stage = count < 0 && errno != EAGAIN ? Stage::kEnded : stage;
+    }
+    if (stage == Stage::kWriting && sent == output.size()) {
         stage = Stage::kEnded;
     }
 }
@@ -157,9 +193,10 @@ bool Connections::take_answers() {
     eventfd_t wake_ups = 0;
     (void)::eventfd_read(wake_up_.get(), &wake_ups);
     const std::lock_guard lock(mutex_);
-    for (auto& [id, text] : std::exchange(answers_, {})) {
+    for (const auto& [id, text] : std::exchange(answers_, {})) {
         if (const auto found = open_.find(id); found != open_.end()) {
-            found->second.begin_answer(std::move(text));
+            found->second.begin_answer(text);
+            found->second.write();
         }
     }
     return !is_stopped_;

@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "drivers/status_server/folder_secrets.h"
 #include "fulmar/result.h"
 
 namespace fulmar::drivers {
@@ -26,23 +27,26 @@ class Connections {
     /// A further connection closes the oldest idle one.
     static constexpr std::size_t kOpenMax = 64;
     static constexpr std::size_t kRequestBytesMax = std::size_t{16} * 1024;
-    /// A client has this long to send its whole request, however steadily it sends.
+    /// Of a handshake and a request together.
+    static constexpr std::size_t kWireBytesMax = 4 * kRequestBytesMax;
+    /// A client has this long for its handshake and its whole request, however steadily it sends.
     static constexpr std::chrono::seconds kRequestTime{5};
     /// An answer has to be made and read within this time.
     static constexpr std::chrono::seconds kAnswerTime{20};
 
     using Id = std::uint64_t;
     /// Returns the answer to a request, or nothing if it will be given to answer().
-    using Handler = std::function<std::optional<std::string>(Id, std::string_view request)>;
+    using Handler = std::function<std::optional<std::string>(Id, std::string_view request, bool is_tls)>;
 
     /// Port 0 is any that is free.
     /// errors: kGeneric with the reason alone, such as `Address already in use by process 7 (fulmard)`.
     [[nodiscard]] static Result<std::unique_ptr<Connections>> listen(
         const std::string& host, std::uint16_t port);
     [[nodiscard]] std::uint16_t port() const;
+    [[nodiscard]] bool is_loopback() const;
 
-    /// Serves until stop() is called.
-    void run(const Handler& handler);
+    /// Serves until stop() is called. With secrets, a connection's first byte says whether it is TLS.
+    void run(const Handler& handler, const FolderSecrets* secrets);
     /// The text is dropped if the connection has ended meanwhile.
     void answer(Id id, std::string text);
     void stop();
@@ -67,11 +71,17 @@ class Connections {
         Descriptor socket;
         Clock::time_point deadline;
         Stage stage = Stage::kReading;
-        std::string text{};  ///< the request, and later the answer
+        std::unique_ptr<TlsStream> tls{};
+        std::string request{};
+        std::string output{};
+        std::size_t received = 0;
         std::size_t sent = 0;
 
-        void read(Id id, const Handler& handler);
-        void begin_answer(std::string answer);
+        [[nodiscard]] short events() const;
+        void read(Id id, const Handler& handler, const FolderSecrets* secrets);
+        /// Adds to the request. Returns false if no more can come.
+        [[nodiscard]] bool take(std::string_view bytes, const FolderSecrets* secrets);
+        void begin_answer(std::string_view answer);
         void write();
     };
 

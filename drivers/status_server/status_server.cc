@@ -8,7 +8,9 @@
 #include <thread>
 #include <utility>
 
+#include "base/text_encoding.h"
 #include "config/channel_values.h"
+#include "drivers/secret_file/secret_file.h"
 #include "drivers/status_server/connections.h"
 
 namespace fulmar::drivers {
@@ -43,12 +45,16 @@ StatusPage make_page(const std::function<StatusPage()>& make) {
 
 class StatusServer::Core {
   public:
-    Core(StatusServerOptions options, Pages pages, std::unique_ptr<Connections> connections)
+    Core(StatusServerOptions options, Pages pages, std::unique_ptr<Connections> connections,
+        std::unique_ptr<FolderSecrets> secrets)
         : options_(std::move(options)),
           pages_(std::move(pages)),
           connections_(std::move(connections)),
+          secrets_(std::move(secrets)),
+          is_loopback_(connections_->is_loopback()),
           page_thread_([this](const std::stop_token& stop) { make_pages(stop); }),
-          socket_thread_([this] { connections_->run(std::bind_front(&Core::on_request, this)); }) {}
+          socket_thread_(
+              [this] { connections_->run(std::bind_front(&Core::on_request, this), secrets_.get()); }) {}
     ~Core() { connections_->stop(); }
     Core(const Core&) = delete;
     Core& operator=(const Core&) = delete;
@@ -60,21 +66,26 @@ class StatusServer::Core {
         bool has_body = true;
     };
 
-    std::optional<std::string> on_request(Connections::Id connection, std::string_view text) {
+    std::optional<std::string> on_request(Connections::Id connection, std::string_view text, bool is_tls) {
         const auto request = parse_request(text);
         if (!request) {
             return http_answer({.status = 400, .text = request.error().message + "\n"});
         }
-        const auto page = page_for(connection, *request);
+        const auto page = page_for(connection, *request, is_tls);
         return page ? std::optional(http_answer(*page, request->method != "HEAD")) : std::nullopt;
     }
 
     /// Returns nothing if the other thread will make the page.
-    std::optional<StatusPage> page_for(Connections::Id connection, const HttpRequest& request) {
+    std::optional<StatusPage> page_for(Connections::Id connection, const HttpRequest& request, bool is_tls) {
+        if (!is_tls && secrets_ != nullptr && !options_.security.takes_plain) {
+            return StatusPage{.status = 400, .text = "This port serves only TLS. Use https://.\n"};
+        }
         if (request.method != "GET" && request.method != "HEAD") {
             return StatusPage{.status = 405, .text = "These pages are read only. Use GET.\n"};
         }
-        const bool is_trusted = options_.token.empty() || is_equal(request.token, options_.token);
+        const bool uses_folder = is_tls && !is_loopback_ && options_.token.empty();
+        const std::string token = uses_folder ? secrets_->token() : options_.token;
+        const bool is_trusted = token.empty() ? !uses_folder : is_equal(request.token, token);
         const auto found = pages_.find(std::string(request.path));
         if (found != pages_.end() && options_.open_paths.contains(found->first)) {
             StatusPage page = make_page(found->second);
@@ -82,6 +93,10 @@ class StatusServer::Core {
                 page.text = "Send the token to read the reason.\n";
             }
             return page;
+        }
+        if (!is_trusted && token.empty()) {
+            return StatusPage{.status = 401,
+                .text = "This server has no token yet. Write the file `token` in its secure-dir.\n"};
         }
         if (!is_trusted) {
             return StatusPage{.status = 401, .text = "Send the token as 'Authorization: Bearer TOKEN'.\n"};
@@ -116,6 +131,8 @@ class StatusServer::Core {
     const StatusServerOptions options_;
     const Pages pages_;
     const std::unique_ptr<Connections> connections_;
+    const std::unique_ptr<FolderSecrets> secrets_;  // null: there is no TLS
+    const bool is_loopback_;
     std::mutex mutex_;
     std::condition_variable_any has_jobs_;
     std::deque<Job> jobs_;
@@ -124,8 +141,23 @@ class StatusServer::Core {
     std::jthread socket_thread_;
 };
 
-StatusServer::StatusServer(std::string address, std::unique_ptr<Core> core)
-    : address_(std::move(address)), core_(std::move(core)) {}
+Result<std::string> read_token_file(const std::string& path) {
+    FULMAR_TRY(bytes, read_secret_file(path, Readers::kOwnerAndGroup));
+    FULMAR_TRY(text, base::marked_to_utf8(bytes));
+    constexpr std::string_view kBlank = " \t\r\n";
+    const std::size_t begin = text.find_first_not_of(kBlank);
+    if (begin == std::string::npos) {
+        return fail(ErrorCode::kGeneric, path + " is empty; write a token into it: one word");
+    }
+    const std::size_t end = text.find_first_of(kBlank, begin);
+    if (text.find_first_not_of(kBlank, end) != std::string::npos) {
+        return fail(ErrorCode::kGeneric, path + " has more than one word; a token must be a single word");
+    }
+    return text.substr(begin, end - begin);
+}
+
+StatusServer::StatusServer(std::string url, std::unique_ptr<Core> core)
+    : url_(std::move(url)), core_(std::move(core)) {}
 StatusServer::~StatusServer() = default;
 
 Result<std::unique_ptr<StatusServer>> StatusServer::start(const StatusServerOptions& options, Pages pages) {
@@ -141,9 +173,19 @@ Result<std::unique_ptr<StatusServer>> StatusServer::start(const StatusServerOpti
                                              ": " + connections.error().message +
                                              "; choose another address with --http HOST:PORT");
     }
-    std::string address = host + ":" + std::to_string((*connections)->port());
-    return std::unique_ptr<StatusServer>(new StatusServer(
-        std::move(address), std::make_unique<Core>(options, std::move(pages), std::move(*connections))));
+    std::unique_ptr<FolderSecrets> secrets;
+    if (const std::string& dir = options.security.secure_dir; !dir.empty()) {
+        const bool needs_token = options.token.empty() && !(*connections)->is_loopback();
+        auto watched = FolderSecrets::watch({dir, needs_token, options.on_warning});
+        if (!watched) {
+            return fail(ErrorCode::kGeneric, "--http cannot serve TLS: " + watched.error().message);
+        }
+        secrets = *std::move(watched);
+    }
+    std::string url =
+        (secrets != nullptr ? "https://" : "http://") + host + ":" + std::to_string((*connections)->port());
+    return std::unique_ptr<StatusServer>(new StatusServer(std::move(url),
+        std::make_unique<Core>(options, std::move(pages), std::move(*connections), std::move(secrets))));
 }
 
 }  // namespace fulmar::drivers

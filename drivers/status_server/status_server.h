@@ -1,4 +1,5 @@
-/// Serves the pages of a process over HTTP. They are read only: it answers GET and HEAD.
+/// Serves the pages of a process over HTTP, or with a `secure-dir` over TLS. They are read only: it answers
+/// GET and HEAD.
 /// threads: pages are made on two threads of the server's own.
 /// bounds: see Connections. At most 16 requests wait for a page, and a further one is refused at once.
 #pragma once
@@ -14,34 +15,50 @@
 
 namespace fulmar::drivers {
 
+struct PageSecurity {
+    /// It has the certificate, and the file `token`, which readers need unless the address is on loopback.
+    /// Empty: there is no TLS.
+    std::string secure_dir{};
+    /// Plain requests are answered as if there were no `secure_dir`, so that readers can change over.
+    bool takes_plain = true;
+
+    bool operator==(const PageSecurity&) const = default;
+};
+
 struct StatusServerOptions {
     std::string address;  ///< host:port, or a port on loopback. Port 0 is any that is free.
-    std::string token;    ///< what readers have to send as `Authorization: Bearer TOKEN`; empty: nothing
+    std::string token;    ///< what readers have to send as `Authorization: Bearer TOKEN`, if not empty
     /// These pages need no token and wait for no other page, so they have to be quick to make. A reader
     /// without the token learns that one has failed, but not why.
     std::set<std::string> open_paths{};
+    PageSecurity security{};
+    std::function<void(const std::string&)> on_warning{};  ///< on any thread
 };
+
+/// errors: kGeneric, one line: the file cannot be read, others can read it, or it has not exactly one word.
+[[nodiscard]] Result<std::string> read_token_file(const std::string& path);
 
 class StatusServer {
   public:
     /// By path, such as `/metrics`.
     using Pages = std::map<std::string, std::function<StatusPage()>>;
 
-    /// errors: kGeneric, one line: the text is no address, or another process listens there.
+    /// errors: kGeneric, one line: the text is no address, another process listens there, or the certificate
+    /// cannot be used.
     [[nodiscard]] static Result<std::unique_ptr<StatusServer>> start(
         const StatusServerOptions& options, Pages pages);
     ~StatusServer();
     StatusServer(const StatusServer&) = delete;
     StatusServer& operator=(const StatusServer&) = delete;
 
-    /// Where it answers, such as `127.0.0.1:9464`.
-    [[nodiscard]] const std::string& address() const { return address_; }
+    /// Where it answers, such as `http://127.0.0.1:9464`.
+    [[nodiscard]] const std::string& url() const { return url_; }
 
   private:
     class Core;
-    StatusServer(std::string address, std::unique_ptr<Core> core);
+    StatusServer(std::string url, std::unique_ptr<Core> core);
 
-    const std::string address_;
+    const std::string url_;
     std::unique_ptr<Core> core_;
 };
 

@@ -20,7 +20,7 @@ void print_json_line(const nlohmann::ordered_json& object) {
 
 }  // namespace
 
-Status BackupReporter::serve(const watch::HttpOptions& http) {
+Status BackupReporter::serve(const watch::HttpOptions& http, const drivers::PageSecurity& security) {
     if (http.address.empty()) {
         return Done{};
     }
@@ -28,10 +28,14 @@ Status BackupReporter::serve(const watch::HttpOptions& http) {
         {"/healthz", [] { return drivers::StatusPage{.text = "alive\n"}; }},
         {"/readyz", [this] { return readiness_page(); }}};
     FULMAR_TRY(server,
-        drivers::StatusServer::start(
-            {.address = http.address, .token = http.token, .open_paths = {"/healthz", "/readyz"}}, pages));
+        drivers::StatusServer::start({.address = http.address,
+                                         .token = http.token,
+                                         .open_paths = {"/healthz", "/readyz"},
+                                         .security = security,
+                                         .on_warning = [this](const std::string& text) { warn(text); }},
+            pages));
     server_ = std::move(server);
-    notice(fmt::format("http://{}/metrics has what Prometheus reads", server_->address()));
+    notice(fmt::format("{}/metrics has what Prometheus reads", server_->url()));
     return Done{};
 }
 

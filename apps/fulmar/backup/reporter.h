@@ -23,7 +23,7 @@ class BackupReporter {
     explicit BackupReporter(Options options) : options_(std::move(options)) {}
 
     /// Serves /metrics, /healthz and /readyz if `http` has an address.  errors: the address cannot be had.
-    [[nodiscard]] Status serve(const watch::HttpOptions& http);
+    [[nodiscard]] Status serve(const watch::HttpOptions& http, const drivers::PageSecurity& security);
     void notice(const std::string& text) const;
     void warn(const std::string& text) const { print_event("warning", text, true); }
     /// Takes the newest status, and prints what has changed or is due.

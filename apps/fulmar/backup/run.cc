@@ -189,8 +189,8 @@ Result<int> run_backup(BackupRunFlags& flags) {
     directory.keep_reserve();
     BackupReporter reporter(
         {flags.dir, flags.run.name, flags.common.json, timeout_of(flags.status_interval_s)});
-    FULMAR_TRY_VOID(reporter.serve(flags.http));
     FULMAR_TRY(members, BackupMembers::open(flags.common, flags.login, true));
+    FULMAR_TRY_VOID(reporter.serve(flags.http, watch::page_security(members.client().counters())));
     // Old damage is no reason to lose the new log too.
     const Status is_whole = directory.check_all_present();
     if (!is_whole) {

@@ -19,6 +19,7 @@
 #include "apps/fulmar/start/dev_folder.h"
 #include "apps/fulmar/start/program.h"
 #include "apps/fulmar/start/verbs.h"
+#include "apps/watch/status_pages.h"
 #include "base/printable.h"
 
 namespace fulmar::cli {
@@ -341,7 +342,9 @@ class DevCluster {
     }
 
     void announce(std::ptrdiff_t replicas) const {
-        const std::string page = fmt::format("http://{}/", folder_->address_of(asked_));
+        const bool is_plain = watch::page_security(folder_->driver_dir_of(asked_)).secure_dir.empty();
+        const std::string page =
+            fmt::format("{}://{}/", is_plain ? "http" : "https", folder_->address_of(asked_));
         if (is_json_) {
             return print_object({{"ready", true}, {"cluster", folder_->cluster_file()},
                 {"members", folder_->size()}, {"replicas", replicas}, {"page", page}});

@@ -1,0 +1,76 @@
+#include "drivers/status_server/folder_secrets.h"
+
+#include <condition_variable>
+#include <filesystem>
+#include <utility>
+
+#include "drivers/secure_dir/secure_folder.h"
+#include "drivers/status_server/status_server.h"
+
+namespace fulmar::drivers {
+
+Result<std::unique_ptr<FolderSecrets>> FolderSecrets::watch(Options options) {
+    std::unique_ptr<FolderSecrets> secrets(new FolderSecrets(std::move(options)));
+    FULMAR_TRY_VOID(secrets->read_certificate());
+    secrets->read_token();
+    secrets->thread_ = std::jthread([self = secrets.get()](const std::stop_token& stop) {
+        std::mutex mutex;
+        std::unique_lock lock(mutex);
+        std::condition_variable_any never;
+        while (!never.wait_for(lock, stop, std::chrono::seconds(1), [&] { return stop.stop_requested(); })) {
+            (void)self->read_certificate();
+            self->read_token();
+        }
+    });
+    return secrets;
+}
+
+std::shared_ptr<const TlsServer> FolderSecrets::tls() const {
+    const std::lock_guard lock(mutex_);
+    return tls_;
+}
+
+std::string FolderSecrets::token() const {
+    const std::lock_guard lock(mutex_);
+    return token_;
+}
+
+Status FolderSecrets::read_certificate() {
+    FULMAR_TRY(files, read_pem_files(options_.dir));
+    if (files == files_ && tls() != nullptr) {
+        return Done{};
+    }
+    auto server = TlsServer::create(files);
+    if (!server) {
+        return fail(ErrorCode::kGeneric, options_.dir + "/" + server.error().message);
+    }
+    files_ = std::move(files);
+    const std::lock_guard lock(mutex_);
+    tls_ = *std::move(server);
+    return Done{};
+}
+
+void FolderSecrets::read_token() {
+    if (!options_.needs_token) {
+        return;
+    }
+    const std::string path = options_.dir + "/token";
+    std::error_code ignored;
+    // A pipe would block.
+    const Result<std::string> word =
+        std::filesystem::is_regular_file(path, ignored)
+            ? read_token_file(path)
+            : fail(ErrorCode::kGeneric, "there is no file " + path + "; write a token into it: one word");
+    const std::string warning = word ? "" : word.error().message;
+    if (word) {
+        const std::lock_guard lock(mutex_);
+        token_ = *word;
+    }
+    if (std::exchange(warning_, warning) != warning && !word && options_.on_warning) {
+        options_.on_warning(
+            (token().empty() ? "https serves only the probes: " : "the former token stays in force: ") +
+            warning);
+    }
+}
+
+}  // namespace fulmar::drivers
