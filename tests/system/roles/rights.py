@@ -154,14 +154,15 @@ class Rights(RolesTest):
             self.assert_refused(ours, 1, 'peer=reader', 'give both the same')
             self.tool(b, 'cluster', 'status', '--channel', channel + '|peer=reader')
 
-    def test_a_gateway_that_has_become_a_reader_is_told_so(self):
+    def test_a_gateway_that_has_become_a_reader_ends(self):
         self.members(1, **{'session-timeout': '3s'})
         self.replica(self.sealed_driver('b.gateway'))
-        gateway = self.gateway(self.sealed_driver('a.gateway'))
+        driver = self.sealed_driver('a.gateway')
+        gateway = self.gateway(driver)
         self.await_answers(gateway)
         replace(pathlib.Path(self.folder('m0.member'), 'roles'), f'reader a.gateway.test\n{ROLES}'.encode())
         self.assertEqual(gateway.wait(60), 1, gateway.output())
-        self.assertIn('a.gateway.test has the role reader', gateway.stderr)
+        self.assert_refused(self.gateway(driver), 1, 'a.gateway.test has the role reader')
 
     def test_a_timeout_says_why_the_link_was_refused(self):
         self.member = self.members(1)
