@@ -40,6 +40,11 @@ int host_at(const port::Endpoint& address) {
     return address.ip.bytes[3] - 1;
 }
 
+int find_host(const auto& hosts, const LinkPeer& peer) {
+    const auto is_named = [&](const auto& host) { return host.name == peer.name; };
+    return static_cast<int>(std::ranges::find_if(hosts, is_named) - hosts.begin());
+}
+
 /// Names a frame with its way. The port is the one that its channel dials.
 std::uint64_t passage_of(secure::Bytes frame, int from, int to, bool dials, std::uint16_t port) {
     const std::array way{from, to, dials ? 1 : 0, int{port}};
@@ -99,6 +104,9 @@ void Sealing::draw_keys() {
         links_.key_packets_max = static_cast<std::uint32_t>(draws_.between(300, 3'000));
         links_.key_bytes_max = static_cast<std::uint64_t>(draws_.between(200'000, 2'000'000));
         ++counts_[SealedCount::low_key_limit];
+    }
+    if (options_.seed % 32 == 7) {
+        links_.key_packets_max = 80;  // Even a cluster's few packets use that up during a handshake.
     }
 }
 
@@ -215,9 +223,13 @@ int Sealing::poll() {
 void Sealing::on_offered(int host, const port::TxPacket& packet) {
     const secure::Bytes frame(packet.bytes, packet.length);
     const port::Endpoint source = packet.binding->local();
-    const bool dials = secure::Station::of(*packet.binding).request.dials;
-    ++unopened_[passage_of(
-        frame, host, host_at(packet.destination), dials, dials ? packet.destination.port : source.port)];
+    secure::Station& station = secure::Station::of(*packet.binding);
+    const bool dials = station.request.dials;
+    // Nothing ties an address to a name, so a misdirected question may have found another admitted peer.
+    const secure::Path* path = station.find(packet.destination);
+    const int to = path != nullptr && path->keys() != nullptr ? find_host(hosts_, *path->link->facts->peer)
+                                                              : host_at(packet.destination);
+    ++unopened_[passage_of(frame, host, to, dials, dials ? packet.destination.port : source.port)];
     if (host >= machines_) {
         return;
     }
@@ -243,8 +255,7 @@ void Sealing::on_opened(int host, port::PacketQueue& queue, const port::RxPacket
     }
     ++counts_[SealedCount::packet_opened];
     const secure::Bytes frame(packet.bytes, packet.length);
-    const auto from =
-        static_cast<int>(std::ranges::find(hosts_, packet.peer->name, &Host::name) - hosts_.begin());
+    const int from = find_host(hosts_, *packet.peer);
     auto found = unopened_.find(passage_of(frame, from, host, true, packet.binding->local().port));
     if (found == unopened_.end()) {
         found = unopened_.find(passage_of(frame, from, host, false, packet.source.port));
