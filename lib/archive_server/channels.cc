@@ -123,11 +123,12 @@ ArchiveResult<std::string> replay_channel(std::string_view channel, const Record
     }
     const ChannelUri& asked = *parsed;
     ChannelUri uri = only(asked, kKept);
+    // Whoever reads those takes the bytes for a local program's.
+    if (!rights.peer.acts_as(LinkRole::kMember) && (!is_network(asked) || asked.find("ats") == "false")) {
+        return fail(ArchiveErrorCode::kUnauthorisedAction,
+            rights.refusal("only a member may have a replay sent to shared memory or in the clear"));
+    }
     if (!rights.peer.acts_as(LinkRole::kOperator)) {
-        if (!is_network(asked) || asked.find("ats") == "false") {
-            return fail(ArchiveErrorCode::kUnauthorisedAction,
-                rights.refusal("only an operator may have a replay sent to shared memory or in the clear"));
-        }
         send_only_to(rights.peer, uri);
     } else if (rights.has_links) {
         copy_link(asked, uri);

@@ -7,18 +7,13 @@ namespace {
 
 constexpr std::string_view kSenderMark = " peer=";
 
-bool is_own_driver(const LinkPeer& peer, const CountersReader& counters) {
-    const auto counter = counters.find(layout::counter_type::kLinkMode, 0);
-    return counter &&
-           counters.label(*counter).starts_with(std::string(layout::kLinkLabelStart) + peer.name + " ");
-}
-
 }  // namespace
 
 Rights Rights::of(const Image& requests, const CountersReader& counters) {
     Rights rights{.has_links = client::link_mode(counters) != layout::LinkMode::kOff};
     if (const LinkPeer* sender = requests.peer()) {
-        rights.peer = {sender->name, is_own_driver(*sender, counters) ? LinkRole::kMember : sender->role};
+        rights.peer = {
+            sender->name, sender->name == client::own_link_name(counters) ? LinkRole::kMember : sender->role};
     }
     return rights;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "archive_server/channels.h"
+#include "client/image_assembly.h"
 #include "client/link_state.h"
 
 namespace fulmar::archive {
@@ -83,7 +84,7 @@ Server::~Server() = default;
 void Server::subscribe(const std::string& channel, std::int32_t stream_id) {
     SubscriptionHandlers handlers;
     handlers.on_unavailable_image = [this](Image& image) {
-        assembler_.remove_session(image.session_id());
+        assembler_.remove_session(client::assembly_id(image));
         sessions_.on_image_gone(image.correlation_id());
     };
     if (const Status asked = streams_.emplace_back().ask(
@@ -165,7 +166,11 @@ int Server::poll_streams() {
             // A session id does not tell who has sent a request: a new image may have that of one that ends.
             for (Image* image : stream->images()) {
                 polled_ = image;
-                work += image->poll(assembler_, kFragmentsMax);
+                work += image->poll(
+                    [&](std::span<const std::byte> fragment, const Header& header) {
+                        client::assemble(assembler_, *image, fragment, header);
+                    },
+                    kFragmentsMax);
             }
         }
     }

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "client/image_assembly.h"
 #include "client/requested.h"
 
 namespace fulmar::cluster {
@@ -17,19 +18,8 @@ namespace fulmar::cluster {
 /// An image whose position may lie within a frame needs `frame_at`, where a frame at or after it begins.
 bool discard_unread(Image& image, std::int64_t frame_at = 0);
 
-/// Senders choose their session ids, so two images may have the same one. An assembler gets this number in
-/// its place, or one peer could put a fragment into another one's message.
-[[nodiscard]] inline std::int32_t assembly_id(const Image& image) {
-    return static_cast<std::int32_t>(image.correlation_id());
-}
-
-template <class Assembler>
-auto assemble(
-    Assembler& assembler, const Image& image, std::span<const std::byte> fragment, const Header& header) {
-    Header::Stream stream = header.stream();
-    stream.session_id = assembly_id(image);
-    return assembler(fragment, Header(header.frame(), header.frame_length(), header.position(), stream));
-}
+using client::assemble;
+using client::assembly_id;
 
 class SubscriptionGroup {
   public:

@@ -208,6 +208,7 @@ TEST_CASE("archive roles: a replay goes only to who has asked, unless that is an
     const auto bystander = value_of(gateway.client->add_subscription(elsewhere, stream));
 
     check_refused(reader.archive->start_replay(id, "aeron:ipc", 10, {}), kReader, "shared memory");
+    check_refused(admin.archive->start_replay(id, "aeron:ipc", 10, {}), kOperator, "shared memory");
     check_refused(
         reader.archive->start_replay(id, elsewhere + "|ats=false", stream, {}), kReader, "in the clear");
     const std::int64_t wanted =
@@ -278,14 +279,15 @@ TEST_CASE("archive roles: a session and its tokens are of no use to another peer
         about_it(request);
     };
     const std::int64_t token = value_of(victim.ask<archive::ReplayTokenRequest>(about_it));
+    const std::string channel = "aeron:udp?endpoint=" + free_endpoint();
     const auto replay = [&](auto& request) {
         as_victim(request);
         request.template set<"replayToken">(token).template set<"length">(kReplayAllAndFollow);
         request.template set<"replayStreamId">(recorded.stream_id);
-        request.template data<"replayChannel">(std::string_view("aeron:ipc"));
+        request.template data<"replayChannel">(channel);
     };
     On local(kArchive);
-    const auto replayed = value_of(local.client->add_subscription("aeron:ipc", recorded.stream_id));
+    const auto replayed = value_of(local.client->add_subscription(channel, recorded.stream_id));
     require_ok(thief.session->tell<archive::ReplayRequest>(replay));
     require_ok(thief.session->tell<archive::PurgeRecordingRequest>(as_victim));
     CHECK(value_of(thief.ask<archive::StopPositionRequest>(about_it)) > 0);
