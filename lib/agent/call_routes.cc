@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "base/bytes.h"
+#include "base/digest.h"
 #include "config/call_tag.h"
 
 namespace fulmar::agent {
@@ -25,6 +26,17 @@ bool is_way_probe(const port::TxPacket& packet) {
 bool ends_stream(const port::TxPacket& packet) {
     const wire::FrameHeader header = wire::read_frame_header(packet.bytes);
     return header.frame_length == 0 && (header.flags & wire::flag::kEndOfStream) != 0;
+}
+
+/// Tags are no secret from other peers. So a tag's route to one name does not take the place of that to
+/// another.
+std::uint64_t route_key(std::int64_t tag, std::string_view name) {
+    return base::digest(std::as_bytes(std::span(name)), static_cast<std::uint64_t>(tag));
+}
+std::uint64_t route_key(const SendChannelEndpoint& endpoint) {
+    const std::string& peer = endpoint.link.peer.text;
+    const bool has_name = !find_link_role(peer) && peer.find('*') == std::string::npos;
+    return route_key(endpoint.call_tag, has_name ? peer : std::string_view());
 }
 
 std::uint64_t stream_key_in(const std::byte* frame) {
@@ -113,14 +125,19 @@ class CallRoutes::Route final : public port::PacketQueue {
 CallRoutes::CallRoutes(CallRelay& relay) : relay_(relay) {}
 CallRoutes::~CallRoutes() = default;
 
-CallRoutes::Route* CallRoutes::find(std::int64_t tag) {
-    const auto* route = routes_.find(static_cast<std::uint64_t>(tag));
+CallRoutes::Route* CallRoutes::find(std::uint64_t key) {
+    const auto* route = routes_.find(key);
     return route != nullptr ? route->get() : nullptr;
 }
 
 CallRoutes::Route* CallRoutes::find(const SendChannelEndpoint& endpoint) {
-    Route* route = find(endpoint.call_tag);
+    Route* route = find(route_key(endpoint));
     return route != nullptr && &route->endpoint() == &endpoint ? route : nullptr;
+}
+
+CallRoutes::Route* CallRoutes::find_called(std::int64_t tag, const LinkPeer* peer) {
+    Route* named = peer != nullptr ? find(route_key(tag, peer->name)) : nullptr;
+    return named != nullptr ? named : find(route_key(tag, {}));
 }
 
 CallRoutes::Call& CallRoutes::recent(std::int64_t tag) {
@@ -130,10 +147,10 @@ CallRoutes::Call& CallRoutes::recent(std::int64_t tag) {
 
 void CallRoutes::add(Instant now, SendChannelEndpoint& endpoint) {
     const std::int64_t tag = endpoint.call_tag;
-    if (tag == 0 || find(tag) != nullptr) {
+    if (tag == 0 || find(route_key(endpoint)) != nullptr) {
         return;  // A second endpoint with the same tag has the direct way only.
     }
-    auto& route = routes_.at(static_cast<std::uint64_t>(tag));
+    auto& route = routes_.at(route_key(endpoint));
     route = std::make_unique<Route>(now, endpoint, relay_);
     if (!recent_.empty() && recent(tag).tag == tag) {
         (void)route->on_call(recent(tag).heard, recent(tag).path);
@@ -143,13 +160,13 @@ void CallRoutes::add(Instant now, SendChannelEndpoint& endpoint) {
 void CallRoutes::remove(SendChannelEndpoint& endpoint) {
     if (Route* route = find(endpoint)) {
         route->step_aside();
-        routes_.erase(static_cast<std::uint64_t>(endpoint.call_tag));
+        routes_.erase(route_key(endpoint));
     }
 }
 
 void CallRoutes::add_stream(const SendChannelEndpoint& endpoint, std::uint64_t key) {
     if (endpoint.call_tag != 0) {
-        tags_.at(key) = endpoint.call_tag;
+        tags_.at(key) = route_key(endpoint);
     }
 }
 
@@ -180,8 +197,8 @@ SendChannelEndpoint* CallRoutes::on_frame(Instant now, const CallPath& path, con
     if (wire::read_frame_header(frame).type == wire::FrameType::kStatusMessage) {
         return on_status_message(now, path, wire::read_status_message(frame));
     }
-    const std::int64_t* tag = tags_.find(stream_key_in(frame));
-    Route* route = tag != nullptr ? find(*tag) : nullptr;
+    const std::uint64_t* key = tags_.find(stream_key_in(frame));
+    Route* route = key != nullptr ? find(*key) : nullptr;
     if (route == nullptr || route->path() != path) {
         return nullptr;
     }
@@ -191,7 +208,7 @@ SendChannelEndpoint* CallRoutes::on_frame(Instant now, const CallPath& path, con
 
 SendChannelEndpoint* CallRoutes::on_status_message(
     Instant now, const CallPath& path, const wire::StatusMessage& message) {
-    Route* route = find(message.group_tag);
+    Route* route = find_called(message.group_tag, path.peer);
     if (route != nullptr && !route->on_call(now, path)) {
         return nullptr;
     }

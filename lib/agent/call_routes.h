@@ -43,15 +43,16 @@ class CallRoutes {
         Instant heard;
     };
 
-    [[nodiscard]] Route* find(std::int64_t tag);
+    [[nodiscard]] Route* find(std::uint64_t key);
+    [[nodiscard]] Route* find_called(std::int64_t tag, const LinkPeer* peer);
     [[nodiscard]] Route* find(const SendChannelEndpoint& endpoint);
     [[nodiscard]] Call& recent(std::int64_t tag);
     [[nodiscard]] SendChannelEndpoint* on_status_message(
         Instant now, const CallPath& path, const wire::StatusMessage& message);
 
     CallRelay& relay_;
-    FlatTable<std::unique_ptr<Route>> routes_;  ///< by tag
-    FlatTable<std::int64_t> tags_;              ///< by stream_key, for frames that carry no tag
+    FlatTable<std::unique_ptr<Route>> routes_;  ///< by tag, and by the name in `peer=`
+    FlatTable<std::uint64_t> tags_;             ///< by stream_key, for frames that carry no tag
     /// A new endpoint finds its caller here. If another call has taken the place, it waits for the next one.
     std::vector<Call> recent_;
 };

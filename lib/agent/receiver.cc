@@ -290,12 +290,18 @@ void Receiver::on_datagram(Instant now, ReceiveTransport& transport, const port:
     return is_taken;
 }
 
-inline bool Receiver::is_from_owner(
-    Instant now, transport::Image& image, const port::RxPacket& packet) const {
+inline bool Receiver::is_from_owner(Instant now, transport::Image& image, const port::RxPacket& packet) {
     if (packet.peer == nullptr || image.admits(packet) || FULMAR_PLANTED(kForeignFrameTaken)) [[likely]] {
         return true;
     }
-    context_.sealer->refuse(now, layout::LinkRefusal::kNotOwner, packet.source, packet.peer);
+    if (const LinkPeer* first = image.options().peer;
+        first != nullptr && first != packet.peer && first->name == packet.peer->name) {
+        // Its subscribers know the former role, so the stream must begin anew.
+        images_.wake(image);
+        image.reject("the role of this driver has changed");
+    } else {
+        context_.sealer->refuse(now, layout::LinkRefusal::kNotOwner, packet.source, packet.peer);
+    }
     return false;
 }
 

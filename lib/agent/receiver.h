@@ -93,8 +93,7 @@ class Receiver {
     void on_packet(Instant now, const port::RxPacket& packet);
     void on_datagram(Instant now, ReceiveTransport& transport, const port::RxPacket& packet);
     [[nodiscard]] bool relay(ReceiveTransport& transport, const port::RxPacket& packet);
-    [[nodiscard]] bool is_from_owner(
-        Instant now, transport::Image& image, const port::RxPacket& packet) const;
+    [[nodiscard]] bool is_from_owner(Instant now, transport::Image& image, const port::RxPacket& packet);
     void check_for_stall(Instant now);
     int drain_commands(Instant now);
     int poll_queues(Instant now, bool may_hold);

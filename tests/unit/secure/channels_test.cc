@@ -217,6 +217,32 @@ TEST_CASE("secure: a peer cannot hide a frame of another session behind its own"
     CHECK(site[1].refused(LinkRefusal::kNotOwner) > 0);
 }
 
+TEST_CASE("secure: a stream begins anew when its peer's role changes, and is not called foreign") {
+    SealedSite site;
+    const auto subscription = site[1].subscribe(kUdp).value();
+    const auto publication = site[0].publish(kUdp).value();
+    REQUIRE(site.pass(*publication, *subscription) == "order");
+    REQUIRE(site[1].links->keeper().use(site.world.clock.now(), site.crypto.credentials({"b.member.test"}),
+        secure::Roles::parse("member *.member.test\nreader *.gateway.test").value()));
+    site.run(small_options("/").image_liveness_timeout * 2 + seconds(2));
+    CHECK(peer_of(*subscription) == "a.gateway.test reader");
+    CHECK(site[1].refused(LinkRefusal::kNotOwner) == 0);
+}
+
+TEST_CASE("secure: a call finds its own route, even if another peer's has the same tag") {
+    SealedSite site;
+    const std::string tag = config::call_tag_parameter(config::make_call_tag(7));
+    const auto called = site[1].subscribe("aeron:udp?endpoint=10.77.0.2:40123").value();
+    const std::string unreachable = "aeron:udp?endpoint=10.77.0.9:40124" + tag;
+    const auto first = site[1].publish(unreachable + "|peer=c.reader.test").value();
+    const auto answers = site[1].publish(unreachable + "|peer=a.gateway.test").value();
+    const auto caller =
+        site[0].subscribe("aeron:udp?control-mode=dynamic|control=10.77.0.2:40123" + tag).value();
+    site.run(seconds(2));
+    CHECK(site.pass(*answers, *caller) == "order");
+    CHECK_FALSE(first->is_connected());
+}
+
 TEST_CASE("secure: a plain call takes no sealed stream") {
     SealedSite site({{.name = "b.member.test", .allows_plain_channels = true}, {"plain", LinkMode::kOff}});
     const std::string tag = config::call_tag_parameter(config::make_call_tag(7));
