@@ -392,6 +392,25 @@ Status check(const config::SettingsLoader& loader, const NodeOptions& options) {
     return Done{};
 }
 
+/// Hands a key of the member to its driver, whose settings may only repeat it.
+Status pass_to_driver(const config::SettingsLoader& loader, const std::string& name, const std::string& value,
+    std::vector<std::string>& settings) {
+    if (value.empty()) {
+        return Done{};
+    }
+    for (const std::string_view setting : settings) {
+        const std::size_t equals = setting.find('=');
+        const auto given = drivers::expand_home(config::trimmed(setting.substr(equals + 1)));
+        if (config::trimmed(setting.substr(0, equals)) == name && (!given || *given != value)) {
+            return refuse(loader, name,
+                name + " is " + config::quoted(value) + ", but driver-settings has " +
+                    config::quoted(setting) + ": remove that from driver-settings");
+        }
+    }
+    settings.push_back(name + "=" + value);
+    return Done{};
+}
+
 }  // namespace
 
 SettingTable setting_table(NodeOptions& options) {
@@ -436,13 +455,8 @@ Status complete(const config::SettingsLoader& loader, NodeOptions& options) {
         [](const MemberAddress& a, const MemberAddress& b) { return a.id < b.id; });
     std::vector<std::string>& settings = options.driver.settings;
     settings.insert(settings.begin(), loader.others().begin(), loader.others().end());
-    if (!options.secure_dir.empty()) {
-        settings.push_back("secure-dir=" + options.secure_dir);
-    }
-    if (!options.secure.empty()) {
-        settings.push_back("secure=" + options.secure);
-    }
-    return Done{};
+    FULMAR_TRY_VOID(pass_to_driver(loader, "secure-dir", options.secure_dir, settings));
+    return pass_to_driver(loader, "secure", options.secure, settings);
 }
 
 }  // namespace fulmar::noded

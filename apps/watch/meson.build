@@ -9,7 +9,7 @@ watch_page_lib = static_library('fulmar_watch_page', watch_page, include_directo
 watch_lib = static_library('fulmar_watch',
     'driver_errors.cc', 'driver_view.cc', 'history_cursor.cc', 'history_record.cc', 'lone_subscriptions.cc', 'member_record.cc',
     'monitor.cc', 'overview.cc', 'recent_losses.cc', 'status_pages.cc',
-    link_with: watch_page_lib,
+    link_with: [watch_page_lib, cluster_file_lib],
     include_directories: [lib_inc, root_inc],
     dependencies: watch_deps,
     override_options: lightly_optimized)

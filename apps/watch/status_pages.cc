@@ -1,6 +1,5 @@
 #include "apps/watch/status_pages.h"
 
-#include <cstdlib>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 #include <unistd.h>
@@ -9,8 +8,10 @@
 #include "apps/watch/driver_view.h"
 #include "apps/watch/monitor.h"
 #include "apps/watch/watch_page.h"
+#include "base/printable.h"
 #include "base/units.h"
 #include "client/link_state.h"
+#include "drivers/cluster_file/sealing.h"
 #include "drivers/output/output.h"
 #include "metrics/exposition.h"
 #include "metrics/member_reading.h"
@@ -136,13 +137,28 @@ void add_derived(Exposition& exposition, const Overview& overview) {
 }
 
 drivers::PageSecurity security_by_variables() {
-    const char* dir = std::getenv("FULMAR_SECURE_DIR");
-    const char* mode = std::getenv("FULMAR_SECURE");
-    if (dir == nullptr || *dir == '\0') {
-        return {};
+    const auto told = drivers::Sealing::of();
+    return {.secure_dir = told.dir,
+        .takes_plain = told.dir.empty() || told.round == "accept" || told.round == "send"};
+}
+
+bool can_read_key(const std::string& secure_dir) {
+    return ::access((secure_dir + "/key.pem").c_str(), R_OK) == 0;
+}
+
+void warn(const std::string& text) {
+    drivers::print_error_line("warning: " + text);
+}
+
+/// The pages stay up while plain requests are allowed.
+drivers::PageSecurity usable(drivers::PageSecurity security) {
+    if (security.secure_dir.empty() || !security.takes_plain || can_read_key(security.secure_dir)) {
+        return security;
     }
-    const std::string_view round = mode != nullptr ? mode : "";
-    return {.secure_dir = dir, .takes_plain = round == "accept" || round == "send"};
+    warn(base::printable(
+        "the pages are served in the clear, because " + security.secure_dir +
+        "/key.pem cannot be read: before the round require, run as the driver's user or set FULMAR_SECURE_DIR"));
+    return {};
 }
 
 }  // namespace
@@ -175,8 +191,7 @@ drivers::PageSecurity page_security(const CountersReader& counters) {
         return own;
     }
     const std::string dir = counters.label(*folder).erase(0, layout::kLinkLabelStart.size());
-    const bool is_readable = ::access((dir + "/key.pem").c_str(), R_OK) == 0;
-    return {.secure_dir = is_readable || own.secure_dir.empty() ? dir : own.secure_dir,
+    return {.secure_dir = can_read_key(dir) || own.secure_dir.empty() ? dir : own.secure_dir,
         .takes_plain = client::link_mode(counters) != layout::LinkMode::kRequire};
 }
 
@@ -211,7 +226,7 @@ Result<std::unique_ptr<drivers::StatusServer>> serve_pages(
         return std::unique_ptr<drivers::StatusServer>();
     }
     const auto monitor = std::make_shared<Monitor>(dir);
-    const drivers::PageSecurity security = page_security(dir);
+    const drivers::PageSecurity security = usable(page_security(dir));
     drivers::StatusServer::Pages pages{
         {"/",
             [] { return StatusPage{.type = "text/html; charset=utf-8", .text = std::string(watch_page())}; }},
@@ -232,14 +247,12 @@ Result<std::unique_ptr<drivers::StatusServer>> serve_pages(
     for (const char* list : kOverviewLists) {
         pages[std::string("/api/") + list] = [monitor, list] { return api_page(*monitor, list); };
     }
-    FULMAR_TRY(server,
-        drivers::StatusServer::start(
-            {.address = options.address,
-                .token = options.token,
-                .open_paths = {"/", "/healthz", "/readyz", "/statusz"},
-                .security = security,
-                .on_warning = [](const std::string& text) { drivers::print_error_line("warning: " + text); }},
-            pages));
+    const drivers::StatusServerOptions settings{.address = options.address,
+        .token = options.token,
+        .open_paths = {"/", "/healthz", "/readyz", "/statusz"},
+        .security = security,
+        .on_warning = warn};
+    FULMAR_TRY(server, drivers::StatusServer::start(settings, pages));
     drivers::print_line(fmt::format("{0}/ has a page, {0}/metrics what Prometheus reads", server->url()));
     return server;
 }

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "client/link_state.h"
 #include "drivers/cluster_file/sealing.h"
 #include "drivers/driver_runtime/inline_directory.h"
 #include "drivers/secure_dir/secure_folder.h"
@@ -34,13 +35,8 @@ namespace fulmar::drivers {
     }
     const auto folder = read_secure_folder(sealing.dir);
     const auto client = Client::connect({.dir = dir, .own_thread = false});
-    if (!folder || !client || !sealing.check(**client)) {
-        return false;
-    }
-    const CountersReader counters = (*client)->counters();
-    const auto mode = counters.find(layout::counter_type::kLinkMode, 0);
-    return mode && counters.label(*mode).starts_with(
-                       std::string(layout::kLinkLabelStart) + folder->credentials->own().name + " ");
+    return folder && client && sealing.check(**client) &&
+           client::own_link_name((*client)->counters()) == folder->credentials->own().name;
 }
 
 }  // namespace fulmar::drivers

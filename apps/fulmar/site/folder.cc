@@ -12,6 +12,9 @@
 #include <unistd.h>
 #include <utility>
 
+#include "apps/fulmar/site/keyring.h"
+#include "apps/fulmar/site/steps.h"
+
 namespace fulmar::site {
 namespace {
 
@@ -46,6 +49,12 @@ Status with_scratch(const fs::path& parent, const auto& use) {
     std::error_code ignored;
     fs::remove_all(path, ignored);
     return done;
+}
+
+/// The authority's files say which step is done. So an interrupted step must be deployed, and is then taken
+/// again.
+int turn_of(const std::string& name) {
+    return name == kUndeployed ? 0 : *fs::path(name).begin() == kAuthorityFolder ? 2 : 1;
 }
 
 }  // namespace
@@ -131,8 +140,12 @@ Status Folder::write_below(const fs::path& top) const {
 Status Folder::commit() const {
     return with_scratch(root_, [this](const fs::path& scratch) -> Status {
         FULMAR_TRY_VOID(write_below(scratch));
-        std::error_code failed;
+        std::set<std::pair<int, std::string>> in_turn;
         for (const auto& [name, file] : written_) {
+            in_turn.emplace(turn_of(name), name);
+        }
+        std::error_code failed;
+        for (const auto& [turn, name] : in_turn) {
             fs::create_directories((root_ / name).parent_path(), failed);
             if (::rename((scratch / name).c_str(), (root_ / name).c_str()) != 0) {
                 return cannot("replace", root_ / name);

@@ -249,6 +249,7 @@ Status Keyring::drop_former_authority() {
         FULMAR_TRY(trusted, folder_->read(dir + "/authority.pem"));
         folder_->write(dir + "/authority.pem", without_certificate(trusted, former));
     }
+    folder_->remove(kNextAuthority);  // An interrupted step may have left it.
     folder_->remove(kFormerAuthority);
     return Done{};
 }

@@ -9,11 +9,10 @@
 #include "apps/fulmar/command.h"
 #include "base/printable.h"
 #include "drivers/secure_dir/secure_folder.h"
+#include "health/link_signs.h"
 
 namespace fulmar::cli {
 namespace {
-
-constexpr std::int64_t kRenewalDue_s = std::int64_t{30} * 24 * 3600;
 
 struct DirState {
     std::string dir;
@@ -56,7 +55,8 @@ std::vector<std::string> notes_on(
         if (state.usable->credentials->authorities() != first->usable->credentials->authorities()) {
             notes.push_back(fmt::format("{} trusts other authorities than {}", state.dir, first->dir));
         }
-        is_renewal_due = is_renewal_due || state.certificate.expiry < std::time(nullptr) + kRenewalDue_s;
+        is_renewal_due = is_renewal_due ||
+                         health::expiry_trouble(state.certificate.expiry, std::time(nullptr)).has_value();
     }
     if (is_renewal_due) {
         notes.push_back(

@@ -238,6 +238,10 @@ Result<SiteOutcome> Deployment::set_round() {
         outcome =
             to_deliver(text + ". `deploy` restarts them one at a time" + missing_certificates(keyring()));
         outcome.text += next == kSend ? ". Let Prometheus and probes use https before the next round" : "";
+        if (next != kRequire && !folder_.has("host0/etc/" + site_->name() + "/members.key")) {
+            outcome.text +=
+                ". The members have no members.key, unlike those of `fulmar init --plain`, so anybody on the network can pose as one until the round is require again";
+        }
     } else {
         folder_.write(kRoundFile, options_.round + "\n");
         outcome.text = fmt::format(

@@ -11,8 +11,8 @@ namespace {
 
 using layout::LinkMode;
 
-/// Keeps a secure-dir that the operator has named. A cluster file has no secure-peer.
-std::string sealed_toml(const std::string& text, LinkMode round, const std::string& dir, bool is_driver) {
+/// Keeps a secure-dir that the operator has named. Only fulmard has the key secure-peer.
+std::string sealed_toml(const std::string& text, LinkMode round, const std::string& dir, bool is_fulmard) {
     SettingsText settings(text);
     if (round == LinkMode::kOff) {
         settings.erase("secure-dir");
@@ -22,7 +22,7 @@ std::string sealed_toml(const std::string& text, LinkMode round, const std::stri
     }
     if (!settings.has("secure-dir")) {
         settings.set("secure-dir", drivers::toml_string(dir));
-        if (is_driver) {
+        if (is_fulmard) {
             settings.set("secure-peer", drivers::toml_string("member"));
         }
     }
@@ -30,20 +30,23 @@ std::string sealed_toml(const std::string& text, LinkMode round, const std::stri
     return settings.text();
 }
 
-Result<std::string> sealed_member(const std::string& text, LinkMode round, const std::string& dir) {
+/// Of these settings, only secure-peer stays in `driver-settings`.
+Result<std::string> sealed_member(const std::string& text, LinkMode round, std::string dir) {
+    constexpr std::string_view kDir = "secure-dir=";
     SettingsText settings(text);
     FULMAR_TRY(list, settings.list("driver-settings"));
-    const std::string start = round == LinkMode::kOff ? "secure" : "secure=";
-    std::erase_if(list, [&](const std::string& each) { return each.starts_with(start); });
-    if (round != LinkMode::kOff) {
-        if (std::ranges::none_of(
-                list, [](const std::string& each) { return each.starts_with("secure-dir="); })) {
-            list.insert(list.end(), {"secure-dir=" + dir, "secure-peer=member"});
-        }
-        list.push_back(fmt::format("secure={}", layout::link_mode_name(round)));
+    const auto starts = [](std::string_view start) {
+        return [start](const std::string& each) { return each.starts_with(start); };
+    };
+    if (const auto named = std::ranges::find_if(list, starts(kDir)); named != list.end()) {
+        dir = named->substr(kDir.size());
+    } else if (!settings.has("secure-dir") && std::ranges::none_of(list, starts("secure-peer="))) {
+        list.emplace_back("secure-peer=member");
     }
+    std::erase_if(list, starts(kDir));
+    std::erase_if(list, starts(round == LinkMode::kOff ? "secure" : "secure="));
     settings.set_list("driver-settings", list);
-    return settings.text();
+    return sealed_toml(settings.text(), round, dir, false);
 }
 
 std::string sealed_backup(const std::string& text, LinkMode round, const std::string& dir) {
@@ -141,10 +144,14 @@ Status Site::seal() {
     }
     for (const std::string& file : cluster_files()) {
         const std::size_t slash = file.find('/');
-        const std::string dir =
-            slash == std::string::npos ? admin : file.substr(0, slash).append(kSecureSuffix);
-        FULMAR_TRY_VOID(folder_->change(
-            file, [&](const std::string& text) { return sealed_toml(text, round(), dir, false); }));
+        const bool is_own = slash == std::string::npos;
+        const std::string dir = is_own ? admin : file.substr(0, slash).append(kSecureSuffix);
+        FULMAR_TRY_VOID(folder_->change(file, [&](const std::string& text) {
+            // A driver that is named does the sealing, and older programs refuse these keys. The folder's
+            // own file always has them, because it records the round.
+            const bool has_keys = is_own || !SettingsText(text).has("driver-dir");
+            return sealed_toml(text, has_keys ? round() : LinkMode::kOff, dir, false);
+        }));
     }
     return Done{};
 }

@@ -134,6 +134,20 @@ class Https(SystemTest):
         tool.await_line('https://')
         self.assertEqual((self.get('/metrics')[0], self.plain('/metrics')[0]), (200, 400))
 
+    def test_the_tool_needs_the_key_only_when_links_are_required(self):
+        for mode in ('send', 'require'):
+            self.port = udp_port()
+            driver = self.driver('--secure-dir', self.renew(), '--secure', mode, directory=f'{self.scratch}/{mode}')
+            (self.folder / 'key.pem').unlink()
+            tool = self.start([FULMAR, 'metrics', '--dir', driver.dir, '--http', self.port])
+            if mode == 'send':
+                tool.await_line('http://')
+                self.assertEqual(self.plain('/metrics')[0], 200)
+                tool.stop()
+            else:
+                self.assertEqual(tool.wait(30), 1)
+            self.assertIn('in the clear' if mode == 'send' else 'cannot serve TLS', tool.stderr)
+
 
 if __name__ == '__main__':
     main()

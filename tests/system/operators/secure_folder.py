@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import shutil
+import tempfile
 import tomllib
 
 from certificates import Authority, openssl
@@ -43,8 +44,16 @@ class SecureFolder(SystemTest):
     def settings(self, host):
         return tomllib.loads((self.top / host / 'etc/fulmar-node-My_Orders.toml').read_text())
 
+    def run_script(self, script, **stand_ins):
+        """Each stand-in is the shell command that takes a program's place."""
+        folder = pathlib.Path(tempfile.mkdtemp(dir=self.scratch))
+        for name, command in stand_ins.items():
+            (folder / name).write_text(f'#!/bin/sh\n{command}\n')
+            (folder / name).chmod(0o755)
+        return run([script], env={'SSH': 'true', 'PATH': f'{folder}:{os.path.dirname(FULMAR)}:{os.environ["PATH"]}'})
+
     def deploy(self):
-        deployed = run([self.top / 'deploy'], env={'SSH': 'true', 'PATH': f'{os.path.dirname(FULMAR)}:{os.environ["PATH"]}'})
+        deployed = self.run_script(self.top / 'deploy')
         self.assertEqual(deployed.returncode, 0, deployed.output())
         return deployed.stdout
 
@@ -77,8 +86,8 @@ class SecureFolder(SystemTest):
         self.assert_repeatable('add', 'member', '10.0.0.13:21000')
         self.assertEqual([self.settings(f'host{number}') for number in range(3)], others)
         new = self.settings('host3')
-        self.assertEqual((new['id'], new['log-mtu'], new['http'], len(new['members']), new['driver-settings'][:2]), (
-            3, 1024, '10.0.0.13:21000', 4, ['receiver-port-range=21100-21199', 'secure-dir=/etc/fulmar/My_Orders/host3.secure']))
+        self.assertEqual((new['id'], new['log-mtu'], new['http'], len(new['members']), new['driver-settings'], new['secure-dir']), (
+            3, 1024, '10.0.0.13:21000', 4, ['receiver-port-range=21100-21199', 'secure-peer=member'], '/etc/fulmar/My_Orders/host3.secure'))
         self.assertEqual(tomllib.loads((self.top / 'cluster.toml').read_text())['members'], new['members'])
 
     def test_a_denied_or_removed_driver_stays_out(self):
@@ -144,16 +153,76 @@ class SecureFolder(SystemTest):
         self.assert_refused(self.attempt('round', 'require'), 1, 'take accept first')
         self.assert_repeatable('round', 'accept')
         self.assert_refused(self.attempt('round', 'send'), 1, 'has not reached all machines')
-        self.secure('round', 'off')
+        self.assertNotIn('members.key', self.secure('round', 'off')['outcome'])
         self.assertEqual({name: content for name, content in self.files().items() if name in plain}, plain)
         for name in ('accept', 'send', 'require'):
             self.secure('round', name)
             self.deploy()
             status = self.secure('status')
             self.assertEqual((status['round'], len(status['notes']), len(status['drivers'])), (name, name != 'require', 7))
-            settings = [content for path, content in self.files().items() if path.endswith(('.toml', '.env'))]
-            self.assertEqual([content.count(name.encode()) for content in settings], [1] * 8)
+            settings = {path: content for path, content in self.files().items() if path.endswith(('.toml', '.env'))}
+            for_older_programs = 'teller/etc/My_Orders/teller.toml'
+            self.assertEqual(settings.pop(for_older_programs), plain[for_older_programs])
+            self.assertEqual([content.count(name.encode()) for content in settings.values()], [1] * 7)
         self.assertEqual(self.drivers('role')['ann'], 'operator')
+
+    def test_going_back_says_that_the_members_have_no_key(self):
+        self.init()
+        for name in ('send', 'accept', 'off'):
+            self.assertIn('no members.key', self.secure('round', name)['outcome'])
+            (self.top / 'undeployed').unlink()
+
+    def test_a_members_own_secure_dir_becomes_its_key(self):
+        self.init('--plain')
+        file = self.top / 'host1/etc/fulmar-node-My_Orders.toml'
+        file.write_text(file.read_text().replace('driver-settings = [', 'driver-settings = ["secure-dir=/ours", "secure=send", '))
+        self.secure('round', 'accept')
+        self.assertEqual([self.settings('host1')[key] for key in ('secure-dir', 'secure', 'driver-settings')],
+                         ['/ours', 'accept', ['receiver-port-range=20100-20199']])
+
+    def test_nothing_is_sent_if_a_denial_cannot_be_seen(self):
+        self.init()
+        self.secure('deny', 'host0')
+        for older_or_missing in ('echo "no such verb" >&2; exit 2', 'exit 127'):
+            refused = self.run_script(self.top / 'deploy', fulmar=older_or_missing)
+            self.assert_refused(refused, 1, 'host0 is not sent', 'PATH')
+            self.assertEqual(refused.stdout, '')
+
+    def test_gateways_of_an_older_site_do_not_share_a_certificate(self):
+        self.init('--plain', '--gateway', 'teller', '--gateway', 'till')
+        etc = pathlib.Path(self.scratch, 'etc')
+        etc.mkdir()
+        shared = 'fulmard-My_Orders.toml'
+        for name in ('teller', 'till'):
+            (self.top / name / f'etc/fulmard-My_Orders.{name}.toml').unlink()
+            (self.top / name / 'etc' / shared).write_text('# For the gateways of My_Orders.\nterm-buffer-sparse-file = true\n')
+            script = self.top / name / 'install'
+            script.write_text(script.read_text().replace('etc=/etc/fulmar', f'etc={etc}'))
+        self.secure('round', 'accept')
+        shutil.copy(self.top / 'teller/etc' / shared, etc)
+        stand_ins = {'id': 'echo 0', 'systemctl': 'false', 'getent': 'true', 'install': 'exit 77'}
+        self.assertEqual(self.run_script(self.top / 'teller/install', **stand_ins).returncode, 77)
+        self.assert_refused(self.run_script(self.top / 'till/install', **stand_ins), 1, 'certificate of teller', 'remove FOLDER till')
+        for verb in ('remove', 'gateway'):
+            self.assertEqual(run([FULMAR, 'site', verb, self.top, 'till']).returncode, 0)
+        self.assertIn('till.secure', (self.top / 'till/etc/fulmard-My_Orders.till.toml').read_text())
+
+    def test_an_interrupted_step_is_taken_again(self):
+        self.init()
+        others = [top for top in ('/dev/shm', '/tmp') if os.stat(top).st_dev != self.top.stat().st_dev]
+        if not others:
+            self.skipTest('a rename fails only between two file systems')
+        host = self.dir_of('host1')
+        away = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=others[0])), host.name)
+        for step in (1, 2, 3):
+            shutil.move(host, away)
+            host.symlink_to(away)
+            self.assert_refused(self.attempt('rotate-authority'), 1, 'cannot replace')
+            host.unlink()
+            shutil.move(away, host)
+            (self.top / 'undeployed').unlink()
+            self.assertIn(f'Step {step} of 3', self.secure('rotate-authority')['outcome'])
+            self.deploy()
 
     def test_bad_input_gets_one_line_and_changes_nothing(self):
         self.assert_refused(self.attempt('renew'), 1, 'fulmar secure add')

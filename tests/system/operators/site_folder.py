@@ -60,7 +60,7 @@ class SiteFolder(SystemTest):
         return tomllib.loads((etc / 'fulmar-node-prod.toml').read_text())
 
     def deploy(self, *args, ssh='echo'):
-        return run([self.site / 'deploy', *args], env={'SSH': ssh})
+        return run([self.site / 'deploy', *args], env={'SSH': ssh, 'PATH': f'{os.path.dirname(FULMAR)}:{os.environ["PATH"]}'})
 
     def test_each_machine_gets_what_it_needs_and_no_other_secret(self):
         deploy = self.make()['next'][0]

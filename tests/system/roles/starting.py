@@ -21,6 +21,13 @@ class Starting(RolesTest):
     def test_its_name_must_be_a_members(self):
         self.assert_refuses({'secure-dir': self.folder('a.gateway')}, 'a.gateway.test has the role gateway')
 
+    def test_a_setting_in_two_places_must_agree(self):
+        links = self.links_of(self.member)
+        self.assert_refuses({'secure': 'accept', **links}, 'secure=require', 'remove that from driver-settings')
+        self.assert_refuses({'secure-dir': self.folder('m1.member'), **links}, 'secure-dir=', 'remove that from driver-settings')
+        config = self.cluster.configure(self.member, **{'secure-dir': self.folder('m0.member'), 'secure': 'require', **links})
+        self.assertEqual(run([NODE, '--config', config, '--print-config']).returncode, 0)
+
     def test_it_needs_no_key_once_links_are_required(self):
         for mode, line in (('send', 'members: no key'), ('require', 'members: authenticated by their certificates')):
             self.cluster.start(self.member, **{'secure-dir': self.folder('m0.member'), 'secure': mode})
