@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include "config/text.h"
+
 namespace fulmar::agent {
 namespace {
 
@@ -17,7 +19,7 @@ std::string link_text(const port::LinkRequest& link) {
 
 }  // namespace
 
-Status choose_link(ConductorServices& services, PendingAdd& add) {
+Status choose_link(const ConductorServices& services, PendingAdd& add) {
     const config::ChannelParams& params = add.params;
     if (params.is_ipc() || params.is_spy) {
         return Done{};
@@ -27,10 +29,16 @@ Status choose_link(ConductorServices& services, PendingAdd& add) {
             "ats=true needs sealed links: start the driver with a secure-dir, and with secure=require");
     }
     if (services.link_mode == LinkMode::kOff) {
-        if (params.peer) {
-            services.warn("a channel's peer= is not checked, because the driver has no secure-dir");
+        return !params.peer ? Status(Done{})
+                            : fail(ErrorCode::kNotSupported,
+                                  "peer= needs sealed links: start the driver with a secure-dir");
+    }
+    // Other unknown keys do no harm, but this slip would admit everybody.
+    for (const std::string& key : params.unknown) {
+        if (config::edit_distance(config::to_lower(key), "peer") <= 1) {
+            return fail(
+                ErrorCode::kInvalidChannel, "the key " + config::quoted(key) + " is unknown: write peer=");
         }
-        return Done{};
     }
     add.link.is_plain = params.ats == false;
     if (add.link.is_plain && params.peer) {

@@ -10,7 +10,7 @@ namespace fulmar::agent {
 
 /// Sets `add.link` from the channel and the settings.
 /// errors: kNotSupported or kInvalidChannel if the channel asks for what the driver does not give.
-[[nodiscard]] Status choose_link(ConductorServices& services, PendingAdd& add);
+[[nodiscard]] Status choose_link(const ConductorServices& services, PendingAdd& add);
 
 /// errors: kInvalidChannel for a multicast group on a driver with sealed links, unless the channel is plain.
 [[nodiscard]] Status check_multicast_link(const ConductorServices& services, const PendingAdd& add);

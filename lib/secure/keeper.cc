@@ -179,6 +179,11 @@ void Keeper::read(Instant now, const Refused& refused) {
     journal_.tell(now, refused.address, refused.refusal);
 }
 
+void Keeper::read(Instant /*now*/, const TookPlain& plain) {
+    journal_.say(port::to_string(plain.address) +
+                 " still sends plain packets: give it a `secure-dir` and secure=send before the last round");
+}
+
 Handshake* Keeper::find_own(const Claim& claim) const {
     const auto found = std::ranges::find_if(handshakes_, [&](const auto& each) {
         const Handshake::Start& start = each.second.handshake->start();

@@ -50,6 +50,7 @@ class Keeper {
     void read(Instant now, const Reach& reach);
     void read(Instant now, const Confirm& confirmed);
     void read(Instant now, const Refused& refused);
+    void read(Instant now, const TookPlain& plain);
     void link_with_self(Instant now, const Reach& reach);
     [[nodiscard]] Open* begin(Instant now, const Handshake::Start& start);
     [[nodiscard]] bool make_room(Instant now, const port::IpAddress& host);

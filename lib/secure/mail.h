@@ -47,7 +47,11 @@ struct Refused {
     port::Endpoint address;
     Refusal refusal;
 };
-using ToKeeper = std::variant<Piece, Reach, Confirm, Refused>;
+/// Plain packets come from there, and the mode lets them in.
+struct TookPlain {
+    port::Endpoint address;
+};
+using ToKeeper = std::variant<Piece, Reach, Confirm, Refused, TookPlain>;
 
 /// The keys open packets from now on.
 struct AddKeys {

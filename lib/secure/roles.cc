@@ -21,6 +21,29 @@ std::string_view take_role_word(std::string_view& text) {
     return word;
 }
 
+/// A denial errs towards denying. Its leading star covers any number of parts, and a word without a dot
+/// covers every name that begins with it.
+bool is_denied_by(std::string_view pattern, std::string_view name) {
+    if (pattern.find('.') == std::string_view::npos) {
+        name = name.substr(0, name.find('.'));
+    }
+    while (!port::matches_peer_pattern(pattern, name)) {
+        if (!pattern.starts_with("*.") || name.find('.') == std::string_view::npos) {
+            return false;
+        }
+        name.remove_prefix(name.find('.') + 1);
+    }
+    return true;
+}
+
+/// A serial number, another kind of fingerprint or an address would look like a name, and match nobody.
+bool is_number(std::string_view word) {
+    constexpr std::size_t kSerialDigitsMin = 16;
+    return word.find_first_not_of("0123456789.") == std::string_view::npos ||
+           (word.size() >= kSerialDigitsMin &&
+               word.find_first_not_of("0123456789abcdef") == std::string_view::npos);
+}
+
 }  // namespace
 
 Result<Roles> Roles::parse(std::string_view text) {
@@ -70,7 +93,7 @@ Status Roles::add(std::optional<LinkRole> role, std::string word) {
                                 digits.find_first_not_of("0123456789abcdef") == std::string::npos;
     if (is_fingerprint && !role) {
         denied_fingerprints_.push_back(std::move(digits));
-    } else if (is_fingerprint || !port::is_peer_pattern(word)) {
+    } else if (is_fingerprint || is_number(word) || !port::is_peer_pattern(word)) {
         return fail(ErrorCode::kGeneric, config::quoted(word) +
                                              " is no name: write a DNS name, in which * stands for a part" +
                                              (role ? "" : ", or sha256: and 64 hexadecimal digits"));
@@ -86,11 +109,12 @@ Result<LinkRole, LinkRefusal> Roles::judge(const Certificate& certificate) const
     const auto matches = [&](const std::string& pattern) {
         return port::matches_peer_pattern(pattern, certificate.name);
     };
+    const auto denies = [&](const std::string& pattern) { return is_denied_by(pattern, certificate.name); };
     const auto identifies = [&](const std::string& fingerprint) {
         return fingerprint == certificate.fingerprint ||
                std::ranges::count(certificate.other_fingerprints, fingerprint) > 0;
     };
-    if (std::ranges::any_of(denied_patterns_, matches) ||
+    if (std::ranges::any_of(denied_patterns_, denies) ||
         std::ranges::any_of(denied_fingerprints_, identifies)) {
         return Unexpected{LinkRefusal::kDenied};
     }

@@ -12,6 +12,8 @@ namespace {
 
 /// The keeper hears of one refusal of each reason in this time.
 constexpr Duration kTellingInterval = milliseconds(100);
+/// It hears of one plain packet in this time, so that the log names who has missed a round.
+constexpr Duration kPlainTellingInterval = seconds(10);
 /// A station takes a server's pieces for so long after it has sent a client's.
 constexpr Duration kClientTime = seconds(10);
 
@@ -163,6 +165,10 @@ bool Sealer::take_plain(Instant now, Station& station, port::RxPacket& packet, s
             return false;
         }
         base::count(plain_packets_);
+        if (options_.mode == LinkMode::kSend && now >= next_plain_telling_) {
+            next_plain_telling_ = now + kPlainTellingInterval;
+            post_.to_keeper.offer(TookPlain{packet.source});
+        }
         // The peer at this address has gone back a round.
         const Path* path = station.request.dials ? nullptr : station.find(packet.source);
         if (path != nullptr && now - path->heard > kSilence) {

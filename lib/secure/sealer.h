@@ -140,6 +140,7 @@ class Sealer {
     Instant next_sweep_;
     std::uint64_t swept_ = 0;  ///< the last station of an unfinished sweep
     std::array<Instant, layout::kLinkRefusalCount> next_telling_{};
+    Instant next_plain_telling_;
     std::uint64_t plain_packets_ = 0;
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/looks.h"
+#include "connecting/links.h"
 #include "sequencer/client/ends.h"
 #include "sequencer/order/everybody.h"
 
@@ -77,11 +78,13 @@ Instant LastingGateway::next_due(Instant now) const {
 }
 
 std::string LastingGateway::why_closed() const {
+    constexpr Duration kRefusalAge = seconds(3);  // A refused link is tried again every second.
     if (!last_failure_.empty() || !gateway_) {
         return last_failure_;
     }
     return "the cluster at " + options_.sequencer.members + " does not answer, see `fulmar status`: '" +
-           name_ + "' is waiting for " + gateway_->step();
+           name_ + "' is waiting for " + gateway_->step() +
+           (client_ != nullptr ? connecting::refusal_during(*client_, kRefusalAge) : "");
 }
 
 void LastingGateway::open() {

@@ -69,6 +69,7 @@ struct SealedSite {
         parts.resolver = &world.resolver;
         parts.lane = machine.lane;
         parts.seed = machines.size();
+        parts.on_notice = [this](const std::string& line) { notices.push_back(line); };
         machine.driver = DriverCore::create(std::move(parts)).value();
         ClientOptions client;
         client.dir = "/" + options.name;
@@ -107,6 +108,7 @@ struct SealedSite {
         return got;
     }
 
+    std::vector<std::string> notices;
     stand_in::Crypto crypto;
     World world{{.port_count = 3, .queue_capacity = 256}};
     std::deque<Machine> machines;
@@ -243,6 +245,14 @@ TEST_CASE("secure: a call finds its own route, even if another peer's has the sa
     CHECK_FALSE(first->is_connected());
 }
 
+TEST_CASE("secure: in the second round the log names who still sends plain packets") {
+    SealedSite site({{"plain", LinkMode::kOff}, {"b.member.test", LinkMode::kSend}});
+    const auto subscription = site[1].subscribe(kUdp).value();
+    REQUIRE(site.pass(*site[0].publish(kUdp).value(), *subscription) == "order");
+    REQUIRE(site.notices.size() == 1);
+    CHECK(site.notices.front().starts_with("10.77.0.1:"));
+}
+
 TEST_CASE("secure: a plain call takes no sealed stream") {
     SealedSite site({{.name = "b.member.test", .allows_plain_channels = true}, {"plain", LinkMode::kOff}});
     const std::string tag = config::call_tag_parameter(config::make_call_tag(7));
@@ -306,6 +316,8 @@ TEST_CASE("secure: multicast and other plain channels need ats=false and the dri
     check_refusal(site[0].publish(group + "|ats=false"), "secure-plain-channels");
     check_refusal(site[1].publish(kUdp + "|ats=false|peer=member"), "a plain channel has no peer");
     check_refusal(site[2].publish(kUdp + "|ats=true"), "ats=true needs sealed links");
+    check_refusal(site[2].publish(kUdp + "|peer=member"), "peer= needs sealed links");
+    check_refusal(site[1].subscribe(kUdp + "|Peers=member"), "write peer=");
 
     const auto listener = site[1].subscribe(group + "|ats=false").value();
     CHECK(site.pass(*site[2].publish(group).value(), *listener) == "order");

@@ -57,6 +57,21 @@ TEST_CASE("secure: the first line that matches gives the role, and a denial hold
     CHECK(verdict_of(text, {"a.comment", ""}) == "no-role");
 }
 
+TEST_CASE("secure: a denial errs towards denying, and one that can match nobody is refused") {
+    const auto is_denied = [](const std::string& word) {
+        return !Roles::parse("gateway *.gw.firm.example\ndeny " + word)
+                    .value()
+                    .judge({"b.gw.firm.example", ""});
+    };
+    CHECK(is_denied("*.firm.example"));
+    CHECK(is_denied("b"));
+    CHECK_FALSE(is_denied("gw"));
+    CHECK_FALSE(is_denied("*.member.firm.example"));
+    for (const std::string& number : {std::string("10.0.0.1"), std::string(40, 'a'), std::string("1001")}) {
+        CHECK_FALSE(Roles::parse("gateway *.gw.firm.example\ndeny " + number));
+    }
+}
+
 TEST_CASE("secure: a fingerprint denies one certificate, or all below an authority") {
     const std::string digits(64, 'a');
     std::string pairs = "AA";  // as `openssl x509 -fingerprint` prints them
