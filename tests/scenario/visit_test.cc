@@ -177,7 +177,7 @@ TEST_CASE("visits: a visitor logs in once at a member, and again after its resta
 
     const auto shown = ann.visitor->ticket(0);
     std::vector<std::byte> ticket(shown.begin(), shown.end());
-    const auto is_valid = [&] { return stage.member(0).visits->tickets().is_logged_in(ticket); };
+    const auto is_valid = [&] { return stage.member(0).visits->tickets().is_logged_in(ticket, {}); };
     for (std::byte& each : ticket) {
         each ^= std::byte{1};
         CHECK_FALSE(is_valid());
