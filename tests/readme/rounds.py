@@ -1,9 +1,10 @@
-"""The deployment page with `--plain`, whose packets show what guide.py must not find. Then the three rounds secure it under load."""
+"""The deployment page with `--plain`, whose packets show what guide.py must not find. Then the three rounds secure it under load,
+and it moves to a firm's authority."""
 import pathlib
 
 import guide
 from capture import CAPTURE, EVERYTHING, leaks
-from pages import BUILD, TRAP, PageTest, blocks
+from pages import BUILD, ROOT, TRAP, PageTest, blocks
 from harness import IS_ROOT, main
 
 SECURITY = 'apps/manual/guide/security.md'
@@ -33,6 +34,28 @@ ssh 10.0.0.20 'teller --cluster /etc/fulmar/prod/teller.toml "carol 1"'
 until ssh 10.0.0.20 fulmar sequencer log --backup-dir /var/lib/fulmar/fulmar-backup-prod/current 2>&1 | grep -q 'carol has 1'; do sleep 0.5; done
 prod/deploy > again
 if grep restarted again; then exit 1; fi
+'''
+# The guide's three steps to a firm's authority, with new names.
+FIRM = f'''firm() {{ PYTHONPATH={ROOT}/tests/system python3 -B -c "import certificates, pathlib; $1"; }}
+firm "firm = certificates.Authority('.', 'firm')
+for each in pathlib.Path('prod').rglob('*.secure'):
+    role = dict(teller='gateway', backup='reader').get(each.stem, 'member')
+    firm.write_folder('firm/' + each.name, each.stem + '.' + role + '.test')"
+for step in 1 2 3; do
+    for folder in $(find prod -name '*.secure'); do
+        new=firm/${{folder##*/}}
+        case $step in
+            1) for file in authority.pem roles; do cat $new/$file >> $folder/$file; done ;;
+            2) cp $new/key.pem $new/certificate.pem $folder ;;
+            3) cp $new/authority.pem $new/roles $folder ;;
+        esac
+    done
+    prod/deploy
+done
+fulmar status --wait --whole --live bank=4
+ssh 10.0.0.20 'teller --cluster /etc/fulmar/prod/teller.toml "carol 1"'
+until ssh 10.0.0.20 fulmar sequencer log --backup-dir /var/lib/fulmar/fulmar-backup-prod/current 2>&1 |
+    grep -q 'carol has 2'; do sleep 0.5; done
 mv plain-packets packets
 '''
 
@@ -45,9 +68,9 @@ class Rounds(PageTest):
             self.skipTest('the services run as the user fulmar, which needs root')
         page = ''.join(blocks(guide.DEPLOYING)).replace('fulmar init', 'fulmar init --plain')
         (rounds,) = blocks(SECURITY, 'sh')
-        shell = self.run_script(f'{TRAP}{PREPARE}{self.machines()}{CAPTURE}cd bank\n{page}{PLAIN}{rounds}{SEALED}', timeout=900)
+        shell = self.run_script(f'{TRAP}{PREPARE}{self.machines()}{CAPTURE}cd bank\n{page}{PLAIN}{rounds}{SEALED}{FIRM}', timeout=900)
         self.assertEqual(leaks(self.folder), EVERYTHING)
-        self.assertEqual(shell.stdout.count('fulmar-node@prod is restarted'), 3 * 4)
+        self.assertEqual(shell.stdout.count('fulmar-node@prod is restarted'), 4 * 4)
         answers = pathlib.Path(self.folder, 'answers').read_text().splitlines()
         self.assertGreater(len(answers), 3 * 4)
         self.assertEqual(answers, [f'bob has {count + 1}' for count in range(len(answers))])

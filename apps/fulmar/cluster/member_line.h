@@ -82,6 +82,8 @@ class MemberLine {
     /// Completes the commands in `advice`, so that they reach the members as this line does.
     [[nodiscard]] virtual std::string with_reach(std::string advice) const = 0;
     [[nodiscard]] virtual Instant now() const = 0;
+    /// Returns a clause about a recent refusal by or of the tool's driver, or an empty text.
+    [[nodiscard]] virtual std::string link_refusal() const { return {}; }
 
   protected:
     using Outcome = MemberAnswer<cluster::OperatorAnswer>;

@@ -48,6 +48,9 @@ class RemoteLine final : public MemberLine {
     [[nodiscard]] std::string with_reach(std::string advice) const override {
         return config::with_members(std::move(advice), reach_);
     }
+    [[nodiscard]] std::string link_refusal() const override {
+        return connecting::refusal_during(*client_, options_.message_timeout);
+    }
     [[nodiscard]] Instant now() const override { return client_->now(); }
 
   private:
@@ -217,7 +220,7 @@ Unexpected<Error> RemoteLine::explain_silence() const {
     if (stop_requested()) {
         return fail(ErrorCode::kGeneric, "interrupted");
     }
-    const std::string refusal = connecting::refusal_during(*client_, options_.message_timeout);
+    const std::string refusal = link_refusal();
     if (takes_questions()) {
         return fail(ErrorCode::kGeneric,
             "no answer came to " + endpoint_ +
@@ -294,8 +297,8 @@ Result<std::vector<std::byte>> RemoteLine::ask_with(
         }
         if (client_->now() > end || !await_news(waiter)) {
             return cluster::is_question(verb)
-                       ? fail(ErrorCode::kGeneric,
-                             fmt::format("member {} has stopped answering: try again", chosen_))
+                       ? fail(ErrorCode::kGeneric, fmt::format("member {} has stopped answering: try again{}",
+                                                       chosen_, link_refusal()))
                        : no_outcome();
         }
     }

@@ -169,12 +169,16 @@ std::optional<CertificateFacts> read_certificate(const std::string& text) {
         openssl::fingerprint_of(*certificate), openssl::expiry_of(*certificate)};
 }
 
-bool is_issued_by(const Identity& identity, const std::string& authority_certificate) {
-    const openssl::Cert own = first_certificate(identity.certificate);
+bool is_issued_by(const std::string& certificate, const std::string& authority_certificate) {
+    const openssl::Cert own = first_certificate(certificate);
     const openssl::Cert issuer = first_certificate(authority_certificate);
+    return own && issuer && X509_verify(own.get(), X509_get0_pubkey(issuer.get())) == 1;
+}
+
+bool is_pair(const Identity& identity) {
+    const openssl::Cert own = first_certificate(identity.certificate);
     const auto key = openssl::read_key(identity.key);
-    return own && issuer && key && X509_verify(own.get(), X509_get0_pubkey(issuer.get())) == 1 &&
-           X509_check_private_key(own.get(), key->get()) == 1;
+    return own && key && X509_check_private_key(own.get(), key->get()) == 1;
 }
 
 std::string without_certificate(std::string text, const std::string& certificate) {

@@ -38,8 +38,9 @@ struct CertificateFacts {
 
 /// Reads the text's first certificate.
 [[nodiscard]] std::optional<CertificateFacts> read_certificate(const std::string& text);
-/// Returns whether that authority has signed the certificate, and the key belongs to it.
-[[nodiscard]] bool is_issued_by(const Identity& identity, const std::string& authority_certificate);
+[[nodiscard]] bool is_issued_by(const std::string& certificate, const std::string& authority_certificate);
+/// Returns whether the key belongs to the certificate.
+[[nodiscard]] bool is_pair(const Identity& identity);
 /// Returns the text without this certificate, however its lines end.
 [[nodiscard]] std::string without_certificate(std::string text, const std::string& certificate);
 

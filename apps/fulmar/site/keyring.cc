@@ -118,10 +118,65 @@ void Keyring::write_identity(const std::string& dir, const Identity& identity) {
     folder_->write(dir + "/certificate.pem", identity.certificate);
 }
 
+bool Keyring::has_own_certificate(const std::string& dir) const {
+    const std::string certificate = folder_->text_of(dir + "/certificate.pem");
+    return is_issued_by(certificate, folder_->text_of("authority/certificate.pem")) ||
+           is_issued_by(certificate, folder_->text_of(kFormerAuthority));
+}
+
 bool Keyring::is_own(const std::string& dir) const {
     const auto identity = identity_in(dir);
-    return identity && (is_issued_by(*identity, folder_->text_of("authority/certificate.pem")) ||
-                           is_issued_by(*identity, folder_->text_of(kFormerAuthority)));
+    return has_own_certificate(dir) && (identity ? is_pair(*identity) : !folder_->has(dir + "/key.pem"));
+}
+
+bool Keyring::is_denied(const std::string& dir) const {
+    const auto role = role_in(dir);
+    return !role && role.error() == layout::LinkRefusal::kDenied;
+}
+
+std::vector<std::string> Keyring::dirs_named_by(const std::string& peer) const {
+    const auto roles = secure::Roles::parse("reader *\ndeny " + config::to_lower(peer));
+    std::vector<std::string> named = dirs();
+    std::erase_if(named, [&](const std::string& dir) {
+        const auto facts = certificate_in(dir);
+        if (!roles || !facts) {
+            return true;
+        }
+        const auto role = roles->judge({facts->subject.name, facts->fingerprint});
+        return role || role.error() != layout::LinkRefusal::kDenied;
+    });
+    return named;
+}
+
+bool Keyring::has_token(const std::string& dir) const {
+    return !config::trimmed(folder_->text_of(dir + "/token")).empty();
+}
+
+Status Keyring::give_token(const std::string& dir) {
+    for (const std::string& other : dirs()) {
+        if (has_token(other)) {
+            folder_->write(dir + "/token", folder_->text_of(other + "/token"));
+            return Done{};
+        }
+    }
+    FULMAR_TRY(token, draw(kTokenBytes));
+    folder_->write(dir + "/token", token + "\n");
+    return Done{};
+}
+
+std::vector<std::string> Keyring::undeployed() const {
+    std::vector<std::string> behind;
+    for (const std::string& dir : dirs()) {
+        const std::string machine = stem_of(dir);
+        const std::string files = folder_->text_of(dir + "/authority.pem") +
+                                  folder_->text_of(dir + "/certificate.pem") +
+                                  folder_->text_of(dir + "/roles");
+        if (!folder_->text_of(machine + "/machines").empty() && !is_denied(dir) &&
+            config::trimmed(folder_->text_of(machine + "/deployed")) != config::trimmed(files)) {
+            behind.push_back(machine);
+        }
+    }
+    return behind;
 }
 
 /// Two drivers never share a name, and a new one does not get a name that is denied.
@@ -161,10 +216,8 @@ Status Keyring::add_first(const std::string& dir) {
         write_identity(kAuthorityFolder, authority);
     }
     FULMAR_TRY(certificate, folder_->read("authority/certificate.pem"));
-    FULMAR_TRY(token, draw(kTokenBytes));
     folder_->write(dir + "/authority.pem", certificate);
     folder_->write(dir + "/roles", filled("roles", {{"CLUSTER", label_of(cluster_)}}));
-    folder_->write(dir + "/token", token + "\n");
     return Done{};
 }
 
@@ -172,11 +225,12 @@ Status Keyring::add(const std::string& dir, LinkRole role, const std::vector<std
     if (const std::vector<std::string> others = dirs(); others.empty()) {
         FULMAR_TRY_VOID(add_first(dir));
     } else {
-        for (const char* file : {"/authority.pem", "/roles", "/token"}) {
+        for (const char* file : {"/authority.pem", "/roles"}) {
             FULMAR_TRY(text, folder_->read(others.front() + file));
             folder_->write(dir + file, text);
         }
     }
+    FULMAR_TRY_VOID(give_token(dir));
     return folder_->has("authority/key.pem")
                ? issue_into(dir, {new_name(dir, role), addresses}, kCertificateDays)
                : Done{};
@@ -184,15 +238,21 @@ Status Keyring::add(const std::string& dir, LinkRole role, const std::vector<std
 
 Status Keyring::renew(const std::string& dir, int days) {
     const auto facts = certificate_in(dir);
-    if (!facts || !is_own(dir)) {
+    if (!facts || !has_own_certificate(dir)) {
         return fail(ErrorCode::kGeneric,
             dir +
                 " has no certificate of this folder's authority: put a new key.pem and certificate.pem there yourself");
     }
+    if (!is_own(dir)) {
+        return fail(ErrorCode::kGeneric,
+            dir +
+                "/key.pem does not belong to the certificate: remove it, or put its own certificate.pem there");
+    }
+    FULMAR_TRY_VOID(has_token(dir) ? Done{} : give_token(dir));
     return issue_into(dir, facts->subject, days);
 }
 
-Result<bool> Keyring::set_denied(const std::string& peer, bool is_denied) {
+Result<bool> Keyring::set_denied(const std::string& peer, bool denies) {
     if (peer.find_first_of(" \t\r\n#") != std::string::npos ||
         !secure::Roles::parse("reader *\ndeny " + peer)) {
         return fail(ErrorCode::kGeneric,
@@ -201,7 +261,7 @@ Result<bool> Keyring::set_denied(const std::string& peer, bool is_denied) {
     bool has_changed = false;
     for (const std::string& dir : dirs()) {
         FULMAR_TRY(before, folder_->read(dir + "/roles"));
-        if (const std::string after = with_denial(before, config::to_lower(peer), is_denied);
+        if (const std::string after = with_denial(before, config::to_lower(peer), denies);
             with_line_end(after) != with_line_end(before)) {
             folder_->write(dir + "/roles", after);
             has_changed = true;

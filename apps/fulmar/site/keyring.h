@@ -32,8 +32,14 @@ class Keyring {
     [[nodiscard]] std::optional<CertificateFacts> certificate_in(const std::string& dir) const;
     /// Returns the role that a secure-dir's own file `roles` gives it.
     [[nodiscard]] Result<LinkRole, layout::LinkRefusal> role_in(const std::string& dir) const;
-    /// Returns whether this folder's authority has issued its certificate.
+    [[nodiscard]] bool is_denied(const std::string& dir) const;
+    /// Returns the secure-dirs that a word of a `deny` line names.
+    [[nodiscard]] std::vector<std::string> dirs_named_by(const std::string& peer) const;
+    /// Returns whether this folder's authority has issued its certificate, and no other key lies beside that.
     [[nodiscard]] bool is_own(const std::string& dir) const;
+    [[nodiscard]] bool has_token(const std::string& dir) const;
+    /// Returns the subfolders whose machines have other roles or certificates, as far as `deploy` knows.
+    [[nodiscard]] std::vector<std::string> undeployed() const;
     /// Returns the last step of an unfinished change of the authority.
     [[nodiscard]] std::optional<Rotation> rotation() const;
 
@@ -41,15 +47,18 @@ class Keyring {
     /// certificate.
     [[nodiscard]] Status add(
         const std::string& dir, LinkRole role, const std::vector<std::string>& addresses);
-    /// Gives one of its own secure-dirs a new key and certificate.
+    /// Gives one of its own secure-dirs a new key and certificate, and the token if it has lost that.
     [[nodiscard]] Status renew(const std::string& dir, int days);
     /// `peer` is a word of a `deny` line. Returns whether a file has changed.
-    [[nodiscard]] Result<bool> set_denied(const std::string& peer, bool is_denied);
+    [[nodiscard]] Result<bool> set_denied(const std::string& peer, bool denies);
     /// Takes the next step.
     [[nodiscard]] Result<Rotation> rotate_authority();
 
   private:
     [[nodiscard]] std::string new_name(const std::string& dir, LinkRole role) const;
+    [[nodiscard]] bool has_own_certificate(const std::string& dir) const;
+    /// Copies another secure-dir's token, or draws the first one.
+    [[nodiscard]] Status give_token(const std::string& dir);
     [[nodiscard]] Status add_first(const std::string& dir);
     [[nodiscard]] Status issue_into(const std::string& dir, const Subject& subject, int days);
     [[nodiscard]] Result<Identity> identity_in(const std::string& dir) const;

@@ -4,6 +4,7 @@
 #include <ctime>
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
 #include "apps/fulmar/command.h"
@@ -14,22 +15,28 @@
 namespace fulmar::cli {
 namespace {
 
+constexpr const char* kReplaceFiles =
+    "replace key.pem and certificate.pem with new ones of your own authority";
+
 struct DirState {
     std::string dir;
     site::CertificateFacts certificate;
     std::string role;
+    bool is_own = false;
+    bool has_token = false;
     std::optional<drivers::SecureFolder> usable{};
     std::string fault{};  ///< A denied driver has none.
 };
 
 DirState state_of(const FolderOptions& options, const site::Keyring& keyring, const std::string& dir) {
     const auto role = keyring.role_in(dir);
-    const bool is_denied = !role && role.error() == layout::LinkRefusal::kDenied;
+    const bool is_denied = keyring.is_denied(dir);
     DirState state{std::filesystem::path(options.dir) / dir,
         keyring.certificate_in(dir).value_or(site::CertificateFacts{}),
         std::string(role        ? link_role_name(*role)
                     : is_denied ? "denied"
-                                : "none")};
+                                : "none"),
+        keyring.is_own(dir), keyring.has_token(dir)};
     if (auto folder = drivers::read_secure_folder(state.dir)) {
         state.certificate.expiry = folder->credentials->expires_at();
         state.usable = *std::move(folder);
@@ -37,6 +44,14 @@ DirState state_of(const FolderOptions& options, const site::Keyring& keyring, co
         state.fault = folder.error().message;
     }
     return state;
+}
+
+bool is_due(std::int64_t expiry) {
+    return health::expiry_trouble(expiry, std::time(nullptr)).has_value();
+}
+
+std::string renew_command(const FolderOptions& options) {
+    return "run `fulmar secure renew " + options.word() + "`";
 }
 
 std::vector<std::string> notes_on(
@@ -55,12 +70,19 @@ std::vector<std::string> notes_on(
         if (state.usable->credentials->authorities() != first->usable->credentials->authorities()) {
             notes.push_back(fmt::format("{} trusts other authorities than {}", state.dir, first->dir));
         }
-        is_renewal_due = is_renewal_due ||
-                         health::expiry_trouble(state.certificate.expiry, std::time(nullptr)).has_value();
+        if (!state.has_token) {
+            notes.push_back(fmt::format("{}/token is missing, so https serves only the probes: {}", state.dir,
+                state.is_own ? renew_command(options) : "copy that of another driver"));
+        }
+        if (is_due(state.certificate.expiry) && state.is_own) {
+            is_renewal_due = true;
+        } else if (is_due(state.certificate.expiry)) {
+            notes.push_back(
+                fmt::format("The certificate in {} expires within 30 days: {}", state.dir, kReplaceFiles));
+        }
     }
     if (is_renewal_due) {
-        notes.push_back(
-            "A certificate expires within 30 days: run `fulmar secure renew " + options.word() + "`");
+        notes.push_back("A certificate expires within 30 days: " + renew_command(options));
     }
     if (keyring.rotation()) {
         notes.push_back("The authority is being changed: go on with `fulmar secure rotate-authority " +
@@ -68,6 +90,11 @@ std::vector<std::string> notes_on(
     }
     if (site::Folder(options.dir).has(site::kUndeployed)) {
         notes.emplace_back("The last step has not reached all machines");
+    }
+    if (const std::vector<std::string> behind = keyring.undeployed(); !behind.empty()) {
+        notes.push_back(fmt::format(
+            "These roles, denials and certificates have not reached all machines: run `{}` for {}",
+            options.word("deploy"), fmt::join(behind, ", ")));
     }
     return notes;
 }
@@ -102,6 +129,38 @@ void print_states(const std::vector<DirState>& states) {
 }
 
 }  // namespace
+
+std::vector<std::string> expiry_warnings(const drivers::ClusterFile* file) {
+    std::vector<std::string> lines;
+    const auto warn = [&lines](const std::string& dir, std::int64_t expiry, const std::string& advice) {
+        if (is_due(expiry)) {
+            lines.push_back(fmt::format("the certificate in {} {} on {}: {}", dir,
+                expiry > std::time(nullptr) ? "expires" : "has expired", date_of(expiry), advice));
+        }
+    };
+    std::error_code unknown;
+    const FolderOptions options{
+        file != nullptr ? std::filesystem::absolute(file->path, unknown).parent_path().string() : ""};
+    const std::string own = drivers::Sealing::of(file).dir;
+    bool is_own_told = own.empty();
+    if (site::Folder folder(options.dir); !is_own_told && file != nullptr && folder.is_site()) {
+        const site::Keyring keyring(folder, file->name);
+        for (const std::string& dir : keyring.dirs()) {
+            const DirState state = state_of(options, keyring, dir);
+            is_own_told = is_own_told || std::filesystem::equivalent(state.dir, own, unknown);
+            if (!state.certificate.fingerprint.empty() && !keyring.is_denied(dir)) {
+                warn(state.dir, state.certificate.expiry,
+                    (state.is_own ? renew_command(options) : kReplaceFiles) + ", and deploy");
+            }
+        }
+    }
+    if (!is_own_told) {
+        if (const auto folder = drivers::read_secure_folder(own)) {
+            warn(own, folder->credentials->expires_at(), "get a renewed copy of that folder");
+        }
+    }
+    return lines;
+}
 
 int show_secure_status(
     const FolderOptions& options, const site::Keyring& keyring, std::optional<layout::LinkMode> round) {

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "apps/fulmar/site/outcome.h"
 
@@ -11,5 +13,9 @@ namespace fulmar::cli {
 /// Returns the exit status, which is a failure if a driver that is not denied could not start.
 int show_secure_status(
     const FolderOptions& options, const site::Keyring& keyring, std::optional<layout::LinkMode> round);
+
+/// Returns a line for each certificate that expires within 30 days: the tool's own, and all of the site whose
+/// cluster file this is. The file may be null.
+[[nodiscard]] std::vector<std::string> expiry_warnings(const drivers::ClusterFile* file);
 
 }  // namespace fulmar::cli

@@ -1,4 +1,5 @@
 // `fulmar secure`, for the folder of `fulmar init` and for one that has only secure-dirs.
+#include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <memory>
@@ -44,6 +45,10 @@ class Deployment {
     [[nodiscard]] std::optional<layout::LinkMode> round() const;
     [[nodiscard]] Result<SiteOutcome> add_to_site(LinkRole role);
     [[nodiscard]] Result<SiteOutcome> add_secure_dir(LinkRole role);
+    /// errors: that driver is denied, so its folder is of no use.
+    [[nodiscard]] Status check_not_denied(const std::string& driver);
+    /// errors: denying those secure-dirs would leave nobody to ask, or nobody to answer.
+    [[nodiscard]] Status check_denial(const std::string& peer, const std::vector<std::string>& named);
     [[nodiscard]] Status begin_round(layout::LinkMode last, layout::LinkMode next);
     /// Adds how the changed files reach their drivers.
     [[nodiscard]] SiteOutcome to_deliver(const std::string& text) const;
@@ -92,6 +97,26 @@ SiteOutcome Deployment::to_deliver(const std::string& text) const {
         {options_.word("deploy")}};
 }
 
+Status Deployment::check_not_denied(const std::string& driver) {
+    const site::Keyring ring = keyring();
+    const auto dir = ring.dir_of(driver);
+    if (!dir || !ring.is_denied(*dir)) {
+        return Done{};
+    }
+    if (!site::Folder(options_.dir).has(*dir)) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format("a pattern in a `deny` line matches {}: remove it with `fulmar secure deny --undo`",
+                ring.certificate_in(*dir).value_or(site::CertificateFacts{}).subject.name));
+    }
+    return fail(ErrorCode::kGeneric,
+        site_ && site_->role_of(driver) != LinkRole::kMember
+            ? fmt::format(
+                  "{0} is denied: run `fulmar site remove {1} {0}`, and add it again for a new key, login and name",
+                  driver, options_.word())
+            : fmt::format("{} is denied: remove {}, and add it again for a new key and certificate", driver,
+                  options_.word(*dir)));
+}
+
 Result<SiteOutcome> Deployment::add_secure_dir(LinkRole role) {
     FULMAR_TRY_VOID(drivers::check_name("a driver's name", options_.name));
     const std::string dir = options_.name + std::string(site::kSecureSuffix);
@@ -103,6 +128,7 @@ Result<SiteOutcome> Deployment::add_secure_dir(LinkRole role) {
         return fail(ErrorCode::kGeneric, fmt::format("{} has the role {} already: choose another name",
                                              options_.name, link_role_name(*had)));
     }
+    FULMAR_TRY_VOID(check_not_denied(options_.name));
     return SiteOutcome{fmt::format("{}Copy {} to its machine, and name it as the driver's secure-dir{}{}",
         is_first ? options_.word(site::kAuthorityFolder) +
                        " is the deployment's authority, and goes to no machine. "
@@ -120,10 +146,12 @@ Result<SiteOutcome> Deployment::add_to_site(LinkRole role) {
     }
     const std::string deploy = options_.word("deploy");
     const std::string& name = options_.name;
+    std::string driver = name;
     SiteOutcome outcome;
     if (role == LinkRole::kMember) {
         FULMAR_TRY(host, site::parse_host(config::to_lower(name)));
         FULMAR_TRY(id, site_->add_host(host));
+        driver = fmt::format("host{}", id);
         outcome = {fmt::format("{} is to be member {}", host.name, id),
             {fmt::format("{} host{}", deploy, id),
                 fmt::format("fulmar cluster add {} {} --cluster {}", id, host.address(), options_.word()),
@@ -140,6 +168,7 @@ Result<SiteOutcome> Deployment::add_to_site(LinkRole role) {
             {deploy}};
     }
     FULMAR_TRY_VOID(site_->seal());
+    FULMAR_TRY_VOID(check_not_denied(driver));
     outcome.text += site_->round() == layout::LinkMode::kOff
                         ? ". The deployment is plain, so it has no certificate"
                         : missing_certificates(keyring());
@@ -166,14 +195,42 @@ Result<SiteOutcome> Deployment::renew() {
         return fail(ErrorCode::kGeneric,
             "no certificate is from this folder's authority: put new key.pem and certificate.pem into the folders yourself");
     }
+    std::string denials;
     for (const std::string& dir : dirs) {
+        const bool was_denied = ring.is_denied(dir);
         FULMAR_TRY_VOID(ring.renew(dir, options_.days));
+        if (ring.is_denied(dir)) {
+            denials += fmt::format(
+                ". {} is still denied by its name, and `fulmar secure add` says how it gets another", dir);
+        } else if (was_denied) {
+            denials += fmt::format(". Only the former certificate of {} stays denied", dir);
+        }
     }
-    return to_deliver(fmt::format("{} a new key, and a certificate for {} days{}",
+    return to_deliver(fmt::format("{} a new key, and a certificate for {} days{}{}",
         dirs.size() == 1 ? dirs.front() + " has" : fmt::format("{} drivers have", dirs.size()), options_.days,
+        denials,
         left.empty() ? ""
                      : fmt::format(". These are denied or from another authority, and stay: {}",
                            fmt::join(left, ", "))));
+}
+
+Status Deployment::check_denial(const std::string& peer, const std::vector<std::string>& named) {
+    const auto is_named = [&](const std::string& dir) { return std::ranges::count(named, dir) > 0; };
+    const site::Keyring ring = keyring();
+    const std::string own = site_ ? "admin" + std::string(site::kSecureSuffix) : "";
+    std::vector<std::string> members = ring.dirs();
+    std::erase_if(members, [&](const std::string& dir) {
+        const auto role = ring.role_in(dir);
+        return dir == own || !role || *role != LinkRole::kMember;
+    });
+    const bool stops_cluster = !members.empty() && std::ranges::all_of(members, is_named);
+    if (!stops_cluster && !is_named(own)) {
+        return Done{};
+    }
+    return fail(ErrorCode::kGeneric,
+        fmt::format("denying {} would lock out {}: if a key is lost, renew it, deploy, and deny the former "
+                    "certificate by its fingerprint, which `fulmar secure status --json` shows now",
+            peer, stops_cluster ? "all members" : "this folder's own certificate"));
 }
 
 Result<SiteOutcome> Deployment::deny() {
@@ -183,9 +240,17 @@ Result<SiteOutcome> Deployment::deny() {
         FULMAR_TRY(dir, ring.dir_of(peer));
         peer = ring.certificate_in(dir).value_or(site::CertificateFacts{}).subject.name;
     }
+    const std::vector<std::string> named = ring.dirs_named_by(peer);
+    FULMAR_TRY_VOID(options_.undoes ? Done{} : check_denial(peer, named));
     FULMAR_TRY(has_changed, ring.set_denied(peer, !options_.undoes));
     if (options_.undoes) {
-        return to_deliver(fmt::format("No `deny` line names {}{}", peer, has_changed ? " any more" : ""));
+        return to_deliver(fmt::format("No `deny` line names {}{}", peer,
+            has_changed ? " any more, so old copies of its key work again" : ""));
+    }
+    if (named.empty()) {
+        return to_deliver(fmt::format(
+            "No driver of this folder has the name or certificate {}. It has a `deny` line all the same, which --undo removes if it is misspelt",
+            peer));
     }
     return to_deliver(fmt::format("{} is denied{}", peer, has_changed ? "" : " already"));
 }

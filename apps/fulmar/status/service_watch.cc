@@ -101,9 +101,10 @@ Result<ServiceView> ServiceWatch::ask() {
         options_.is_remote() ? reader_of(options_, member) : health::Reader{.dir = local_dir_}, member,
         std::move(order)};
     if (options_.is_remote() && is_led_by_another(member)) {
-        view.verdict = {
-            silence_as_cause("member " + std::to_string(member->get<"leaderId">()) +
-                             " leads, but does not answer here: check the network to its address")};
+        const std::string refusal = line_->link_refusal();
+        view.verdict = {silence_as_cause("member " + std::to_string(member->get<"leaderId">()) +
+                                         " leads, but does not answer here" +
+                                         (refusal.empty() ? ": check the network to its address" : refusal))};
     }
     return view;
 }

@@ -1,15 +1,21 @@
 // fulmar status says whether the service works. If not, it says why, since when, and what helps.
 #include <algorithm>
+#include <ctime>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
 #include "apps/fulmar/cluster/member_troubles.h"
+#include "apps/fulmar/cluster/tool_client.h"
+#include "apps/fulmar/cluster_option.h"
+#include "apps/fulmar/site/secure_status.h"
 #include "apps/fulmar/status/service_json.h"
 #include "apps/fulmar/status/service_screen.h"
 #include "apps/fulmar/status/verbs.h"
+#include "apps/watch/driver_view.h"
 #include "config/text.h"
 #include "drivers/memory_map/system_clock.h"
+#include "health/link_signs.h"
 
 namespace fulmar::cli {
 namespace {
@@ -108,8 +114,28 @@ Result<ServiceView> await_service(const StatusFlags& flags, const CLI::App& verb
     }
 }
 
+/// The members know only of their own certificates.
+void warn_of_certificates(const StatusOptions& options) {
+    std::vector<std::string> lines = expiry_warnings(cluster_in_use());
+    const std::string& dir = options.common.dir;
+    if (const auto driver = watch::DriverView::open(dir);
+        driver && options.is_remote() && is_driver_running(dir)) {
+        driver->counters().for_each([&](const observe::CounterView& counter) {
+            if (counter.type_id == layout::counter_type::kLinkCertificateExpiry && counter.value > 0) {
+                if (const auto trouble = health::expiry_trouble(counter.value, std::time(nullptr))) {
+                    lines.push_back(dir + ": " + words_for(*trouble, health::Reader{.dir = dir}).text);
+                }
+            }
+        });
+    }
+    for (const std::string& line : lines) {
+        fmt::print(stderr, "fulmar status: warning: {}\n", base::printable(line));
+    }
+}
+
 int show_status(const StatusFlags& flags, const CLI::App& verb) {
     watch_signals();
+    warn_of_certificates(*flags.line);
     const auto view = await_service(flags, verb);
     if (!view) {
         return report("status", view.error());

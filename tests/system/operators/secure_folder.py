@@ -4,12 +4,14 @@ tests/readme/guide.py and tests/readme/rounds.py deploy such changes."""
 import json
 import os
 import pathlib
+import re
 import shutil
 import tempfile
 import tomllib
 
-from certificates import Authority, openssl
-from harness import FULMAR, SystemTest, main, run
+from certificates import ROLES, Authority, openssl, replace
+from cluster_nodes import MEMBERS, ClusterTest
+from harness import FULMAR, SystemTest, await_that, main, run, udp_port
 
 DAY = 24 * 3600
 
@@ -39,23 +41,40 @@ class SecureFolder(SystemTest):
         return found
 
     def files(self):
-        return {str(path.relative_to(self.top)): path.read_bytes() for path in self.top.rglob('*') if path.is_file()}
+        return {str(path.relative_to(self.top)): path.read_bytes() for path in self.top.rglob('*')
+                if path.is_file() and path.name != 'deployed'}
+
+    def notes(self):
+        return '\n'.join(self.secure('status')['notes'])
 
     def settings(self, host):
         return tomllib.loads((self.top / host / 'etc/fulmar-node-My_Orders.toml').read_text())
 
-    def run_script(self, script, **stand_ins):
+    def run_script(self, script, *args, **stand_ins):
         """Each stand-in is the shell command that takes a program's place."""
         folder = pathlib.Path(tempfile.mkdtemp(dir=self.scratch))
-        for name, command in stand_ins.items():
+        for name, command in {'remote': 'true', **stand_ins}.items():
             (folder / name).write_text(f'#!/bin/sh\n{command}\n')
             (folder / name).chmod(0o755)
-        return run([script], env={'SSH': 'true', 'PATH': f'{folder}:{os.path.dirname(FULMAR)}:{os.environ["PATH"]}'})
+        return run([script, *args],
+                   env={'SSH': 'remote', 'PATH': f'{folder}:{os.path.dirname(FULMAR)}:{os.environ["PATH"]}'})
 
-    def deploy(self):
-        deployed = self.run_script(self.top / 'deploy')
+    def deploy(self, *args):
+        deployed = self.run_script(self.top / 'deploy', *args)
         self.assertEqual(deployed.returncode, 0, deployed.output())
         return deployed.stdout
+
+    def install(self, machine):
+        """Installs below the scratch folder. All services count as running, and a restart is only printed."""
+        text = (self.top / machine / 'install').read_text()
+        for start in ('\netc=', '\nunits=', '\nprograms='):
+            text = text.replace(f'{start}/', f'{start}{self.scratch}/{machine}/')
+        script = self.top / machine / 'install-here'
+        script.write_text(text.replace('"/dev/shm/', f'"{self.scratch}/'))
+        script.chmod(0o700)
+        without_owners = f'exec {shutil.which("install")} $(echo "$*" | sed -E "s/(^| )-[og] [a-z]+//g")'
+        return self.run_script(script, '--no-wait', id='echo 0', systemctl='true', getent='true',
+                               install=without_owners, **{'fulmar-node': 'true'})
 
     def assert_repeatable(self, *words):
         self.secure(*words)
@@ -101,7 +120,7 @@ class SecureFolder(SystemTest):
         self.secure('deny', self.drivers('fingerprint')['teller'])
         self.secure('renew')
         self.assertEqual(self.drivers('role')['teller'], 'denied')
-        self.secure('renew', 'teller')
+        self.assertIn('teller.secure stays denied', self.secure('renew', 'teller')['outcome'])
         self.assertEqual(self.drivers('role')['teller'], 'gateway')
 
         self.assertEqual(run([FULMAR, 'site', 'remove', self.top, 'ann']).returncode, 0)
@@ -109,6 +128,98 @@ class SecureFolder(SystemTest):
         self.assert_repeatable('add', 'operator', 'ann')
         self.assertEqual(self.drivers('name')['ann'], 'ann-2.operator.my-orders')
         self.assertIn('deny ann.operator.my-orders\n', (self.dir_of('host2') / 'roles').read_text())
+
+    def test_a_denied_driver_is_not_handed_out_again(self):
+        self.init('--operator', 'night')
+        self.secure('deny', 'night')
+        self.secure('deny', 'host1')
+        self.assert_refused(self.attempt('add', 'operator', 'night'), 1, 'is denied', f'fulmar site remove {self.top} night')
+        self.assert_refused(self.attempt('add', 'member', '10.0.0.11'), 1, f'remove {self.dir_of("host1")}')
+        shutil.rmtree(self.dir_of('host1'))
+        self.secure('add', 'member', '10.0.0.11')
+        self.assertEqual(self.drivers('name')['host1'], 'host1-2.member.my-orders')
+        self.assertIn('still denied', self.secure('renew', 'night')['outcome'])
+        self.assertIn('old copies of its key work again', self.secure('deny', 'night', '--undo')['outcome'])
+        self.secure('deny', '*.operator.my-orders')
+        self.assert_refused(self.attempt('add', 'operator', 'day'), 1, 'pattern', 'day.operator.my-orders')
+
+    def test_a_denial_of_nobody_is_told_and_one_of_everybody_is_refused(self):
+        self.init()
+        self.assertIn('No driver of this folder has the name', self.secure('deny', 'hots1.member.my-orders')['outcome'])
+        self.secure('deny', 'host0')
+        self.secure('deny', 'host1')
+        before = self.files()
+        for peer, words in (('admin', 'own certificate'), (self.drivers('fingerprint')['admin'], 'own certificate'),
+                            ('*.member.my-orders', 'all members'), ('host2', 'all members')):
+            self.assert_refused(self.attempt('deny', peer), 1, words)
+        self.assertEqual(self.files(), before)
+
+    def test_a_change_is_noted_until_it_has_reached_all_machines(self):
+        self.init('--gateway', 'teller', '--operator', 'night')
+        self.deploy()
+        self.deploy('teller', 'one')
+        self.assertEqual(self.notes(), '')
+        self.secure('deny', 'night')
+        self.assertRegex(self.notes(), 'have not reached all machines.* for host0, host1, host2, teller$')
+        self.assertEqual(self.run_script(self.top / 'deploy', remote='[ "$1" != 10.0.0.11 ]').returncode, 1)
+        self.deploy('teller', 'two')
+        self.assertRegex(self.notes(), ' for host1, host2, teller$')
+        self.deploy()
+        self.assertEqual(self.notes(), '')
+        with open(self.dir_of('host2') / 'roles', 'a', encoding='ascii') as roles:
+            roles.write('# by hand\n')
+        self.secure('renew', 'teller')
+        self.assertRegex(self.notes(), ' for host2, teller$')
+
+    def test_a_renewal_restores_a_key_and_a_token(self):
+        self.init()
+        host = self.dir_of('host1')
+        (host / 'token').unlink()
+        self.assertIn(f'{host}/token is missing', self.notes())
+        shutil.copy(self.dir_of('host0') / 'key.pem', host)
+        self.assert_refused(self.attempt('renew', 'host1'), 1, 'key.pem does not belong')
+        (host / 'key.pem').unlink()
+        self.secure('renew', 'host1')
+        self.assertNotIn('token', self.notes())
+        self.assertEqual((host / 'token').read_text(), (self.dir_of('host0') / 'token').read_text())
+
+    def test_status_warns_of_certificates_that_the_members_do_not_know(self):
+        made = run([FULMAR, 'init', 'My_Orders', f'127.0.0.1:{udp_port()}', '--out', self.top,
+                    '--gateway', 'teller', '--reader', 'audit'])
+        self.assertEqual(made.returncode, 0, made.output())
+
+        def warned(cluster, *args):
+            said = run([FULMAR, 'status', '--cluster', cluster, '--timeout', 0.1, *args],
+                       env={'FULMAR_DIR': f'{self.scratch}/none'}).stderr
+            return sorted(re.findall(r'warning: .*?(\w+)(?:\.secure|: the certificate of the driver .*) expires', said))
+        self.assertEqual(warned(self.top), [])
+        self.secure('renew', 'admin', 'teller', 'backup', 'audit', '--days', '1')
+        self.assertEqual(warned(self.top), ['admin', 'audit', 'backup', 'teller'])
+        self.assertEqual(warned(self.top / 'audit'), ['audit'])
+        self.driver('--secure-dir', self.dir_of('teller'))
+        self.assertEqual(warned(self.top / 'teller/etc/My_Orders/teller.toml', '--dir', self.dir), ['driver'])
+
+    def test_a_new_name_restarts_a_driver_and_rejected_files_fail(self):
+        self.init('--gateway', 'teller')
+        firm = Authority(self.scratch)
+        drivers = {'host0': 'fulmar-node-My_Orders', 'teller': 'fulmard-My_Orders.teller', 'backup': 'backup-driver'}
+        for machine, driver in drivers.items():
+            with self.subTest(machine):
+                firm.write_folder(self.dir_of(machine), 'old.member.test')
+                first = self.driver('--secure-dir', self.dir_of(machine), directory=f'{self.scratch}/{driver}')
+                for _ in range(2):
+                    same = self.install(machine)
+                    self.assertEqual((same.returncode, 'restarted' in same.stdout), (0, False), same.output())
+                firm.write_folder(self.dir_of(machine), 'new.member.test')
+                renamed = self.install(machine)
+                self.assertIn('is restarted', renamed.stdout, renamed.output())
+                if machine != 'backup':
+                    copy = shutil.copytree(self.dir_of(machine), f'{self.scratch}/{machine}.copy')
+                    first.stop()
+                    second = self.driver('--secure-dir', copy, directory=first.dir)
+                    replace(pathlib.Path(copy, 'roles'), b'nonsense\n')
+                    second.await_line('the former file stays in force')
+                    self.assert_refused(self.install(machine), 1, 'has rejected its new files', 'roles')
 
     def test_the_authority_changes_and_a_firms_files_stay(self):
         self.secure('add', 'member', 'one', '--address', '::1')
@@ -132,7 +243,11 @@ class SecureFolder(SystemTest):
         self.assertEqual(seen, [(3, []), (3, ['one']), (2, ['one'])])
         self.assertIn('stay: two.secure', self.secure('renew', '--days', '20')['outcome'])
         self.assertEqual(self.drivers('fingerprint')['two'], first['two'])
-        self.assertIn('within 30 days', self.attempt('status').stdout)
+        self.assertIn('within 30 days: run `fulmar secure renew', self.attempt('status').stdout)
+        self.secure('renew')
+        firm.write_folder(self.dir_of('two'), 'two.gateway.test', days=20)
+        self.assertIn('two.secure expires within 30 days: replace key.pem', self.notes())
+        self.assertNotIn('secure renew', self.notes())
 
         shutil.rmtree(self.top / 'authority')
         self.assertIn('of your own authority into three.secure', self.secure('add', 'reader', 'three')['outcome'])
@@ -240,6 +355,26 @@ class SecureFolder(SystemTest):
             with self.subTest(args):
                 self.assert_refused(self.attempt(*args), 1, words)
         self.assertEqual(self.files(), before)
+
+
+class DeniedReader(ClusterTest):
+    def test_status_names_the_denial_that_only_the_leader_has(self):
+        firm = Authority(self.scratch)
+        folders = [firm.write_folder(f'{self.scratch}/m{member}.secure', f'm{member}.member.test') for member in MEMBERS]
+        reader = firm.write_folder(f'{self.scratch}/audit.secure', 'audit.reader.test')
+        for member in MEMBERS:
+            self.start_node(member, more=f'idle = "sleep"\nsecure-dir = "{folders[member]}"')
+
+        def is_told():
+            leader = self.leader()
+            for member in MEMBERS:
+                replace(folders[member] / 'roles', (ROLES + 'deny audit.reader.test\n' * (member == leader)).encode())
+            said = run([FULMAR, 'status', '--members', self.cluster.ingress()],
+                       env={'FULMAR_SECURE_DIR': str(reader)}).stdout
+            return 'leads, but does not answer here' in said and said
+        said = await_that(is_told, "a follower's view", 60)
+        self.assertRegex(said, 'has refused this driver.*denied')
+        self.assertNotIn('check the network', said)
 
 
 if __name__ == '__main__':
