@@ -68,7 +68,8 @@ class Rounds(PageTest):
             self.skipTest('the services run as the user fulmar, which needs root')
         page = ''.join(blocks(guide.DEPLOYING)).replace('fulmar init', 'fulmar init --plain')
         (rounds,) = blocks(SECURITY, 'sh')
-        shell = self.run_script(f'{TRAP}{PREPARE}{self.machines()}{CAPTURE}cd bank\n{page}{PLAIN}{rounds}{SEALED}{FIRM}', timeout=900)
+        shell = self.run_script(f'{TRAP}{PREPARE}{self.machines()}{CAPTURE}cd bank\n{page}{PLAIN}{rounds}{SEALED}{FIRM}',
+                                timeout=900)
         self.assertEqual(leaks(self.folder), EVERYTHING)
         self.assertEqual(shell.stdout.count('fulmar-node@prod is restarted'), 4 * 4)
         answers = pathlib.Path(self.folder, 'answers').read_text().splitlines()
