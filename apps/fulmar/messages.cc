@@ -67,10 +67,11 @@ int run_pub(const PubOptions& options) {
             return report("pub", {ErrorCode::kGeneric, "interrupted while waiting for a subscriber"});
         }
         return report("pub",
-            {ErrorCode::kGeneric,
-                fmt::format("no subscriber on {} stream {} within {} s; start one with: "
-                            "fulmar sub --channel '{}' --stream {}",
-                    options.channel, options.stream, options.timeout_s, options.channel, options.stream)});
+            {ErrorCode::kGeneric, fmt::format("no subscriber on {} stream {} within {} s{}", options.channel,
+                                      options.stream, options.timeout_s,
+                                      refusal_or(**client, options.timeout_s,
+                                          fmt::format("start one with: fulmar sub --channel '{}' --stream {}",
+                                              options.channel, options.stream)))});
     }
     std::int64_t sent = 0;
     const Status done = send_all(options, **publication, sent);

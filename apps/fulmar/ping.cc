@@ -88,9 +88,9 @@ int run_ping(const StreamOptions& options) {
     if (!wait_for(both, options.timeout_s)) {
         return report("ping",
             {ErrorCode::kGeneric,
-                fmt::format(
-                    "nobody answers on {} stream {} within {} s; start the other end with: fulmar pong",
-                    options.channel, options.stream, options.timeout_s)});
+                fmt::format("nobody answers on {} stream {} within {} s{}", options.channel, options.stream,
+                    options.timeout_s,
+                    refusal_or(*pair->client, options.timeout_s, "start the other end with: fulmar pong"))});
     }
     base::Histogram rtt;
     std::int64_t lost = 0;

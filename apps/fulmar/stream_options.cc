@@ -1,11 +1,13 @@
 #include "apps/fulmar/stream_options.h"
 
+#include <cmath>
 #include <fmt/format.h>
 #include <unistd.h>
 
 #include "apps/fulmar/cluster_option.h"
 #include "apps/watch/driver_view.h"
-#include "drivers/cluster_file/sealing.h"
+#include "connecting/links.h"
+#include "drivers/cluster_file/private_driver.h"
 #include "drivers/flags/number_flags.h"
 
 namespace fulmar::cli {
@@ -90,8 +92,21 @@ Result<std::unique_ptr<Client>> connect_for_ipc(const Common& common, std::strin
 
 Result<std::unique_ptr<Client>> connect(const Common& common, std::string_view verb) {
     FULMAR_TRY(client, connect_for_ipc(common, verb));
-    FULMAR_TRY_VOID(drivers::Sealing::of(cluster_in_use()).check(*client));
+    const auto sealing = drivers::Sealing::of(cluster_in_use());
+    FULMAR_TRY_VOID(sealing.check(*client));
+    if (common.dir == default_directory() && !drivers::is_suitable_driver(common.dir, sealing)) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format("the driver in {} runs as {}, and not with the certificate in {}: start another with "
+                        "`fulmard --dir DIR --secure-dir {}`, and give that --dir here",
+                common.dir, client::own_link_name(client->counters()), sealing.dir, sealing.dir));
+    }
     return client;
+}
+
+std::string refusal_or(const Client& client, double waited_s, std::string advice) {
+    const std::string refusal =
+        connecting::refusal_during(client, milliseconds(std::llround(waited_s * 1000)));
+    return refusal.empty() ? "; " + std::move(advice) : refusal;
 }
 
 Status offer_all(ExclusivePublication& publication, std::span<const std::byte> bytes) {

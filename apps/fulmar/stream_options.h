@@ -39,6 +39,9 @@ void add_destination_option(CLI::App& verb, StreamOptions& options, const char* 
 /// told.
 [[nodiscard]] Result<std::unique_ptr<Client>> connect(const Common& common, std::string_view verb);
 
+/// Returns the end of a timeout's error: a link's refusal in that time, or else the advice.
+[[nodiscard]] std::string refusal_or(const Client& client, double waited_s, std::string advice);
+
 /// Offers until the log takes it.
 /// errors: kGeneric, why it never will, or that a signal came.
 [[nodiscard]] Status offer_all(ExclusivePublication& publication, std::span<const std::byte> bytes);
