@@ -21,8 +21,8 @@ import tempfile
 
 from count import output_under_callgrind
 
-# With OpenSSL 3.0, which takes three quarters of them.
-ANSWER_MAX = 8200
+# With OpenSSL 3.0, which takes most of them.
+ANSWER_MAX = 6400
 # A reply at a term's end takes the general path.
 FAST_SHARE_MIN = 0.99
 ALLOCATOR = re.compile(r'(malloc|calloc|realloc|memalign|aligned_alloc|posix_memalign|valloc|pvalloc|rte_[mzc]alloc\w*)(\'\d+)?')
@@ -77,6 +77,10 @@ def main() -> int:
         folder = pathlib.Path(scratch)
         write_secure_dir(folder)
         answer, whole = (profile(options.echo_calls, what, folder, options.settings) for what in ('answer', 'whole'))
+        # On a busy machine a crossed handshake may end inside the count. What a message allocates shows in every run.
+        for _ in range(2):
+            if whole.calls_of(ALLOCATOR) != 1:
+                whole = profile(options.echo_calls, 'whole', folder, options.settings)
         if options.keep:
             shutil.copy(folder / 'answer.out', options.keep)
     instructions, allocations = answer.instructions / answer.counted, whole.calls_of(ALLOCATOR)

@@ -287,7 +287,7 @@ TEST_CASE("archive roles: a session and its tokens are of no use to another peer
         request.template data<"replayChannel">(channel);
     };
     On local(kArchive);
-    const auto replayed = value_of(local.client->add_subscription(channel, recorded.stream_id));
+    const auto replayed = value_of(local.client->add_subscription(channel + "|peer=reader", recorded.stream_id));
     require_ok(thief.session->tell<archive::ReplayRequest>(replay));
     require_ok(thief.session->tell<archive::PurgeRecordingRequest>(as_victim));
     CHECK(value_of(thief.ask<archive::StopPositionRequest>(about_it)) > 0);

@@ -50,11 +50,11 @@ TEST_CASE("secure: forged \"unknown key\" packets cause one handshake a second a
 TEST_CASE("secure: a forked child seals nothing") {
     Rig rig;
     REQUIRE(rig.reaches(0, 1));
-    const std::size_t before = rig[0].tap.sent.size();
+    rig[0].tap.sent.clear();
     ++base::fork_depth;
     rig[0].send(1, "x");
     --base::fork_depth;
-    CHECK(rig[0].tap.sent.size() == before);
+    CHECK(std::ranges::none_of(rig[0].tap.sent, &Datagram::is_sealed));
 }
 
 TEST_CASE("secure: a changed answer does not disturb a path that works") {
