@@ -22,13 +22,15 @@ def leaks(folder):
     for source, target in ((1, 10), (10, 11), (10, 13), (13, 10), (20, 10), (10, 20)):
         assert bytes([10, 0, 0, source, 10, 0, 0, target]) in packets, f'no packet from 10.0.0.{source} to 10.0.0.{target}'
     site = pathlib.Path(folder, 'prod')
-    sought = [('request', 'alice 100'), ('answer', 'alice has'), *(('token', file.read_text().strip()) for file in site.rglob('token')),
+    sought = [('request', 'alice 100'), ('answer', 'alice has'),
+              *(('token', file.read_text().strip()) for file in site.rglob('token')),
               *(line.split() for line in (site / 'host0/etc/prod/logins').read_text().splitlines())]
     return {name for name, text in sought if text.encode() in packets} | ({'ticket'} if TICKET.search(packets) else set())
 
 
 def record(path):
-    with socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(ETH_P_ALL)) as wire, open(path, 'wb', buffering=0) as file:
+    with socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(ETH_P_ALL)) as wire, \
+            open(path, 'wb', buffering=0) as file:
         wire.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 64 << 20)
         while True:
             packet, (interface, _, kind, *_) = wire.recvfrom(1 << 17)

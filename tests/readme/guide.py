@@ -56,7 +56,8 @@ LAST = '''ssh 10.0.0.20 'teller --cluster /etc/fulmar/prod/teller.toml "alice 1"
 if ssh 10.0.0.20 'teller --cluster /etc/fulmar/prod/till.toml "alice 1"'; then false; fi
 ssh 10.0.0.10 stat -c %U.%a /etc/fulmar/prod/host0.secure/key.pem | grep -x fulmar.400
 printf 'GET /metrics HTTP/1.0\\r\\nAuthorization: Bearer %s\\r\\n\\r\\n' "$(< prod/admin.secure/token)" |
-    openssl s_client -quiet -verify_return_error -verify_ip 10.0.0.13 -CAfile prod/admin.secure/authority.pem 10.0.0.13:9464 | grep '200 OK'
+    openssl s_client -quiet -verify_return_error -verify_ip 10.0.0.13 -CAfile prod/admin.secure/authority.pem 10.0.0.13:9464 |
+    grep '200 OK'
 '''
 
 

@@ -14,7 +14,8 @@ mkdir bank
 for program in bank teller; do strip -o bank/$program {BUILD}/apps/examples/$program; done
 '''
 PLAIN = '''prod/deploy backup 10.0.0.20
-until ssh 10.0.0.20 fulmar sequencer log --backup-dir /var/lib/fulmar/fulmar-backup-prod/current 2>&1 | grep -q 'alice has 75'; do sleep 0.5; done
+until ssh 10.0.0.20 fulmar sequencer log --backup-dir /var/lib/fulmar/fulmar-backup-prod/current 2>&1 |
+    grep -q 'alice has 75'; do sleep 0.5; done
 fulmar secure add prod member 10.0.0.13
 prod/deploy host3
 fulmar cluster add 3 10.0.0.13:20000 --timeout 60s
@@ -31,7 +32,8 @@ wait $load
 fulmar status --wait --whole --live bank=4
 for host in 10 11 12 13; do ssh 10.0.0.$host fulmar stat --dir /dev/shm/fulmar-node-prod | grep 'member require'; done
 ssh 10.0.0.20 'teller --cluster /etc/fulmar/prod/teller.toml "carol 1"'
-until ssh 10.0.0.20 fulmar sequencer log --backup-dir /var/lib/fulmar/fulmar-backup-prod/current 2>&1 | grep -q 'carol has 1'; do sleep 0.5; done
+until ssh 10.0.0.20 fulmar sequencer log --backup-dir /var/lib/fulmar/fulmar-backup-prod/current 2>&1 |
+    grep -q 'carol has 1'; do sleep 0.5; done
 prod/deploy > again
 if grep restarted again; then exit 1; fi
 '''

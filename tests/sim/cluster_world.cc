@@ -41,8 +41,9 @@ ClusterWorld::ClusterWorld(
       scheduler_(seed, time_, net_),
       guests_(std::move(guests)) {
     if (sealed != nullptr) {
+        // Guests' machines have gateways and an operator, and only a member may do what both do.
         const Sealing::Options options{.seed = seed,
-            .members = static_cast<int>(members_),
+            .members = guests_ != nullptr ? machines() : static_cast<int>(members_),
             .setup_interval = plan_.driver.setup_interval};
         sealing_ = std::make_unique<Sealing>(options, time_, scheduler_, net_, verdict_, *sealed);
     }

@@ -46,7 +46,8 @@ class ClusterFile(DevTest):
         for text, words in ((self.text.replace('name', 'nmae'), "did you mean 'name'"),
                             ('id = 0\n' + self.text, "not a member's"),
                             (self.text.replace('"dev"', 'dev'), 'in quotes'), ('', 'no name'), ('name = "x"\n', 'no members'),
-                            ('secure = "send"\n' + self.text, 'no secure-dir'), ('secure = "off"\n' + self.text, 'accept, send or require'),
+                            ('secure = "send"\n' + self.text, 'no secure-dir'),
+                            ('secure = "off"\n' + self.text, 'accept, send or require'),
                             ('name = "x"\nmembers = "0=a:1"\n', 'a table'), (self.text + 'login = "x"\n', 'host:port')):
             self.file.write_text(text)
             self.assert_refused(run(STATUS), 2, 'cluster.toml', words)

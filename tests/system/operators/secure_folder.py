@@ -100,13 +100,15 @@ class SecureFolder(SystemTest):
     def test_a_host_is_added_with_the_settings_of_the_others(self):
         self.init()
         file = self.top / 'host0/etc/fulmar-node-My_Orders.toml'
-        file.write_text('log-mtu = 1024\n'.join(file.read_text().partition('id = 0\n')[::2]).replace('dir = "log"', 'id=0\ndir = "log"'))
+        edited = 'log-mtu = 1024\n'.join(file.read_text().partition('id = 0\n')[::2])
+        file.write_text(edited.replace('dir = "log"', 'id=0\ndir = "log"'))
         others = [self.settings(f'host{number}') for number in range(3)]
         self.assert_repeatable('add', 'member', '10.0.0.13:21000')
         self.assertEqual([self.settings(f'host{number}') for number in range(3)], others)
         new = self.settings('host3')
-        self.assertEqual((new['id'], new['log-mtu'], new['http'], len(new['members']), new['driver-settings'], new['secure-dir']), (
-            3, 1024, '10.0.0.13:21000', 4, ['receiver-port-range=21100-21199', 'secure-peer=member'], '/etc/fulmar/My_Orders/host3.secure'))
+        self.assertEqual((new['id'], new['log-mtu'], new['http'], len(new['members'])), (3, 1024, '10.0.0.13:21000', 4))
+        self.assertEqual((new['driver-settings'], new['secure-dir']), (
+            ['receiver-port-range=21100-21199', 'secure-peer=member'], '/etc/fulmar/My_Orders/host3.secure'))
         self.assertEqual(tomllib.loads((self.top / 'cluster.toml').read_text())['members'], new['members'])
 
     def test_a_denied_or_removed_driver_stays_out(self):
@@ -317,7 +319,8 @@ class SecureFolder(SystemTest):
         shutil.copy(self.top / 'teller/etc' / shared, etc)
         stand_ins = {'id': 'echo 0', 'systemctl': 'false', 'getent': 'true', 'install': 'exit 77'}
         self.assertEqual(self.run_script(self.top / 'teller/install', **stand_ins).returncode, 77)
-        self.assert_refused(self.run_script(self.top / 'till/install', **stand_ins), 1, 'certificate of teller', 'remove FOLDER till')
+        self.assert_refused(self.run_script(self.top / 'till/install', **stand_ins), 1, 'certificate of teller',
+                            'remove FOLDER till')
         for verb in ('remove', 'gateway'):
             self.assertEqual(run([FULMAR, 'site', verb, self.top, 'till']).returncode, 0)
         self.assertIn('till.secure', (self.top / 'till/etc/fulmard-My_Orders.till.toml').read_text())
@@ -347,7 +350,8 @@ class SecureFolder(SystemTest):
         self.init('--gateway', 'teller')
         (self.top / 'authority/key.pem').write_text('none')
         before = self.files()
-        for words, *args in (('name one of', 'deny', 'tellr'), ('no peer', 'deny', 'a.b\nmember *'), ('no peer', 'deny', 'sha256:12'),
+        for words, *args in (('name one of', 'deny', 'tellr'), ('no peer', 'deny', 'a.b\nmember *'),
+                             ('no peer', 'deny', 'sha256:12'),
                              ('name one of', 'renew', 'nobody'), ('already', 'add', 'reader', 'teller'),
                              ('already', 'add', 'reader', 'backup'), ('something else', 'add', 'reader', 'authority'),
                              ('own host', 'add', 'member', '10.0.0.10:21000'), ('no host', 'add', 'member', 'a;b'),

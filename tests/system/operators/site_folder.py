@@ -98,7 +98,8 @@ class SiteFolder(SystemTest):
         before = self.files()
         self.assert_refused(self.init('prod', 'a'), 1, 'exists')
         for words, *args in (('name', 'gateway', '../x'), ('already', 'gateway', 'bank'), ('neither', 'remove', '../prod/teller'),
-                             ('neither', 'remove', 'backup'), ('no login', 'rotate-login', 'nobody'), ('certificates', 'rotate-key'),
+                             ('neither', 'remove', 'backup'), ('no login', 'rotate-login', 'nobody'),
+                             ('certificates', 'rotate-key'),
                              ('already', 'application', teller), ('name', 'application', odd),
                              ('identify', 'application', '/bin/true'),
                              ('unit', 'application', self.bank, '--', '--build', '%h $x')):
