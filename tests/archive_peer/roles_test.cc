@@ -14,19 +14,19 @@ using namespace fulmar::archive_peer;
 
 namespace {
 
-const std::string kReader = "ann.reader.test";
-const std::string kGateway = "teller.gateway.test";
-const std::string kOtherGateway = "till.gateway.test";
-const std::string kOperator = "night.operator.test";
-const std::string kMember = "m0.member.test";
-const std::string kArchive = "archive.reader.test";
-const std::string kAnyPort = "aeron:udp?endpoint=localhost:0";
+const std::string reader_name = "ann.reader.test";
+const std::string gateway_name = "teller.gateway.test";
+const std::string other_gateway_name = "till.gateway.test";
+const std::string operator_name = "night.operator.test";
+const std::string member_name = "m0.member.test";
+const std::string archive_name = "archive.reader.test";
+const std::string any_port = "aeron:udp?endpoint=localhost:0";
 
 /// A client on the driver of that name. The archive's driver admits only members to a channel without
 /// `peer=`.
 struct On : Bench {
     explicit On(const std::string& name, const std::string& channel = control_channel())
-        : Bench(channel + (name == kArchive ? "|peer=reader" : ""), true,
+        : Bench(channel + (name == archive_name ? "|peer=reader" : ""), true,
               variable("ARCHIVE_DRIVERS") + "/" + name) {}
 };
 
@@ -86,7 +86,7 @@ void try_request(
 template <class... M>
 auto who_may(sbe::Messages<M...> /*requests*/) {
     std::map<std::string, std::set<std::string>> allowed;
-    for (const std::string& name : {kReader, kGateway, kOperator, kMember, kArchive}) {
+    for (const std::string& name : {reader_name, gateway_name, operator_name, member_name, archive_name}) {
         On bench(name);
         RawSession raw(bench);
         (try_request<M>(raw, name, allowed), ...);
@@ -101,7 +101,7 @@ Recorded record_own(Bench& bench, std::int64_t count) {
     recorded.stream_id = next_stream_id();
     recorded.publication = value_of(bench.client->add_exclusive_publication(
         "aeron:udp?control-mode=dynamic|term-length=64k|fc=min|control=" + control, recorded.stream_id));
-    recorded.channel = kAnyPort + "|control=" + control;
+    recorded.channel = any_port + "|control=" + control;
     (void)value_of(
         bench.archive->start_recording(recorded.channel, recorded.stream_id, SourceLocation::kRemote));
     bench.recorded.emplace_back(recorded.stream_id, recorded.channel);
@@ -128,10 +128,10 @@ std::string await_error(Bench& bench) {
 
 // The archive has no recording yet, so what is allowed changes nothing.
 TEST_CASE("archive roles: every role tries every request") {
-    const std::set all{kReader, kGateway, kOperator, kMember, kArchive};
-    const std::set gateways{kGateway, kMember, kArchive};
-    const std::set operators{kOperator, kMember, kArchive};
-    const std::set both{kGateway, kOperator, kMember, kArchive};
+    const std::set all{reader_name, gateway_name, operator_name, member_name, archive_name};
+    const std::set gateways{gateway_name, member_name, archive_name};
+    const std::set operators{operator_name, member_name, archive_name};
+    const std::set both{gateway_name, operator_name, member_name, archive_name};
     const std::map<std::string, std::set<std::string>> expected{{"ArchiveIdRequest", all},
         {"ListRecordingsRequest", all}, {"ListRecordingsForUriRequest", all}, {"ListRecordingRequest", all},
         {"ListRecordingSubscriptionsRequest", all}, {"FindLastMatchingRecordingRequest", all},
@@ -157,21 +157,22 @@ TEST_CASE("archive roles: every role tries every request") {
 }
 
 TEST_CASE("archive roles: a gateway records, stops and extends only its own streams") {
-    On gateway(kGateway);
-    On other(kOtherGateway);
-    On admin(kOperator);
+    On gateway(gateway_name);
+    On other(other_gateway_name);
+    On admin(operator_name);
     const std::int32_t stream = next_stream_id();
     const std::string port = "aeron:udp?term-length=64k|endpoint=" + free_endpoint();
     check_refused(
-        gateway.archive->start_recording("aeron:ipc", 10, SourceLocation::kRemote), kGateway, "IPC");
-    check_refused(gateway.archive->start_recording(port, stream, SourceLocation::kLocal), kGateway, "LOCAL");
+        gateway.archive->start_recording("aeron:ipc", 10, SourceLocation::kRemote), gateway_name, "IPC");
+    check_refused(
+        gateway.archive->start_recording(port, stream, SourceLocation::kLocal), gateway_name, "LOCAL");
     check_refused(gateway.archive->start_recording("aeron-spy:" + port, stream, SourceLocation::kRemote),
-        kGateway, "spy");
+        gateway_name, "spy");
 
     const std::int64_t subscription =
         value_of(gateway.archive->start_recording(port, stream, SourceLocation::kRemote));
     auto foreign = value_of(other.client->add_exclusive_publication(port, stream));
-    CHECK(await_error(gateway).find("peer=" + kOtherGateway + " is not recorded") != std::string::npos);
+    CHECK(await_error(gateway).find("peer=" + other_gateway_name + " is not recorded") != std::string::npos);
     CHECK(gateway.signals.empty());
 
     // Both may use one port.
@@ -179,18 +180,18 @@ TEST_CASE("archive roles: a gateway records, stops and extends only its own stre
     const std::int64_t others = other.await_signal(RecordingSignal::kStart).recording_id;
     const auto own = value_of(gateway.client->add_exclusive_publication(port, stream));
     const std::int64_t id = gateway.await_signal(RecordingSignal::kStart).recording_id;
-    CHECK(value_of(admin.archive->list_recording(id)).source_identity.ends_with(" peer=" + kGateway));
+    CHECK(value_of(admin.archive->list_recording(id)).source_identity.ends_with(" peer=" + gateway_name));
     CHECK(value_of(admin.archive->list_recordings_for_uri(0, 9, "", stream, [](const auto&) {})) == 2);
 
-    check_refused(other.archive->stop_recording(subscription), kOtherGateway, "only an operator");
-    check_refused(other.archive->stop_recording_by_identity(id), kOtherGateway, "only an operator");
+    check_refused(other.archive->stop_recording(subscription), other_gateway_name, "only an operator");
+    check_refused(other.archive->stop_recording_by_identity(id), other_gateway_name, "only an operator");
     require_ok(other.archive->stop_recording(port, stream));
     CHECK(value_of(other.archive->stop_position(others)) == 0);
-    check_refused(other.archive->stop_recording(port, stream), kOtherGateway, "only an operator");
+    check_refused(other.archive->stop_recording(port, stream), other_gateway_name, "only an operator");
     CHECK(value_of(admin.archive->stop_recording_by_identity(id)));
 
-    check_refused(other.archive->extend_recording(id, port, stream, SourceLocation::kRemote), kOtherGateway,
-        "its sender");
+    check_refused(other.archive->extend_recording(id, port, stream, SourceLocation::kRemote),
+        other_gateway_name, "its sender");
     require_ok(gateway.archive->stop_recording(value_of(
         gateway.archive->extend_recording(id, port + "|session-id=1", stream, SourceLocation::kRemote))));
     (void)value_of(admin.archive->purge_recording(id));
@@ -198,47 +199,47 @@ TEST_CASE("archive roles: a gateway records, stops and extends only its own stre
 }
 
 TEST_CASE("archive roles: a replay goes only to who has asked, unless that is an operator") {
-    On gateway(kGateway);
-    On reader(kReader);
-    On admin(kOperator);
+    On gateway(gateway_name);
+    On reader(reader_name);
+    On admin(operator_name);
     const Recorded recorded = record_own(gateway, 10);
     const std::int64_t id = recorded.recording_id;
     const std::int32_t stream = next_stream_id();
     const std::string elsewhere = "aeron:udp?endpoint=" + free_endpoint();
     const auto bystander = value_of(gateway.client->add_subscription(elsewhere, stream));
 
-    check_refused(reader.archive->start_replay(id, "aeron:ipc", 10, {}), kReader, "shared memory");
-    check_refused(admin.archive->start_replay(id, "aeron:ipc", 10, {}), kOperator, "shared memory");
+    check_refused(reader.archive->start_replay(id, "aeron:ipc", 10, {}), reader_name, "shared memory");
+    check_refused(admin.archive->start_replay(id, "aeron:ipc", 10, {}), operator_name, "shared memory");
     check_refused(
-        reader.archive->start_replay(id, elsewhere + "|ats=false", stream, {}), kReader, "in the clear");
+        reader.archive->start_replay(id, elsewhere + "|ats=false", stream, {}), reader_name, "in the clear");
     const std::int64_t wanted =
         value_of(admin.archive->start_replay(id, elsewhere + "|tags=71", stream + 1, {}));
     const auto addressee = value_of(gateway.client->add_subscription(elsewhere, stream + 1));
     read_numbers(gateway, *addressee, 10);
-    const std::vector<std::string> tricks{"", "|peer=reader", "|peer=" + kGateway, "|tags=71"};
+    const std::vector<std::string> tricks{"", "|peer=reader", "|peer=" + gateway_name, "|tags=71"};
     for (const std::string& trick : tricks) {
         (void)value_of(reader.archive->start_replay(id, elsewhere + trick, stream, {}));
     }
     reader.await("the replays fail", [&] { return reader.errors.size() == tricks.size(); });
     for (const ArchiveError& error : reader.errors) {
-        CHECK(error.message.find("it goes only to " + kReader) != std::string::npos);
+        CHECK(error.message.find("it goes only to " + reader_name) != std::string::npos);
     }
     CHECK(bystander->image_count() == 0);
 
     // It stops only its own replays.
-    const auto own = value_of(reader.archive->replay(id, kAnyPort, stream, {}));
-    CHECK(own->channel().find("peer=" + kArchive) != std::string::npos);
+    const auto own = value_of(reader.archive->replay(id, any_port, stream, {}));
+    CHECK(own->channel().find("peer=" + archive_name) != std::string::npos);
     read_numbers(reader, *own, 10);
-    check_refused(reader.archive->stop_replay(wanted), kReader, "only an operator");
+    check_refused(reader.archive->stop_replay(wanted), reader_name, "only an operator");
     require_ok(reader.archive->stop_all_replays(kNullRecordingId));
     reader.await("its own replay ends", [&] { return own->image_count() == 0; });
-    check_refused(reader.archive->stop_replay(wanted), kReader, "only an operator");
+    check_refused(reader.archive->stop_replay(wanted), reader_name, "only an operator");
     require_ok(admin.archive->stop_replay(wanted));
 }
 
 TEST_CASE("archive roles: responses go only to who has asked") {
-    On gateway(kGateway);
-    On admin(kOperator);
+    On gateway(gateway_name);
+    On admin(operator_name);
     const std::string elsewhere = "aeron:udp?endpoint=" + free_endpoint();
     const auto bystander = value_of(gateway.client->add_subscription(elsewhere, 20));
     const auto requests = value_of(admin.client->add_exclusive_publication(control_channel(), 10));
@@ -250,12 +251,12 @@ TEST_CASE("archive roles: responses go only to who has asked") {
         const auto message = *request.finish();
         admin.await("the request", [&] { return requests->offer(message).is_ok(); });
     };
-    On local(kArchive);
+    On local(archive_name);
     const auto shared = value_of(local.client->add_subscription("aeron:ipc", 20));
     const std::string own = "aeron:udp?endpoint=" + free_endpoint();
     const auto asker = value_of(admin.client->add_subscription(own, 20));
-    for (const std::string& channel : {elsewhere, elsewhere + "|peer=" + kGateway, elsewhere + "|ats=false",
-             std::string("aeron:ipc"), own + "|ats=false"}) {
+    for (const std::string& channel : {elsewhere, elsewhere + "|peer=" + gateway_name,
+             elsewhere + "|ats=false", std::string("aeron:ipc"), own + "|ats=false"}) {
         ask(channel);
     }
     // The archive repeats its answer, and so the others have had their time.
@@ -266,9 +267,9 @@ TEST_CASE("archive roles: responses go only to who has asked") {
 }
 
 TEST_CASE("archive roles: a session and its tokens are of no use to another peer") {
-    On gateway(kGateway);
-    On reader(kReader);
-    On admin(kOperator);
+    On gateway(gateway_name);
+    On reader(reader_name);
+    On admin(operator_name);
     Recorded recorded = record_own(gateway, 10);
     CHECK(value_of(gateway.archive->stop_recording_by_identity(recorded.recording_id)));
     RawSession thief(reader);
@@ -286,8 +287,9 @@ TEST_CASE("archive roles: a session and its tokens are of no use to another peer
         request.template set<"replayStreamId">(recorded.stream_id);
         request.template data<"replayChannel">(channel);
     };
-    On local(kArchive);
-    const auto replayed = value_of(local.client->add_subscription(channel + "|peer=reader", recorded.stream_id));
+    On local(archive_name);
+    const auto replayed =
+        value_of(local.client->add_subscription(channel + "|peer=reader", recorded.stream_id));
     require_ok(thief.session->tell<archive::ReplayRequest>(replay));
     require_ok(thief.session->tell<archive::PurgeRecordingRequest>(as_victim));
     CHECK(value_of(thief.ask<archive::StopPositionRequest>(about_it)) > 0);
@@ -306,8 +308,8 @@ TEST_CASE("archive roles: a session and its tokens are of no use to another peer
 }
 
 TEST_CASE("archive roles: a reader merges, follows, and gets responses the way that its requests go") {
-    On gateway(kGateway);
-    On reader(kReader);
+    On gateway(gateway_name);
+    On reader(reader_name);
     Recorded recorded = record_own(gateway, 200);
     const auto go_on = [&] {
         if (recorded.publication->offer(Numbers::message(recorded.numbers.published)).is_ok()) {
@@ -362,8 +364,8 @@ TEST_CASE("archive roles: a reader merges, follows, and gets responses the way t
 }
 
 TEST_CASE("archive roles: an operator has another archive copy a recording, and join its live stream") {
-    On gateway(kGateway);
-    On admin(kOperator, variable("ARCHIVE_SECOND_CHANNEL"));
+    On gateway(gateway_name);
+    On admin(operator_name, variable("ARCHIVE_SECOND_CHANNEL"));
     Recorded recorded = record_own(gateway, 100);
     ReplicationParams params;
     RecordingSignal last = RecordingSignal::kExtend;
@@ -383,5 +385,5 @@ TEST_CASE("archive roles: an operator has another archive copy a recording, and 
         return value_of(admin.archive->recording_position(copy)) == recorded.publication->position();
     });
     CHECK(value_of(admin.archive->stop_recording_by_identity(copy)));
-    read_numbers(admin, *value_of(admin.archive->replay(copy, kAnyPort, next_stream_id(), {})), 200);
+    read_numbers(admin, *value_of(admin.archive->replay(copy, any_port, next_stream_id(), {})), 200);
 }

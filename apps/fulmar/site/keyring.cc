@@ -39,7 +39,7 @@ std::vector<std::string> words_in(const std::string& line) {
     return {std::istream_iterator<std::string>(stream), {}};
 }
 
-std::string with_line_end(std::string text) {
+std::string with_line_end(const std::string& text) {
     return text.empty() || text.ends_with('\n') ? text : text + "\n";
 }
 

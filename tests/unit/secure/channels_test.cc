@@ -126,7 +126,7 @@ void check_refusal(const Result<T>& result, std::string_view words) {
     CHECK_MESSAGE(result.error().message.find(words) != std::string::npos, result.error().message);
 }
 
-const std::string kControlled = "aeron:udp?control-mode=dynamic|control=10.77.0.2:40200";
+const std::string controlled = "aeron:udp?control-mode=dynamic|control=10.77.0.2:40200";
 
 }  // namespace
 
@@ -138,9 +138,9 @@ TEST_CASE("secure: each pair of modes seals, sends in the clear, or says why not
             for (const LinkMode answerer : kModes) {
                 SealedSite site({{"a.gateway.test", dialler}, {"b.member.test", answerer}});
                 const auto publication =
-                    (has_control ? site[1].publish(kControlled) : site[0].publish(kUdp)).value();
+                    (has_control ? site[1].publish(controlled) : site[0].publish(kUdp)).value();
                 const auto subscription =
-                    (has_control ? site[0].subscribe(kControlled + "|endpoint=10.77.0.1:0")
+                    (has_control ? site[0].subscribe(controlled + "|endpoint=10.77.0.1:0")
                                  : site[1].subscribe(kUdp))
                         .value();
                 if (site.pass(*publication, *subscription) == "order") {
@@ -184,9 +184,9 @@ TEST_CASE("secure: peer= and the driver's default choose who writes and who read
     check_refusal(site[1].subscribe(kUdp + "|peer=reader"), "has peer=gateway, and this one has peer=reader");
     check_refusal(site[1].subscribe(kUdp + "|peer=a..b"), "must be reader, gateway");
 
-    const auto feed = site[1].publish(kControlled + "|peer=c.reader.test").value();
-    const auto admitted = site[2].subscribe(kControlled + "|endpoint=10.77.0.3:0").value();
-    const auto other = site[0].subscribe(kControlled + "|endpoint=10.77.0.1:0").value();
+    const auto feed = site[1].publish(controlled + "|peer=c.reader.test").value();
+    const auto admitted = site[2].subscribe(controlled + "|endpoint=10.77.0.3:0").value();
+    const auto other = site[0].subscribe(controlled + "|endpoint=10.77.0.1:0").value();
     CHECK(site.pass(*feed, *admitted) == "order");
     CHECK(other->images().empty());
 }
@@ -266,10 +266,10 @@ TEST_CASE("secure: a plain call takes no sealed stream") {
 
 TEST_CASE("secure: a subscription with control= takes frames only from that driver") {
     SealedSite site;
-    const auto subscription = site[0].subscribe(kControlled + "|endpoint=10.77.0.1:40123").value();
+    const auto subscription = site[0].subscribe(controlled + "|endpoint=10.77.0.1:40123").value();
     const auto forger = site[2].publish("aeron:udp?endpoint=10.77.0.1:40123").value();
     CHECK(site.pass(*forger, *subscription, "forged") == "");
-    const auto feed = site[1].publish(kControlled).value();
+    const auto feed = site[1].publish(controlled).value();
     site.run(seconds(1));
     CHECK(site.pass(*feed, *subscription) == "order");
     CHECK(peer_of(*subscription) == "b.member.test member");

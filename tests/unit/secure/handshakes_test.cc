@@ -14,7 +14,9 @@ TEST_CASE("secure: a setup is held until the link is up, and arrives long before
     rig.run();
     CHECK(rig[0].opened == std::vector<Host::Opened>{{"status", "b.member.test", address(1, kAnswering)}});
     for (const Datagram& each : rig[0].tap.sent) {
-        CHECK(std::ranges::search(each.bytes, bytes_of("setup")).empty());
+        const Bytes text = bytes_of("setup");
+        CHECK(
+            std::search(each.bytes.begin(), each.bytes.end(), text.begin(), text.end()) == each.bytes.end());
     }
     CHECK(rig.intercept(0, 1, "setup").bytes.size() == std::string_view("setup").size() + 24);
 }
