@@ -185,7 +185,7 @@ Status read_token(HttpOptions& options) {
 }
 
 drivers::PageSecurity page_security(const CountersReader& counters) {
-    const drivers::PageSecurity own = security_by_variables();
+    drivers::PageSecurity own = security_by_variables();
     const auto folder = counters.find(layout::counter_type::kLinkFolder, 0);
     if (!folder) {
         return own;
