@@ -1,4 +1,4 @@
-/// What a program was told about sealed links, and whether a driver does that (lib/decisions/0119).
+/// A program's settings for sealed links, and the check that its driver meets them (lib/decisions/0119).
 /// threads: any.
 #pragma once
 

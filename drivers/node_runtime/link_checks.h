@@ -1,4 +1,4 @@
-/// What a member with a `secure-dir` must have before it starts.
+/// The checks that a member with a `secure-dir` must pass before it starts.
 /// threads: start-up. It may wait for a name server.
 #pragma once
 

@@ -14,9 +14,9 @@
 
 namespace fulmar::drivers::openssl {
 
-/// errors: kGeneric if there is none, or if one is damaged.
+/// errors: kGeneric if the text has no certificate, or a damaged one.
 [[nodiscard]] Result<std::vector<Cert>> read_certificates(std::string_view pem);
-/// errors: kGeneric if there is none, or if it has a password.
+/// errors: kGeneric if the text has no key, or if the key has a password.
 [[nodiscard]] Result<Key> read_key(std::string_view pem);
 
 /// Returns nothing unless the certificate has exactly one DNS name, without a wildcard.

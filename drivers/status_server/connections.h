@@ -27,7 +27,7 @@ class Connections {
     /// A further connection closes the oldest idle one.
     static constexpr std::size_t kOpenMax = 64;
     static constexpr std::size_t kRequestBytesMax = std::size_t{16} * 1024;
-    /// Of a handshake and a request together.
+    /// A client may send so many bytes for its handshake and its request together.
     static constexpr std::size_t kWireBytesMax = 4 * kRequestBytesMax;
     /// A client has this long for its handshake and its whole request, however steadily it sends.
     static constexpr std::chrono::seconds kRequestTime{5};

@@ -28,8 +28,7 @@ bool ends_stream(const port::TxPacket& packet) {
     return header.frame_length == 0 && (header.flags & wire::flag::kEndOfStream) != 0;
 }
 
-/// Tags are no secret from other peers. So a tag's route to one name does not take the place of that to
-/// another.
+/// Other peers can learn a tag, so a route's key also has the peer's name.
 std::uint64_t route_key(std::int64_t tag, std::string_view name) {
     return base::digest(std::as_bytes(std::span(name)), static_cast<std::uint64_t>(tag));
 }

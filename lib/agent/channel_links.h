@@ -1,4 +1,4 @@
-/// What a channel's `peer=` and `ats=` mean on this driver.
+/// Checks a channel's `peer=` and `ats=` against the driver's settings.
 /// threads: the conductor.
 #pragma once
 

@@ -26,7 +26,7 @@ constexpr int kBackdatedDays = 1;
 constexpr std::size_t kCommonNameMax = 64;
 constexpr int kSerialBits = 127;
 
-/// Returns null if there is none.
+/// Returns null if the text has no certificate.
 openssl::Cert first_certificate(const std::string& text) {
     auto all = openssl::read_certificates(text);
     return all ? std::move(all->front()) : nullptr;

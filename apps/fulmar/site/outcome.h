@@ -1,4 +1,4 @@
-/// What the verbs that change a deployment's folder share: its lock, and their output.
+/// The lock and the output of the verbs that change a deployment's folder.
 /// threads: one.
 #pragma once
 

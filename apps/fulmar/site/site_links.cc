@@ -30,7 +30,7 @@ std::string sealed_toml(const std::string& text, LinkMode round, const std::stri
     return settings.text();
 }
 
-/// Of these settings, only secure-peer stays in `driver-settings`.
+/// `secure-dir` and `secure` go to the top level, and `secure-peer` goes into `driver-settings`.
 Result<std::string> sealed_member(const std::string& text, LinkMode round, std::string dir) {
     constexpr std::string_view kDir = "secure-dir=";
     SettingsText settings(text);
