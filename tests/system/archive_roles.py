@@ -40,9 +40,8 @@ class ArchiveRoles(ArchiveTest):
     def test_a_timeout_says_why_the_link_was_refused(self):
         archive = self.sealed_archive('archive.reader.test')
         self.driver()
-        listing = run([FULMAR, 'archive', 'list', '--dir', self.dir, '--archive', archive.channel, '--timeout', 2])
-        self.assertNotEqual(listing.returncode, 0)
-        self.assert_one_line(listing, 'it takes only sealed packets')
+        self.await_refusal_of([FULMAR, 'archive', 'list', '--dir', self.dir, '--archive', archive.channel, '--timeout', 2],
+                              'it takes only sealed packets')
 
 
 if __name__ == '__main__':

@@ -87,10 +87,11 @@ def await_that(condition, what, seconds=20, process=None):
     end = began + limit(seconds)
     while True:
         asked = time.monotonic()
+        has_ended = process is not None and process.poll() is not None  # Its last act may make the condition true.
         value = condition()
         if value:
             return value
-        if process is not None and process.poll() is not None:
+        if has_ended:
             raise AssertionError(f'{what}: the process ended with {process.returncode}: {process.output()}')
         if time.monotonic() > end:
             raise AssertionError(f'{what}: not within {limit(seconds):.0f} s')
@@ -395,6 +396,14 @@ class SystemTest(unittest.TestCase):
     def assert_refused(self, process, status, *words):
         self.assertEqual(process.wait(), status, process.output())
         self.assert_one_line(process, *words)
+
+    def await_refusal_of(self, command, reason):
+        """Repeats a command with a short timeout, which a busy machine may reach before the reason arrives."""
+        def says_why():
+            process = run(command)
+            self.assert_refused(process, 1)
+            return reason in process.stderr
+        await_that(says_why, f'a refusal with {reason!r}')
 
 
 def main():

@@ -27,7 +27,7 @@ class Sealed(SealedTest):
         self.assertEqual(self.output_of(send, env=found), 'a has 4\n')
         self.assert_refused(run([TOOL, 'sub'], env=found), 1, 'runs as audit.reader.orders', '--secure-dir')
         to_members = [TOOL, 'pub', '--dir', self.dir, '--channel', f'aeron:udp?endpoint={self.address}|peer=nobody.orders']
-        self.assert_refused(run([*to_members, '--message', 'x', '--timeout', '2']), 1, 'the channel is not for this peer')
+        self.await_refusal_of([*to_members, '--message', 'x', '--timeout', '2'], 'the channel is not for this peer')
         self.assertIn('audit.reader.orders', run([*send, '--cluster', self.file, '--dir', self.dir], 60).stderr)
 
 

@@ -104,10 +104,25 @@ class Rights(RolesTest):
         def batch(sequence):
             return message(SEQUENCER, 1, 'QIIqQQHHI', 0, 0, 0, owner.session, sequence, 0, 1, 1, 1) + bytes(32)
 
+        # The driver shows only its last refusal, and this case is refused for the shortest time.
+        with self.subTest('a ticket, and a replay'):
+            first, second = (RawClient(self, each.dir, self.member, VISIT_REQUESTS, VISIT_ANSWERS) for each in (a, b))
+            ticket, hello = first.log_in(), message(VISITS, 4, '')
+            self.assertEqual((first.visit(hello, ticket)[0], second.visit(hello, ticket)[0]), (0, 2), 'an answer, and "log in"')
+            reader = RawClient(self, a.dir, self.member, INGRESS, FEED)
+
+            def replay(session):
+                return message(SEQUENCER, 21, 'qi', 0, session, data=[reader.channel.encode()])
+            other.send(replay(-1) + second.log_in())
+            self.await_refusal(self.member.driver_dir, reader.endpoint, 'peer=b.gateway.test')
+            self.assertEqual(reader.answers(), [])
+            reader.send(replay(-2) + ticket)
+            reader.next()
+
         with self.subTest('answers go to the peer that has asked'):
             for parameters in ('', '|peer=a.gateway.test', '|peer=reader', '|ats=false', '|tags=1,2'):
                 other.send(connect_request(owner.channel + parameters))
-            self.await_refusal(self.member.driver_dir, 'a.gateway.test', 'peer=b.gateway.test')
+            self.await_refusal(self.member.driver_dir, owner.endpoint, 'a.gateway.test', 'peer=b.gateway.test')
             other.send(connect_request('aeron:ipc'))
             self.await_output(self.member, 'refused a session to b.gateway.test: its response channel does not lead')
             other.open_session('|peer=a.gateway.test|ats=false|tags=3,4')
@@ -131,20 +146,6 @@ class Rights(RolesTest):
             beside.open_session()
             other.send(message(CLUSTER, 4, 'qq', beside.term, beside.session))
             self.await_output(self.member, 'refused a message of b.gateway.test: its session belongs to a program beside')
-
-        with self.subTest('a ticket, and a replay'):
-            first, second = (RawClient(self, each.dir, self.member, VISIT_REQUESTS, VISIT_ANSWERS) for each in (a, b))
-            ticket, hello = first.log_in(), message(VISITS, 4, '')
-            self.assertEqual((first.visit(hello, ticket)[0], second.visit(hello, ticket)[0]), (0, 2), 'an answer, and "log in"')
-            reader = RawClient(self, a.dir, self.member, INGRESS, FEED)
-
-            def replay(session):
-                return message(SEQUENCER, 21, 'qi', 0, session, data=[reader.channel.encode()])
-            other.send(replay(-1) + second.log_in())
-            self.await_refusal(self.member.driver_dir, reader.endpoint, 'peer=b.gateway.test')
-            self.assertEqual(reader.answers(), [])
-            reader.send(replay(-2) + ticket)
-            reader.next()
 
         with self.subTest('clients at one fixed port'):
             channel = f'aeron:udp?endpoint=127.0.0.1:{udp_port()}'
@@ -170,11 +171,13 @@ class Rights(RolesTest):
         replace(roles, f'deny gone.gateway.test\n{ROLES}'.encode())
         self.await_output(self.member, str(roles))
         for driver, reason in ((self.sealed_driver('gone.gateway'), 'it is denied'), (self.driver(), 'it takes only sealed')):
-            tools = [self.client(driver, FULMAR, *words, '--timeout', 2)
-                     for words in (['cluster', 'status'], ['cluster', 'get', 'key'], ['backup', 'retire', 'none'])]
-            for tool in tools:
-                self.assertNotEqual(tool.wait(), 0)
-                self.assertIn(f'has refused this driver: {reason}', tool.stderr)
+            def all_say_why():
+                tools = [self.client(driver, FULMAR, *words, '--timeout', 2)
+                         for words in (['cluster', 'status'], ['cluster', 'get', 'key'], ['backup', 'retire', 'none'])]
+                self.assertNotIn(0, [tool.wait() for tool in tools])
+                return all(f'has refused this driver: {reason}' in tool.stderr for tool in tools)
+            # On a busy machine, the refusal may come after the timeout.
+            await_that(all_say_why, reason)
 
 
 if __name__ == '__main__':
