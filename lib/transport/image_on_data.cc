@@ -62,6 +62,8 @@ void Image::heard(Instant now, const PacketOrigin& origin) {
 [[gnu::noinline]] void Image::check_path(Instant now, const PacketOrigin& origin) {
     constexpr int kSilenceShare = 10;
     if (paths_.heard(now, origin)) {
+        // A merge drops its replay now, so the live sender's flow control must learn of this receiver.
+        sm_due_ = true;
         show_paths();
     } else if (paths_.follow(now, origin, options_.liveness_timeout / kSilenceShare)) {
         round_trip_ = RoundTrip(now);
@@ -76,6 +78,7 @@ void Image::on_setup(Instant now, const PacketOrigin& origin, std::int64_t posit
         return;
     }
     if (paths_.heard(now, origin)) {
+        sm_due_ = true;
         show_paths();
     }
     check_for_missed_start(now, origin, position);

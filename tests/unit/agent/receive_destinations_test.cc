@@ -173,6 +173,23 @@ TEST_CASE("agent: two destinations feed one image, and it goes on when one is ta
     CHECK(merged.local_addresses() == 1);
 }
 
+TEST_CASE("agent: the sender of a further destination hears of the image as soon as its path counts") {
+    for (const int wait_ms : {1000, 1070, 1140}) {
+        CAPTURE(wait_ms);
+        Merged merged;
+        (void)merged.publish(kFirst);
+        const std::int64_t subscription = merged.subscribe();
+        merged.add(subscription, kFirst);
+        merged.add(subscription, kSecond);
+        merged.await_image();
+        merged.run(milliseconds(wait_ms));
+        const Twin live = merged.publish(kSecond);
+        merged.run();
+        CHECK(merged.image.log.active_transport_count() == 2);
+        CHECK(live.log.log.is_connected());
+    }
+}
+
 TEST_CASE("agent: a destination whose stream ends or falls silent leaves the image to the others") {
     for (const bool signals_end : {true, false}) {
         CAPTURE(signals_end);
