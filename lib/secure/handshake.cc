@@ -17,6 +17,8 @@ Handshake::Handshake(Instant now, const Context& context, const Start& start, st
 void Handshake::receive(Instant now, const LinkPacket& piece) {
     const Bytes bytes = stream_.receive(now, piece);
     if (is_finished()) {
+        // A client that refuses the greeting acknowledges it too.
+        has_unconfirmed_keys_ = has_unconfirmed_keys_ && bytes.empty();
         return;
     }
     if (stream_.is_overrun()) {
@@ -63,7 +65,6 @@ std::optional<Refusal> Handshake::converse(Instant now, const Certificate& peer)
     if (input_.size() < Greeting::kBytes) {
         return std::nullopt;
     }
-    // A client that refuses the server's greeting sends a second message, which nobody reads.
     const auto theirs = Greeting::read(Bytes(input_).first(Greeting::kBytes));
     if (theirs && theirs->refusal) {
         return Refusal{LinkRefusal::kByPeer, peer.name, peers_reason(*theirs->refusal)};

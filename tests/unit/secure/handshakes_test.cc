@@ -136,6 +136,17 @@ TEST_CASE("secure: both ends learn why a certificate is refused, and neither has
     }
 }
 
+TEST_CASE("secure: a server has no link if the client refuses its greeting") {
+    constexpr std::size_t kRunAt = 16;
+    stand_in::Identity liar{.name = "b.member.test", .greeting_changes = std::vector<std::byte>(kRunAt + 1)};
+    liar.greeting_changes[kRunAt] = std::byte{1};
+    Rig rig;
+    rig.start(1, {liar});
+    CHECK_FALSE(rig.reaches(0, 1));
+    CHECK(rig[0].last_refusal.find("its greeting is wrong") != std::string::npos);
+    CHECK(rig[1].report.handshakes == 0);
+}
+
 TEST_CASE("secure: a denial or another role ends a link at once, and no other") {
     for (const std::string line : {"deny a.gateway.test\n", "reader a.gateway.test\n"}) {
         Rig rig;
