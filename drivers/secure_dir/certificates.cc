@@ -1,5 +1,6 @@
 #include "drivers/secure_dir/certificates.h"
 
+#include <algorithm>
 #include <array>
 #include <ctime>
 #include <openssl/core_names.h>
@@ -38,15 +39,14 @@ std::string utc_text(std::time_t seconds) {
     return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M:%S UTC", &parts)};
 }
 
-/// The ECDSA signature (r, s) is as valid as (r, n - s). Returns the certificate with that one, or null if it
-/// has another kind of signature.
+/// The ECDSA signature (r, s) is as valid as (r, n - s). Returns the certificate with that one, or null if
+/// OpenSSL fails.
 Cert twin_of(const X509& certificate, const X509& issuer) {
     using Number = std::unique_ptr<BIGNUM, Free<BN_free>>;
     Cert twin(X509_dup(&certificate));
     BIGNUM* order = nullptr;
     if (twin == nullptr ||
         EVP_PKEY_get_bn_param(X509_get0_pubkey(&issuer), OSSL_PKEY_PARAM_EC_ORDER, &order) != 1) {
-        ERR_clear_error();
         return nullptr;
     }
     Number s(order);
@@ -129,17 +129,20 @@ std::string fingerprint_of(const X509& certificate) {
     return text;
 }
 
-secure::Certificate describe(const STACK_OF(X509) & chain) {
+std::optional<secure::Certificate> describe(const STACK_OF(X509) & chain) {
     const X509& leaf = *sk_X509_value(&chain, 0);
     secure::Certificate described{name_of(leaf).value_or(""), fingerprint_of(leaf)};
     for (int i = 1; i < sk_X509_num(&chain); ++i) {
         const X509& issuer = *sk_X509_value(&chain, i);
         described.other_fingerprints.push_back(fingerprint_of(issuer));
-        if (const Cert twin = twin_of(*sk_X509_value(&chain, i - 1), issuer)) {
-            described.other_fingerprints.push_back(fingerprint_of(*twin));
+        if (EVP_PKEY_is_a(X509_get0_pubkey(&issuer), "EC") == 1) {
+            const Cert twin = twin_of(*sk_X509_value(&chain, i - 1), issuer);
+            described.other_fingerprints.push_back(twin != nullptr ? fingerprint_of(*twin) : "");
         }
     }
-    return described;
+    const bool is_whole = !described.fingerprint.empty() &&
+                          std::ranges::none_of(described.other_fingerprints, &std::string::empty);
+    return is_whole ? std::optional(std::move(described)) : std::nullopt;
 }
 
 std::int64_t expiry_of(const X509& certificate) {

@@ -22,8 +22,9 @@ namespace fulmar::drivers::openssl {
 /// Returns nothing unless the certificate has exactly one DNS name, without a wildcard.
 [[nodiscard]] std::optional<std::string> name_of(const X509& certificate);
 [[nodiscard]] std::string fingerprint_of(const X509& certificate);
-/// `chain` is verified, and begins with a certificate that has a name.
-[[nodiscard]] secure::Certificate describe(const STACK_OF(X509) & chain);
+/// `chain` is verified, and begins with a certificate that has a name. Returns nothing if OpenSSL fails,
+/// since a missing fingerprint could hide a denial.
+[[nodiscard]] std::optional<secure::Certificate> describe(const STACK_OF(X509) & chain);
 /// units: seconds since 1970
 [[nodiscard]] std::int64_t expiry_of(const X509& certificate);
 

@@ -21,7 +21,8 @@ struct PemFiles {
     bool operator==(const PemFiles&) const = default;
 };
 
-/// The certificate must match the key, be valid now, and come from one of the authorities.
+/// The certificate must match the key, be valid now, come from one of the authorities, and
+/// work in a handshake.
 /// errors: kGeneric, one line that names the file without its folder.
 [[nodiscard]] Result<std::shared_ptr<const secure::Credentials>> make_credentials(const PemFiles& files);
 

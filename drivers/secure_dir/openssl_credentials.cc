@@ -1,5 +1,6 @@
 // Checks a driver's own files as a peer would, and makes the context of its handshakes.
 #include <algorithm>
+#include <array>
 #include <openssl/x509v3.h>
 #include <utility>
 #include <vector>
@@ -43,8 +44,9 @@ Result<T> from_file(std::string_view file, Result<T> read) {
 Unexpected<Error> wrong_certificate(const secure::Refusal& refusal) {
     switch (refusal.reason) {
         case secure::LinkRefusal::kExpired:
-            return wrong_file(
-                "certificate.pem", refusal.detail + ": set the clock, or run `fulmar secure renew`");
+            return wrong_file("certificate.pem",
+                refusal.detail +
+                    ": set the clock, or get a new one from `fulmar secure renew` or your own authority");
         case secure::LinkRefusal::kForeign:
             return wrong_file("certificate.pem",
                 "no authority in authority.pem has issued it: add that one there, or append the intermediate "
@@ -79,7 +81,11 @@ Status verify_own_chain(const std::vector<Cert>& chain, X509_STORE& store, Opens
         for (int i = 0; i < sk_X509_num(verified); ++i) {
             made.expiry = std::min(made.expiry, openssl::expiry_of(*sk_X509_value(verified, i)));
         }
-        made.certificate = openssl::describe(*verified);
+        auto described = openssl::describe(*verified);
+        if (!described) {
+            return wrong_file("certificate.pem", openssl::take_error());
+        }
+        made.certificate = *std::move(described);
     }
     return Done{};
 }
@@ -101,6 +107,24 @@ Status use_chain(SSL_CTX& context, const std::vector<Cert>& chain, EVP_PKEY& key
     }
     if (SSL_CTX_use_PrivateKey(&context, &key) != 1) {
         return wrong_file("key.pem", "OpenSSL refuses it (" + openssl::take_error() + "): use a P-256 key");
+    }
+    return Done{};
+}
+
+/// OpenSSL loads keys that TLS 1.3 cannot use, such as those on secp256k1. Only a handshake shows that.
+Status shake_own_hand(const secure::Credentials& credentials) {
+    const std::array ends{credentials.begin(false), credentials.begin(true)};
+    std::vector<std::byte> flight;
+    for (std::size_t turn = 0; ends[0] != nullptr && ends[1] != nullptr && (turn == 0 || !flight.empty());
+         ++turn) {
+        secure::TlsSession& end = *ends[turn % 2];
+        end.receive(std::exchange(flight, {}));
+        end.take_output(flight);
+        if (const auto& refusal = end.failure()) {
+            return wrong_file(
+                "certificate.pem", "a TLS 1.3 handshake with it fails (" + refusal->detail +
+                                       "): issue one with a P-256 key that may sign, and check openssl.cnf");
+        }
     }
     return Done{};
 }
@@ -136,6 +160,7 @@ Result<std::shared_ptr<const secure::Credentials>> make_credentials(const PemFil
     }
     FULMAR_TRY_VOID(verify_own_chain(chain, *store, *made));
     FULMAR_TRY_VOID(use_chain(*made->context, chain, *key));
+    FULMAR_TRY_VOID(shake_own_hand(*made));
     std::ranges::sort(made->trusted);
     made->trusted.erase(std::unique(made->trusted.begin(), made->trusted.end()), made->trusted.end());
     return std::shared_ptr<const secure::Credentials>(std::move(made));

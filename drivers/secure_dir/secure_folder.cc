@@ -23,6 +23,11 @@ Result<std::string> read_folder_file(const std::string& dir, std::string_view na
                                      ": a secure-dir needs key.pem, certificate.pem, authority.pem and "
                                      "roles, which `fulmar secure add` writes");
     }
+    if (!error &&
+        (status.permissions() & std::filesystem::perms::others_write) != std::filesystem::perms::none) {
+        return fail(ErrorCode::kGeneric,
+            path + ": everybody can change it, and so choose who is trusted; chmod o-w " + path);
+    }
     return read_secret_file(path, readers);
 }
 

@@ -1,7 +1,9 @@
 // source: RFC 8446; OpenSSL's SSL_CTX_set_verify(3), SSL_get_error(3) and SSL_CTX_set_alpn_select_cb(3).
 #include "drivers/secure_dir/tls_session.h"
 
+#include <algorithm>
 #include <array>
+#include <openssl/x509v3.h>
 #include <string>
 #include <utility>
 
@@ -21,6 +23,19 @@ constexpr auto kAlpnList = [] {
     std::ranges::copy(secure::kAlpnName, list.begin() + 1);
     return list;
 }();
+
+/// 112 bits: no RSA below 2,048 bits, and no signature with MD5 or SHA-1.
+constexpr int kSecurityLevelMin = 2;
+
+/// Returns what OpenSSL lets pass in a driver's certificate, but a link does not. It is empty if all is well.
+std::string_view flaw_of(X509& leaf) {
+    if (!name_of(leaf)) {
+        return "it has not exactly one DNS name";
+    }
+    // source: RFC 8446, 4.4.2.2. Without the extension, all bits are set.
+    return (X509_get_key_usage(&leaf) & KU_DIGITAL_SIGNATURE) == 0 ? "its keyUsage lacks digitalSignature"
+                                                                   : "";
+}
 
 LinkRefusal reason_of_alert(int alert) {
     switch (alert) {
@@ -53,6 +68,7 @@ class Session final : public secure::TlsSession {
         if (!peer_ && succeeds(SSL_do_handshake(ssl()))) {
             on_complete();
         }
+        ERR_clear_error();
         std::array<std::byte, 256> chunk;
         while (peer_ && succeeds(SSL_read_ex(ssl(), chunk.data(), chunk.size(), &length))) {
             input_.insert(input_.end(), chunk.begin(), chunk.begin() + length);
@@ -73,6 +89,7 @@ class Session final : public secure::TlsSession {
     [[nodiscard]] const std::optional<secure::Certificate>& peer() const override { return peer_; }
 
     void write(Bytes bytes) override {
+        ERR_clear_error();
         std::size_t length = 0;
         (void)succeeds(SSL_write_ex(ssl(), bytes.data(), bytes.size(), &length));
     }
@@ -87,15 +104,14 @@ class Session final : public secure::TlsSession {
 
     /// OpenSSL calls it for each certificate of the peer's chain. It never turns a failure into a success.
     static int on_verify(int is_valid, X509_STORE_CTX* verification) {
-        const X509* leaf = X509_STORE_CTX_get0_cert(verification);
-        if (is_valid == 1 && (X509_STORE_CTX_get_error_depth(verification) > 0 || name_of(*leaf))) {
+        const std::string flaw(flaw_of(*X509_STORE_CTX_get0_cert(verification)));
+        if (is_valid == 1 && flaw.empty()) {
             return 1;
         }
         const auto* ssl =
             static_cast<SSL*>(X509_STORE_CTX_get_ex_data(verification, SSL_get_ex_data_X509_STORE_CTX_idx()));
         const Refusal refusal =
-            is_valid == 1 ? Refusal{LinkRefusal::kBadCertificate, "", "it has not exactly one DNS name"}
-                          : refusal_of(*verification);
+            is_valid == 1 ? Refusal{LinkRefusal::kBadCertificate, "", flaw} : refusal_of(*verification);
         static_cast<Session*>(SSL_get_app_data(ssl))->failure_ = refusal;
         // The error chooses the alert, by which the peer learns the reason.
         X509_STORE_CTX_set_error(
@@ -113,7 +129,9 @@ class Session final : public secure::TlsSession {
         if (result == 1) {
             return true;
         }
-        if (SSL_get_error(ssl(), result) != SSL_ERROR_WANT_READ && !failure_) {
+        const int error = SSL_get_error(ssl(), result);
+        const bool is_closed = error == SSL_ERROR_ZERO_RETURN && peer_;  // What came before it still counts.
+        if (error != SSL_ERROR_WANT_READ && !is_closed && !failure_) {
             const int reason =
                 ERR_GET_LIB(ERR_peek_error()) == ERR_LIB_SSL ? ERR_GET_REASON(ERR_peek_error()) : 0;
             const std::string name = peer_ ? peer_->name : "";
@@ -142,8 +160,8 @@ class Session final : public secure::TlsSession {
             failure_ = {LinkRefusal::kNoCertificate};
         } else if (std::string_view(reinterpret_cast<const char*>(protocol), length) != secure::kAlpnName) {
             failure_ = {LinkRefusal::kHandshake, *name, "it has no ALPN name"};
-        } else {
-            peer_ = describe(*chain);
+        } else if (peer_ = describe(*chain); !peer_) {
+            failure_ = {LinkRefusal::kHandshake, *name, take_error()};
         }
     }
 
@@ -175,6 +193,7 @@ Context make_link_context() {
         SSL_CTX_set_alpn_protos(made, kAlpnList.data(), kAlpnList.size()) != 0) {
         return nullptr;
     }
+    SSL_CTX_set_security_level(made, std::max(SSL_CTX_get_security_level(made), kSecurityLevelMin));
     SSL_CTX_set_session_cache_mode(made, SSL_SESS_CACHE_OFF);
     SSL_CTX_clear_options(made, SSL_OP_ENABLE_MIDDLEBOX_COMPAT);
     SSL_CTX_set_mode(made, SSL_MODE_NO_AUTO_CHAIN);

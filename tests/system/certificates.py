@@ -31,12 +31,12 @@ class Authority:
         self.certificate.write_bytes(certificate)
         self.chain = certificate + parent.chain if parent else b''
 
-    def issue(self, subject, extensions, days=365, is_root=False, key_type='ec'):
+    def issue(self, subject, extensions, days=365, is_root=False, key_type='ec', curve='P-256'):
         """Returns a key and its certificate. With days below 0 it has expired."""
         key, listed = self.folder / 'issued.key', self.folder / 'extensions'
         listed.write_text('\n'.join(extensions) + '\n')
-        curve = ['-pkeyopt', 'ec_paramgen_curve:P-256'] if key_type == 'ec' else []
-        request = openssl('req', '-new', '-newkey', key_type, *curve, '-nodes', '-keyout', key, '-subj', f'/CN={subject}')
+        options = ['-pkeyopt', f'ec_paramgen_curve:{curve}'] if key_type == 'ec' else []
+        request = openssl('req', '-new', '-newkey', key_type, *options, '-nodes', '-keyout', key, '-subj', f'/CN={subject}')
         signer = ['-key', key] if is_root else ['-CA', self.certificate, '-CAkey', self.key]
         return key.read_bytes(), openssl('x509', '-req', *signer, '-days', days, '-extfile', listed, stdin=request)
 

@@ -1,10 +1,9 @@
 """A secure-dir as firms write it, and as they change it while its driver runs."""
 import os
 import shutil
-import time
 
 from certificates import ROLES, Authority, replace
-from harness import FULMARD, SMALL, await_that, limit, main, run
+from harness import FULMARD, SMALL, await_that, main, run
 from links_rig import FILES_REJECTED, LinksTest
 
 PEM_FILES = ('key.pem', 'certificate.pem', 'authority.pem')
@@ -46,7 +45,12 @@ class AtTheStart(LinksTest):
     def test_a_bad_folder_is_refused_in_one_line(self):
         other = self.folder('other.member.test')
         two_names = self.authority.issue('two', ['subjectAltName=DNS:a.member.test,DNS:b.member.test'])
+        name = 'subjectAltName=DNS:ours.member.test'
+        may_not_sign = self.authority.issue('ours', [name, 'keyUsage=keyAgreement'])
+        odd_curve = self.authority.issue('ours', [name], curve='secp256k1')
         for changes, words in (
+                (dict(zip(PEM_FILES, may_not_sign)), ['certificate.pem', 'digitalSignature']),
+                (dict(zip(PEM_FILES, odd_curve)), ['certificate.pem', 'P-256']),
                 ({'key.pem': (other / 'key.pem').read_bytes()}, ['key.pem', 'certificate.pem']),
                 (dict(zip(PEM_FILES, two_names)), ['certificate.pem', 'DNS name']),
                 ({'roles': b'member *.member.test\nadmin me\n'}, ['roles', 'line 2']),
@@ -58,6 +62,20 @@ class AtTheStart(LinksTest):
                 refused = run([FULMARD, '--dir', self.dir, *SMALL, '--secure-dir', folder])
                 self.assertNotEqual(refused.returncode, 0)
                 self.assert_one_line(refused, *words)
+
+    def test_a_file_that_everybody_can_change_is_refused(self):
+        folder = self.folder('ours.member.test')
+        for file in (folder / 'roles', folder / 'authority.pem'):
+            file.chmod(0o666)
+            self.assert_one_line(run([FULMARD, '--dir', self.dir, *SMALL, '--secure-dir', folder]), f'chmod o-w {file}')
+            file.chmod(0o664)
+
+    def test_a_lax_configuration_admits_no_weak_key(self):
+        lax = self.root / 'openssl.cnf'
+        lax.write_text('openssl_conf = a\n[a]\nssl_conf = b\n[b]\nsystem_default = c\n[c]\nCipherString = ALL:@SECLEVEL=0\n')
+        weak = self.folder('ours.member.test', key_type='rsa:1024')
+        refused = run([FULMARD, '--dir', self.dir, *SMALL, '--secure-dir', weak], env={'OPENSSL_CONF': str(lax)})
+        self.assert_one_line(refused, 'certificate.pem', 'too weak')
 
 
 class WhileItRuns(LinksTest):
@@ -128,7 +146,8 @@ class WhileItRuns(LinksTest):
         self.publisher(self.linked(self.folder('late.gateway.test', authorities=both)), stream.port)
         ours.await_count('refused foreign')
 
-    def test_a_denial_takes_two_seconds_at_most(self):
+    def test_a_denial_ends_only_that_link(self):
+        """`scripts/lab securing` measures how long it takes."""
         folder = self.folder('ours.member.test')
         ours, theirs, inward = self.pair(folder)
         outward, witness = self.stream(ours, theirs), self.stream(self.linked(self.folder('witness.gateway.test')), ours)
@@ -137,10 +156,7 @@ class WhileItRuns(LinksTest):
         ours.await_count('up', 2)
 
         replace(folder / 'roles', f'{ROLES}deny theirs.gateway.test\n'.encode())
-        began = time.monotonic()
-        await_that(lambda: ours.count('up') == 1, 'the link ends')
-        print(f'the denial took {time.monotonic() - began:.2f} s')
-        self.assertLess(time.monotonic() - began, limit(2))
+        await_that(lambda: ours.count('up') == 1, 'the link ends', 5)
         ours.await_log('theirs.gateway.test', 'has ended: it is denied')
 
         inward.offer()
