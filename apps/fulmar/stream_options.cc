@@ -95,6 +95,7 @@ Result<std::unique_ptr<Client>> connect(const Common& common, std::string_view v
     const auto sealing = drivers::Sealing::of(cluster_in_use());
     FULMAR_TRY_VOID(sealing.check(*client));
     if (common.dir == default_directory() && !drivers::is_suitable_driver(common.dir, sealing)) {
+        FULMAR_TRY_VOID(drivers::read_secure_folder(sealing.dir));
         return fail(ErrorCode::kGeneric,
             fmt::format("the driver in {} runs as {}, and not with the certificate in {}: start another with "
                         "`fulmard --dir DIR --secure-dir {}`, and give that --dir here",

@@ -10,6 +10,7 @@
 #include "apps/fulmar/site/forms.h"
 #include "apps/fulmar/site/settings_text.h"
 #include "config/text.h"
+#include "drivers/secure_dir/openssl.h"
 #include "secure/roles.h"
 
 namespace fulmar::site {
@@ -83,13 +84,22 @@ std::optional<CertificateFacts> Keyring::certificate_in(const std::string& dir) 
     return read_certificate(folder_->text_of(dir + "/certificate.pem"));
 }
 
-Result<LinkRole, layout::LinkRefusal> Keyring::role_in(const std::string& dir) const {
+std::optional<secure::Certificate> Keyring::judged_in(const std::string& dir) const {
+    if (const auto usable = drivers::make_credentials({folder_->text_of(dir + "/key.pem"),
+            folder_->text_of(dir + "/certificate.pem"), folder_->text_of(dir + "/authority.pem")})) {
+        return (*usable)->own();
+    }
     const auto facts = certificate_in(dir);
+    return facts ? std::optional(secure::Certificate{facts->subject.name, facts->fingerprint}) : std::nullopt;
+}
+
+Result<LinkRole, layout::LinkRefusal> Keyring::role_in(const std::string& dir) const {
+    const auto certificate = judged_in(dir);
     const auto roles = secure::Roles::parse(folder_->text_of(dir + "/roles"));
-    if (!facts || !roles) {
+    if (!certificate || !roles) {
         return Unexpected{layout::LinkRefusal::kNoRole};
     }
-    return roles->judge({facts->subject.name, facts->fingerprint});
+    return roles->judge(*certificate);
 }
 
 Result<std::string> Keyring::dir_of(const std::string& name) const {
@@ -134,15 +144,25 @@ bool Keyring::is_denied(const std::string& dir) const {
     return !role && role.error() == layout::LinkRefusal::kDenied;
 }
 
+std::vector<std::string> Keyring::dirs_admitting(const std::string& dir) const {
+    const auto certificate = judged_in(dir);
+    std::vector<std::string> admitting = dirs();
+    std::erase_if(admitting, [&](const std::string& other) {
+        const auto roles = secure::Roles::parse(folder_->text_of(other + "/roles"));
+        return !certificate || !roles || !roles->judge(*certificate) || is_denied(other);
+    });
+    return admitting;
+}
+
 std::vector<std::string> Keyring::dirs_named_by(const std::string& peer) const {
     const auto roles = secure::Roles::parse("reader *\ndeny " + config::to_lower(peer));
     std::vector<std::string> named = dirs();
     std::erase_if(named, [&](const std::string& dir) {
-        const auto facts = certificate_in(dir);
-        if (!roles || !facts) {
+        const auto certificate = judged_in(dir);
+        if (!roles || !certificate) {
             return true;
         }
-        const auto role = roles->judge({facts->subject.name, facts->fingerprint});
+        const auto role = roles->judge(*certificate);
         return role || role.error() != layout::LinkRefusal::kDenied;
     });
     return named;
@@ -164,13 +184,21 @@ Status Keyring::give_token(const std::string& dir) {
     return Done{};
 }
 
+Status Keyring::replace_token() {
+    FULMAR_TRY(token, draw(kTokenBytes));
+    for (const std::string& dir : dirs()) {
+        folder_->write(dir + "/token", token + "\n");
+    }
+    return Done{};
+}
+
 std::vector<std::string> Keyring::undeployed() const {
     std::vector<std::string> behind;
     for (const std::string& dir : dirs()) {
         const std::string machine = stem_of(dir);
         const std::string files = folder_->text_of(dir + "/authority.pem") +
                                   folder_->text_of(dir + "/certificate.pem") +
-                                  folder_->text_of(dir + "/roles");
+                                  folder_->text_of(dir + "/roles") + folder_->text_of(dir + "/token");
         if (!folder_->text_of(machine + "/machines").empty() && !is_denied(dir) &&
             config::trimmed(folder_->text_of(machine + "/deployed")) != config::trimmed(files)) {
             behind.push_back(machine);

@@ -14,6 +14,7 @@
 #include "apps/fulmar/site/steps.h"
 #include "fulmar/link_peer.h"
 #include "layout/link_counters.h"
+#include "secure/crypto.h"
 
 namespace fulmar::site {
 
@@ -27,18 +28,23 @@ class Keyring {
 
     /// Returns the secure-dirs' paths.
     [[nodiscard]] std::vector<std::string> dirs() const;
+    /// Returns whether the folder is a single secure-dir itself.
+    [[nodiscard]] bool is_secure_dir() const { return folder_->has("certificate.pem") && dirs().empty(); }
     /// Takes the NAME of a secure-dir, or the name in its certificate.
     [[nodiscard]] Result<std::string> dir_of(const std::string& name) const;
     [[nodiscard]] std::optional<CertificateFacts> certificate_in(const std::string& dir) const;
     /// Returns the role that a secure-dir's own file `roles` gives it.
     [[nodiscard]] Result<LinkRole, layout::LinkRefusal> role_in(const std::string& dir) const;
     [[nodiscard]] bool is_denied(const std::string& dir) const;
+    /// Returns the secure-dirs whose `roles` give it a role, except those that are denied themselves.
+    [[nodiscard]] std::vector<std::string> dirs_admitting(const std::string& dir) const;
     /// Returns the secure-dirs that a word of a `deny` line names.
     [[nodiscard]] std::vector<std::string> dirs_named_by(const std::string& peer) const;
     /// Returns whether this folder's authority has issued its certificate, and no other key lies beside that.
     [[nodiscard]] bool is_own(const std::string& dir) const;
     [[nodiscard]] bool has_token(const std::string& dir) const;
-    /// Returns the subfolders whose machines have other roles or certificates, as far as `deploy` knows.
+    /// Returns the subfolders whose machines have other roles, certificates or tokens, as far as `deploy`
+    /// knows.
     [[nodiscard]] std::vector<std::string> undeployed() const;
     /// Returns the last step of an unfinished change of the authority.
     [[nodiscard]] std::optional<Rotation> rotation() const;
@@ -51,10 +57,13 @@ class Keyring {
     [[nodiscard]] Status renew(const std::string& dir, int days);
     /// `peer` is a word of a `deny` line. Returns whether a file has changed.
     [[nodiscard]] Result<bool> set_denied(const std::string& peer, bool denies);
+    [[nodiscard]] Status replace_token();
     /// Takes the next step.
     [[nodiscard]] Result<Rotation> rotate_authority();
 
   private:
+    /// Returns what `roles` judges. Its authorities are known only if its files are usable.
+    [[nodiscard]] std::optional<secure::Certificate> judged_in(const std::string& dir) const;
     [[nodiscard]] std::string new_name(const std::string& dir, LinkRole role) const;
     [[nodiscard]] bool has_own_certificate(const std::string& dir) const;
     /// Copies another secure-dir's token, or draws the first one.

@@ -25,13 +25,13 @@ struct DirState {
     bool is_own = false;
     bool has_token = false;
     std::optional<drivers::SecureFolder> usable{};
-    std::string fault{};  ///< A denied driver has none.
+    std::string fault{};  ///< A denied driver has one only if another still admits it.
 };
 
 DirState state_of(const FolderOptions& options, const site::Keyring& keyring, const std::string& dir) {
     const auto role = keyring.role_in(dir);
     const bool is_denied = keyring.is_denied(dir);
-    DirState state{std::filesystem::path(options.dir) / dir,
+    DirState state{dir == "." ? options.dir : (std::filesystem::path(options.dir) / dir).string(),
         keyring.certificate_in(dir).value_or(site::CertificateFacts{}),
         std::string(role        ? link_role_name(*role)
                     : is_denied ? "denied"
@@ -42,6 +42,10 @@ DirState state_of(const FolderOptions& options, const site::Keyring& keyring, co
         state.usable = *std::move(folder);
     } else if (!is_denied) {
         state.fault = folder.error().message;
+    } else if (const std::vector<std::string> admitting = keyring.dirs_admitting(dir); !admitting.empty()) {
+        state.fault = fmt::format(
+            "{0} is denied by its own roles, but not by those of {1}: run `fulmar secure deny {2} {0}`",
+            state.certificate.subject.name, fmt::join(admitting, ", "), options.word());
     }
     return state;
 }
@@ -92,9 +96,9 @@ std::vector<std::string> notes_on(
         notes.emplace_back("The last step has not reached all machines");
     }
     if (const std::vector<std::string> behind = keyring.undeployed(); !behind.empty()) {
-        notes.push_back(fmt::format(
-            "These roles, denials and certificates have not reached all machines: run `{}` for {}",
-            options.word("deploy"), fmt::join(behind, ", ")));
+        notes.push_back(
+            fmt::format("These roles, certificates and tokens have not reached all machines: run `{}` for {}",
+                options.word("deploy"), fmt::join(behind, ", ")));
     }
     return notes;
 }
@@ -165,7 +169,7 @@ std::vector<std::string> expiry_warnings(const drivers::ClusterFile* file) {
 int show_secure_status(
     const FolderOptions& options, const site::Keyring& keyring, std::optional<layout::LinkMode> round) {
     std::vector<DirState> states;
-    for (const std::string& dir : keyring.dirs()) {
+    for (const std::string& dir : keyring.is_secure_dir() ? std::vector<std::string>{"."} : keyring.dirs()) {
         states.push_back(state_of(options, keyring, dir));
     }
     std::vector<std::string> notes = notes_on(options, states, keyring);

@@ -10,7 +10,8 @@
 
 namespace fulmar::cli {
 
-/// Returns the exit status, which is a failure if a driver that is not denied could not start.
+/// Returns the exit status, which is a failure if a driver that is not denied could not start, or if a denial
+/// is missing from some folders.
 int show_secure_status(
     const FolderOptions& options, const site::Keyring& keyring, std::optional<layout::LinkMode> round);
 

@@ -23,6 +23,7 @@ struct SecureOptions : FolderOptions {
     std::string round;
     int days = site::kCertificateDays;
     bool undoes = false;
+    bool replaces_token = false;
 };
 
 class Deployment {
@@ -32,7 +33,7 @@ class Deployment {
     /// Only the first secure-dir, or the first round of a site, needs none to be there.
     [[nodiscard]] Status open(bool may_be_new);
     [[nodiscard]] Status save() const { return folder_.exists() ? folder_.commit() : folder_.create(); }
-    [[nodiscard]] int show() { return show_secure_status(options_, keyring(), round()); }
+    [[nodiscard]] int show();
 
     [[nodiscard]] Result<SiteOutcome> add();
     [[nodiscard]] Result<SiteOutcome> renew();
@@ -71,6 +72,12 @@ Status Deployment::open(bool may_be_new) {
                 " has no folder NAME.secure that this user can read: give the folder of `fulmar init`, or begin with `fulmar secure add`");
     }
     return Done{};
+}
+
+int Deployment::show() {
+    const Status opened = open(keyring().is_secure_dir());
+    return opened ? show_secure_status(options_, keyring(), round())
+                  : report("secure status", opened.error());
 }
 
 site::Keyring Deployment::keyring() {
@@ -182,6 +189,10 @@ Result<SiteOutcome> Deployment::add() {
 
 Result<SiteOutcome> Deployment::renew() {
     site::Keyring ring = keyring();
+    if (options_.replaces_token) {
+        FULMAR_TRY_VOID(ring.replace_token());
+        return to_deliver("The pages have a new token, which Prometheus and browsers need too");
+    }
     std::vector<std::string> dirs;
     for (const std::string& name : options_.names) {
         FULMAR_TRY(dir, ring.dir_of(name));
@@ -244,15 +255,28 @@ Result<SiteOutcome> Deployment::deny() {
     FULMAR_TRY_VOID(options_.undoes ? Done{} : check_denial(peer, named));
     FULMAR_TRY(has_changed, ring.set_denied(peer, !options_.undoes));
     if (options_.undoes) {
-        return to_deliver(fmt::format("No `deny` line names {}{}", peer,
-            has_changed ? " any more, so old copies of its key work again" : ""));
+        const auto denied = std::find_if(
+            named.begin(), named.end(), [&](const std::string& dir) { return ring.is_denied(dir); });
+        if (denied == named.end()) {
+            return to_deliver(fmt::format("No `deny` line names {}{}", peer,
+                has_changed ? " any more, so old copies of its key work again" : ""));
+        }
+        const std::string rest =
+            fmt::format("another `deny` line in {} covers it: give that line's word to --undo",
+                options_.word(*denied + "/roles"));
+        if (!has_changed) {
+            return fail(ErrorCode::kGeneric, fmt::format("{} stays denied, because {}", peer, rest));
+        }
+        return to_deliver(fmt::format("The denial of {} is removed, but {}", peer, rest));
     }
     if (named.empty()) {
         return to_deliver(fmt::format(
             "No driver of this folder has the name or certificate {}. It has a `deny` line all the same, which --undo removes if it is misspelt",
             peer));
     }
-    return to_deliver(fmt::format("{} is denied{}", peer, has_changed ? "" : " already"));
+    return to_deliver(fmt::format(
+        "{} is denied{}. It knows the pages' token until you run `fulmar secure renew {} --token`", peer,
+        has_changed ? "" : " already", options_.word()));
 }
 
 Result<SiteOutcome> Deployment::rotate_authority() {
@@ -331,12 +355,6 @@ Result<SiteOutcome> change_deployment(const SecureOptions& options, SecureChange
     return outcome;
 }
 
-int show_deployment(const SecureOptions& options) {
-    Deployment deployment(options);
-    const Status opened = deployment.open(false);
-    return opened ? deployment.show() : report("secure status", opened.error());
-}
-
 }  // namespace
 
 Run add_secure(CLI::App& app) {
@@ -359,7 +377,8 @@ Run add_secure(CLI::App& app) {
 
     add("status", "show each driver's name, role and expiry, and check its files", nullptr)
         ->footer(
-            "It fails if a driver could not start with its files. `fulmar status` shows the running drivers.");
+            "DIR may also be a single secure-dir. It fails if a driver could not start with its files, or if a denial\n"
+            "is missing from some. `fulmar status` shows the running drivers.");
 
     auto* adding = add("add", "add a driver's folder, with a key and a certificate", &Deployment::add);
     adding->add_option("ROLE", options->role, "what the driver may do")
@@ -377,10 +396,13 @@ Run add_secure(CLI::App& app) {
 
     auto* renewing =
         add("renew", "replace keys and certificates, except those of another authority", &Deployment::renew);
-    renewing->add_option("NAME", options->names, "drivers, such as host0 or teller; by default, all");
-    renewing->add_option("--days", options->days, "how long the new certificates last")
-        ->check(CLI::Range(1, site::kAuthorityDays))
-        ->capture_default_str();
+    auto* names =
+        renewing->add_option("NAME", options->names, "drivers, such as host0 or teller; by default, all");
+    auto* days = renewing->add_option("--days", options->days, "how long the new certificates last")
+                     ->check(CLI::Range(1, site::kAuthorityDays))
+                     ->capture_default_str();
+    renewing->add_flag("--token", options->replaces_token, "replace the token of the pages instead")
+        ->excludes(names, days);
 
     auto* denying = add("deny", "make all drivers refuse a peer", &Deployment::deny);
     denying
@@ -406,7 +428,7 @@ Run add_secure(CLI::App& app) {
         const std::filesystem::path given = options->dir;
         options->dir = given.has_filename() ? given : given.parent_path();
         return name == "status"
-                   ? show_deployment(*options)
+                   ? Deployment(*options).show()
                    : tell("secure " + name, *options, change_deployment(*options, changes.at(name)));
     };
 }

@@ -1,6 +1,7 @@
 """`fulmar secure` changes a folder of `fulmar init`, or one for a deployment that was made by hand.
 
 tests/readme/guide.py and tests/readme/rounds.py deploy such changes."""
+import hashlib
 import json
 import os
 import pathlib
@@ -144,6 +145,43 @@ class SecureFolder(SystemTest):
         self.assertIn('old copies of its key work again', self.secure('deny', 'night', '--undo')['outcome'])
         self.secure('deny', '*.operator.my-orders')
         self.assert_refused(self.attempt('add', 'operator', 'day'), 1, 'pattern', 'day.operator.my-orders')
+        self.assert_refused(self.attempt('deny', 'night', '--undo'), 1, 'stays denied', 'night.secure/roles')
+
+    def test_a_denial_that_a_member_lacks_is_a_fault(self):
+        for role, name in (('member', 'first'), ('member', 'second'), ('gateway', 'quotes')):
+            self.secure('add', role, name)
+        before = (self.dir_of('second') / 'roles').read_bytes()
+        self.secure('deny', 'quotes')
+        replace(self.dir_of('second') / 'roles', before)
+        status = self.attempt('status')
+        self.assertEqual(status.returncode, 1)
+        self.assertIn(f'not by those of second.secure: run `fulmar secure deny {self.top} quotes.gateway.', status.stderr)
+        self.secure('deny', 'quotes.gateway.my-orders')
+        self.assertEqual(self.drivers('role'), {'first': 'member', 'second': 'member', 'quotes': 'denied'})
+        self.top = self.dir_of('first')
+        self.assertEqual(self.drivers('role'), {'first': 'member'})
+
+    def test_the_denial_of_an_authority_is_seen(self):
+        root = Authority(self.scratch)
+        branch = Authority(self.scratch, 'branch', root)
+        root.write_folder(self.top / 'first.secure', 'first.member.test')
+        branch.write_folder(self.top / 'quotes.secure', 'quotes.gateway.test')
+        of_root, of_branch = (
+            'sha256:' + hashlib.sha256(openssl('x509', '-in', each.certificate, '-outform', 'DER')).hexdigest()
+            for each in (root, branch))
+        self.assert_refused(self.attempt('deny', of_root), 1, 'all members')
+        self.assertIn(' is denied', self.secure('deny', of_branch)['outcome'])
+        self.assertEqual(self.drivers('role'), {'first': 'member', 'quotes': 'denied'})
+
+    def test_the_token_is_replaced_everywhere(self):
+        self.init('--operator', 'night')
+        self.deploy()
+        before = self.files()
+        self.secure('renew', '--token')
+        changed = {path: content for path, content in self.files().items() if content != before[path]}
+        self.assertEqual(set(changed), {path for path in before if path.endswith('/token')})
+        self.assertEqual(len(set(changed.values())), 1)
+        self.assertRegex(self.notes(), ' for host0, host1, host2$')
 
     def test_a_denial_of_nobody_is_told_and_one_of_everybody_is_refused(self):
         self.init()
@@ -375,9 +413,8 @@ class DeniedReader(ClusterTest):
                 replace(folders[member] / 'roles', (ROLES + 'deny audit.reader.test\n' * (member == leader)).encode())
             said = run([FULMAR, 'status', '--members', self.cluster.ingress()],
                        env={'FULMAR_SECURE_DIR': str(reader)}).stdout
-            return 'leads, but does not answer here' in said and said
-        said = await_that(is_told, "a follower's view", 60)
-        self.assertRegex(said, 'has refused this driver.*denied')
+            return re.search('(?s)leads, but does not answer here.*has refused this driver.*denied', said) and said
+        said = await_that(is_told, "a follower's view, with the denial", 60)
         self.assertNotIn('check the network', said)
 
 
