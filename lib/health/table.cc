@@ -363,7 +363,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "fulmar_link_certificate_expiry_timestamp_seconds", "FulmarCertificateExpired",
         "the certificate of [[member {subject}|the driver]] or of its authority has expired, so its links end "
         "at their next handshake",
-        "check the clock, or put new files from `fulmar secure renew` into its `secure-dir`"},
+        "check the clock, or put new files from `fulmar secure renew` or your own authority into its `secure-dir`"},
     {Kind::kLinkRefused, "link_refused", kWarning, kProcess, "fulmar_link_address_refused",
         "FulmarLinkRefused", "there is no link with [[{address}|a peer]]",
         "[[{reason}|the driver's output says why]]"},
@@ -375,7 +375,7 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kCertificateExpiring, "certificate_expiring", kWarning, kProcess,
         "fulmar_link_certificate_expiry_timestamp_seconds", "FulmarCertificateExpiring",
         "the certificate of [[member {subject}|the driver]] or of its authority expires in {time}",
-        "put new files from `fulmar secure renew` into its `secure-dir`"},
+        "put new files from `fulmar secure renew` or your own authority into its `secure-dir`"},
     {Kind::kLinksNotRequired, "links_not_required", kWarning, kProcess, "fulmar_link_mode",
         "FulmarLinksNotRequired",
         "[[member {subject}|the driver]] has `secure` at {mode}, and only require protects"

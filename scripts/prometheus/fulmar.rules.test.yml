@@ -959,7 +959,7 @@ tests:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
               summary: The certificate of a or of its authority expires within 30 days.
-              description: Put new files from `fulmar secure renew` into its `secure-dir`. It needs no restart.
+              description: Put new files from `fulmar secure renew` or your own authority into its `secure-dir`. It needs no restart.
   - interval: 5s
     input_series:
       - {series: 'fulmar_link_certificate_expiry_timestamp_seconds{instance="a"}', values: '120x36'}
@@ -971,7 +971,7 @@ tests:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations:
               summary: The certificate of a or of its authority has expired.
-              description: Its links end at their next handshake. Put new files from `fulmar secure renew` into its `secure-dir`.
+              description: Its links end at their next handshake. Put new files from `fulmar secure renew` or your own authority into its `secure-dir`.
   - interval: 1m
     input_series:
       - {series: 'fulmar_link_mode{instance="a",state="send"}', values: '1x70'}

@@ -65,14 +65,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The certificate of {{ $labels.instance }} or of its authority expires within 30 days.
-          description: Put new files from `fulmar secure renew` into its `secure-dir`. It needs no restart.
+          description: Put new files from `fulmar secure renew` or your own authority into its `secure-dir`. It needs no restart.
       - alert: FulmarCertificateExpired
         expr: fulmar_link_certificate_expiry_timestamp_seconds - time() <= 0
         for: 5s
         labels: {severity: critical}
         annotations:
           summary: The certificate of {{ $labels.instance }} or of its authority has expired.
-          description: Its links end at their next handshake. Put new files from `fulmar secure renew` into its `secure-dir`.
+          description: Its links end at their next handshake. Put new files from `fulmar secure renew` or your own authority into its `secure-dir`.
       - alert: FulmarLinksNotRequired
         expr: fulmar_link_mode{state=~"accept|send"} == 1
         for: 1h
