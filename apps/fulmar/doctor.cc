@@ -191,7 +191,7 @@ void check_secure_dir(Findings& findings, const std::string& dir) {
         fmt::format("{} is for {}, whose role is {}", dir, credentials.own().name,
             link_role_name(folder->roles.judge(credentials.own()).value())));
     if (const auto end =
-            health::expiry_trouble(credentials.expires_at(), drivers::SystemClock().epoch_ms() / 1000)) {
+            health::expiry_trouble(credentials.own().expires_at, drivers::SystemClock().epoch_ms() / 1000)) {
         findings.add("secure-dir", *end);
     }
 }

@@ -131,9 +131,10 @@ std::string fingerprint_of(const X509& certificate) {
 
 std::optional<secure::Certificate> describe(const STACK_OF(X509) & chain) {
     const X509& leaf = *sk_X509_value(&chain, 0);
-    secure::Certificate described{name_of(leaf).value_or(""), fingerprint_of(leaf)};
+    secure::Certificate described{name_of(leaf).value_or(""), fingerprint_of(leaf), {}, expiry_of(leaf)};
     for (int i = 1; i < sk_X509_num(&chain); ++i) {
         const X509& issuer = *sk_X509_value(&chain, i);
+        described.expires_at = std::min(described.expires_at, expiry_of(issuer));
         described.other_fingerprints.push_back(fingerprint_of(issuer));
         if (EVP_PKEY_is_a(X509_get0_pubkey(&issuer), "EC") == 1) {
             const Cert twin = twin_of(*sk_X509_value(&chain, i - 1), issuer);

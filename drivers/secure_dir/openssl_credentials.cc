@@ -20,7 +20,6 @@ constexpr int kChainBytesMax = 24 * 1024;
 
 struct OpensslCredentials final : secure::Credentials {
     [[nodiscard]] const secure::Certificate& own() const override { return certificate; }
-    [[nodiscard]] std::int64_t expires_at() const override { return expiry; }
     [[nodiscard]] const std::vector<std::string>& authorities() const override { return trusted; }
     [[nodiscard]] std::unique_ptr<secure::TlsSession> begin(bool is_server) const override {
         return openssl::begin_session(*context, is_server);
@@ -28,7 +27,6 @@ struct OpensslCredentials final : secure::Credentials {
 
     openssl::Context context = openssl::make_link_context();
     secure::Certificate certificate;
-    std::int64_t expiry = INT64_MAX;
     std::vector<std::string> trusted;
 };
 
@@ -57,7 +55,7 @@ Unexpected<Error> wrong_certificate(const secure::Refusal& refusal) {
     }
 }
 
-/// Fills in the certificate and its expiry.
+/// Fills in the certificate.
 Status verify_own_chain(const std::vector<Cert>& chain, X509_STORE& store, OpensslCredentials& made) {
     const auto free_list = [](STACK_OF(X509) * list) { sk_X509_free(list); };
     const std::unique_ptr<STACK_OF(X509), decltype(free_list)> given(sk_X509_new_null());
@@ -77,11 +75,7 @@ Status verify_own_chain(const std::vector<Cert>& chain, X509_STORE& store, Opens
             ERR_clear_error();
             return wrong_certificate(openssl::refusal_of(*check));
         }
-        const STACK_OF(X509)* verified = X509_STORE_CTX_get0_chain(check.get());
-        for (int i = 0; i < sk_X509_num(verified); ++i) {
-            made.expiry = std::min(made.expiry, openssl::expiry_of(*sk_X509_value(verified, i)));
-        }
-        auto described = openssl::describe(*verified);
+        auto described = openssl::describe(*X509_STORE_CTX_get0_chain(check.get()));
         if (!described) {
             return wrong_file("certificate.pem", openssl::take_error());
         }

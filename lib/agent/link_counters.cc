@@ -16,6 +16,7 @@ constexpr Duration kLinksOnlyQuiet = seconds(10);
 constexpr Duration kRefusedAddressShownFor = seconds(3);
 constexpr std::size_t kRefusedAddressesMax = 32;
 constexpr std::string_view kFilesInForce = "files rejected";
+constexpr std::string_view kNoPeerExpires = "no peer expires earlier";
 
 }  // namespace
 
@@ -39,6 +40,7 @@ LinkCounters::LinkCounters(ConductorServices& services, const ConductorContext& 
     handshakes_ = allocate(type::kLinkHandshakes, "handshakes");
     last_refusal_ = allocate(type::kLinkLastRefusal, "last refusal");
     expiry_ = allocate(type::kLinkCertificateExpiry, "certificate expires");
+    peer_expiry_ = allocate(type::kLinkPeerCertificateExpiry, kNoPeerExpires);
     files_rejected_ = allocate(type::kLinkFilesRejected, kFilesInForce);
     plain_packets_ = allocate(type::kLinkPlainPackets, "plain packets");
     last_plain_packet_ = allocate(type::kLinkLastPlainPacket, "last plain packet");
@@ -96,6 +98,9 @@ void LinkCounters::show(Instant now, const secure::LinkReport& report) {
     links_up_.set_release(static_cast<std::int64_t>(report.links));
     handshakes_.set_release(static_cast<std::int64_t>(report.handshakes));
     expiry_.set_release(report.expires_at);
+    const bool is_peer_first = report.first_peer_expiry.at < report.expires_at;
+    relabel(peer_expiry_, is_peer_first ? report.first_peer_expiry.name : kNoPeerExpires);
+    peer_expiry_.set_release(is_peer_first ? report.first_peer_expiry.at : 0);
     relabel(files_rejected_, report.rejected_files.empty() ? kFilesInForce : report.rejected_files);
     files_rejected_.set_release(report.rejected_files.empty() ? 0 : 1);
     if (!report.last_refusal.empty()) {

@@ -65,6 +65,7 @@ class LinkCounters {
     observe::Counter handshakes_;
     observe::Counter last_refusal_;
     observe::Counter expiry_;
+    observe::Counter peer_expiry_;
     observe::Counter files_rejected_;
     observe::Counter plain_packets_;
     observe::Counter last_plain_packet_;

@@ -62,7 +62,8 @@ std::string line_for_older_tools(const health::Troubles& troubles, const std::st
         Kind::kClaimNearLimit, Kind::kClaimLost, Kind::kVoterLeaving, Kind::kRingMissing,
         Kind::kMayFoundAlone, Kind::kIngressLost, Kind::kWindowLimited, Kind::kPacketsTooLong,
         Kind::kReloadFailed, Kind::kMemberRefused, Kind::kRoleLost, Kind::kCertificateExpired,
-        Kind::kSecureFilesRejected, Kind::kCertificateExpiring, Kind::kBackupSilent};
+        Kind::kSecureFilesRejected, Kind::kCertificateExpiring, Kind::kPeerCertificateExpiring,
+        Kind::kBackupSilent};
     std::string line;
     for (const health::Trouble& trouble : troubles) {
         const std::string text = words_for(trouble, {dir}).text;

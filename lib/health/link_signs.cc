@@ -67,6 +67,12 @@ void LinkSigns::read(const observe::CounterView& counter, std::int64_t now_ms) {
                 found.push_back(*trouble);
             }
             break;
+        case type::kLinkPeerCertificateExpiry:
+            if (auto trouble = expiry_trouble(counter.value, now_ms / 1000)) {
+                trouble->kind = Kind::kPeerCertificateExpiring;
+                found.push_back(trouble->with("name", text));
+            }
+            break;
         case type::kLinkFilesRejected:
             found.push_back(Trouble{Kind::kSecureFilesRejected}.with("reason", text));
             break;

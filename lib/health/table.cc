@@ -376,6 +376,10 @@ constexpr auto kTable = std::to_array<KindRow>({
         "fulmar_link_certificate_expiry_timestamp_seconds", "FulmarCertificateExpiring",
         "the certificate of [[member {subject}|the driver]] or of its authority expires in {time}",
         "put new files from `fulmar secure renew` or your own authority into its `secure-dir`"},
+    {Kind::kPeerCertificateExpiring, "peer_certificate_expiring", kWarning, kProcess, "fulmar_troubles",
+        "FulmarTroubleLasts",
+        "the certificate of {name}, a peer of [[member {subject}|the driver]], [[expires in {time}|has expired]]",
+        "put new files from `fulmar secure renew` or your own authority into that peer's `secure-dir`"},
     {Kind::kLinksNotRequired, "links_not_required", kWarning, kProcess, "fulmar_link_mode",
         "FulmarLinksNotRequired",
         "[[member {subject}|the driver]] has `secure` at {mode}, and only require protects"

@@ -98,6 +98,7 @@ enum class Kind : std::uint8_t {
     kLinkRefused,
     kSecureFilesRejected,
     kCertificateExpiring,
+    kPeerCertificateExpiring,
     kLinksNotRequired,
     kPeersRefused,
     // What a member of another version says

@@ -31,6 +31,9 @@ inline constexpr std::int32_t kLinkLastPlainPacket = 7508;
 inline constexpr std::int32_t kLinkRefusedAddress = 7509;
 /// The label is `links: ` and the driver's `secure-dir`.
 inline constexpr std::int32_t kLinkFolder = 7510;
+/// When the first certificate of a linked gateway or reader expires, in seconds since 1970. It is 0 unless
+/// that is before this driver's own. The label is then `links: ` and that peer's name.
+inline constexpr std::int32_t kLinkPeerCertificateExpiry = 7511;
 }  // namespace counter_type
 
 inline constexpr std::string_view kLinkLabelStart = "links: ";
@@ -87,9 +90,9 @@ inline constexpr std::array<LinkRefusalWords, kLinkRefusalCount> kLinkRefusalWor
     {"plain", "its packets are not sealed", "give it a `secure-dir`, with `secure` at send or require"},
     {"no-certificate", "it has no certificate", "give it a folder from `fulmar secure add`"},
     {"foreign", "its certificate is from another authority",
-        "give it a folder of this deployment, or add that authority to authority.pem"},
+        "give both drivers folders of one deployment, or add that authority to authority.pem"},
     {"expired", "its certificate has expired or is not valid yet",
-        "compare the clocks, and run `fulmar secure renew`"},
+        "compare the clocks, and renew it with `fulmar secure renew` or your own authority"},
     {"bad-certificate", "its certificate is not usable",
         "issue one with a single DNS name, for both TLS clients and servers"},
     {"no-role", "its name has no role", "add the name to the file `roles`"},

@@ -59,6 +59,8 @@ struct Certificate {
     /// Further ones that deny it: of the authorities above it, and of each one's twin. Anybody can make the
     /// twin of an ECDSA signature, and so of its certificate.
     std::vector<std::string> other_fingerprints{};
+    /// When it or one above it expires first.  units: seconds since 1970
+    std::int64_t expires_at = INT64_MAX;
 };
 
 struct Refusal {
@@ -104,8 +106,6 @@ class Credentials {
     virtual ~Credentials() = default;
 
     [[nodiscard]] virtual const Certificate& own() const = 0;
-    /// When the own certificate or one above it expires first.  units: seconds since 1970
-    [[nodiscard]] virtual std::int64_t expires_at() const = 0;
     /// The fingerprints of the trusted authorities, in ascending order.
     [[nodiscard]] virtual const std::vector<std::string>& authorities() const = 0;
     /// Returns null if the library has failed.

@@ -20,11 +20,19 @@
 
 namespace fulmar::secure {
 
+struct PeerExpiry {
+    std::int64_t at = INT64_MAX;  ///< units: seconds since 1970
+    std::string name{};
+
+    bool operator==(const PeerExpiry&) const = default;
+};
+
 struct LinkReport {
     std::string name;
     std::optional<LinkRole> role;
     std::string folder;
     std::int64_t expires_at = 0;  ///< units: seconds since 1970
+    PeerExpiry first_peer_expiry;
     std::size_t links = 0;
     std::uint64_t handshakes = 0;
     std::string rejected_files;  ///< why; empty while the files are in force

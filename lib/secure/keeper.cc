@@ -33,7 +33,7 @@ void Keeper::show_credentials() {
     journal_.change([&](LinkReport& report) {
         report.name = credentials_->own().name;
         report.role = role ? std::optional(*role) : std::nullopt;
-        report.expires_at = credentials_->expires_at();
+        report.expires_at = credentials_->own().expires_at;
     });
 }
 

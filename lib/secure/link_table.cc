@@ -231,6 +231,24 @@ void LinkTable::forget_ended() {
     }
 }
 
+/// Members and operators see their own certificates in the status. Nobody may watch a driver inside a
+/// program.
+void LinkTable::tell_first_expiry() {
+    const Certificate* first = nullptr;
+    for (const auto& [run, link] : links_) {
+        const auto keys = std::ranges::find(link.keys, link.sealing, &KeySet::rank);
+        if (keys != link.keys.end() && !link.facts->peer->acts_as(LinkRole::kOperator) &&
+            (first == nullptr || keys->certificate.expires_at < first->expires_at)) {
+            first = &keys->certificate;
+        }
+    }
+    if (first != nullptr ? first->expires_at != expiry_told_.at || first->name != expiry_told_.name
+                         : expiry_told_ != PeerExpiry{}) {
+        expiry_told_ = first != nullptr ? PeerExpiry{first->expires_at, first->name} : PeerExpiry{};
+        journal_.change([this](LinkReport& report) { report.first_peer_expiry = expiry_told_; });
+    }
+}
+
 void LinkTable::tend(Instant now, Entry& link) {
     if (link.facts->is_used.exchange(false, std::memory_order_relaxed)) {
         link.used = now;
@@ -259,6 +277,7 @@ void LinkTable::poll(Instant now) {
         tend(now, link);
     }
     forget_ended();
+    tell_first_expiry();
 }
 
 }  // namespace fulmar::secure

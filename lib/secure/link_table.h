@@ -95,6 +95,7 @@ class LinkTable {
     void drop_keys(Entry& link, Predicate is_over);
     void end(Entry& link, std::string_view why);
     void forget_ended();
+    void tell_first_expiry();
     template <class Letter>
     void tell_sealers(const Letter& letter);
 
@@ -110,6 +111,7 @@ class LinkTable {
     std::map<std::uint32_t, RunId> numbers_;
     Instant due_ = Instant::never();
     std::size_t links_told_ = 0;
+    PeerExpiry expiry_told_;
 };
 
 }  // namespace fulmar::secure

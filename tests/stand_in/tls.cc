@@ -184,9 +184,6 @@ class Papers final : public secure::Credentials {
     }
 
     [[nodiscard]] const secure::Certificate& own() const override { return own_; }
-    [[nodiscard]] std::int64_t expires_at() const override {
-        return identity_.is_expired ? 1'600'000'000 : 4'000'000'000;
-    }
     [[nodiscard]] const std::vector<std::string>& authorities() const override { return authorities_; }
     [[nodiscard]] std::unique_ptr<secure::TlsSession> begin(bool is_server) const override {
         return std::make_unique<Session>(identity_, is_server, prng_.next());

@@ -8,7 +8,9 @@
 #include <nlohmann/json.hpp>
 
 #include "apps/fulmar/command.h"
+#include "apps/fulmar/site/hosts.h"
 #include "base/printable.h"
+#include "config/text.h"
 #include "drivers/secure_dir/secure_folder.h"
 #include "health/link_signs.h"
 
@@ -25,7 +27,8 @@ struct DirState {
     bool is_own = false;
     bool has_token = false;
     std::optional<drivers::SecureFolder> usable{};
-    std::string fault{};  ///< A denied driver has one only if another still admits it.
+    std::string address{};  ///< of a site's member, if it is an IP address
+    std::string fault{};    ///< A denied driver has one only if another still admits it.
 };
 
 DirState state_of(const FolderOptions& options, const site::Keyring& keyring, const std::string& dir) {
@@ -38,7 +41,7 @@ DirState state_of(const FolderOptions& options, const site::Keyring& keyring, co
                                 : "none"),
         keyring.is_own(dir), keyring.has_token(dir)};
     if (auto folder = drivers::read_secure_folder(state.dir)) {
-        state.certificate.expiry = folder->credentials->expires_at();
+        state.certificate.expiry = folder->credentials->own().expires_at;
         state.usable = *std::move(folder);
     } else if (!is_denied) {
         state.fault = folder.error().message;
@@ -46,6 +49,15 @@ DirState state_of(const FolderOptions& options, const site::Keyring& keyring, co
         state.fault = fmt::format(
             "{0} is denied by its own roles, but not by those of {1}: run `fulmar secure deny {2} {0}`",
             state.certificate.subject.name, fmt::join(admitting, ", "), options.word());
+    }
+    if (const std::string machine = dir.substr(0, dir.find('/')); site::is_host_folder(machine)) {
+        const std::string host(config::trimmed(site::Folder(options.dir).text_of(machine + "/machines")));
+        state.address = site::is_ip_address(host) ? host : "";
+        if (state.usable && role && *role != LinkRole::kMember) {
+            state.fault =
+                fmt::format("{} is a member's, but {} has the role {}: give it a member's certificate",
+                    state.dir, state.certificate.subject.name, state.role);
+        }
     }
     return state;
 }
@@ -73,6 +85,18 @@ std::vector<std::string> notes_on(
         }
         if (state.usable->credentials->authorities() != first->usable->credentials->authorities()) {
             notes.push_back(fmt::format("{} trusts other authorities than {}", state.dir, first->dir));
+        }
+        const site::Subject& subject = state.certificate.subject;
+        if (const auto namesake = std::ranges::find(
+                states, subject.name, [](const DirState& each) { return each.certificate.subject.name; });
+            &*namesake != &state) {
+            notes.push_back(fmt::format(
+                "{} has the same name as {}, so neither can be denied alone", state.dir, namesake->dir));
+        }
+        if (!state.address.empty() && std::ranges::count(subject.addresses, state.address) == 0) {
+            notes.push_back(fmt::format(
+                "The certificate in {} lacks the IP address {}, so browsers and Prometheus refuse its https",
+                state.dir, state.address));
         }
         if (!state.has_token) {
             notes.push_back(fmt::format("{}/token is missing, so https serves only the probes: {}", state.dir,
@@ -160,7 +184,7 @@ std::vector<std::string> expiry_warnings(const drivers::ClusterFile* file) {
     }
     if (!is_own_told) {
         if (const auto folder = drivers::read_secure_folder(own)) {
-            warn(own, folder->credentials->expires_at(), "get a renewed copy of that folder");
+            warn(own, folder->credentials->own().expires_at, "get a renewed copy of that folder");
         }
     }
     return lines;

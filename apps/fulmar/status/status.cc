@@ -114,7 +114,7 @@ Result<ServiceView> await_service(const StatusFlags& flags, const CLI::App& verb
     }
 }
 
-/// The members know only of their own certificates.
+/// The members know only of their own certificates, and of those of linked peers.
 void warn_of_certificates(const StatusOptions& options) {
     std::vector<std::string> lines = expiry_warnings(cluster_in_use());
     const std::string& dir = options.common.dir;

@@ -117,9 +117,18 @@ class LinkTroubles(SystemTest):
                              r'links: certificate expires  \[\d{4}-\d\d-\d\dT')
             self.assertRegex(run([FULMAR, 'streams', '--dir', follower.driver_dir]).stdout, f'"peer":"{name_of(other)}"')
 
-        with self.subTest('a bad file'):
+        with self.subTest("a gateway's certificate near its end"):
             self.authority.write_folder(folder, name_of(follower))
+            teller = self.authority.write_folder(self.home / 'teller', 'teller.gateway.test', days=10)
+            gateway = self.driver('--secure-dir', teller, directory=f'{self.scratch}/teller-driver')
+            caller = self.start([FULMAR, 'pub', '--dir', gateway.dir, '--channel', f'aeron:udp?endpoint={other.address}',
+                                 '--message', 'a', '--timeout', '600'])
+            self.await_troubles(('peer_certificate_expiring', other), words='teller.gateway.test, a peer of member')
+            self.authority.write_folder(teller, 'teller.gateway.test')
             self.await_troubles()
+            caller.kill()
+
+        with self.subTest('a bad file'):
             replace(folder / 'roles', b'chief {it}\n')
             self.await_troubles(('secure_files_rejected', follower), words='roles')
             status, findings = doctor('--dir', follower.driver_dir, '--secure-dir', folder)

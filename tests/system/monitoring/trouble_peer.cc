@@ -122,6 +122,7 @@ Values symptoms_of(Kind kind) {
         case Kind::kSecureFilesRejected: return {{links::kLinkFilesRejected, 1}};
         case Kind::kCertificateExpiring:
             return {{links::kLinkCertificateExpiry, std::time(nullptr) + 200'000}};
+        case Kind::kPeerCertificateExpiring: return {{links::kLinkPeerCertificateExpiry, 1}};
         case Kind::kPeersRefused: return {{links::kLinkLastRefusal, INT64_MAX}, {links::kLinkRefusals, 1}};
         case Kind::kSilent:
         case Kind::kOther: break;
