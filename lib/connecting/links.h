@@ -14,6 +14,9 @@ namespace fulmar::connecting {
 /// plain stays as it is.
 [[nodiscard]] config::ChannelUri to_members(const Client& client, config::ChannelUri channel);
 
+/// A refused link is tried again every second, so a refusal that still holds is younger.
+inline constexpr Duration kRefusalAge = seconds(3);
+
 /// Returns the text to append to the error of a wait of this length. It is empty unless the driver has
 /// refused a peer in that time, or was refused.
 [[nodiscard]] std::string refusal_during(const Client& client, Duration wait);

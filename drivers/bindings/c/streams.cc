@@ -1,6 +1,7 @@
 // The C library's publications and subscriptions.
 #include <utility>
 
+#include "connecting/links.h"
 #include "drivers/bindings/c/batch.h"
 #include "drivers/bindings/c/client.h"
 #include "fulmar/fragment_assembler.h"
@@ -89,7 +90,18 @@ class PublicationObject final : public StreamObject {
     }
 
   private:
-    [[nodiscard]] fulmar_status explain(OfferResult offered, std::size_t length) const {
+    /// A program may offer at full speed while nobody listens, so the driver is seldom asked.
+    [[nodiscard]] std::string_view why_not_connected() {
+        if (const Instant now = loop()->now(); now >= next_look_) {
+            next_look_ = now + milliseconds(250);
+            const std::string refusal = connecting::refusal_during(client(), connecting::kRefusalAge);
+            why_not_connected_ = "the stream has no subscriber" +
+                                 (refusal.empty() ? ": start one, and offer it again" : refusal);
+        }
+        return why_not_connected_;
+    }
+
+    [[nodiscard]] fulmar_status explain(OfferResult offered, std::size_t length) {
         if (offered.is_back_pressured()) {
             return refuse(
                 FULMAR_BACK_PRESSURED, "the subscribers are a whole window behind: wait, and offer it again");
@@ -99,7 +111,7 @@ class PublicationObject final : public StreamObject {
                 is_confined_
                     ? "the stream has no subscriber, and no other process can become one, because this one has "
                       "a driver of its own: start fulmard first, or use an aeron:udp channel"
-                    : "the stream has no subscriber: start one, and offer it again");
+                    : why_not_connected());
         }
         if (offered.is_bad_length()) {
             return refuse(FULMAR_TOO_LONG, "the message has " + std::to_string(length) +
@@ -117,6 +129,8 @@ class PublicationObject final : public StreamObject {
     const std::unique_ptr<ExclusivePublication> publication_;
     const bool is_confined_;
     bool has_offered_ = false;
+    Instant next_look_;
+    std::string why_not_connected_;
 };
 
 class SubscriptionObject final : public StreamObject {

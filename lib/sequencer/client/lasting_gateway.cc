@@ -64,7 +64,7 @@ int LastingGateway::expire(Instant now) {
         return 0;
     }
     caught_up_at_.reset();
-    return requests_.expire(now);
+    return requests_.expire(now, [this] { return link_refusal(); });
 }
 
 Instant LastingGateway::next_due(Instant now) const {
@@ -77,14 +77,16 @@ Instant LastingGateway::next_due(Instant now) const {
     return earlier(due, caught_up_at_.value_or(requests_.next_due()));
 }
 
+std::string LastingGateway::link_refusal() const {
+    return client_ != nullptr ? connecting::refusal_during(*client_, connecting::kRefusalAge) : "";
+}
+
 std::string LastingGateway::why_closed() const {
-    constexpr Duration kRefusalAge = seconds(3);  // A refused link is tried again every second.
     if (!last_failure_.empty() || !gateway_) {
         return last_failure_;
     }
     return "the cluster at " + options_.sequencer.members + " does not answer, see `fulmar status`: '" +
-           name_ + "' is waiting for " + gateway_->step() +
-           (client_ != nullptr ? connecting::refusal_during(*client_, kRefusalAge) : "");
+           name_ + "' is waiting for " + gateway_->step() + link_refusal();
 }
 
 void LastingGateway::open() {

@@ -72,6 +72,7 @@ class LastingGateway {
     static constexpr Duration kCatchUp = seconds(1);
 
     [[nodiscard]] int expire(Instant now);
+    [[nodiscard]] std::string link_refusal() const;
     void open();
     /// The leader has answered. Returns whether the feed must replay what follows the bookmark.
     [[nodiscard]] bool on_epoch(const SourceWriter::Opening& opening);

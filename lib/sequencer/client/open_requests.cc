@@ -106,17 +106,20 @@ void OpenRequests::forget_sent(std::string_view why) {
     drop_ended();
 }
 
-int OpenRequests::expire(Instant now) {
+int OpenRequests::expire(Instant now, const std::function<std::string()>& suspect) {
     if (now < expiry_due_) {
         return 0;
     }
     const std::uint64_t end = bytes_.next();
     expiry_due_ = Instant::never();
     int expired = 0;
+    std::string suspicion;
     for (std::uint64_t number = first_; number < end; ++number) {
         if (at(number).is_open && at(number).deadline <= now) {
-            give_up(number, {});
-            ++expired;
+            if (expired++ == 0 && suspect) {
+                suspicion = suspect();
+            }
+            give_up(number, {}, suspicion);
         } else if (at(number).is_open) {
             expiry_due_ = earlier(expiry_due_, at(number).deadline);
         }
@@ -134,7 +137,7 @@ void OpenRequests::abandon(std::string_view why, bool is_order_lost) {
     }
 }
 
-void OpenRequests::give_up(std::uint64_t number, std::string_view why) {
+void OpenRequests::give_up(std::uint64_t number, std::string_view why, std::string_view suspect) {
     Entry& entry = at(number);
     if (!entry.is_open) {
         return;
@@ -146,6 +149,7 @@ void OpenRequests::give_up(std::uint64_t number, std::string_view why) {
     why_ += !why.empty()       ? why
             : entry.index != 0 ? "the application does not answer it, or `fulmar status` says why it is slow"
                                : "its time is up; see `fulmar status`";
+    why_ += suspect;
     end(number, entry.place == Place::kNowhere ? Answer::Outcome::kRefused : Answer::Outcome::kTimedOut,
         std::as_bytes(std::span(why_)));
 }

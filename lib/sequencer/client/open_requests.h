@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <exception>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -52,8 +53,8 @@ class OpenRequests {
     /// The feed will show nothing of the requests that are sent. Those that are open end for this reason.
     void forget_sent(std::string_view why);
 
-    /// Ends the requests whose time is up. Returns how many.
-    int expire(Instant now);
+    /// Ends the requests whose time is up. Returns how many. What `suspect` returns ends their reason.
+    int expire(Instant now, const std::function<std::string()>& suspect = {});
     [[nodiscard]] Instant next_due() const { return open_ > 0 ? expiry_due_ : Instant::never(); }
     /// Ends all requests. With `is_order_lost`, none counts as being in the order any more.
     void abandon(std::string_view why, bool is_order_lost);
@@ -95,7 +96,7 @@ class OpenRequests {
     /// The callback may add requests, which moves the entries.
     void end(std::uint64_t number, Answer::Outcome outcome, std::span<const std::byte> bytes);
     /// Ends a request without an answer. `why` may be empty.
-    void give_up(std::uint64_t number, std::string_view why);
+    void give_up(std::uint64_t number, std::string_view why, std::string_view suspect = {});
 
     std::vector<Entry> entries_ = std::vector<Entry>(64);  // by number; a power of two
     Outbox bytes_;                                         // of the requests from unseen_ on
