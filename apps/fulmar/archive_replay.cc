@@ -10,6 +10,7 @@
 #include "apps/fulmar/archive_verbs.h"
 #include "apps/fulmar/message_text.h"
 #include "apps/fulmar/stream_options.h"
+#include "client/link_state.h"
 #include "drivers/flags/number_flags.h"
 #include "fulmar/fragment_assembler.h"
 
@@ -45,6 +46,14 @@ Status hand_on(ArchiveSession& session, const ReplayOptions& options) {
     } else {
         fmt::print("recording {} is replayed to {} stream {} as session {}\n", options.id, options.to,
             options.stream, session_id);
+    }
+    if (const auto role = client::own_link_role(session.client().counters());
+        role == LinkRole::kReader || role == LinkRole::kGateway) {
+        (void)report("archive replay",
+            {ErrorCode::kGeneric,
+                fmt::format(
+                    "this driver is a {}, so an archive on another sends the replay only here: an operator may name any destination",
+                    link_role_name(*role))});
     }
     return Done{};
 }

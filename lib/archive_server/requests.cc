@@ -6,7 +6,9 @@
 #include "archive_server/channels.h"
 #include "archive_server/listings.h"
 #include "config/channel_uri.h"
+#include "config/text.h"
 #include "fulmar/sbe/dispatch.h"
+#include "port/peer_rule.h"
 
 namespace fulmar::archive {
 namespace {
@@ -107,7 +109,16 @@ bool Requests::confine(const Rights& rights, Asker asker, Recordings::StartReque
     }
     const auto channel = recording_channel(request.channel, request.stream_id, request.source);
     if (channel && channel->is_local) {
-        context_.deny(asker, rights.refusal("only a member may record IPC, a spy or a LOCAL source"));
+        context_.deny(asker,
+            rights.refusal(
+                "only a member may record IPC, a spy or a LOCAL source, so name a UDP channel as REMOTE"));
+        return false;
+    }
+    const auto uri = config::ChannelUri::parse(request.channel);
+    if (const auto peer = uri ? uri->find("peer") : std::nullopt;
+        peer && !port::PeerRule{config::to_lower(*peer)}.admits(rights.peer)) {
+        context_.deny(asker,
+            rights.refusal("only a member may record the streams of others, which this `peer=` names"));
         return false;
     }
     const Catalog& catalog = context_.catalog.catalog();

@@ -3,9 +3,11 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "fulmar/counters_reader.h"
+#include "fulmar/link_peer.h"
 #include "layout/link_counters.h"
 
 namespace fulmar::client {
@@ -22,14 +24,26 @@ namespace fulmar::client {
     return layout::LinkMode::kOff;
 }
 
-/// Returns the name in the driver's certificate, or nothing.
-[[nodiscard]] inline std::string own_link_name(const CountersReader& counters) {
+/// Returns `NAME ROLE MODE`, or nothing for a plain driver.
+[[nodiscard]] inline std::string own_link_words(const CountersReader& counters) {
     if (link_mode(counters) == layout::LinkMode::kOff) {
         return {};
     }
     const std::int32_t id = counters.find(layout::counter_type::kLinkMode, 0).value_or(-1);
-    const std::string text = counters.label(id).erase(0, layout::kLinkLabelStart.size());
-    return text.substr(0, text.find(' '));
+    return counters.label(id).erase(0, layout::kLinkLabelStart.size());
+}
+
+/// Returns the name in the driver's certificate, or nothing.
+[[nodiscard]] inline std::string own_link_name(const CountersReader& counters) {
+    const std::string words = own_link_words(counters);
+    return words.substr(0, words.find(' '));
+}
+
+/// Returns the role that the driver's own `roles` gives it.
+[[nodiscard]] inline std::optional<LinkRole> own_link_role(const CountersReader& counters) {
+    const std::string words = own_link_words(counters);
+    const std::size_t start = words.find(' ') + 1;
+    return find_link_role(std::string_view(words).substr(start, words.find(' ', start) - start));
 }
 
 /// Returns the line of the last refusal by or of this driver, if it came after that time. It may explain a

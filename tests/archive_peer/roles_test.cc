@@ -168,6 +168,9 @@ TEST_CASE("archive roles: a gateway records, stops and extends only its own stre
         gateway.archive->start_recording(port, stream, SourceLocation::kLocal), gateway_name, "LOCAL");
     check_refused(gateway.archive->start_recording("aeron-spy:" + port, stream, SourceLocation::kRemote),
         gateway_name, "spy");
+    check_refused(gateway.archive->start_recording(
+                      port + "|peer=" + other_gateway_name, stream, SourceLocation::kRemote),
+        gateway_name, "streams of others");
 
     const std::int64_t subscription =
         value_of(gateway.archive->start_recording(port, stream, SourceLocation::kRemote));
