@@ -6,6 +6,7 @@
 
 #include "apps/fulmar/cluster_option.h"
 #include "apps/watch/driver_view.h"
+#include "config/advice.h"
 #include "connecting/links.h"
 #include "drivers/cluster_file/private_driver.h"
 #include "drivers/flags/number_flags.h"
@@ -91,8 +92,14 @@ Result<std::unique_ptr<Client>> connect_for_ipc(const Common& common, std::strin
 }
 
 Result<std::unique_ptr<Client>> connect(const Common& common, std::string_view verb) {
-    FULMAR_TRY(client, connect_for_ipc(common, verb));
     const auto sealing = drivers::Sealing::of(cluster_in_use());
+    auto connected = connect_for_ipc(common, verb);
+    if (!connected && !sealing.dir.empty() &&
+        connected.error().message.ends_with("fulmard --dir " + common.dir)) {
+        return fail(connected.error().code,
+            connected.error().message + " --secure-dir " + config::shell_word(sealing.dir));
+    }
+    FULMAR_TRY(client, std::move(connected));
     FULMAR_TRY_VOID(sealing.check(*client));
     if (common.dir == default_directory() && !drivers::is_suitable_driver(common.dir, sealing)) {
         FULMAR_TRY_VOID(drivers::read_secure_folder(sealing.dir));

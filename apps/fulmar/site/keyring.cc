@@ -102,6 +102,21 @@ Result<LinkRole, layout::LinkRefusal> Keyring::role_in(const std::string& dir) c
     return roles->judge(*certificate);
 }
 
+std::optional<LinkRole> Keyring::granted_in(const std::string& dir) const {
+    std::string grants;
+    for (const std::string& line : lines_of(folder_->text_of(dir + "/roles"))) {
+        const std::vector<std::string> words = words_in(line);
+        grants += words.empty() || words[0] == "deny" ? "" : line + "\n";
+    }
+    const auto facts = certificate_in(dir);
+    const auto roles = secure::Roles::parse(grants);
+    if (!facts || !roles) {
+        return std::nullopt;
+    }
+    const auto role = roles->judge({facts->subject.name, facts->fingerprint});
+    return role ? std::optional(*role) : std::nullopt;
+}
+
 Result<std::string> Keyring::dir_of(const std::string& name) const {
     std::vector<std::string> stems;
     for (const std::string& dir : dirs()) {
@@ -269,7 +284,7 @@ Status Keyring::renew(const std::string& dir, int days) {
     if (!facts || !has_own_certificate(dir)) {
         return fail(ErrorCode::kGeneric,
             dir +
-                " has no certificate of this folder's authority: put a new key.pem and certificate.pem there yourself");
+                " has no certificate of this folder's authority: put a new key.pem and certificate.pem there yourself, or remove it and add it again");
     }
     if (!is_own(dir)) {
         return fail(ErrorCode::kGeneric,

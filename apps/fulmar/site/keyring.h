@@ -35,6 +35,8 @@ class Keyring {
     [[nodiscard]] std::optional<CertificateFacts> certificate_in(const std::string& dir) const;
     /// Returns the role that a secure-dir's own file `roles` gives it.
     [[nodiscard]] Result<LinkRole, layout::LinkRefusal> role_in(const std::string& dir) const;
+    /// Returns the role that it has, or would have without the `deny` lines.
+    [[nodiscard]] std::optional<LinkRole> granted_in(const std::string& dir) const;
     [[nodiscard]] bool is_denied(const std::string& dir) const;
     /// Returns the secure-dirs whose `roles` give it a role, except those that are denied themselves.
     [[nodiscard]] std::vector<std::string> dirs_admitting(const std::string& dir) const;

@@ -13,6 +13,7 @@ namespace fulmar::cli {
 namespace {
 
 /// A deployment that was made by hand has its round in this file.
+constexpr const char* kOwnDir = "admin.secure";
 constexpr const char* kRoundFile = "round";
 
 struct SecureOptions : FolderOptions {
@@ -50,6 +51,9 @@ class Deployment {
     [[nodiscard]] Status check_not_denied(const std::string& driver);
     /// errors: denying those secure-dirs would leave nobody to ask, or nobody to answer.
     [[nodiscard]] Status check_denial(const std::string& peer, const std::vector<std::string>& named);
+    /// Returns a sentence to append if the members that are not denied are no majority.
+    [[nodiscard]] std::string quorum_warning();
+    [[nodiscard]] std::vector<std::string> member_dirs();
     [[nodiscard]] Status begin_round(layout::LinkMode last, layout::LinkMode next);
     /// Adds how the changed files reach their drivers.
     [[nodiscard]] SiteOutcome to_deliver(const std::string& text) const;
@@ -159,10 +163,18 @@ Result<SiteOutcome> Deployment::add_to_site(LinkRole role) {
         FULMAR_TRY(host, site::parse_host(config::to_lower(name)));
         FULMAR_TRY(id, site_->add_host(host));
         driver = fmt::format("host{}", id);
+        const bool was_installed = folder_.has(driver + "/deployed");
         outcome = {fmt::format("{} is to be member {}", host.name, id),
             {fmt::format("{} host{}", deploy, id),
                 fmt::format("fulmar cluster add {} {} --cluster {}", id, host.address(), options_.word()),
                 fmt::format("fulmar cluster promote {} --cluster {}", id, options_.word()), deploy}};
+        if (was_installed) {
+            outcome = {
+                fmt::format(
+                    "{} is known as member {}. If that has left the cluster, add and promote it afterwards",
+                    host.name, id),
+                {deploy}};
+        }
     } else if (role == LinkRole::kGateway) {
         FULMAR_TRY_VOID(site_->role_of(name) == role ? Done{} : site_->add_gateway(name));
         outcome = {fmt::format("'{}' has a login and a folder", name),
@@ -225,17 +237,32 @@ Result<SiteOutcome> Deployment::renew() {
                            fmt::join(left, ", "))));
 }
 
-Status Deployment::check_denial(const std::string& peer, const std::vector<std::string>& named) {
-    const auto is_named = [&](const std::string& dir) { return std::ranges::count(named, dir) > 0; };
+std::vector<std::string> Deployment::member_dirs() {
     const site::Keyring ring = keyring();
-    const std::string own = site_ ? "admin" + std::string(site::kSecureSuffix) : "";
     std::vector<std::string> members = ring.dirs();
     std::erase_if(members, [&](const std::string& dir) {
-        const auto role = ring.role_in(dir);
-        return dir == own || !role || *role != LinkRole::kMember;
+        return (site_ && dir == kOwnDir) || ring.granted_in(dir) != LinkRole::kMember;
     });
+    return members;
+}
+
+std::string Deployment::quorum_warning() {
+    const std::vector<std::string> members = member_dirs();
+    const auto left = static_cast<std::size_t>(std::ranges::count_if(
+        members, [ring = keyring()](const std::string& dir) { return !ring.is_denied(dir); }));
+    return left == members.size() || 2 * left > members.size()
+               ? ""
+               : fmt::format(
+                     ". That leaves {} of {} members, which STOPS the cluster unless the denied ones were removed from it",
+                     left, members.size());
+}
+
+Status Deployment::check_denial(const std::string& peer, const std::vector<std::string>& named) {
+    const auto is_named = [&](const std::string& dir) { return std::ranges::count(named, dir) > 0; };
+    std::vector<std::string> members = member_dirs();
+    std::erase_if(members, [ring = keyring()](const std::string& dir) { return ring.is_denied(dir); });
     const bool stops_cluster = !members.empty() && std::ranges::all_of(members, is_named);
-    if (!stops_cluster && !is_named(own)) {
+    if (!stops_cluster && !(site_ && is_named(kOwnDir))) {
         return Done{};
     }
     return fail(ErrorCode::kGeneric,
@@ -275,8 +302,8 @@ Result<SiteOutcome> Deployment::deny() {
             peer));
     }
     return to_deliver(fmt::format(
-        "{} is denied{}. It knows the pages' token until you run `fulmar secure renew {} --token`", peer,
-        has_changed ? "" : " already", options_.word()));
+        "{} is denied{}{}. It knows the pages' token until you run `fulmar secure renew {} --token`", peer,
+        has_changed ? "" : " already", quorum_warning(), options_.word()));
 }
 
 Result<SiteOutcome> Deployment::rotate_authority() {

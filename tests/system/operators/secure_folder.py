@@ -65,7 +65,7 @@ class SecureFolder(SystemTest):
         self.assertEqual(deployed.returncode, 0, deployed.output())
         return deployed.stdout
 
-    def install(self, machine):
+    def install(self, machine, options=('--no-wait',), **stand_ins):
         """Installs below the scratch folder. All services count as running, and a restart is only printed."""
         text = (self.top / machine / 'install').read_text()
         for start in ('\netc=', '\nunits=', '\nprograms='):
@@ -74,8 +74,8 @@ class SecureFolder(SystemTest):
         script.write_text(text.replace('"/dev/shm/', f'"{self.scratch}/'))
         script.chmod(0o700)
         without_owners = f'exec {shutil.which("install")} $(echo "$*" | sed -E "s/(^| )-[og] [a-z]+//g")'
-        return self.run_script(script, '--no-wait', id='echo 0', systemctl='true', getent='true',
-                               install=without_owners, **{'fulmar-node': 'true'})
+        return self.run_script(script, *options, id='echo 0', systemctl='true', getent='true',
+                               install=without_owners, **{'fulmar-node': 'true'}, **stand_ins)
 
     def assert_repeatable(self, *words):
         self.secure(*words)
@@ -186,8 +186,8 @@ class SecureFolder(SystemTest):
     def test_a_denial_of_nobody_is_told_and_one_of_everybody_is_refused(self):
         self.init()
         self.assertIn('No driver of this folder has the name', self.secure('deny', 'hots1.member.my-orders')['outcome'])
-        self.secure('deny', 'host0')
-        self.secure('deny', 'host1')
+        self.assertNotIn('STOPS', self.secure('deny', 'host0')['outcome'])
+        self.assertIn('leaves 1 of 3 members, which STOPS', self.secure('deny', 'host1')['outcome'])
         before = self.files()
         for peer, words in (('admin', 'own certificate'), (self.drivers('fingerprint')['admin'], 'own certificate'),
                             ('*.member.my-orders', 'all members'), ('host2', 'all members')):
@@ -211,6 +211,37 @@ class SecureFolder(SystemTest):
         self.secure('renew', 'teller')
         self.assertRegex(self.notes(), ' for host2, teller$')
 
+    def test_an_unusable_folder_keeps_a_change_from_no_other(self):
+        self.init()
+        Authority(self.scratch).write_folder(self.dir_of('host1'), 'host1.member.test', days=-1)
+        deployed = self.run_script(self.top / 'deploy')
+        self.assertIn('host1 is unusable, so 10.0.0.11 gets nothing\n== host2 on', deployed.stdout)
+        self.assertRegex(deployed.stderr, "(?s)this machine's clock says.*not sent: host1;")
+        self.assertEqual((deployed.returncode, [file.parent.name for file in sorted(self.top.glob('*/deployed'))]),
+                         (1, ['host0', 'host2']))
+
+    def test_unsuitable_certificates_of_members_are_named(self):
+        self.init()
+        firm = Authority(self.scratch)
+        firm.write_folder(self.dir_of('host0'), 'same.member.test', addresses=['10.0.0.10'])
+        firm.write_folder(self.dir_of('host1'), 'same.member.test')
+        self.assertRegex(self.notes(), 'host1.secure has the same name as .*host0.secure')
+        self.assertEqual(re.findall('lacks the IP address ([0-9.]+),', self.notes()), ['10.0.0.11'])
+        firm.write_folder(self.dir_of('host2'), 'a.gateway.test')
+        self.assert_refused(self.attempt('status'), 1, "host2.secure is a member's", 'the role gateway')
+
+    def test_a_denied_member_comes_back_without_waiting_for_itself(self):
+        self.init()
+        self.deploy()
+        self.driver('--secure-dir', shutil.copytree(self.dir_of('host1'), f'{self.scratch}/former'),
+                    directory=f'{self.scratch}/fulmar-node-My_Orders')
+        self.secure('deny', 'host1')
+        shutil.rmtree(self.dir_of('host1'))
+        self.assertEqual(self.secure('add', 'member', '10.0.0.11')['next'], [f'{self.top}/deploy'])
+        installed = self.install('host1', (), fulmar=f'[ "$1" = status ] || exec {FULMAR} "$@"')
+        self.assertRegex(installed.stdout, 'is restarted\nwaiting until all', installed.output())
+        self.assertEqual(installed.stdout.count('waiting until all'), 1)
+
     def test_a_renewal_restores_a_key_and_a_token(self):
         self.init()
         host = self.dir_of('host1')
@@ -220,7 +251,7 @@ class SecureFolder(SystemTest):
         self.assert_refused(self.attempt('renew', 'host1'), 1, 'key.pem does not belong')
         (host / 'key.pem').unlink()
         self.secure('renew', 'host1')
-        self.assertNotIn('token', self.notes())
+        self.assertNotIn('token is missing', self.notes())
         self.assertEqual((host / 'token').read_text(), (self.dir_of('host0') / 'token').read_text())
 
     def test_status_warns_of_certificates_that_the_members_do_not_know(self):
