@@ -30,7 +30,7 @@ def _unpack(commit, tree):
         os.rename(unpacked, tree)
 
 
-def _build(commit):
+def build(commit, targets):
     """Once, in the user's cache: the next call finds it."""
     cache = os.environ.get('XDG_CACHE_HOME') or os.path.expanduser('~/.cache')
     tree = os.path.join(cache, 'fulmar', f'release-{commit}')
@@ -41,14 +41,14 @@ def _build(commit):
         fcntl.flock(lock, fcntl.LOCK_EX)  # while another run builds it
         if not os.path.exists(tree):
             _unpack(commit, tree)
-        _run('scripts/build', '--', *TARGETS[commit].values(), cwd=tree)
-    return {name: os.path.join(tree, 'build', target) for name, target in TARGETS[commit].items()}
+        _run('scripts/build', '--', *targets.values(), cwd=tree)
+    return {name: os.path.join(tree, 'build', target) for name, target in targets.items()}
 
 
 def programs(commit, directory):
     """By name: those in `directory`, which may be a build folder, or, without one, built from the release's commit."""
     if not directory:
-        return _build(commit)
+        return build(commit, TARGETS[commit])
     is_build = os.path.isdir(os.path.join(directory, 'apps'))
     found = {name: os.path.join(os.path.abspath(directory), target if is_build else name)
              for name, target in TARGETS[commit].items()}

@@ -1,16 +1,17 @@
 """Sealed clients go on under a new leader without a handshake, and whoever takes the dead leader's port feeds them nothing.
 
-RELEASED_PEER may name the `sequencer_peer` of an earlier release, which knows nothing of `peer=`."""
+Given a release's commit, one gateway and one replica are of that release, which knows nothing of `peer=`."""
 import json
-import os
+import sys
 
 from roles_rig import (CLUSTER, FEED, FEED_PORT, FULMAR, HANDSHAKES, PEER, ROLES_PEER, RawClient, RolesTest, await_that,
                        counter, main, message, udp_port)
 
+import release
 from archive_harness import ARCHIVE, SMALL
 from harness import run
 
-RELEASED_PEER = os.environ.get('RELEASED_PEER', PEER)
+RELEASE = sys.argv.pop() if len(sys.argv) > 1 else None
 
 
 class Failover(RolesTest):
@@ -28,11 +29,12 @@ class Failover(RolesTest):
         return merge
 
     def test_a_new_leader(self):
-        leader = self.members(3)
+        released = release.build(RELEASE, {'peer': 'tests/system/sequencer_peer'})['peer'] if RELEASE else PEER
+        leader = self.members(3, **{'open-replays': RELEASE == '579fdcf'})  # Its replays have no login.
         survivors = [member for member in self.cluster.members if member is not leader]
         stock, own = self.sealed_driver('stock.gateway', '--secure-peer', 'member'), self.sealed_driver('own.gateway')
-        replicas = [self.replica(stock, 'a', RELEASED_PEER), self.replica(own, 'b')]
-        gateways = [self.gateway(stock, 'first', RELEASED_PEER), self.gateway(own, 'second')]
+        replicas = [self.replica(stock, 'a', released), self.replica(own, 'b')]
+        gateways = [self.gateway(stock, 'first', released), self.gateway(own, 'second')]
         self.await_answers(*gateways)
         merge = self.merge_feed(stock, [self.feed(member) for member in [leader, *survivors]])
 
