@@ -78,7 +78,13 @@ class SettingTable {
             where = fit<T>(std::move(value));
             return Done{};
         };
-        row.show = [form, &where] { return form.show(where); };
+        row.show = [form, &where] {
+            if constexpr (std::is_same_v<T, std::size_t>) {
+                return form.show(fit<std::remove_cvref_t<decltype(*form.parse({}))>>(where));
+            } else {
+                return form.show(where);
+            }
+        };
         row.doubt = [form](std::string_view text, bool is_aerons) { return doubt_of(form, text, is_aerons); };
         row.default_text = row.show();
         return row;

@@ -101,13 +101,17 @@ class MemberHost {
 };
 
 // A turn of a member's process, by what the member is: callgrind tells them apart by their names alone.
+#if __has_cpp_attribute(gnu::no_icf)
+#define FULMAR_MEASURED [[gnu::noinline, gnu::no_icf]]
+#else
+#define FULMAR_MEASURED [[gnu::noinline]]  // clang merges no functions.
+#endif
 
-[[gnu::noinline, gnu::no_icf]] inline void measured_leader(
-    agent::DriverCore& driver, Instant now, MemberHost& member) {
+FULMAR_MEASURED inline void measured_leader(agent::DriverCore& driver, Instant now, MemberHost& member) {
     driver.poll_inline(now);
     member.poll();
 }
-[[gnu::noinline, gnu::no_icf]] inline void measured_other_member(
+FULMAR_MEASURED inline void measured_other_member(
     agent::DriverCore& driver, Instant now, MemberHost& member) {
     driver.poll_inline(now);
     member.poll();

@@ -84,13 +84,12 @@ struct Backup {
 
 // A turn of each process, with its driver.
 
-[[gnu::noinline, gnu::no_icf]] inline void measured_application(
+FULMAR_MEASURED inline void measured_application(
     agent::DriverCore& driver, Instant now, Reader& application) {
     driver.poll_inline(now);
     application.poll(now);
 }
-[[gnu::noinline, gnu::no_icf]] inline void measured_observer(
-    agent::DriverCore& driver, Instant now, Reader& observer) {
+FULMAR_MEASURED inline void measured_observer(agent::DriverCore& driver, Instant now, Reader& observer) {
     driver.poll_inline(now);
     observer.poll(now);
 }

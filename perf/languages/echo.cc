@@ -53,7 +53,8 @@ int serve_input(std::uint64_t& answered, const auto& request, const auto& poll) 
             for (; last < end && sent - answered < window; ++sent) {
                 request();
             }
-            for (const std::uint64_t before = answered; answered == before;) {
+            const std::uint64_t before = answered;
+            while (answered == before) {  // NOLINT(bugprone-infinite-loop): poll() changes it
                 poll();
             }
             const Clock::time_point now = Clock::now();

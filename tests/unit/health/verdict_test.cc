@@ -1,5 +1,7 @@
 #include "health/verdict.h"
 
+#include <algorithm>
+
 #include <doctest/doctest.h>
 
 #include "health/application_signs.h"

@@ -59,7 +59,7 @@ TEST_CASE("snapshot folder: the last two of each application are kept") {
     const auto folder = SnapshotFolder::lock(path).value();
     const std::string large(3'000'000, 'x');
     store_text(*folder, 5, "other", "-1f");
-    for (const std::uint64_t index : {9, 10, 200}) {
+    for (const std::uint64_t index : {9U, 10U, 200U}) {
         store_text(*folder, index, index == 200 ? large : "old");
     }
     CHECK_FALSE(folder->is_busy());
