@@ -117,7 +117,9 @@ class BackupLoop {
         if (status.trouble) {
             status.trouble->message = config::with_directory(status.trouble->message, "");
         }
-        parts_.reporter.update(status, parts_.run.catalog(), now);
+        if (!parts_.run.error()) {  // One that is ending must not say that it keeps trying.
+            parts_.reporter.update(status, parts_.run.catalog(), now);
+        }
         troubled_since_ = status.trouble ? earlier(troubled_since_, now) : Instant::never();
         if (const Status alive = check_client(parts_.client); !alive) {
             fail(alive.error());
