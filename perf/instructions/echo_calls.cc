@@ -34,8 +34,8 @@ using namespace fulmar;
 constexpr Duration kTurn = nanoseconds(100);
 constexpr std::size_t kCountedLength = 32;
 constexpr int kTurnsMax = 1'000'000;
-/// Two handshakes may cross at the start. The keys of the first are dropped two seconds after the second.
-constexpr Duration kAfterHandshake = seconds(3);
+/// Two handshakes may cross at the start. The one that is left repeats its pieces for eight seconds.
+constexpr Duration kAfterHandshake = seconds(9);
 
 template <class T>
 T needed(Result<T> result) {

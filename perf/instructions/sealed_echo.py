@@ -77,10 +77,6 @@ def main() -> int:
         folder = pathlib.Path(scratch)
         write_secure_dir(folder)
         answer, whole = (profile(options.echo_calls, what, folder, options.settings) for what in ('answer', 'whole'))
-        # On a busy machine a crossed handshake may end inside the count. What a message allocates shows in every run.
-        for _ in range(2):
-            if whole.calls_of(ALLOCATOR) != 1:
-                whole = profile(options.echo_calls, 'whole', folder, options.settings)
         if options.keep:
             shutil.copy(folder / 'answer.out', options.keep)
     instructions, allocations = answer.instructions / answer.counted, whole.calls_of(ALLOCATOR)
