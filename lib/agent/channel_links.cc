@@ -40,14 +40,6 @@ Status choose_link(const ConductorServices& services, PendingAdd& add) {
                 ErrorCode::kInvalidChannel, "the key " + config::quoted(key) + " is unknown: write peer=");
         }
     }
-    for (const LinkRole role : kLinkRoles) {
-        if (params.peer && !find_link_role(*params.peer) && params.peer->find('*') == std::string::npos &&
-            config::edit_distance(*params.peer, link_role_name(role)) == 1) {
-            return fail(ErrorCode::kInvalidChannel,
-                config::quoted(*params.peer) +
-                    " is no role: write peer=" + std::string(link_role_name(role)));
-        }
-    }
     add.link.is_plain = params.ats == false;
     if (add.link.is_plain && params.peer) {
         return fail(ErrorCode::kInvalidChannel, "a plain channel has no peer: leave out ats=false or peer=");

@@ -318,7 +318,6 @@ TEST_CASE("secure: multicast and other plain channels need ats=false and the dri
     check_refusal(site[2].publish(kUdp + "|ats=true"), "ats=true needs sealed links");
     check_refusal(site[2].publish(kUdp + "|peer=member"), "peer= needs sealed links");
     check_refusal(site[1].subscribe(kUdp + "|Peers=member"), "write peer=");
-    check_refusal(site[1].subscribe(kUdp + "|peer=gatway"), "write peer=gateway");
 
     const auto listener = site[1].subscribe(group + "|ats=false").value();
     CHECK(site.pass(*site[2].publish(group).value(), *listener) == "order");
