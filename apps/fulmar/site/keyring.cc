@@ -189,7 +189,7 @@ bool Keyring::has_token(const std::string& dir) const {
 
 Status Keyring::give_token(const std::string& dir) {
     for (const std::string& other : dirs()) {
-        if (has_token(other)) {
+        if (has_token(other) && !is_denied(other)) {
             folder_->write(dir + "/token", folder_->text_of(other + "/token"));
             return Done{};
         }
@@ -202,7 +202,9 @@ Status Keyring::give_token(const std::string& dir) {
 Status Keyring::replace_token() {
     FULMAR_TRY(token, draw(kTokenBytes));
     for (const std::string& dir : dirs()) {
-        folder_->write(dir + "/token", token + "\n");
+        if (!is_denied(dir)) {
+            folder_->write(dir + "/token", token + "\n");
+        }
     }
     return Done{};
 }
@@ -300,6 +302,10 @@ Result<bool> Keyring::set_denied(const std::string& peer, bool denies) {
         !secure::Roles::parse("reader *\ndeny " + peer)) {
         return fail(ErrorCode::kGeneric,
             config::quoted(peer) + " is no peer: give a driver's name, or sha256: and 64 hexadecimal digits");
+    }
+    // The token may have been replaced while they were denied.
+    for (const std::string& dir : denies ? std::vector<std::string>() : dirs_named_by(peer)) {
+        FULMAR_TRY_VOID(is_denied(dir) && has_token(dir) ? give_token(dir) : Done{});
     }
     bool has_changed = false;
     for (const std::string& dir : dirs()) {

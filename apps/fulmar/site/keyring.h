@@ -59,6 +59,7 @@ class Keyring {
     [[nodiscard]] Status renew(const std::string& dir, int days);
     /// `peer` is a word of a `deny` line. Returns whether a file has changed.
     [[nodiscard]] Result<bool> set_denied(const std::string& peer, bool denies);
+    /// Denied secure-dirs keep the former one.
     [[nodiscard]] Status replace_token();
     /// Takes the next step.
     [[nodiscard]] Result<Rotation> rotate_authority();

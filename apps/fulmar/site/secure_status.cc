@@ -50,7 +50,8 @@ DirState state_of(const FolderOptions& options, const site::Keyring& keyring, co
             "{0} is denied by its own roles, but not by those of {1}: run `fulmar secure deny {2} {0}`",
             state.certificate.subject.name, fmt::join(admitting, ", "), options.word());
     }
-    if (const std::string machine = dir.substr(0, dir.find('/')); site::is_host_folder(machine)) {
+    if (const std::string machine = dir.substr(0, dir.find('/'));
+        machine != dir && site::is_host_folder(machine)) {
         const std::string host(config::trimmed(site::Folder(options.dir).text_of(machine + "/machines")));
         state.address = site::is_ip_address(host) ? host : "";
         if (state.usable && role && *role != LinkRole::kMember) {

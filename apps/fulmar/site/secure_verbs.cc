@@ -13,8 +13,8 @@ namespace fulmar::cli {
 namespace {
 
 /// A deployment that was made by hand has its round in this file.
-constexpr const char* kOwnDir = "admin.secure";
 constexpr const char* kRoundFile = "round";
+constexpr const char* kOwnDir = "admin.secure";
 
 struct SecureOptions : FolderOptions {
     std::string role;

@@ -158,6 +158,8 @@ class SecureFolder(SystemTest):
         self.assertIn(f'not by those of second.secure: run `fulmar secure deny {self.top} quotes.gateway.', status.stderr)
         self.secure('deny', 'quotes.gateway.my-orders')
         self.assertEqual(self.drivers('role'), {'first': 'member', 'second': 'member', 'quotes': 'denied'})
+        self.secure('add', 'gateway', 'host1')
+        self.assertEqual(self.drivers('role')['host1'], 'gateway')
         self.top = self.dir_of('first')
         self.assertEqual(self.drivers('role'), {'first': 'member'})
 
@@ -175,13 +177,16 @@ class SecureFolder(SystemTest):
 
     def test_the_token_is_replaced_everywhere(self):
         self.init('--operator', 'night')
+        self.secure('deny', 'night')
         self.deploy()
         before = self.files()
         self.secure('renew', '--token')
         changed = {path: content for path, content in self.files().items() if content != before[path]}
-        self.assertEqual(set(changed), {path for path in before if path.endswith('/token')})
+        self.assertEqual(set(changed), {path for path in before if path.endswith('/token') and 'night' not in path})
         self.assertEqual(len(set(changed.values())), 1)
         self.assertRegex(self.notes(), ' for host0, host1, host2$')
+        self.secure('deny', 'night', '--undo')
+        self.assertIn((self.dir_of('night') / 'token').read_bytes(), changed.values())
 
     def test_a_denial_of_nobody_is_told_and_one_of_everybody_is_refused(self):
         self.init()
