@@ -94,9 +94,8 @@ class PublicationObject final : public StreamObject {
     [[nodiscard]] std::string_view why_not_connected() {
         if (const Instant now = loop()->now(); now >= next_look_) {
             next_look_ = now + milliseconds(250);
-            const std::string refusal = connecting::refusal_during(client(), connecting::kRefusalAge);
-            why_not_connected_ = "the stream has no subscriber" +
-                                 (refusal.empty() ? ": start one, and offer it again" : refusal);
+            why_not_connected_ = "the stream has no subscriber: start one, and offer it again" +
+                                 connecting::refusal_during(client(), connecting::kRefusalAge);
         }
         return why_not_connected_;
     }
