@@ -106,7 +106,7 @@ Status use_chain(SSL_CTX& context, const std::vector<Cert>& chain, EVP_PKEY& key
 }
 
 /// OpenSSL loads keys that TLS 1.3 cannot use, such as those on secp256k1. Only a handshake shows that.
-Status shake_own_hand(const secure::Credentials& credentials) {
+Status check_handshake(const secure::Credentials& credentials) {
     const std::array ends{credentials.begin(false), credentials.begin(true)};
     std::vector<std::byte> flight;
     for (std::size_t turn = 0; ends[0] != nullptr && ends[1] != nullptr && (turn == 0 || !flight.empty());
@@ -154,7 +154,7 @@ Result<std::shared_ptr<const secure::Credentials>> make_credentials(const PemFil
     }
     FULMAR_TRY_VOID(verify_own_chain(chain, *store, *made));
     FULMAR_TRY_VOID(use_chain(*made->context, chain, *key));
-    FULMAR_TRY_VOID(shake_own_hand(*made));
+    FULMAR_TRY_VOID(check_handshake(*made));
     std::ranges::sort(made->trusted);
     made->trusted.erase(std::unique(made->trusted.begin(), made->trusted.end()), made->trusted.end());
     return std::shared_ptr<const secure::Credentials>(std::move(made));

@@ -130,7 +130,8 @@ class Session final : public secure::TlsSession {
             return true;
         }
         const int error = SSL_get_error(ssl(), result);
-        const bool is_closed = error == SSL_ERROR_ZERO_RETURN && peer_;  // What came before it still counts.
+        // A peer may send close_notify right after its greeting, and the greeting stays valid.
+        const bool is_closed = error == SSL_ERROR_ZERO_RETURN && peer_;
         if (error != SSL_ERROR_WANT_READ && !is_closed && !failure_) {
             const int reason =
                 ERR_GET_LIB(ERR_peek_error()) == ERR_LIB_SSL ? ERR_GET_REASON(ERR_peek_error()) : 0;

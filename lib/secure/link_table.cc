@@ -231,8 +231,7 @@ void LinkTable::forget_ended() {
     }
 }
 
-/// Members and operators see their own certificates in the status. Nobody may watch a driver inside a
-/// program.
+/// Members and operators see their own certificates in the status. A driver inside a program has no status.
 void LinkTable::tell_first_expiry() {
     const Certificate* first = nullptr;
     for (const auto& [run, link] : links_) {

@@ -117,7 +117,7 @@ class BackupLoop {
         if (status.trouble) {
             status.trouble->message = config::with_directory(status.trouble->message, "");
         }
-        if (!parts_.run.error()) {  // One that is ending must not say that it keeps trying.
+        if (!parts_.run.error()) {  // A failed backup must not say that it keeps trying.
             parts_.reporter.update(status, parts_.run.catalog(), now);
         }
         troubled_since_ = status.trouble ? earlier(troubled_since_, now) : Instant::never();

@@ -33,7 +33,7 @@ struct DirState {
 
 DirState state_of(const FolderOptions& options, const site::Keyring& keyring, const std::string& dir) {
     const auto role = keyring.role_in(dir);
-    const bool is_denied = keyring.is_denied(dir);
+    const bool is_denied = !role && role.error() == layout::LinkRefusal::kDenied;
     DirState state{dir == "." ? options.dir : (std::filesystem::path(options.dir) / dir).string(),
         keyring.certificate_in(dir).value_or(site::CertificateFacts{}),
         std::string(role        ? link_role_name(*role)
