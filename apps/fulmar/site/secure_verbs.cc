@@ -24,6 +24,7 @@ struct SecureOptions : FolderOptions {
     std::string round;
     int days = site::kCertificateDays;
     bool undoes = false;
+    bool is_confirmed = false;
     bool replaces_token = false;
 };
 
@@ -49,11 +50,8 @@ class Deployment {
     [[nodiscard]] Result<SiteOutcome> add_secure_dir(LinkRole role);
     /// errors: that driver is denied, so its folder is of no use.
     [[nodiscard]] Status check_not_denied(const std::string& driver);
-    /// errors: denying those secure-dirs would leave nobody to ask, or nobody to answer.
+    /// errors: denying those secure-dirs would leave nobody to ask, or no quorum to answer.
     [[nodiscard]] Status check_denial(const std::string& peer, const std::vector<std::string>& named);
-    /// Returns a sentence to append if the members that are not denied are no majority.
-    [[nodiscard]] std::string quorum_warning();
-    [[nodiscard]] std::vector<std::string> member_dirs();
     [[nodiscard]] Status begin_round(layout::LinkMode last, layout::LinkMode next);
     /// Adds how the changed files reach their drivers.
     [[nodiscard]] SiteOutcome to_deliver(const std::string& text) const;
@@ -237,38 +235,34 @@ Result<SiteOutcome> Deployment::renew() {
                            fmt::join(left, ", "))));
 }
 
-std::vector<std::string> Deployment::member_dirs() {
+Status Deployment::check_denial(const std::string& peer, const std::vector<std::string>& named) {
     const site::Keyring ring = keyring();
+    const auto is_named = [&](const std::string& dir) { return std::ranges::count(named, dir) > 0; };
     std::vector<std::string> members = ring.dirs();
     std::erase_if(members, [&](const std::string& dir) {
         return (site_ && dir == kOwnDir) || ring.granted_in(dir) != LinkRole::kMember;
     });
-    return members;
-}
+    std::vector<std::string> left = members;
+    std::erase_if(left, [&](const std::string& dir) { return ring.is_denied(dir); });
+    const bool names_member = std::erase_if(left, is_named) > 0;
 
-std::string Deployment::quorum_warning() {
-    const std::vector<std::string> members = member_dirs();
-    const auto left = static_cast<std::size_t>(std::ranges::count_if(
-        members, [ring = keyring()](const std::string& dir) { return !ring.is_denied(dir); }));
-    return left == members.size() || 2 * left > members.size()
-               ? ""
-               : fmt::format(
-                     ". That leaves {} of {} members, which STOPS the cluster unless the denied ones were removed from it",
-                     left, members.size());
-}
-
-Status Deployment::check_denial(const std::string& peer, const std::vector<std::string>& named) {
-    const auto is_named = [&](const std::string& dir) { return std::ranges::count(named, dir) > 0; };
-    std::vector<std::string> members = member_dirs();
-    std::erase_if(members, [ring = keyring()](const std::string& dir) { return ring.is_denied(dir); });
-    const bool stops_cluster = !members.empty() && std::ranges::all_of(members, is_named);
-    if (!stops_cluster && !(site_ && is_named(kOwnDir))) {
-        return Done{};
+    const bool names_all = names_member && left.empty();
+    if (names_all || (site_ && is_named(kOwnDir))) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format(
+                "denying {} would lock out {}: if a key is lost, renew it, deploy, and deny the former "
+                "certificate by its fingerprint, which `fulmar secure status --json` shows now",
+                peer, names_all ? "all members" : "this folder's own certificate"));
     }
-    return fail(ErrorCode::kGeneric,
-        fmt::format("denying {} would lock out {}: if a key is lost, renew it, deploy, and deny the former "
-                    "certificate by its fingerprint, which `fulmar secure status --json` shows now",
-            peer, stops_cluster ? "all members" : "this folder's own certificate"));
+    // The folder cannot tell which members the cluster has removed.
+    if (names_member && 2 * left.size() <= members.size() && !options_.is_confirmed) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format(
+                "denying {} would leave {} of {} members, which stops the cluster: first remove it and "
+                "the denied ones with `fulmar cluster remove`, and then repeat this with --yes",
+                peer, left.size(), members.size()));
+    }
+    return Done{};
 }
 
 Result<SiteOutcome> Deployment::deny() {
@@ -302,8 +296,8 @@ Result<SiteOutcome> Deployment::deny() {
             peer));
     }
     return to_deliver(fmt::format(
-        "{} is denied{}{}. It knows the pages' token until you run `fulmar secure renew {} --token`", peer,
-        has_changed ? "" : " already", quorum_warning(), options_.word()));
+        "{} is denied{}. It knows the pages' token until you run `fulmar secure renew {} --token`", peer,
+        has_changed ? "" : " already", options_.word()));
 }
 
 Result<SiteOutcome> Deployment::rotate_authority() {
@@ -437,6 +431,8 @@ Run add_secure(CLI::App& app) {
             "PEER", options->name, "a driver, a full name or pattern, or one certificate as sha256:DIGITS")
         ->required();
     denying->add_flag("--undo", options->undoes, "remove that denial");
+    denying->add_flag(
+        "--yes", options->is_confirmed, "deny a member even if the folder's other members are no majority");
 
     add("rotate-authority", "take the next step in changing the authority", &Deployment::rotate_authority)
         ->footer(

@@ -188,15 +188,19 @@ class SecureFolder(SystemTest):
         self.secure('deny', 'night', '--undo')
         self.assertIn((self.dir_of('night') / 'token').read_bytes(), changed.values())
 
-    def test_a_denial_of_nobody_is_told_and_one_of_everybody_is_refused(self):
+    def test_a_denial_of_nobody_is_told_and_one_that_stops_the_cluster_is_refused(self):
         self.init()
         self.assertIn('No driver of this folder has the name', self.secure('deny', 'hots1.member.my-orders')['outcome'])
-        self.assertNotIn('STOPS', self.secure('deny', 'host0')['outcome'])
-        self.assertIn('leaves 1 of 3 members, which STOPS', self.secure('deny', 'host1')['outcome'])
+        self.secure('deny', 'host0')
+        before = self.files()
+        self.assert_refused(self.attempt('deny', 'host1'), 1, 'would leave 1 of 3 members', '--yes')
+        self.assertEqual(self.files(), before)
+        self.secure('deny', 'host1', '--yes')
+        self.secure('deny', 'host1')
         before = self.files()
         for peer, words in (('admin', 'own certificate'), (self.drivers('fingerprint')['admin'], 'own certificate'),
                             ('*.member.my-orders', 'all members'), ('host2', 'all members')):
-            self.assert_refused(self.attempt('deny', peer), 1, words)
+            self.assert_refused(self.attempt('deny', peer, '--yes'), 1, words)
         self.assertEqual(self.files(), before)
 
     def test_a_change_is_noted_until_it_has_reached_all_machines(self):
