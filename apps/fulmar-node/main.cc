@@ -1,5 +1,7 @@
 // fulmar-node: one member of a cluster as a process. Runs until a signal ends it.
 #include <atomic>
+#include <cstdio>
+#include <cstdlib>
 #include <sys/prctl.h>
 
 #include "apps/daemon/supervisor.h"
@@ -136,6 +138,16 @@ int run(drivers::NodeOptions options, const watch::HttpOptions& http, const std:
     return 0;
 }
 
+/// The embedded driver reads them itself, so the member's settings do not show them.
+void print_secure_variables() {
+    for (const char* name : {"FULMAR_SECURE_DIR", "FULMAR_SECURE"}) {
+        // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread runs yet.
+        if (const char* value = std::getenv(name); value != nullptr) {
+            std::printf("%s = %s  (env, unless a setting above says otherwise)\n", name, value);
+        }
+    }
+}
+
 int main_of(int argc, char** argv) {
     Reloader reloader(argc, argv);
     drivers::start_output();
@@ -153,6 +165,7 @@ int main_of(int argc, char** argv) {
     daemon::print_warnings("fulmar-node", warnings(loader, options));
     if (invocation->prints_config) {
         daemon::print_config(loader);
+        print_secure_variables();
     }
     if (const Status sound = complete(loader, options); !sound) {
         return report(sound.error(), kExitUsage);

@@ -64,6 +64,8 @@ class NodeConfig(SystemTest):
                      'idle = yield  (--idle)', 'services = echo  (default)',
                      'unused setting: FULMAR_NODE_NO_SUCH (env)'):
             self.assertIn(line + '\n', shown.stdout)
+        shown = run([NODE, '--config', path, '--print-config'], env={'FULMAR_SECURE_DIR': '/nowhere'})
+        self.assertIn('FULMAR_SECURE_DIR = /nowhere  (env', shown.stdout)
 
     def test_a_missing_file_is_named(self):
         self.assert_refused(run([NODE, '--config', '/nowhere/node.toml']), 2, '/nowhere/node.toml')
