@@ -22,7 +22,7 @@ std::string_view take_role_word(std::string_view& text) {
 }
 
 /// A denial errs towards denying. Its leading star covers any number of parts, and a word without a dot
-/// covers every name that begins with it.
+/// covers every name whose first part it matches.
 bool is_denied_by(std::string_view pattern, std::string_view name) {
     if (pattern.find('.') == std::string_view::npos) {
         name = name.substr(0, name.find('.'));

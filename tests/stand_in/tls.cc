@@ -44,7 +44,7 @@ std::string fingerprint_of(std::uint64_t seed) {
 }
 
 secure::Certificate certificate_of(const std::string& name, std::uint8_t authority, std::uint32_t serial) {
-    return {name, fingerprint_of(stir(stir(authority, serial), std::as_bytes(std::span(name))))};
+    return {name, fingerprint_of(stir(stir(stir(0, authority), serial), std::as_bytes(std::span(name))))};
 }
 
 class Session final : public secure::TlsSession {
@@ -83,7 +83,7 @@ class Session final : public secure::TlsSession {
     void take_input(std::vector<std::byte>& out) override { append(input_, out); }
     [[nodiscard]] bool export_secrets(std::string_view label, std::span<std::byte> out) override {
         expand(stir(random_ ^ peers_random_, std::as_bytes(std::span(label))), out);
-        return true;
+        return peer_.has_value();
     }
 
   private:

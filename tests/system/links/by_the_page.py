@@ -84,6 +84,14 @@ class ByThePage(LinksTest):
         self.ours.await_log('theirs.gateway.test (gateway)', 'is up')
         self.assertNotIn(b'Session Ticket', peer.output)
 
+    def test_a_client_may_close_right_after_its_greeting(self):
+        port = udp_port()
+        self.subscriber(self.ours, port)
+        peer = OpensslPeer(self, self.theirs, 'theirs.gateway.test', dials=port)
+        peer.greet_and_close()
+        peer.until(lambda: self.ours.count('handshakes') == 1, 'the link is up')
+        self.assertEqual(self.ours.count('refused handshake'), 0)
+
     def test_openssl_as_the_server(self):
         peer = OpensslPeer(self, self.theirs, 'theirs.gateway.test')
         self.publisher(self.ours, peer.port).send('from the driver\n')

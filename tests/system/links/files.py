@@ -48,7 +48,12 @@ class AtTheStart(LinksTest):
         name = 'subjectAltName=DNS:ours.member.test'
         may_not_sign = self.authority.issue('ours', [name, 'keyUsage=keyAgreement'])
         odd_curve = self.authority.issue('ours', [name], curve='secp256k1')
+        with_password = run(['openssl', 'pkey', '-in', other / 'key.pem', '-aes256', '-passout', 'pass:word']).stdout.encode()
+        long_chain = (other / 'certificate.pem').read_bytes() + (other / 'authority.pem').read_bytes() * 80
         for changes, words in (
+                ({'key.pem': with_password}, ['key.pem', 'password']),
+                ({'certificate.pem': long_chain, 'key.pem': (other / 'key.pem').read_bytes()}, ['certificate.pem', '24 KiB']),
+                ({'roles': b'gateway *.gateway.test\n'}, ['roles refuses this driver', 'no role']),
                 (dict(zip(PEM_FILES, may_not_sign)), ['certificate.pem', 'digitalSignature']),
                 (dict(zip(PEM_FILES, odd_curve)), ['certificate.pem', 'P-256']),
                 ({'key.pem': (other / 'key.pem').read_bytes()}, ['key.pem', 'certificate.pem']),

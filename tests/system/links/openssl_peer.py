@@ -132,6 +132,16 @@ class OpensslPeer:
             self._openssl.stdin.write(own)
         return self.greeting
 
+    def greet_and_close(self):
+        """As the client. Nothing is relayed until openssl has ended, so close_notify shares the greeting's piece."""
+        self.await_output(rb'Keying material: [0-9A-F]+\n')
+        self._openssl.stdin.write(bytes(link.Greeting(link.READY, key_number=self.key_number, generation=1, run=self.run)))
+        self._openssl.stdin.close()
+        await_that(lambda: self._openssl.poll() is not None, 'openssl ends')
+        self.until(lambda: self._tls not in self._readers and self._acknowledged == len(self._pieces), 'all has arrived')
+        self._received += 1  # the driver's greeting
+        self._send_piece(0, b'')
+
     def seal(self, content, flags=0, port=None):
         word = link.MARK | flags | self.greeting.key_number | (link.ANSWERS | link.FROM_RECEIVER if self.is_server else 0)
         self._counter += 1

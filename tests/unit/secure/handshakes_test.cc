@@ -41,7 +41,7 @@ TEST_CASE("secure: one handshake serves both directions, also if both ends begin
 }
 
 TEST_CASE("secure: a link comes up whichever two packets are lost") {
-    constexpr int kPackets = 15;
+    constexpr int kPackets = 17;
     for (int first = 0; first < kPackets; ++first) {
         for (int second = first; second < kPackets; ++second) {
             Rig rig;
@@ -53,7 +53,7 @@ TEST_CASE("secure: a link comes up whichever two packets are lost") {
             CHECK_MESSAGE(rig.reaches(0, 1, milliseconds(300)), first, " and ", second);
             rig[1].answer(address(0, kDialling), "back");
             rig.run();
-            CHECK((rig[0].take() == "back " || count <= second));
+            CHECK(rig[0].take() == "back ");
             CHECK(rig[0].report.handshakes == 1);
         }
     }

@@ -113,6 +113,19 @@ TEST_CASE("secure: a key stops at its limit, and the link goes on with new keys"
     CHECK(rig.reaches(0, 1, milliseconds(500)));
 }
 
+TEST_CASE("secure: a key stops at its limit of bytes") {
+    Rig rig({.key_bytes_max = 1000});
+    REQUIRE(rig.reaches(0, 1));
+    rig[0].tap.on_send = loses_pieces;
+    for (int i = 0; i < 20; ++i) {
+        rig[0].send(1, std::string(100, 'x'));
+        rig.run(milliseconds(1));
+    }
+    // The proof and the first packet have used some of the bytes.
+    CHECK(rig[1].opened.size() == 9);
+    CHECK(rig[0].refused(LinkRefusal::kKeyLimit) == 11);
+}
+
 TEST_CASE("secure: replaced keys open packets for two more seconds") {
     Rig rig;
     REQUIRE(rig.reaches(0, 1));
@@ -146,6 +159,22 @@ TEST_CASE("secure: a link ends if its keys are not renewed, or if it is idle") {
     idle.run(seconds(70), milliseconds(100));
     CHECK((idle[0].report.links == 0 && idle[1].report.links == 0));
     CHECK(idle.reaches(0, 1));
+}
+
+TEST_CASE("secure: a link ends within half a minute if its peer's authority is dropped") {
+    Rig rig;
+    rig.start(0, {{.name = "a.gateway.test", .trusted = {0, 1}}});
+    rig.start(1, {{.name = "b.member.test", .authority = 1, .trusted = {0, 1}}});
+    REQUIRE(rig.reaches(0, 1));
+    REQUIRE(rig[1].links->keeper().use(rig.now,
+        rig.crypto.credentials({.name = "b.member.test", .authority = 1, .trusted = {1}}),
+        Roles::parse(stand_in::kRoles).value()));
+    const Instant began = rig.now;
+    while (rig.now - began < seconds(60) && rig.reaches(0, 1)) {
+    }
+    CHECK(rig.now - began < LinkTable::kRenewalPatience + seconds(1));
+    CHECK_FALSE(rig.reaches(0, 1, seconds(2)));
+    CHECK(rig[1].refused(LinkRefusal::kForeign) > 0);
 }
 
 }  // namespace fulmar::secure::rig

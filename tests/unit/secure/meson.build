@@ -5,3 +5,6 @@ unit_groups += {
         'deps': agent_test_deps + [client_dep, stand_in_dep],
     },
 }
+# Its 4,096 handshakes take seconds.
+test('secure capacity', executable('capacity_test', 'capacity_test.cc', dependencies: [unit_dep, stand_in_dep, agent_test_deps]),
+    suite: 'long', timeout: 300)

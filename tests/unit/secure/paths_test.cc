@@ -44,6 +44,7 @@ TEST_CASE("secure: forged \"unknown key\" packets cause one handshake a second a
             written({.type = LinkPacket::Type::kUnknownKey, .number = number})});
         rig.run(milliseconds(100));
     }
+    CHECK(rig[0].report.handshakes >= 2);
     CHECK(rig[0].report.handshakes <= 3);
 }
 
