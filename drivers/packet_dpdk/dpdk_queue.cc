@@ -227,7 +227,8 @@ std::size_t DpdkQueue::receive(Instant now, std::span<port::RxPacket> out) {
         update_groups();
     }
     std::size_t delivered = 0;
-    if ((waiting_count_ | local_count_) != 0 || from_other_ != nullptr) [[unlikely]] {
+    const bool is_handed_any = from_other_ != nullptr && from_other_->has_packets();
+    if ((waiting_count_ | local_count_) != 0 || is_handed_any) [[unlikely]] {
         delivered = take_aside(now, out);
         out = out.subspan(delivered);
     }

@@ -62,6 +62,8 @@ class PacketRelay {
 
     // The taker's side.
 
+    /// A cheap hint for an idle poll. The takes below order what it has seen.
+    [[nodiscard]] bool has_packets() const { return (received_.size_approx() | to_send_.size_approx()) != 0; }
     std::size_t take(std::span<HandedPacket> out) { return received_.pop_burst(out); }
     std::size_t take_to_send(std::span<rte_mbuf*> out) { return to_send_.pop_burst(out); }
     [[nodiscard]] bool link_up() const {

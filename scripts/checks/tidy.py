@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Runs clang-tidy on new lines of C and C++, tests included: new since the commit in scripts/checks/tidy_base.
 
-usage: tidy.py [BUILD_DIRECTORY]       a configured one; default: build
+usage: tidy.py [--all] [BUILD_DIRECTORY]       a configured one; default: build
+With --all it reads the whole product instead, without its tests and without a limit of time.
 It begins with what was changed last, and starts nothing more after TIDY_SECONDS (200). If files are left then, the check
 is skipped, not passed. Run it with more time in that case, and then set tidy_base to the commit that has passed.
 exit status: 0 nothing found, 1 findings, 77 files were left out, or a tool or the commit is missing
@@ -51,7 +52,7 @@ def compilations(build: pathlib.Path, changed: Changes) -> dict[str, set[str]]:
     # Those with changed sources first, as these stand in no other.
     for file in sorted(all_of, key=lambda file: (-len(own[file]), -len(all_of[file]))):
         if all_of[file] & missing:
-            chosen[file] = all_of[file] & missing
+            chosen[file] = all_of[file]
             missing -= all_of[file]
     if missing:
         print(f'in no compilation of {build.name}, hence not looked at: {", ".join(sorted(missing))}')
@@ -73,26 +74,32 @@ def findings(build: pathlib.Path, file: str, lines: str) -> str:
     return result.stdout if result.returncode != 0 else ''
 
 
-def tidy(build: pathlib.Path) -> int:
+def whole_product() -> Changes:
+    files = git('ls-files', 'lib', 'drivers', 'pmd_glue', 'apps').splitlines()
+    return {file: [(1, 1_000_000)] for file in files if file.endswith(('.c', '.cc', '.h'))}
+
+
+def tidy(build: pathlib.Path, reads_all: bool) -> int:
     need('clang-tidy')
     if not (build / 'compile_commands.json').exists():
         raise Unavailable(f'{build} is not configured; run scripts/build')
-    changed = changes('.c', '.cc', '.h', base=BASE)
-    lines = json.dumps([{'name': file, 'lines': parts} for file, parts in changed.items()])
+    changed = whole_product() if reads_all else changes('.c', '.cc', '.h', base=BASE)
+    chosen = compilations(build, changed)
     end = time.monotonic() + SECONDS
     late = []
 
     def run(file: str) -> str:
-        if time.monotonic() < end:
-            return findings(build, file, lines)
+        if reads_all or time.monotonic() < end:
+            lines = [{'name': name, 'lines': changed[name]} for name in chosen[file]]
+            return findings(build, file, json.dumps(lines))
         late.append(file)
         return ''
 
-    files = newest_first(compilations(build, changed))
+    files = newest_first(chosen)
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         found = [text for text in pool.map(run, files) if text]
     print('\n'.join(found))
-    print(f'{len(changed)} changed files in {len(files)} compilations, {len(late)} of them left out for lack of time: '
+    print(f'{len(changed)} files in {len(files)} compilations, {len(late)} of them left out for lack of time: '
           f'{len(found) or "none"} with findings')
     if found:
         print('.clang-tidy says what is checked; // NOLINTNEXTLINE(check): reason exempts a line')
@@ -103,8 +110,9 @@ def tidy(build: pathlib.Path) -> int:
 
 
 if __name__ == '__main__':
+    folders = [word for word in sys.argv[1:] if word != '--all']
     try:
-        sys.exit(tidy(pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else ROOT / 'build').resolve()))
+        sys.exit(tidy(pathlib.Path(folders[0] if folders else ROOT / 'build').resolve(), '--all' in sys.argv))
     except Unavailable as why:
         print(why)
         sys.exit(77)
