@@ -7,7 +7,7 @@ import signal
 import tempfile
 
 from book_rig import BOOK, BookTest
-from harness import FULMAR, await_that, main, run
+from harness import FULMAR, SLOW, await_that, main, run
 
 FORGETS = 'forgets a part of the state; start a corrected build'
 UNCHECKED = '--no-check-snapshots'
@@ -115,6 +115,8 @@ class CheckedSnapshots(BookTest):
         self.short()
         for bug, text, timeout in (('aborts', 'died of signal 6 in the load', 60), ('throws', 'threw: bad request', 60),
                                    ('exhausts', 'memory', 60), ('hangs', 'hung for 1', 1)):
+            if bug == 'exhausts' and SLOW > 1:
+                continue  # A sanitizer ends a process that has no memory.
             replica = self.live(bug, '--from-start', '--snapshots', f'{self.scratch}/{bug}', '--check-timeout', timeout,
                                 bug=f'{bug}-load')
             replica.stop()
