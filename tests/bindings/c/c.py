@@ -4,21 +4,23 @@ import pathlib
 import re
 import signal
 import subprocess
+import unittest
 
-from harness import SystemTest, await_that, main, run, udp_port
+from harness import SLOW, SystemTest, await_that, main, run, udp_port
 from sequencer_rig import Cluster, Loopback, SequencerTest
 
 TESTS, LIBRARY = os.environ['C_TESTS'], os.path.dirname(os.path.abspath(os.environ['C_LIBRARY']))
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 # A driver that happens to run in this user's default directory must not take the place of a private one.
 ALONE = {'USER': f'c-test-{os.getpid()}'}
+# A forked child, and a table of no size, leave memory behind on purpose.
+MAY_LEAK = {'ASAN_OPTIONS': 'detect_leaks=0'}
 
 
 class Sanitized(SystemTest):
     def test_what_needs_no_members(self):
-        """A forked child, and a table of no size, leave memory behind on purpose."""
         done = run([TESTS, '--test-case=c bench*,c handles*,c streams*'], 300,
-                   env={**ALONE, 'FREE_PORT': str(udp_port()), 'ASAN_OPTIONS': 'detect_leaks=0'})
+                   env={**ALONE, **MAY_LEAK, 'FREE_PORT': str(udp_port())})
         self.assertEqual(done.returncode, 0, done.output())
 
 
@@ -31,10 +33,11 @@ class C(SequencerTest):
         services.leader()
         places = {'SEQUENCER_MEMBERS': self.cluster.ingress(), 'SERVICE_MEMBERS': services.ingress(),
                   'FREE_PORT': str(udp_port())}
-        done = run([TESTS, '--duration'], 300, env={**ALONE, **places})
+        done = run([TESTS, '--duration'], 300, env={**ALONE, **MAY_LEAK, **places})
         print(done.stdout)
         self.assertEqual(done.returncode, 0, done.output())
 
+    @unittest.skipIf(SLOW > 1, 'cc cannot link a library that has the sanitizers of clang')
     def test_the_programs_of_the_manual(self):
         page = (ROOT / 'apps/manual/reference/c.md').read_text()
         total, adder = (f'{self.scratch}/{name}' for name in ('total', 'adder'))

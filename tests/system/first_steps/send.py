@@ -53,7 +53,8 @@ class Send(DevTest):
             os.kill(pid, signal.SIGCONT)
         told = json.loads(late.stdout)
         self.assertEqual((late.returncode, told['outcome'], told['in_order']), (4, 'timed_out', True))
-        self.assertEqual(self.send('--to', 'bank', 'alice 1'), 'alice has 2\n')
+        # If the pause has outlasted the replicas' sessions, requests are refused until they are back.
+        self.assertEqual(await_that(lambda: run([TOOL, 'send', '--to', 'bank', 'alice 1'], 60).stdout, 'an answer'), 'alice has 2\n')
         self.assertEqual(run([TOOL, 'sequencer', 'halt', 'bank']).returncode, 0)
         refused = run([TOOL, 'send', '--to', 'bank', 'alice 1'])
         self.assertEqual(refused.returncode, 3, refused.output())
