@@ -9,6 +9,7 @@
 namespace fulmar::cli {
 
 void add_archive_directory(CLI::App& verb, std::string& dir, bool& json) {
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing here changes the environment
     const char* named = std::getenv("AERON_ARCHIVE_DIR");
     dir = named != nullptr ? named : "aeron-archive";
     verb.add_option("--archive-dir", dir, "the archive's directory (AERON_ARCHIVE_DIR)")

@@ -25,6 +25,7 @@ std::uint32_t version_of(void* object, const void* factory) {
 Result<std::unique_ptr<ClusterService>> load(const std::string& path, const std::string& settings) {
     void* object = ::dlopen(path.c_str(), RTLD_NOW | RTLD_LOCAL);
     if (object == nullptr) {
+        // NOLINTNEXTLINE(concurrency-mt-unsafe): glibc keeps the text for each thread
         return fail(ErrorCode::kGeneric, "cannot load the service " + path + ": " + ::dlerror());
     }
     const std::string symbol(kClusterServiceFactoryName);

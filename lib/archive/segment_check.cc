@@ -377,7 +377,7 @@ void SegmentCheck::on_last_frame(std::size_t bytes) {
 
 void SegmentCheck::fault(std::int64_t begin, std::int64_t end, std::string why, bool unreadable) {
     faults_.push_back(
-        {begin, end, segment_name(subject_.recording_id, subject_.base) + ": " + why, unreadable});
+        {begin, end, segment_name(subject_.recording_id, subject_.base) + ": " + std::move(why), unreadable});
 }
 
 }  // namespace fulmar::archive

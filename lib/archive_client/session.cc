@@ -165,7 +165,7 @@ int Session::run_errands() {
         }
         auto polled = at->second.errand->poll(*this);
         if (!polled) {
-            at->second.outcome = Unexpected{std::move(polled.error())};
+            at->second.outcome = Unexpected{polled.error()};
         } else {
             work += *polled;
         }

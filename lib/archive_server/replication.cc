@@ -71,7 +71,7 @@ void Replication::fail(ArchiveErrorCode code, std::string why) {
     context_.sessions.error(request_.asker, code, why);
     context_.report(ErrorCode::kGeneric, "replication " + std::to_string(request_.id) + " of recording " +
                                              std::to_string(request_.source_id) + " from " +
-                                             request_.source_control_channel + " ended: " + why);
+                                             request_.source_control_channel + " ended: " + std::move(why));
     end();
 }
 

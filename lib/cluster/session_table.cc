@@ -95,6 +95,7 @@ const SessionTable::Session* SessionTable::find_from(SessionId id) const {
     return found == sessions_.end() ? nullptr : &found->second;
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): try_emplace moves it
 bool SessionTable::restore(Session session) {
     const bool is_whole = session.acknowledged <= session.applied &&
                           session.applied - session.acknowledged == session.replies.size() &&

@@ -261,7 +261,7 @@ class Describer {
     /// A type equal to one that stands there already is that one. An unequal one of the same name is added as
     /// it is: resolving the schema says so.
     std::string add_type(ir::Type type) {
-        const std::string type_name = about(type).name;
+        std::string type_name = about(type).name;
         const ir::Type* known = find_type(schema, type_name);
         if (known == nullptr || !(*known == type)) {
             schema.types.push_back(std::move(type));

@@ -45,7 +45,7 @@ struct Literal {
             *this = Literal(static_cast<std::underlying_type_t<T>>(value));
         } else {
             kind = std::is_signed_v<T> ? Kind::kSigned : Kind::kUnsigned;
-            bits = static_cast<std::uint64_t>(value);
+            bits = static_cast<std::uint64_t>(value);  // NOLINT(bugprone-signed-char-misuse): keeps the sign
         }
     }
 
