@@ -91,7 +91,7 @@ class FileMapping final : public port::Mapping {
         return Done{};
     }
     void map_pages(std::span<std::byte> part) override {
-        const std::size_t offset = part.data() - bytes_.data();
+        const auto offset = static_cast<std::size_t>(part.data() - bytes_.data());
         const std::size_t before = offset % kPageBytes;
         // Linux before 5.14 refuses this, and the loads behind it map the pages one by one. They are needed
         // in any case: a virtual machine may have tables of its own, which only an access fills.

@@ -1,5 +1,6 @@
 #include "drivers/sequencer_runtime/findings_json.h"
 
+#include <algorithm>
 #include <array>
 #include <cinttypes>
 #include <cstdio>

@@ -20,7 +20,6 @@ using Role = port::PacketPort::Role;
 
 namespace {
 
-constexpr auto kClientIp = port::IpAddress::v4(10, 77, 0, 1);
 constexpr auto kServerIp = port::IpAddress::v4(10, 77, 0, 2);
 
 enum class Queues : std::uint8_t {

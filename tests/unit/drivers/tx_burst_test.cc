@@ -65,7 +65,7 @@ std::string text(char letter, std::size_t length) {
 TEST_CASE("tx burst: every packet arrives as a datagram of its own, in order") {
     Sockets sockets(1);
     std::vector<std::string> sent;
-    for (const std::size_t length : {100, 100, 100, 40, 100, 200, 200, 0, 0, 7, 7, 7, 8}) {
+    for (const std::size_t length : {100U, 100U, 100U, 40U, 100U, 200U, 200U, 0U, 0U, 7U, 7U, 7U, 8U}) {
         sent.push_back(text(static_cast<char>('a' + sent.size()), length));
         sockets.add(sent.back(), 0);
     }

@@ -151,7 +151,7 @@ TEST_CASE("late start: each application is told only what follows its own snapsh
 TEST_CASE("late start: an empty application learns the sources, and numbers its output on from its name's") {
     const std::vector<Bytes> all = late_events();
     // Members have different checkpoints before the first index.
-    for (const std::size_t checkpoint : {0, 3, 5}) {
+    for (const std::size_t checkpoint : {0U, 3U, 5U}) {
         ApplicationHost member;
         apply_range(member, all, 0, checkpoint);
         Scripted engine;
