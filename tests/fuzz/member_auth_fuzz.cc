@@ -70,6 +70,8 @@ class Pair {
     void start(std::size_t at) {
         MemberAuth::Options options;
         options.out = at == 0 ? cluster::Direction{7, 1, 2} : cluster::Direction{7, 2, 1};
+        // Members without a key compute no MAC, and so hear a spoilt message too.
+        options.key[0] = std::byte{1};
         base::store_le(options.draw.data(), 0, ++lives_);
         sides_[at].emplace(options, now_);
     }
