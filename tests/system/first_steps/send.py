@@ -54,7 +54,8 @@ class Send(DevTest):
         told = json.loads(late.stdout)
         self.assertEqual((late.returncode, told['outcome'], told['in_order']), (4, 'timed_out', True))
         # If the pause has outlasted the replicas' sessions, requests are refused until they are back.
-        self.assertEqual(await_that(lambda: run([TOOL, 'send', '--to', 'bank', 'alice 1'], 60).stdout, 'an answer'), 'alice has 2\n')
+        answer = await_that(lambda: run([TOOL, 'send', '--to', 'bank', 'alice 1'], 60).stdout, 'an answer')
+        self.assertEqual(answer, 'alice has 2\n')
         self.assertEqual(run([TOOL, 'sequencer', 'halt', 'bank']).returncode, 0)
         refused = run([TOOL, 'send', '--to', 'bank', 'alice 1'])
         self.assertEqual(refused.returncode, 3, refused.output())
