@@ -22,7 +22,7 @@ constexpr int kFailed = 1;
 constexpr int kUsage = 2;
 /// From this many seeds on, every kind of fault and mechanism must have been seen.
 constexpr std::uint64_t kFullCount = 100;
-constexpr std::uint64_t kPlantSeeds = 500;
+constexpr std::uint64_t kPlantSeeds = 1000;
 
 struct Arguments {
     std::string profile = "transport";
