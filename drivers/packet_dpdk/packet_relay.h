@@ -62,7 +62,7 @@ class PacketRelay {
 
     // The taker's side.
 
-    /// A cheap hint for an idle poll. The takes below order what it has seen.
+    /// A cheap hint for an idle poll. Its loads are relaxed, and a take then acquires the packets.
     [[nodiscard]] bool has_packets() const { return (received_.size_approx() | to_send_.size_approx()) != 0; }
     std::size_t take(std::span<HandedPacket> out) { return received_.pop_burst(out); }
     std::size_t take_to_send(std::span<rte_mbuf*> out) { return to_send_.pop_burst(out); }
