@@ -40,8 +40,11 @@ std::int64_t GroupFlowControl::limit_of_group(std::int64_t limit) const {
 }
 
 bool GroupFlowControl::may_join(std::int64_t receiver_limit, std::int32_t window) const {
-    return count_ < kReceiversMax &&
-           (count_ == 0 || options_.is_quorum || options_.is_free || receiver_limit >= lowest() - window);
+    // A group that is too small stands still. A receiver with a small window could then never reach its
+    // limit.
+    const bool holds_up_nobody =
+        count_ == 0 || !has_required_receivers() || options_.is_quorum || options_.is_free;
+    return count_ < kReceiversMax && (holds_up_nobody || receiver_limit >= lowest() - window);
 }
 
 std::int64_t GroupFlowControl::on_status_message(

@@ -75,6 +75,18 @@ TEST_CASE("group flow control: who comes too late gets data and is not waited fo
     CHECK(group.limit == 11'500);  // held by the one at 9600, whose window ends below
 }
 
+TEST_CASE("group flow control: a receiver with a small window completes a group that is too small") {
+    GroupFlowControl::Options options;
+    options.size_min = 2;
+    Group group(options);
+    group.hear(1, 10'000);
+    wire::StatusMessage message;
+    message.receiver_id = 2;
+    message.receiver_window = kWindow / 10;
+    CHECK(group.flow.on_status_message(group.now, message, 10'000, 10'000) == 10'100);
+    CHECK(group.flow.has_required_receivers());
+}
+
 TEST_CASE("group flow control: a tag chooses who is waited for") {
     GroupFlowControl::Options options;
     options.tag = 7;
