@@ -314,8 +314,10 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarSnapshotsNotKept", "the last snapshot of {it} has failed, and the leader will ask again",
         "[[{reason}|<sequencer status> says why]]"},
     {Kind::kSnapshotsDisputed, "snapshots_disputed", kWarning, kApplication, "fulmar_sequencer_snapshots",
-        "FulmarSnapshotsNotKept", "{it} takes no snapshots, because its replicas have differed",
-        "[[{?doubted}accept the order with <sequencer continue {subject}>|"
+        "FulmarSnapshotsNotKept",
+        "[[{it} may have a wrong state in {tied}, because a hand-over has found no majority|"
+        "{it} takes no snapshots, because its replicas have differed]]",
+        "[[{?tied}restart those replicas one at a time, and each rebuilds its state|{?doubted}accept the order with <sequencer continue {subject}>|"
         "decide with <sequencer continue {subject}> or <sequencer halt {subject}>]]"},
     {Kind::kSnapshotDoubted, "snapshot_doubted", kWarning, kApplication, "fulmar_sequencer_snapshots",
         "FulmarSnapshotsNotKept",

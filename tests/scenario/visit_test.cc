@@ -1,4 +1,5 @@
 // Visitors ask members that lead, lag, restart, die, want a login, or are of an older version.
+#include "sequencer/client/attendant.h"
 #include "tests/scenario/visit_stage.h"
 
 using namespace fulmar;
@@ -227,6 +228,27 @@ TEST_CASE("visits: older members are told from members that are down, and an upg
     stage.member(0).draw_new_key();
     stage.run_for(milliseconds(300));
     CHECK(process.call({}).is_ok());
+}
+
+TEST_CASE("visits: a replica that awaits a switch waits for a leader that seems to be older") {
+    VisitStage stage(1);
+    stage.member(0).has_visits = false;
+    VisitingProcess process(stage);
+    for (const bool waits : {false, true}) {
+        sequencer::Attendant attendant(*process.visitor, waits);
+        bool is_answered = false;
+        process.on_turn = [&](Instant now) {
+            if (attendant.is_due(now)) {
+                attendant.send(now, as_vector("?"));
+            }
+            is_answered |= attendant.poll(now).has_value();
+            return 0;
+        };
+        stage.run_for(seconds(3));
+        process.on_turn = {};
+        CHECK(is_answered != waits);
+        CHECK(attendant.why_waiting().find("older version") != std::string::npos);
+    }
 }
 
 TEST_CASE("visits: in a mixed cluster only requests to an older leader are unsupported") {

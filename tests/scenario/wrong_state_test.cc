@@ -1,4 +1,5 @@
 // One replica of a bank has a wrong balance, which must not replace the right one.
+#include <array>
 #include <deque>
 #include <optional>
 
@@ -21,7 +22,7 @@ struct BankReplica final : sim::SimProcess::Life, Application {
         core.add("bank", version, *this);
         replica().compare_by_time({});  // Its hash is too slow for that.
     }
-    int poll(Instant now) override { return core.poll(now); }
+    int poll(Instant now) override { return now < busy_until ? 0 : core.poll(now); }
     [[nodiscard]] std::string end() const override { return core.error() ? core.error()->message : ""; }
     [[nodiscard]] sequencer::Replica& replica() const { return *core.services().host.replicas().front(); }
 
@@ -38,6 +39,7 @@ struct BankReplica final : sim::SimProcess::Life, Application {
     [[nodiscard]] std::uint64_t state_hash() const override { return balance; }
 
     std::uint64_t balance = 99;
+    Instant busy_until;
     Follower::Core core;
 };
 
@@ -141,8 +143,10 @@ class BankScene : public SequencerStage {
         return await_outcome();
     }
     [[nodiscard]] bool shows(health::Kind kind) {
-        const health::Troubles troubles = member(leader()).layer()->derived_troubles(clock_of(leader()));
-        return std::ranges::count(troubles, kind, &health::Trouble::kind) > 0;
+        const cluster::Layer& layer = *member(leader()).layer();
+        return std::ranges::count(layer.derived_troubles(clock_of(leader())), kind, &health::Trouble::kind) >
+                   0 ||
+               std::ranges::count(layer.troubles(), kind, &health::Trouble::kind) > 0;
     }
 
   private:
@@ -163,10 +167,92 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a hand-over takes the majority's stat
     CHECK(ask() == 99);
 }
 
+TEST_CASE_FIXTURE(BankScene, "wrong state: the snapshot of a replica that has lost the vote is withdrawn") {
+    const Started a = live({.replica = "a"});
+    const Started c = live({.replica = "c"});
+    const Started b = live({.replica = "b"});
+    bank(b).balance = 30;
+    REQUIRE(obey(ControlVerb::kSnapshot, "b") == "");
+    const std::string index = std::to_string(bank(b).replica().trust().last_sent);
+    REQUIRE(hand_over({a, c}) == "");
+    run_for(seconds(3));
+    CHECK(obey(ControlVerb::kDropSnapshot, index).find("withdrawn already") != std::string::npos);
+}
+
 TEST_CASE_FIXTURE(BankScene, "wrong state: a tie cancels the hand-over, and names the replicas") {
     const Started a = live({.replica = "a"});
     bank(live({.replica = "b"})).balance = 30;
     CHECK(hand_over({a}).find("'a' against 'b'") != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(BankScene, "wrong state: a hand-over waits for a majority that is busy") {
+    const Started a = live({.replica = "a"});
+    const Started c = live({.replica = "c"});
+    bank(live({.replica = "b"})).balance = 30;
+    (void)launch({.replica = "new", .awaits_switch = true}, 2);
+    run_for(seconds(1));
+    Duration length = seconds(4);
+    SUBCASE("for a moment") {}
+    SUBCASE("for over half of the command's time") {
+        length = seconds(6);
+    }
+    bank(a).busy_until = bank(c).busy_until = clock_of(kClients) + length;
+    if (length > seconds(5)) {
+        CHECK(obey(ControlVerb::kSwitch, "2").find("without 'a' and 'c'") != std::string::npos);
+    }
+    CHECK(obey(ControlVerb::kSwitch, "2") == "");
+    CHECK(ask() == 99);
+}
+
+TEST_CASE_FIXTURE(BankScene, "wrong state: a tie shows until its replicas have rebuilt their states") {
+    const Started a = live({.replica = "a"});
+    const Started b = live({.replica = "b"});
+    REQUIRE(ask() == 99);
+    run_for(milliseconds(50));
+    bank(b).balance = 30;
+    REQUIRE(obey(ControlVerb::kSnapshot, "b") == "");
+    REQUIRE(hand_over({a}) != "");
+    for (const Started& each : {a, b}) {
+        run_for(seconds(2));
+        CHECK(shows(health::Kind::kSnapshotsDisputed));
+        each.process.die({});
+        await_live(each);
+        CHECK(bank(each).balance == 99);
+    }
+    run_for(seconds(3));
+    CHECK_FALSE(shows(health::Kind::kSnapshotsDisputed));
+}
+
+TEST_CASE_FIXTURE(
+    BankScene, "wrong state: the replica that is left after a tie hands over at the same index") {
+    const Started a = live({.replica = "a", .snapshot_interval = milliseconds(200)});
+    const Started b = live({.replica = "b"});
+    REQUIRE(ask() == 99);
+    run_for(milliseconds(50));
+    bank(b).balance = 30;
+    REQUIRE(hand_over({a}) != "");
+    b.process.die(seconds(3600));
+    run_for(seconds(12));
+    CHECK(obey(ControlVerb::kSwitch, "2") == "");
+    CHECK(ask() == 99);
+}
+
+TEST_CASE_FIXTURE(BankScene, "wrong state: three writers compare even a slow hash after a snapshot") {
+    const std::array all{live({.replica = "a"}), live({.replica = "b"}), live({.replica = "c"})};
+    for (const Started& each : all) {
+        bank(each).replica().compare_by_time([now = Instant{}]() mutable { return now = now + seconds(1); });
+    }
+    REQUIRE(ask() == 99);
+    REQUIRE(obey(ControlVerb::kSnapshot, "a") == "");  // They learn what the hash costs.
+    REQUIRE(ask() == 99);
+    run_for(milliseconds(50));
+    bank(all[1]).balance = 30;
+    (void)obey(ControlVerb::kSnapshot, "b");  // It fails if the comparison is quicker than its answer.
+    run_for(seconds(2));
+    CHECK((shows(health::Kind::kDiverged) || shows(health::Kind::kHeld)));
+    all[0].process.die({});
+    await_live(all[0]);
+    CHECK(bank(all[0]).balance == 99);
 }
 
 TEST_CASE_FIXTURE(BankScene, "wrong state: a diverged replica restarts from none of its own snapshots") {

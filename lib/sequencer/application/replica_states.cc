@@ -239,7 +239,12 @@ void Replica::on_kept(const KeptSnapshot& snapshot, const OrderState& order) {
     const bool is_own =
         trust_.last_sent == snapshot.place.index || snapshot_calls_.returned_at == snapshot.place.index;
     trust_.last_kept = is_own ? snapshot.place.index : trust_.last_kept;
-    const StateAt* state = record_cheaply(0, order.index());
+    // Restarts would let a wrong snapshot replace a majority's state, which is worse than a pause. An
+    // application that has chosen a longer interval prefers fewer pauses.
+    const bool has_majority = order.find(source_)->writers.size() > 2;
+    const bool is_owed =
+        has_majority && timed_.periods_live && !tells_running() && interval_ <= usual_interval_;
+    const StateAt* state = record_cheaply(is_owed ? HashSeries::kAtAnyCost : 0, order.index());
     if (state == nullptr || is_yielding()) {
         return;
     }
@@ -251,8 +256,7 @@ void Replica::on_kept(const KeptSnapshot& snapshot, const OrderState& order) {
         trust_.on_equal(order.index());
     }
     // The first hash in the log counts, so a majority must not leave the word to the one that differs.
-    if (timed_.periods_live && !trust_.is_overruled &&
-        (!is_equal || order.find(source_)->writers.size() > 2)) {
+    if (timed_.periods_live && !trust_.is_overruled && (!is_equal || has_majority)) {
         told_state_ = *state;
     }
 }

@@ -39,6 +39,8 @@ struct HashSeries {
     static constexpr Duration kCheap = milliseconds(1);
     /// All replicas pause at the same index, so a slower hash is never taken by time.
     static constexpr Duration kCostMax = milliseconds(64);
+    /// It takes the place of a period for a hash that is taken whatever it costs.
+    static constexpr std::uint64_t kAtAnyCost = UINT64_MAX;
     /// A hash is compared when it appears in the log, which may be many short intervals later.
     static constexpr std::size_t kKept = 64;
 
@@ -58,8 +60,9 @@ struct HashSeries {
     }
     /// The strides are powers of two, so that replicas of different speeds still meet.
     [[nodiscard]] bool can_afford(std::uint64_t period) const {
-        return cost < kCostMax &&
-               period % std::bit_ceil(static_cast<std::uint64_t>(cost.ns / kCheap.ns) + 1) == 0;
+        return period == kAtAnyCost ||
+               (cost < kCostMax &&
+                   period % std::bit_ceil(static_cast<std::uint64_t>(cost.ns / kCheap.ns) + 1) == 0);
     }
 };
 

@@ -16,6 +16,9 @@ std::optional<Result<AttendAnswer, Ending>> Attendant::poll(Instant now) {
         return std::nullopt;
     }
     trouble_ = result->text;
+    if (waits_for_older_ && result->fault == VisitFault::kUnsupported) {
+        return std::nullopt;
+    }
     if (Question::is_unsupported(*result)) {
         return AttendAnswer{.standing = Standing::kFirstLevel};
     }

@@ -17,8 +17,10 @@ namespace fulmar::sequencer {
 
 class Attendant {
   public:
-    /// The visitor outlives the attendant.
-    explicit Attendant(cluster_client::Visitor& visitor) : visitor_(visitor), question_(visitor) {}
+    /// The visitor outlives the attendant. An overloaded leader can look like one of an older version, so a
+    /// replica that would end at the first level waits for such a leader instead.
+    explicit Attendant(cluster_client::Visitor& visitor, bool waits_for_older = false)
+        : visitor_(visitor), question_(visitor), waits_for_older_(waits_for_older) {}
 
     [[nodiscard]] bool is_due(Instant now) const { return now >= send_at_ && !question_.is_open(); }
     /// request: an AttendRequest or a CanaryRequest.
@@ -38,6 +40,7 @@ class Attendant {
 
     cluster_client::Visitor& visitor_;
     Question question_;
+    const bool waits_for_older_;
     Instant send_at_{};
     std::string trouble_;
 };

@@ -28,7 +28,7 @@ void HostedReplica::prepare(SnapshotTaker& taker) {
     taker.add({replica_, registration_, snapshots_, switches_});
     const std::string& group = replica_.group();
     if (attends(shared_.options, group)) {
-        attendant_.emplace(*shared_.visitor);
+        attendant_.emplace(*shared_.visitor, shared_.options.awaits_switch);
         replica_.allow_running_hashes(false);
     } else {
         queue();
@@ -404,7 +404,7 @@ void HostedReplica::on_answer(AttendAnswer answer) {
         answer.active, std::move(answer.rules), answer.log_begin, std::move(answer.doubts)};
     replica_.set_application(known.application);
     switches_.check_rules(has_feed(), begun_.unseen);
-    switches_.on_majority(answer.majority);
+    switches_.on_result(answer.majority, answer.tied_in);
     snapshots_.on_answer(answer);
     parking_.on_answer(answer);
     is_stopped_ = answer.parking && answer.parking->is_stopped;

@@ -51,6 +51,7 @@ void ReplicaSwitches::describe(BuildReport& to) const {
     to.failed_hand_over = failed_in_;
     to.failure = failure_;
     to.votes = true;
+    to.tied_at = replica_.trust().equal_at < tied_at_ ? tied_at_ : 0;
     to.vote = voted_ ? std::optional(StateVote{taken_for_, voted_->hash}) : std::nullopt;
 }
 
@@ -89,14 +90,16 @@ void ReplicaSwitches::vote(std::uint64_t state_hash) {
     }
 }
 
-void ReplicaSwitches::on_majority(const std::optional<StateVote>& majority) {
-    if (!voted_ || !majority || majority->hand_over != taken_for_) {
+void ReplicaSwitches::on_result(const std::optional<StateVote>& majority, std::int64_t tied_in) {
+    if (!voted_ || (majority ? majority->hand_over : tied_in) != taken_for_) {
         return;
     }
-    if (voted_->hash != majority->state_hash) {
+    if (majority && voted_->hash != majority->state_hash) {
         replica_.on_outvoted(*voted_, majority->state_hash);
     }
+    tied_at_ = majority ? 0 : voted_->index;
     voted_.reset();
+    on_news_();
 }
 
 void ReplicaSwitches::upload(

@@ -35,7 +35,7 @@ class ReplicaSwitches {
     /// The state at the hand-over's place has this hash. An outgoing replica tells it to the leader.
     void vote(std::uint64_t state_hash);
     /// The replica diverges if it has voted for another state.
-    void on_majority(const std::optional<StateVote>& majority);
+    void on_result(const std::optional<StateVote>& majority, std::int64_t tied_in);
     void upload(std::shared_ptr<SnapshotFile> file, const KeptSnapshot& described, bool stands_by_writer);
     [[nodiscard]] bool is_uploading() const { return upload_.has_value(); }
     /// See SnapshotUpload::hold().
@@ -66,6 +66,7 @@ class ReplicaSwitches {
     const std::function<void()> on_news_;
     std::int64_t taken_for_ = 0;    ///< the entry of the last hand-over for which it has begun a snapshot
     std::optional<StateAt> voted_;  ///< for that hand-over, until it hears the result
+    std::uint64_t tied_at_ = 0;     ///< the index of its last vote, if that was a tie
     std::optional<SnapshotUpload> upload_;  ///< of that snapshot
     Instant upload_at_{};
     bool is_held_ = false;

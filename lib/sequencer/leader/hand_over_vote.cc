@@ -8,13 +8,31 @@
 
 namespace fulmar::sequencer {
 
-HandOverVote::HandOverVote(const SwitchFacts& facts, const RuleChange& begun, Instant now)
+HandOverVote::HandOverVote(
+    const SwitchFacts& facts, const Attendees& replicas, const RuleChange& begun, Instant now)
     : begun_(begun), begun_at_(now) {
+    const auto consider = [this](const Attendance& each, bool is_silent) {
+        if (may_vote(each) && (each.is_live || each.build.parked) && !FULMAR_PLANTED(kQuickestHandsOver)) {
+            voters_.push_back({each.instance, each.replica, each.role == ReplicaRole::kWriter, is_silent});
+        }
+    };
     for (const Attendance* each : facts.running) {
-        if (may_vote(*each) && (each->is_live || each->build.parked) && !FULMAR_PLANTED(kQuickestHandsOver)) {
-            voters_.push_back({each->instance, each->replica, each->role == ReplicaRole::kWriter});
+        consider(*each, false);
+    }
+    for (const Writer& writer : facts.source == nullptr ? std::span<const Writer>() : facts.source->writers) {
+        const Attendee* last = replicas.find(facts.application.id, writer.replica);
+        if (last != nullptr && !last->is_present(now) && !last->said.build.fault) {
+            consider(last->said, true);
         }
     }
+}
+
+std::string HandOverVote::needed_but_silent() const {
+    std::string names;
+    for (const Voter& voter : voters_) {
+        names += !voter.was_silent ? "" : (names.empty() ? "" : " and ") + quote(voter.name);
+    }
+    return std::ranges::count(voters_, true, &Voter::was_silent) * 2 >= std::ssize(voters_) ? names : "";
 }
 
 bool HandOverVote::may_vote(const Attendance& replica) const {
@@ -48,9 +66,10 @@ void HandOverVote::drop_absent(const SwitchFacts& facts, const Attendees& replic
         }
         const Attendee* last = replicas.find(facts.application.id, voter.name);
         const bool is_silent = last == nullptr || !last->is_present(now);
-        const bool has_left = voter.writes && facts.source != nullptr &&
-                              std::ranges::count(facts.source->writers, voter.name, &Writer::replica) == 0;
-        return !is_silent || has_left || now >= patient_until_;
+        if (is_silent && voter.writes && facts.source != nullptr) {
+            return std::ranges::count(facts.source->writers, voter.name, &Writer::replica) == 0;
+        }
+        return !is_silent || now >= patient_until_;
     });
 }
 
@@ -88,7 +107,7 @@ std::string HandOverVote::names_with(std::optional<std::uint64_t> state_hash) co
 }
 
 std::string HandOverVote::tie() const {
-    if (voters_.empty() || count(std::nullopt) > 0 || majority()) {
+    if (!is_tied()) {
         return "";
     }
     std::string sides;
@@ -99,7 +118,7 @@ std::string HandOverVote::tie() const {
         }
     }
     return "the replicas have different states, and no state has a majority (" + sides +
-           "); stop those whose state is wrong, and switch again";
+           "); restart them one at a time, or stop those whose state is wrong, and switch again";
 }
 
 std::string HandOverVote::awaited() const {

@@ -93,14 +93,23 @@ std::optional<Status> SwitchDesk::advance_switch(const ClaimedApplication& appli
     // Gateways would wait for the vote of a replica that has just died.
     const SwitchFacts facts = facts_of(application);
     const auto is_heard = [&](const Attendance* each) { return is_heard_since(*each, command.given); };
-    if (way->kind == ChangeKind::kBegun && !std::ranges::all_of(facts.running, is_heard) &&
-        now_ < command.given + (command.deadline - command.given) / 2) {
-        return std::nullopt;
+    HandOverVote vote(facts, replicas_, *way, now_);
+    if (way->kind == ChangeKind::kBegun) {
+        const std::string silent = vote.needed_but_silent();
+        if ((!silent.empty() || !std::ranges::all_of(facts.running, is_heard)) &&
+            now_ < command.given + (command.deadline - command.given) / 2) {
+            return std::nullopt;
+        }
+        if (!silent.empty()) {
+            return fail(ErrorCode::kGeneric,
+                "the hand-over cannot find the majority's state without " + silent +
+                    ": switch again when they answer, or when their sessions have ended");
+        }
     }
     if (log(application, *way)) {
         memory = {memory.thrown, command.deadline};
         if (way->kind == ChangeKind::kBegun) {
-            memory.vote.emplace(facts, *way, now_);
+            memory.vote = std::move(vote);
             command.hand_over = way->logged_at;
         } else {
             command.switched = now_;

@@ -42,6 +42,7 @@ Result<AttendAnswer> SwitchDesk::attend(Attendance attendance, std::span<const s
         if (const auto memory = memories_.find(told.application);
             memory != memories_.end() && memory->second.vote) {
             told.majority = memory->second.vote->majority();
+            told.tied_in = memory->second.vote->is_tied() ? memory->second.vote->hand_over() : 0;
         }
     }
     return told;

@@ -121,7 +121,7 @@ std::vector<Doubt> doubts_in(const Group& group) {
     return doubts;
 }
 
-void append_states(const std::optional<StateVote>& vote, std::span<const Doubt> doubts,
+void append_states(const std::optional<StateVote>& vote, std::uint64_t tie, std::span<const Doubt> doubts,
     std::span<const Doubt> unagreed, std::vector<std::byte>& message) {
     doubts = doubts.last(std::min(doubts.size(), kDoubtsMax));
     unagreed = unagreed.last(std::min(unagreed.size(), kDoubtsMax));
@@ -129,6 +129,7 @@ void append_states(const std::optional<StateVote>& vote, std::span<const Doubt> 
         (doubts.size() + unagreed.size()) * sbe::element_length<AttendStates, "doubts">;
     const auto tail = encoded<AttendStates>(length, [&](sbe::Encoder<AttendStates>& to) {
         to.set<"handOver">(vote ? vote->hand_over : -1).set<"votedHash">(vote ? vote->state_hash : 0);
+        to.set<"tie">(tie);
         put_doubts(to.group<"doubts">(), doubts);
         put_doubts(to.group<"unagreed">(), unagreed);
     });
@@ -147,6 +148,7 @@ void take_states(std::span<const std::byte> tail, BuildReport& build) {
             sbe::Decoder<AttendStates>::decode(tail.subspan(fault ? fault->encoded_length() : 0))) {
         build.votes = true;
         build.vote = vote_in(*from);
+        build.tied_at = from->get<"tie">();
         build.doubts = doubts_in(from->group<"doubts">());
         build.unagreed = doubts_in(from->group<"unagreed">());
     }
@@ -262,7 +264,7 @@ std::vector<std::byte> encode_attendance(const Attendance& attendance) {
         append_fault(attendance.build, message);
     }
     if (const BuildReport& build = attendance.build; build.votes) {
-        append_states(build.vote, build.doubts, build.unagreed, message);
+        append_states(build.vote, build.tied_at, build.doubts, build.unagreed, message);
     }
     return message;
 }
@@ -329,7 +331,8 @@ std::vector<std::byte> encode_attend_answer(const AttendAnswer& answer) {
         const auto level =
             encoded<AttendLevel>(0, [&](sbe::Encoder<AttendLevel>& to) { to.set<"level">(answer.level); });
         message.insert(message.end(), level.begin(), level.end());
-        append_states(answer.majority, answer.doubts, {}, message);
+        append_states(
+            answer.majority, static_cast<std::uint64_t>(answer.tied_in), answer.doubts, {}, message);
     }
     return message;
 }
@@ -366,6 +369,7 @@ std::optional<AttendAnswer> decode_attend_answer(std::span<const std::byte> mess
             const std::size_t states_at = orders->encoded_length() + (level ? level->encoded_length() : 0);
             if (const auto states = sbe::Decoder<AttendStates>::decode(rest.subspan(states_at))) {
                 answer.majority = vote_in(*states);
+                answer.tied_in = static_cast<std::int64_t>(states->get<"tie">());
                 answer.doubts = doubts_in(states->group<"doubts">());
             }
         }

@@ -59,6 +59,7 @@ struct BuildReport {
 
     bool votes = false;  ///< It votes in hand-overs. Only then is the rest told.
     std::optional<StateVote> vote{};
+    std::uint64_t tied_at = 0;  ///< the index of a tied vote since which its state has agreed with none, or 0
     std::vector<Doubt> unagreed{};  ///< the snapshots that it has taken from `doubted_from` on
     std::vector<Doubt> doubts{};    ///< those of the last answer
 
@@ -132,8 +133,9 @@ struct AttendAnswer {
     Rules rules{};
     std::optional<ParkingOrders> parking{};  ///< It is empty below Level::kFast, and from an older leader.
     std::uint32_t level = 0;                 ///< the cluster::Level; 0 if `parking` is empty
-    // These two are empty if `parking` is.
+    // These three are empty if `parking` is.
     std::optional<StateVote> majority{};  ///< the result of the last hand-over's vote
+    std::int64_t tied_in = 0;             ///< the entry of that hand-over if its vote was a tie, or 0
     std::vector<Doubt> doubts{};
 
     bool operator==(const AttendAnswer&) const = default;

@@ -77,11 +77,10 @@ using AttendDoubts =
     sbe::Group<name, id, sbe::Field<"index", 1, std::uint64_t>, sbe::Field<"stateHash", 2, std::uint64_t>,
         sbe::Field<"shownAt", 3, std::uint64_t>, sbe::Field<"isOutvoted", 4, std::uint8_t>>;
 /// It ends a request after an AttendRepairs and its AttendFault, and an answer after an AttendLevel.
-/// handOver is -1 if there is no vote.
-struct AttendStates
-    : sbe::Message<AttendSchema, "AttendStates", 14, sbe::Field<"handOver", 5, std::int64_t>,
-          sbe::Field<"votedHash", 6, std::uint64_t>, AttendDoubts<"doubts", 7>, AttendDoubts<"unagreed", 8>> {
-};
+/// handOver is -1 if there is no vote. tie is BuildReport::tied_at or AttendAnswer::tied_in.
+struct AttendStates : sbe::Message<AttendSchema, "AttendStates", 14, sbe::Field<"handOver", 5, std::int64_t>,
+                          sbe::Field<"votedHash", 6, std::uint64_t>, sbe::Field<"tie", 9, std::uint64_t>,
+                          AttendDoubts<"doubts", 7>, AttendDoubts<"unagreed", 8>> {};
 
 /// It is a request of its own, so that an older leader does not take it for a sign of life.
 struct HangReport : sbe::Message<AttendSchema, "HangReport", 9, sbe::Field<"instance", 1, std::uint64_t>,

@@ -21,6 +21,20 @@ std::uint64_t divergence_of(const SourceState* source, const Attendance& replica
     return witness == nullptr ? 0 : witness->at_index;
 }
 
+/// Returns the index of a hand-over whose vote the replica has tied or lost, or 0. It may end before it hears
+/// that it has lost.
+std::uint64_t dissent_of(
+    const Situation& at, const ClaimedApplication& application, const Attendance& replica) {
+    const std::optional<StateVote>& vote = replica.build.vote;
+    const auto has_beaten_it = [&](const KeptSnapshot& each) {
+        const RuleChange* hand_over = vote ? at.hand_over_of(each) : nullptr;
+        return hand_over != nullptr && vote->hand_over >= hand_over->position &&
+               each.version == hand_over->outgoing() && each.state_hash != vote->state_hash;
+    };
+    const auto winner = std::ranges::find_if(application.snapshots, has_beaten_it);
+    return winner != application.snapshots.end() ? winner->place.index : replica.build.tied_at;
+}
+
 /// A doubt ends when `continue` has sided with its replica, or when nobody can begin with its snapshot.
 bool has_ended(const Situation& at, const ClaimedApplication& application, const Doubt& doubt) {
     const auto sides_with_it = [&doubt](const RuleChange& each) {
@@ -64,10 +78,11 @@ void Doubts::review(const Situation& at, const ClaimedApplication& application) 
         const bool is_outvoted = std::ranges::count(outvoted, &replica) > 0;
         // The log knows a replica by its name, which an earlier process may have had too.
         const bool is_latest = at.attendees.find(application.id, replica.said.replica) == &replica;
-        const std::uint64_t shown_at = is_outvoted
-                                           ? source->dispute.witnesses().front().at_index
-                                           : divergence_of(is_latest ? source : nullptr, replica.said);
-        if (shown_at != 0) {
+        const std::uint64_t diverged_at = is_outvoted
+                                              ? source->dispute.witnesses().front().at_index
+                                              : divergence_of(is_latest ? source : nullptr, replica.said);
+        if (const std::uint64_t shown_at =
+                diverged_at != 0 ? diverged_at : dissent_of(at, application, replica.said)) {
             for (const Doubt& each : unagreed(at, application, replica.said)) {
                 add(at, application, {each.index, each.state_hash, shown_at, is_outvoted});
             }
@@ -133,8 +148,12 @@ bool is_to_withdraw(
     const auto suits = [&](const RebuildStart& each) {
         return application.rules.can_replay({snapshot.version, snapshot.version}, each.place.position);
     };
-    return std::ranges::any_of(
-        find_starts(application, {.log_begin = at.safe_from(), .holds = is_trusted}), suits);
+    const Stock trusted{.log_begin = at.safe_from(), .holds = is_trusted};
+    // Going back, or a restore to before the last switch, would begin with the former version.
+    const std::optional<RuleChange> undoing = undoing_of(application.rules);
+    return std::ranges::any_of(find_starts(application, trusted), suits) ||
+           (undoing && undoing->to == snapshot.version &&
+               start_after(*undoing, application, trusted, {snapshot.version, snapshot.version}));
 }
 
 std::optional<KeptSnapshot> doubted_start(
@@ -184,6 +203,18 @@ std::vector<const Attendee*> outvoted_writers(const Situation& at, const Claimed
     return against > agreeing.size() && std::ranges::all_of(agreeing, shares_start)
                ? agreeing
                : std::vector<const Attendee*>();
+}
+
+std::string tied_replicas(const Situation& at, const ClaimedApplication& application) {
+    std::string names;
+    for (const Attendee& each : at.attendees.of(application.id)) {
+        if (each.said.build.tied_at != 0 && each.is_sound(at.now) &&
+            each.said.version == application.active_version() &&
+            at.attendees.find(application.id, each.said.replica) == &each) {
+            names += (names.empty() ? "" : " and ") + quote(each.said.replica);
+        }
+    }
+    return names;
 }
 
 std::optional<health::Trouble> explain_hold(const Situation& at, const ClaimedApplication& application) {

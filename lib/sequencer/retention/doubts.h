@@ -54,6 +54,8 @@ class Doubts {
 /// Returns the writers that agree with the order, if more writers have each computed one other result.
 [[nodiscard]] std::vector<const Attendee*> outvoted_writers(
     const Situation& at, const ClaimedApplication& application);
+/// Names the running replicas whose state may be wrong, because a hand-over's vote was a tie.
+[[nodiscard]] std::string tied_replicas(const Situation& at, const ClaimedApplication& application);
 /// Returns the trouble of a held application, if the leader has more to say than its usual remedy.
 [[nodiscard]] std::optional<health::Trouble> explain_hold(
     const Situation& at, const ClaimedApplication& application);

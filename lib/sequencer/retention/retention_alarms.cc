@@ -159,6 +159,8 @@ class AlarmFinder {
         }
         if (at_.is_disputed(application)) {
             raise(Trouble{Kind::kSnapshotsDisputed, application.name}.when("doubted", doubted.has_value()));
+        } else if (const std::string tied = tied_replicas(at_, application); !tied.empty()) {
+            raise(Trouble{Kind::kSnapshotsDisputed, application.name}.with("tied", tied));
         } else if (const std::string_view failure = facts_.asks.failure_of(application.id);
                    !failure.empty() && !is_stub) {
             raise(Trouble{Kind::kSnapshotsFailing, application.name}.with("reason", failure));

@@ -44,11 +44,26 @@ struct Situation {
     [[nodiscard]] bool is_lost(const KeptSnapshot& snapshot) const {
         return std::ranges::find(lost, snapshot) != lost.end();
     }
+    /// Returns the open hand-over or the last one if it has taken the snapshot, or else null.
+    [[nodiscard]] const RuleChange* hand_over_of(const KeptSnapshot& snapshot) const {
+        if (const ClaimedApplication* owner = claims.find(snapshot.application)) {
+            for (const RuleChange* change : {owner->rules.hand_over(), owner->rules.last_switch()}) {
+                if (change != nullptr && change->hands_over_at(snapshot.place)) {
+                    return change;
+                }
+            }
+        }
+        return nullptr;
+    }
     /// Returns null unless the snapshot is doubted.
     [[nodiscard]] const KnownDoubt* doubt_of(const KeptSnapshot& snapshot) const {
         const auto found = std::ranges::find_if(doubts, [&snapshot](const KnownDoubt& each) {
             return each.application == snapshot.application && each.doubt.covers(snapshot);
         });
+        if (found != doubts.end() && found->doubt.shown_at <= snapshot.place.index &&
+            hand_over_of(snapshot) != nullptr) {
+            return nullptr;  // A tie at this index has been decided since.
+        }
         return found == doubts.end() ? nullptr : &*found;
     }
     /// How often the leader records in the log that a version is in use.

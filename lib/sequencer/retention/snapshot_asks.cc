@@ -193,7 +193,7 @@ Attendee* SnapshotAsks::choose(const Situation& at, const ClaimedApplication& ap
         }
         const bool is_able = is_current(application, replica) && at.now - replica.heard <= kFreshMax &&
                              !replica.said.from_start && !replica.said.is_taking &&
-                             !is_outranked(at, replica.said) &&
+                             replica.said.build.tied_at == 0 && !is_outranked(at, replica.said) &&
                              !has_diverged(at, application, replica.said.replica);
         const bool is_due =
             replica.said.is_live && (is_snapshot_due(at, application, replica) ||

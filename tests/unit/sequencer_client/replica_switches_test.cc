@@ -81,7 +81,7 @@ TEST_CASE("replica switches: an outvoted replica diverges, and does not fail the
     StateVote majority = scene.told().build.vote.value_or(StateVote{});
     CHECK(majority.state_hash == scene.replica.state_hash());
     ++majority.state_hash;
-    scene.switches.on_majority(majority);
+    scene.switches.on_result(majority, 0);
     scene.take_due();
     CHECK(scene.replica.divergence());
     CHECK_FALSE(scene.switches.has_failed());

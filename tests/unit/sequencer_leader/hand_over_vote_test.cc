@@ -25,7 +25,7 @@ struct Voting {
             (void)heard.take(said.back(), {});
         }
     }
-    [[nodiscard]] HandOverVote begin() const { return {facts, kBegun, {}}; }
+    [[nodiscard]] HandOverVote begin() const { return {facts, heard, kBegun, {}}; }
     [[nodiscard]] Attendance voting(std::size_t replica, std::uint64_t state_hash) const {
         Attendance with_vote = said[replica];
         with_vote.build.vote = {kBegun.logged_at, state_hash};
