@@ -106,9 +106,28 @@ class Requester::Core {
         });
     }
 
+    /// Waits while requests keep entering the order, and reports those that have not.
+    void deliver() {
+        if (is_polling_ || !has_client() || gateway_.unordered_requests() == 0) {
+            return;
+        }
+        gateway_.redirect([this](const Answer& end) { lost_ += end.is_in_order ? 0 : 1; });
+        for (std::size_t before = SIZE_MAX, left = 0;
+             (left = gateway_.unordered_requests()) > 0 && left < before; before = left) {
+            (void)poll(after(kDeliveryPatience), [&](int) { return gateway_.unordered_requests() < left; });
+        }
+        if (const std::size_t doubtful = lost_ + gateway_.unordered_requests();
+            doubtful > 0 && sequencer_.on_error) {
+            sequencer_.on_error({ErrorCode::kGeneric,
+                "'" + gateway_.name() + "' closes, and " + std::to_string(doubtful) +
+                    " of its requests may not be in the order: poll until open_requests() is 0 to learn which"});
+        }
+    }
+
     std::vector<std::string> arguments;
 
   private:
+    static constexpr Duration kDeliveryPatience = seconds(5);
     static constexpr Duration kDriverLook = milliseconds(50);
 
     [[nodiscard]] Instant now() { return clock_.now(); }
@@ -162,6 +181,7 @@ class Requester::Core {
     bool is_polling_ = false;
     std::uint64_t calls_ = 0;
     std::uint64_t calls_ended_ = 0;
+    std::size_t lost_ = 0;  // the requests that have ended outside the order during deliver()
     Answer result_;
     Answer refusal_;
 };
@@ -194,6 +214,12 @@ Requester& Requester::operator=(Requester&& other) noexcept = default;
 Requester::~Requester() {
     if (core_ && core_->has_client()) {
         client::leave_if_inherited(core_);
+    }
+    try {
+        if (core_) {
+            core_->deliver();
+        }
+    } catch (...) {  // NOLINT(bugprone-empty-catch): a user's callback must not end the process from here
     }
 }
 

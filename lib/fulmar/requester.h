@@ -98,8 +98,8 @@ class Requester {
     explicit Requester(std::unique_ptr<Core> core);
     Requester(Requester&& other) noexcept;
     Requester& operator=(Requester&& other) noexcept;
-    /// It sends the requests that wait for a poll, but neither waits nor calls a callback. Open requests may
-    /// still enter the order.
+    /// Waits until the open requests are in the order, and gives up after 5 s without progress. It calls none
+    /// of their callbacks. `sequencer.on_error` hears if some may be lost.
     ~Requester();
 
     /// Sends a request and waits for its end. The next call() overwrites the result, so copy it to keep it.

@@ -23,6 +23,11 @@ LastingGateway::~LastingGateway() {
     }
 }
 
+void LastingGateway::redirect(const Requester::Callback& callback) {
+    requests_.redirect(callback);
+    options_.on_message = nullptr;
+}
+
 void LastingGateway::use(Client& client, std::string channel) {
     client_ = &client;
     options_.sequencer.channel = std::move(channel);

@@ -190,6 +190,12 @@ void OpenRequests::end(std::uint64_t number, Answer::Outcome outcome, std::span<
     }
 }
 
+void OpenRequests::redirect(const Requester::Callback& callback) {
+    for (std::uint64_t number = first_; number < bytes_.next(); ++number) {
+        at(number).callback = at(number).is_open ? callback : nullptr;
+    }
+}
+
 void OpenRequests::drop_ended() {
     while (unseen_ < bytes_.next() && at(unseen_).place == Place::kNowhere) {
         ++unseen_;

@@ -59,6 +59,10 @@ class Requester(SequencerTest):
         self.assertEqual(self.balance('alice'), 100000)
         self.assertGreaterEqual(self.source('teller', self.cluster.leader())['epoch'], 3)
 
+    def test_its_destructor_delivers_the_open_requests(self):
+        self.assertEqual(run([LOAD, *self.at, 'alice', '100000', 'leave'], 120).returncode, 0)
+        self.assertEqual(self.balance('alice'), 100000)
+
     def test_a_successor_is_not_fenced(self):
         first = self.start([LOAD, *self.at, 'alice', '100000000'])
         self.await_ended(first, 1000)

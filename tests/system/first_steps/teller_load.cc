@@ -1,9 +1,11 @@
 // Makes many requests of the example bank, a hundred at a time, and checks that each ends once with its own
 // answer. Each request pays 1 into one account, so its answer says how many the bank has counted.
-// usage: teller_load [FLAGS OF A REQUESTER] ACCOUNT COUNT
+// usage: teller_load [FLAGS OF A REQUESTER] ACCOUNT COUNT [leave]
 // A number on its input lets it go on to that request. At the input's end it goes on to COUNT.
+// With `leave` it makes all requests at once, and ends without a poll.
 #include <chrono>
 #include <cstdio>
+#include <cstdlib>
 #include <poll.h>
 #include <string>
 #include <unistd.h>
@@ -15,6 +17,13 @@ int main(int argc, char** argv) {
     auto teller = fulmar::Requester::open("teller", "bank", argc, argv).value();
     const std::string account = teller.arguments().at(0);
     const std::uint64_t count = std::stoull(teller.arguments().at(1));
+    if (teller.arguments().size() > 2) {
+        for (std::uint64_t made = 0; made < count; ++made) {
+            const auto on_end = [](const fulmar::Answer&) { std::abort(); };
+            (void)teller.request(account + " 1", std::chrono::minutes(2), on_end).value();
+        }
+        return 0;
+    }
     std::uint64_t ended = 0;
     std::uint64_t wrong = 0;
     std::uint64_t allowed = 0;
