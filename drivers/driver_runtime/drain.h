@@ -20,7 +20,7 @@ inline constexpr Duration kDrainPatience = seconds(5);
     agent::Conductor& conductor = core.conductor();
     Instant progress_at = clock.now();
     conductor.begin_drain(progress_at, own_clients_of(core.options().dir));
-    // Only a new low counts as progress, so that receivers which come and go cannot keep it waiting.
+    // Only a backlog that is smaller than ever is progress, so receivers that come and go prolong no wait.
     for (std::int64_t least = INT64_MAX;;) {
         const Instant now = clock.now();
         const transport::Backlog backlog = conductor.drain(now);

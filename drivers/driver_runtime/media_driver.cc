@@ -341,10 +341,7 @@ void RunningDriver::close() {
         return;
     }
     if (const std::int64_t left = std::exchange(drains_at_close_, false) ? drain() : 0; left > 0) {
-        listener_.on_new_error(ErrorCode::kGeneric,
-            "the driver closes with " + std::to_string(left) +
-                " bytes that no receiver has confirmed, so messages may be lost: check that the subscribers "
-                "run and read");
+        listener_.on_new_error(ErrorCode::kGeneric, undelivered_text(left));
     }
     stop_threads();
     if (sealed_ != nullptr) {

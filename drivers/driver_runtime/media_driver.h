@@ -28,6 +28,13 @@ struct DriverCallbacks {
 /// their own that tell what has arrived, and must not wait for a peer that hangs.
 [[nodiscard]] Result<std::unique_ptr<MediaDriver>> start_driver(MediaDriverOptions options);
 
+/// Returns the line that reports what MediaDriver::drain() has left.
+[[nodiscard]] inline std::string undelivered_text(std::int64_t bytes) {
+    return "the driver closes with " + std::to_string(bytes) +
+           " bytes that no receiver has confirmed, so messages may be lost: check that the subscribers run "
+           "and read";
+}
+
 /// Refuses what a start would refuse, as far as that shows without opening a directory or a port.
 [[nodiscard]] Status check_driver(const DriverSettings& settings);
 [[nodiscard]] Status check_driver(MediaDriverOptions options);

@@ -235,16 +235,20 @@ void NetworkPublications::tell_sender(NetworkPublicationState& publication, Send
     services_.to_sender.send(command);
 }
 
+void NetworkPublications::advance(NetworkPublicationState& publication, Instant now) {
+    publication.core->on_timer(now);
+    if (publication.core->is_end_due() && !publication.is_end_told && !publication.removing) {
+        publication.is_end_told = true;
+        tell_sender(publication, SenderCommand::Kind::kEndPublication);
+    }
+}
+
 int NetworkPublications::reap(Instant now) {
     int work = 0;
     turns_.take(now, publications_, [&](std::size_t i) {
         NetworkPublicationState& publication = *publications_[i];
         services_.report_space(publication.log, publication.core->lacks_space());
-        publication.core->on_timer(now);
-        if (publication.core->is_end_due() && !publication.is_end_told && !publication.removing) {
-            publication.is_end_told = true;
-            tell_sender(publication, SenderCommand::Kind::kEndPublication);
-        }
+        advance(publication, now);
         const auto state = publication.core->state();
         if (!publication.announced_end &&
             (state == NetworkPublication::State::kLinger || state == NetworkPublication::State::kDone)) {
@@ -253,6 +257,8 @@ int NetworkPublications::reap(Instant now) {
             ++work;
         }
         if (state == NetworkPublication::State::kDone && !publication.removing && !is_draining_) {
+            // With linger=0 the publisher has said that the rest does not matter.
+            abandoned_ += publication.params.linger == Duration{} ? 0 : publication.core->backlog().bytes;
             tell_sender(publication, SenderCommand::Kind::kRemovePublication);
             ++work;
         }
@@ -275,10 +281,11 @@ int NetworkPublications::reap(Instant now) {
 
 transport::Backlog NetworkPublications::drain(Instant now) {
     is_draining_ = true;
-    transport::Backlog backlog;
+    transport::Backlog backlog{.bytes = abandoned_};
     for (const auto& publication : publications_) {
         if (!publication->removing) {
             publication->core->close(now);
+            advance(*publication, now);
             backlog += publication->core->backlog();
         }
     }

@@ -70,6 +70,7 @@ class NetworkPublications {
         NetworkPublicationState& publication, bool has_group_flow_control);
     [[nodiscard]] transport::NetworkPublicationOptions options_of(
         const NetworkPublicationState& publication, const PendingAdd& add) const;
+    void advance(NetworkPublicationState& publication, Instant now);
     void tell_sender(NetworkPublicationState& publication, SenderCommand::Kind kind);
 
     ConductorServices& services_;
@@ -81,6 +82,7 @@ class NetworkPublications {
     PublisherLimits<NetworkPublicationState> limits_;
     Turns turns_;
     bool is_draining_ = false;
+    std::int64_t abandoned_ = 0;  ///< the bytes that removed publications have left unconfirmed
 };
 
 }  // namespace fulmar::agent

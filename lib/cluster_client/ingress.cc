@@ -138,6 +138,7 @@ void Ingress::poll(Instant now) {
 
 void Ingress::renew(IngressMember& member, Instant now) {
     if (member.publication != nullptr && now - member.connected_at >= kRenewAfter) {
+        member.publication->revoke();  // The session repeats what is lost, so no drain reports it.
         member.publication = {};
         open(member, now);
     }

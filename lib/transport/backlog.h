@@ -8,7 +8,7 @@ namespace fulmar::transport {
 
 struct Backlog {
     std::int64_t bytes = 0;   ///< with frame headers and padding
-    bool is_awaited = false;  ///< A receiver is there to take some of it.
+    bool is_awaited = false;  ///< A receiver is there to take some of it, or to hear of the end.
 
     Backlog& operator+=(const Backlog& other) {
         bytes += other.bytes;

@@ -145,8 +145,10 @@ Backlog NetworkPublication::backlog() const {
                                    : options_.spies_simulate_connection ? sender_position_
                                                                         : confirmed_;
     const bool has_receivers = has_required_receivers() && !log_.is_unreachable();
+    // A receiver that is not told of the end reports a possible loss. relaxed: it tells of nothing else.
+    const bool is_untold = options_.signal_eos && has_untold_receivers_.load(std::memory_order_relaxed);
     return {.bytes = end - spies_.slowest(std::min(confirmed, end)),
-        .is_awaited = (confirmed < end && has_receivers) || !spies_.all_reached(end)};
+        .is_awaited = ((confirmed < end || is_untold) && has_receivers) || !spies_.all_reached(end)};
 }
 
 void NetworkPublication::close(Instant now) {

@@ -15,6 +15,7 @@
 #include "drivers/driver_runtime/media_driver.h"
 #include "fulmar/client.h"
 #include "fulmar/driver.h"
+#include "layout/counters.h"
 
 using namespace fulmar;
 
@@ -121,6 +122,21 @@ TEST_CASE("embedded driver: it delivers before it closes") {
     }
 }
 
+TEST_CASE("embedded driver: its receivers hear the end of the stream") {
+    const Embedder far;
+    Listener listener(*far.client);
+    Embedder near;
+    near.offer(listener.channel());
+    listener.read().join();
+    near.driver->close();
+    // Otherwise the image would stay for its timeout of 10 s.
+    CHECK(time_of([&] {
+        while (listener.in->image_count() > 0 && !listener.in->images()[0]->is_end_of_stream()) {
+            (void)listener.read_rest();
+        }
+    }) < drivers::kDrainPatience);
+}
+
 TEST_CASE("embedded driver: it waits for another program's subscriber of IPC") {
     Embedder near;
     // A directory that is spelled otherwise makes the client a stranger.
@@ -144,6 +160,20 @@ TEST_CASE("embedded driver: it gives up on a subscriber that takes nothing, and 
     const std::int64_t left = near.driver->drain();
     CHECK(left >= kOffered * 128 - 16 * 1024);
     CHECK(near.errors.find(std::to_string(left) + " bytes") != std::string::npos);
+}
+
+TEST_CASE("embedded driver: it says what a publication has left that ended earlier") {
+    Embedder far;
+    Listener listener(*far.client);
+    Embedder near;
+    near.offer(listener.channel() + "|linger=1ms");
+    const std::int64_t id = near.out->registration_id();
+    listener.in.reset();
+    near.out.reset();
+    while (near.client->counters().find(layout::counter_type::kSenderPosition, id)) {
+        near.pause();
+    }
+    CHECK(near.driver->drain() >= kOffered * 128 - 16 * 1024);
 }
 
 TEST_CASE("embedded driver: it waits for nobody who will not read") {
