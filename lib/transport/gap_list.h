@@ -21,6 +21,7 @@ struct Gap {
     std::int32_t naks = 0;
     std::int64_t asked_end = 0;         ///< of the last NAK
     Instant opened = Instant::never();  ///< never: it is not known
+    bool is_unreported = false;         ///< It counts as a loss only when it is asked for.
 };
 
 class GapList {

@@ -285,10 +285,15 @@ void Image::publish_positions() {
 /// [begin, end) has just become the last gap, or the end of it.
 void Image::report_loss(Instant now, std::int64_t begin, std::int64_t end) {
     const std::int64_t bytes = end - begin;
-    if (gaps_.size() > 0 && gaps_[gaps_.size() - 1].begin == begin) {
+    bool may_be_late = false;
+    if (gaps_.size() > 0) {
         Gap& gap = gaps_[gaps_.size() - 1];
-        gap.opened = now;
-        gap.next_nak = gap.next_nak + reordering_.patience();
+        if (gap.begin == begin) {
+            gap.opened = now;
+            gap.next_nak = gap.next_nak + reordering_.patience();
+            gap.is_unreported = reordering_.patience() > Duration{};
+        }
+        may_be_late = gap.is_unreported;
     }
     next_repair_ = {};
     draw_nak_delay();
@@ -296,7 +301,7 @@ void Image::report_loss(Instant now, std::int64_t begin, std::int64_t end) {
         window_.on_loss(gaps_.arrived(), bytes);
         plan_status_message();
     }
-    if (loss_ != nullptr) {
+    if (loss_ != nullptr && !may_be_late) {
         loss_->on_loss(options_.correlation_id, bytes);
     }
 }

@@ -81,6 +81,9 @@ std::int64_t Image::repairs_max() const {
 }
 
 void Image::ask_for(Instant now, Gap& gap, std::int64_t ahead, TransmitBatch& batch) {
+    if (std::exchange(gap.is_unreported, false) && loss_ != nullptr) {
+        loss_->on_loss(options_.correlation_id, gap.end - gap.begin);
+    }
     // A sender ignores repeats for a while, so not each of them is a loss.
     if (std::has_single_bit(static_cast<std::uint32_t>(gap.naks)) && is_heeded() &&
         round_trip_.is_answered_since(gap.next_nak)) {

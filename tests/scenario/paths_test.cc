@@ -1,4 +1,5 @@
 // What a stream keeps of a bottleneck's rate on a path that delays or loses packets.
+#include "layout/loss_report.h"
 #include "layout/path_counters.h"
 #include "tests/scenario/scenario.h"
 
@@ -73,6 +74,15 @@ class LoadedPath {
         return value;
     }
 
+    /// Returns the bytes that the receiving driver has reported as lost.
+    [[nodiscard]] std::int64_t reported_lost() {
+        sim::Node& node = world_->node(1);
+        const std::string path = node.dir() + "/" + std::string(layout::kLossReportFileName);
+        const auto file = node.memory().open(path, false).value();
+        layout::LossRecord record;
+        return layout::LossReportCursor(file->bytes()).next(record) ? record.total_bytes_lost : 0;
+    }
+
   private:
     std::int64_t bytes_per_s_;
     std::unique_ptr<World> world_;
@@ -89,7 +99,9 @@ TEST_CASE("scenario: a stream keeps a long path on which packets come late, and 
         CAPTURE(share);
         LoadedPath path({5 * kMegabit, 100'000}, late_packets(milliseconds(40), share));
         path.run(seconds(1));
+        const std::int64_t lost_before = path.reported_lost();
         const LoadedPath::Outcome outcome = path.run(seconds(2));
+        CHECK(path.reported_lost() - lost_before <= 2 * 5 * kMegabit * 3 / 100);
         CHECK(outcome.of_link >= 0.9);
         CHECK(outcome.repeated <= 0.03);
     }
