@@ -86,6 +86,9 @@ int Conductor::poll(Instant now) {
                                       " ms, so the driver has timed it out; connect again"});
         return 1;
     }
+    if (silence > options_.driver_timeout) [[unlikely]] {
+        link_.forgive_driver(now);
+    }
     last_poll_ = now;
     const int work = receive_events();
     if (now >= next_timer_.load(std::memory_order_relaxed) && !is_closed()) {

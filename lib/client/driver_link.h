@@ -76,6 +76,8 @@ class DriverLink {
 
     /// errors: kGeneric, why the driver counts as gone.
     [[nodiscard]] Status check_driver(Instant now, Duration driver_timeout);
+    /// This process has stood still, and a driver inside it has too.
+    void forgive_driver(Instant now) { watch_.forgive(now); }
 
   private:
     [[nodiscard]] static Status refused(ring::ShmWriteResult result, std::size_t length);

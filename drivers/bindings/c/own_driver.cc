@@ -1,11 +1,13 @@
 #include "drivers/bindings/c/own_driver.h"
 
+#include <cstdio>
 #include <cstdlib>
 #include <map>
 #include <pthread.h>
 #include <utility>
 
 #include "drivers/cluster_file/private_driver.h"
+#include "drivers/driver_runtime/media_driver.h"
 #include "drivers/sequencer_runtime/lasting_client.h"
 
 namespace fulmar::c {
@@ -31,6 +33,11 @@ void end_at_exit() {
 [[maybe_unused]] const bool has_handlers =
     std::atexit(end_at_exit) == 0 && ::pthread_atfork(nullptr, nullptr, [] { running = new Running; }) == 0;
 
+/// Nobody reads this driver's error log, and the program's handlers may be gone at the exit.
+void print(const std::string& line) {
+    (void)std::fputs(("fulmar: " + line + "\n").c_str(), stderr);
+}
+
 bool is_set(const char* variable) {
     const char* value = std::getenv(variable);  // NOLINT(concurrency-mt-unsafe): nothing here sets it
     return value != nullptr && *value != '\0';
@@ -49,15 +56,33 @@ Result<std::shared_ptr<OwnDriver>> OwnDriver::unless_found(
         if (drivers::probe_driver({}) && drivers::is_suitable_driver({}, sealing)) {
             return own;
         }
-        FULMAR_TRY(driver, MediaDriver::start(drivers::private_driver_options(sealing)));
+        MediaDriverOptions options = drivers::private_driver_options(sealing);
+        // Its clients pause and end together with it, so it need not time them out.
+        options.settings.insert(
+            options.settings.end(), {"client-liveness-timeout=1000h", "publication-unblock-timeout=1001h"});
+        options.on_error = [](const Error& error) {
+            // A sender that is refused or rejected would look like one that is not there.
+            if (error.code == ErrorCode::kInvalidChannel || error.code == ErrorCode::kImageRejected) {
+                print(error.message);
+            }
+        };
+        FULMAR_TRY(driver, drivers::start_driver(std::move(options)));
         running->by_sealing[sealing] = own = std::make_shared<OwnDriver>(std::move(driver));
     }
     dir = own->driver_->dir();
     return own;
 }
 
+void OwnDriver::drain_at_end() {
+    const std::lock_guard guard(mutex_);
+    drains_ = true;
+}
+
 void OwnDriver::end() {
     const std::lock_guard guard(mutex_);
+    if (const std::int64_t left = std::exchange(drains_, false) ? driver_->drain() : 0; left > 0) {
+        print(drivers::undelivered_text(left));
+    }
     driver_->close();
 }
 

@@ -24,12 +24,16 @@ class OwnDriver {
     OwnDriver(const OwnDriver&) = delete;
     OwnDriver& operator=(const OwnDriver&) = delete;
 
+    /// Makes end() deliver what publications have taken. Sessions need no such wait, because their protocol
+    /// tells what has arrived.
+    void drain_at_end();
     /// The process's exit calls it too, since the directory would stay otherwise.
     void end();
 
   private:
     const std::unique_ptr<MediaDriver> driver_;
     std::mutex mutex_;
+    bool drains_ = false;
 };
 
 }  // namespace fulmar::c

@@ -61,7 +61,11 @@ class PublicationObject final : public StreamObject {
         : StreamObject(kKind, std::move(owner), caller),
           publication_(await(caller, client().async_add_exclusive_publication(channel, stream_id),
               &Client::find_exclusive_publication)),
-          is_confined_(loop()->own_driver() != nullptr && channel.starts_with("aeron:ipc")) {}
+          is_confined_(loop()->own_driver() != nullptr && channel.starts_with("aeron:ipc")) {
+        if (OwnDriver* driver = loop()->own_driver()) {
+            driver->drain_at_end();
+        }
+    }
 
     fulmar_status offer(std::span<const std::byte> bytes, std::uint64_t* position) {
         OfferResult offered = publication_->offer(bytes);

@@ -1,4 +1,6 @@
 """Streams, and the client of a cluster's service."""
+import signal
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import fulmar
@@ -47,6 +49,25 @@ class Streams(PythonTest):
                 ''', self.channel))
             self.assertEqual([int(subscription.receive(30).data) for _ in range(100)], list(range(100)))
 
+    def test_an_exit_reports_what_no_subscriber_has_taken(self):
+        with fulmar.Subscription(self.channel + '|rcv-wnd=16k', 7):
+            publisher = self.succeed(python('''
+                import fulmar, sys
+                publication = fulmar.Publication(sys.argv[1], 7)
+                for number in range(200):
+                    publication.offer(bytes(1000))
+                ''', self.channel))
+        self.assertIn('bytes that no receiver has confirmed', publisher.stderr)
+
+    def test_a_subscriber_says_why_it_refuses_a_sender(self):
+        with fulmar.Publication(self.channel + '|mtu=8k', 7):
+            subscriber = self.succeed(python('''
+                import contextlib, fulmar, sys
+                with contextlib.suppress(TimeoutError):
+                    fulmar.Subscription(sys.argv[1], 7).receive(2)
+                ''', self.channel + '|rcv-wnd=4k'))
+        self.assertIn("lower the sender's mtu", subscriber.stderr)
+
 
 class Service(MemberTest):
     SETTINGS = {'services': ['echo']}
@@ -60,6 +81,16 @@ class Service(MemberTest):
             self.assertRaises(TypeError, cluster.call, 'text')
             self.assertRaises(ValueError, cluster.call, bytes(1 << 20))
         self.assertRaises(ValueError, cluster.call, b'')
+
+    def test_a_close_does_not_wait_for_a_member_that_hangs(self):
+        cluster = fulmar.Cluster(self.members)
+        cluster.call(b'command')
+        self.member.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.member.send_signal, signal.SIGCONT)
+        cluster.request(b'unanswered')
+        began = time.monotonic()
+        cluster.close(0)
+        self.assertLess(time.monotonic() - began, 4.9, 'a drain gives up after 5 s')
 
 
 if __name__ == '__main__':
