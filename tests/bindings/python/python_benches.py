@@ -192,6 +192,8 @@ class Determinism(PythonTest):
                 (rights.READ | rights.WRITE, 3), (enum.IntEnum('Level', {'LOW': 7}).LOW, 7)):
             with self.subTest(field), localcontext(prec=2):
                 self.assertEqual(hash_of(field, side.BUY), hash_of(*parts, 0))
+        first, second = (enum.Enum('Tick', names, type=Decimal) for names in ({'X': 1, 'Y': 2}, {'Y': 2}))
+        self.assertEqual(hash_of(first.Y, second.Y), hash_of(1, 0))
         entries = fulmar.RunningHash()
         entries.add(Decimal('2.50'))
         entries.remove(Decimal('2.5'))

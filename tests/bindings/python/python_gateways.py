@@ -166,8 +166,16 @@ class Gateways(MemberTest):
         results = self.in_callback(gateway, lambda: is_waiting.set() or list(gateway))
         self.assertTrue(is_waiting.wait(30))
         self.assertEqual(gateway.request(b'echo beside').result(30).data, b'beside')
-        gateway.close(0)
+        gateway.close(None)
         self.assertEqual(results.get(timeout=30), [])
+
+    def test_an_exit_in_a_callback_does_not_end_the_gateway(self):
+        gateway = self.open()
+        with self.assertLogs('fulmar') as logged:
+            gateway.request(b'mute', 0.5).add_done_callback(lambda _: sys.exit('no answer'))
+            self.assertRaises(fulmar.TimedOutError, gateway.request(b'mute', 1).result, 30)
+            self.assertEqual(gateway.request(b'echo after').result(30).data, b'after')
+        self.assertIn('no answer', ''.join(logged.output))
 
     def test_a_pending_is_a_future(self):
         gateway = self.open()

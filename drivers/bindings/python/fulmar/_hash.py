@@ -89,7 +89,7 @@ def _parts_of(field: _Field) -> tuple[object, ...]:
     return field,
 
 
-@functools.cache
+@functools.lru_cache(maxsize=None, typed=True)  # Members of two classes can be equal.
 def _place_of(member: enum.Enum) -> int:
     return [each.name for each in type(member)].index(member.name)
 

@@ -1,6 +1,7 @@
 """The future of a message of the blocking gateway."""
 import concurrent.futures
 import contextlib
+import threading
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
@@ -101,7 +102,10 @@ class Pending(concurrent.futures.Future[Message]):
                 return
             try:
                 callback(self)
-            except Exception:
+            except BaseException as error:
+                # On any other thread, even sys.exit() would end only that thread, which the gateway needs.
+                if not isinstance(error, Exception) and threading.current_thread() is threading.main_thread():
+                    raise
                 log.exception('the callback of a message has failed')
 
     def running(self) -> bool:

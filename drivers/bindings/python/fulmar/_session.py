@@ -60,6 +60,7 @@ class Session(Connection):
         self._thread: threading.Thread | None = None
         self._undelivered: collections.deque[Message] = collections.deque()
         self._is_calling_back = False
+        self._patience: float | None = None
         self._closing_deadline = Deadline(None)
         self._bell, self._ringer = os.pipe2(os.O_CLOEXEC | os.O_NONBLOCK)
         # Closing them any earlier could let another thread write to a reused descriptor.
@@ -243,9 +244,9 @@ class Session(Connection):
                 if polled is None or polled.is_over():
                     with contextlib.suppress(queue.Empty):
                         changes.get(timeout=left)
-                elif polled._closing_deadline.left():
+                elif not polled.is_closing:
                     polled._round(min(left, SLEEP_MAX))
-                else:
+                elif not polled._closing_round(min(left, SLEEP_MAX)):
                     polled.release()  # close() is waiting for this callback.
         finally:
             self.sleepers.discard(on_change)
@@ -277,20 +278,24 @@ class Session(Connection):
         if self.is_closing or self.is_closed:
             return
         try:
-            self._closing_deadline = deadline
+            self._patience, self._closing_deadline = patience, deadline
             self.is_closing = True
             if self._thread is not None and self._thread is not threading.current_thread():
                 self.wake()
                 self._thread.join()
-            self._drain(deadline, patience)
+            while self._closing_round(SLEEP_MAX):
+                pass
         finally:
             self.release()
 
-    def _drain(self, deadline: Deadline, patience: float | None) -> None:
-        while (count := len(self.futures)) and not self.is_over() and deadline.left():
-            self._round(deadline.left(SLEEP_MAX))
-            if len(self.futures) < count:
-                deadline = self._closing_deadline = Deadline(patience)
+    def _closing_round(self, timeout: float) -> bool:
+        """Polls once for the open messages. Returns false when the close has waited for them long enough."""
+        if not (count := len(self.futures)) or self.is_over() or not self._closing_deadline.left():
+            return False
+        self._round(self._closing_deadline.left(timeout))
+        if len(self.futures) < count:
+            self._closing_deadline = Deadline(self._patience)
+        return True
 
     def drop(self) -> None:
         """Has the session's thread release it after the open messages."""
