@@ -207,6 +207,26 @@ public final class GatewayCases {
         Cases.equal(List.of(answer.get().text(), other.get().text()), List.of("kept", "too"));
     }
 
+    static void testADroppedGatewaySendsMoreThanItKeepsForPolls() throws Exception {
+        try (Gateway other = Gateway.open("other", "probe")) {
+            long before = Long.parseLong(other.call("!count", LONG).text());
+            int count = requestFortyMegabytes(open());
+            Cases.await("its thread has ended", () -> {
+                System.gc();
+                return gatewayThreads() == 1;
+            });
+            Cases.equal(Long.parseLong(other.call("!count", LONG).text()), before + count);
+        }
+    }
+
+    private static int requestFortyMegabytes(Gateway gateway) {
+        int count = (40 << 20) / gateway.maxLength();
+        for (int i = 0; i < count; i++) {
+            gateway.request("x".repeat(gateway.maxLength()), LONG);
+        }
+        return count;
+    }
+
     static void testAnInterruptEndsAReplica() throws Exception {
         Cases.Aside<Integer> replica = new Cases.Aside<>(() -> Fulmar.follow("x", 1, Probe::new, "--dir", "absent"));
         replica.awaitIn("replicaStep").thread.interrupt();

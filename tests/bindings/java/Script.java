@@ -1,10 +1,12 @@
 import fulmar.Gateway;
+import fulmar.Message;
 import fulmar.RefusedException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.concurrent.locks.LockSupport;
 
 /** Small programs whose ends the test watches. None closes its gateway. The argument names one. */
 public final class Script implements Callable<String> {
@@ -16,6 +18,7 @@ public final class Script implements Callable<String> {
             case "exit" -> {
                 sendHundred().poll(end -> System.exit(3), LONG);
             }
+            case "action" -> Gateway.open("script", "probe").callAsync("stored", LONG).thenAccept(Script::storeSlowly);
             case "open" -> {
                 Gateway.Builder nowhere = Gateway.named("script").members("0=127.0.0.1:9").connectTimeout(LONG);
                 waitIn("gatewayOpen", nowhere::open);
@@ -53,6 +56,11 @@ public final class Script implements Callable<String> {
             gateway.send("x", LONG);
         }
         return gateway;
+    }
+
+    private static void storeSlowly(Message answer) {
+        LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
+        System.out.println(answer.text());
     }
 
     private static void waitIn(String method, Callable<?> wait) throws Exception {

@@ -30,6 +30,7 @@ class Quick(Gateways):
             self.assertEqual(self.assert_ends(self.script(how), status).stderr, '')
             self.assertEqual(self.count(), before + 100)
         self.assertEqual(self.assert_ends(self.script('loaders', JAR, CASES)).stdout, 'hello\nhello\n')
+        self.assertEqual(self.assert_ends(self.script('action')).stdout, 'stored\n')
         for wait in ('open', 'call', 'poll'):
             script = self.script(wait)
             script.await_line('waiting')

@@ -60,7 +60,7 @@ final class Connection {
         lock.lock();
     }
 
-    /** {@code owner} has the buffers whose addresses the library was given, and must not count as dropped before this. */
+    /** Keeps {@code owner} reachable until here, so that its buffers stay valid and it is not closed as dropped. */
     void unlock(Object owner) {
         lock.unlock();
         Reference.reachabilityFence(owner);

@@ -216,7 +216,7 @@ public final class Gateway implements AutoCloseable {
     }
 
     /**
-     * Takes a request, which the next {@link #poll} sends. A later poll delivers its end, which is usually the answer.
+     * Takes a request. The next {@link #poll} or the gateway's thread sends it. A later poll delivers its end.
      *
      * @return the {@link Message#number} of that end: 1, 2, 3 and so on
      * @throws RefusedException if 524,288 messages or 64 MiB are in flight; poll, and try again

@@ -7,7 +7,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /** Serves a gateway when the program does not: for futures, while it is idle, after it is dropped, and at the JVM's exit. */
 final class Keeper {
-    /** A thread that waits in the gateway serves it more often than this, so the keeper stays out of its way. */
+    /** The keeper sleeps this long between checks. A thread that waits in the gateway polls it more often. */
     private static final long REST_NANOS = MILLISECONDS.toNanos(250);
     private static final Cleaner CLEANER = Cleaner.create();
 
@@ -24,7 +24,7 @@ final class Keeper {
         this.traffic = traffic;
         this.hasThread = hasThread;
         connection = traffic.connection;
-        exitHook = new Thread(traffic::linger, "fulmar-gateway-exit");
+        exitHook = new Thread(traffic::finishAtExit, "fulmar-gateway-exit");
         thread.setDaemon(true);
         try {
             Runtime.getRuntime().addShutdownHook(exitHook);
@@ -73,10 +73,10 @@ final class Keeper {
                 if (traffic.isServed.getAndSet(false) && !isNeeded || !step()) {
                     LockSupport.parkNanos(REST_NANOS);
                 }
-                Thread.interrupted(); // Only a close ends this thread.
+                Thread.interrupted(); // An interrupt does not end this thread.
             } catch (InterruptedException e) {
                 // The same holds here.
-            } catch (RuntimeException | OutOfMemoryError e) { // A logger has failed, or the heap is full.
+            } catch (RuntimeException | OutOfMemoryError e) { // The heap may be full.
                 thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
                 LockSupport.parkNanos(REST_NANOS);
             }
@@ -87,7 +87,7 @@ final class Keeper {
     private boolean step() throws InterruptedException {
         connection.lock();
         try {
-            boolean isServing = !traffic.isClosed && (traffic.hasFutures() || !traffic.isFull()) && receive();
+            boolean isServing = !traffic.isClosed && (isAwaited() || !traffic.isFull()) && receive();
             isNeeded = traffic.hasFutures();
             if (isDropped && !isNeeded && !(isServing && traffic.hasUnended())) {
                 traffic.close();
@@ -99,6 +99,11 @@ final class Keeper {
         } finally {
             connection.unlock(this);
         }
+    }
+
+    /** Says whether messages must end although nobody polls. */
+    private boolean isAwaited() {
+        return traffic.hasFutures() || isDropped && traffic.hasUnended();
     }
 
     private boolean receive() {

@@ -5,10 +5,8 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -37,7 +35,7 @@ final class Traffic {
     Records handling = new Records();
     boolean isPolling;
     volatile boolean isClosed;
-    /** Is set whenever one of the program's threads does the gateway's work. The {@link Keeper} clears it without the lock. */
+    /** The program's threads set this when they poll the library. The {@link Keeper} clears it without the lock. */
     final AtomicBoolean isServed = new AtomicBoolean();
 
     private final Memory out = new Memory();
@@ -45,7 +43,7 @@ final class Traffic {
     private final Map<Long, Message> calls = new HashMap<>();
     private final Map<Long, CompletableFuture<Message>> futures = new HashMap<>();
     private final Set<Long> interrupted = new HashSet<>();
-    /** It has a thread only while futures complete, and adds one while an action joins another future. */
+    /** It has a thread only while futures complete or lines are logged, and adds one while an action joins another future. */
     private final ForkJoinPool completer = new ForkJoinPool(1, ForkJoinPool.defaultForkJoinWorkerThreadFactory, null, true);
     /** The library's batch, until it is copied. */
     private long batch;
@@ -99,6 +97,12 @@ final class Traffic {
                 Thread.currentThread().interrupt();
             }
         }
+    }
+
+    /** The actions of futures run on daemon threads, for which the JVM would not wait. */
+    void finishAtExit() {
+        linger();
+        completer.awaitQuiescence(LINGER_NANOS, NANOSECONDS);
     }
 
     /** After a close, it waits until all futures are complete and their actions have run. */
@@ -195,13 +199,11 @@ final class Traffic {
         received.reserve(end, begin);
         Native.copyBatch(batch, received.address + begin);
         batch = 0;
-        List<String> notices = null;
         for (int at = begin, size; at < end; at += size) {
             size = received.sizeAt(at);
             long number = received.numberAt(at);
             if (received.kindAt(at) == NOTICE) {
-                notices = notices != null ? notices : new ArrayList<>();
-                notices.add(received.textAt(at));
+                log(received.textAt(at));
             } else if (!calls.isEmpty() && calls.containsKey(number)) {
                 calls.put(number, endAt(at));
             } else if (!futures.isEmpty() && futures.containsKey(number)) {
@@ -211,15 +213,16 @@ final class Traffic {
                 if (!discards(number, size)) {
                     received.keep(at, size);
                 } else if (discarded == 1) {
-                    notices = notices != null ? notices : new ArrayList<>();
-                    notices.add("the gateway '" + name + "' discards the ends of interrupted calls, because 1 MiB of them "
+                    log("the gateway '" + name + "' discards the ends of interrupted calls, because 1 MiB of them "
                             + "are waiting: poll it if you need them");
                 }
             }
         }
-        if (notices != null) { // A logger may throw, or use this gateway.
-            notices.forEach(Traffic::warn);
-        }
+    }
+
+    /** A logger may throw, block or use this gateway, so it does not run under the lock. */
+    private void log(String line) {
+        completer.execute(() -> warn(line));
     }
 
     private void serve() {
