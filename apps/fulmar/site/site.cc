@@ -100,13 +100,19 @@ void Site::add_client(const std::string& machine, const std::string& client, con
                                                           .driver_dir = "/dev/shm/" + driver}));
 }
 
-Status Site::list_applications() {
+std::vector<std::string> Site::applications() const {
     std::vector<std::string> names;
     for (const std::string& file : folder_->names_in("host0/etc/" + name())) {
         if (file.ends_with(".toml")) {
-            names.push_back(drivers::toml_string(file.substr(0, file.rfind('.'))));
+            names.push_back(file.substr(0, file.rfind('.')));
         }
     }
+    return names;
+}
+
+Status Site::list_applications() {
+    std::vector<std::string> names = applications();
+    std::ranges::transform(names, names.begin(), drivers::toml_string);
     for (const std::string& host : hosts()) {
         const std::string path = settings_of(host);
         FULMAR_TRY(text, folder_->read(path));
@@ -131,11 +137,16 @@ Status Site::name_logins(const std::string& removed) {
                 }
                 FULMAR_TRY(logins, settings.table(kSetting));
                 logins.erase(removed);
-                for (const std::string& file : folder_->names_in("host0/etc/" + name())) {
-                    if (file.ends_with(".toml")) {
-                        const std::string application = file.substr(0, file.rfind('.'));
-                        logins.try_emplace(application, application);
+                for (const auto& [application, login] : logins) {
+                    if (login == removed) {
+                        return fail(ErrorCode::kGeneric,
+                            fmt::format(
+                                "the application {} runs as {}: first change {} in each host's settings",
+                                config::quoted(application), config::quoted(login), kSetting));
                     }
+                }
+                for (const std::string& application : applications()) {
+                    logins.try_emplace(application, application);
                 }
                 settings.set_table(kSetting, logins);
                 return settings.text();
@@ -235,6 +246,7 @@ Status Site::add_user(const std::string& user, LinkRole role) {
 }
 
 Status Site::remove_driver(const std::string& machine) {
+    FULMAR_TRY_VOID(name_logins(machine));
     // Its certificate would let it read the feed until it expires.
     Keyring ring = keyring();
     const auto dir = ring.dir_of(machine);

@@ -87,6 +87,7 @@ class Site {
     /// Gives a machine the login and the cluster file of one client.
     void add_client(const std::string& machine, const std::string& client, const std::string& login_line,
         const std::string& driver);
+    [[nodiscard]] std::vector<std::string> applications() const;
     [[nodiscard]] Status list_applications();
     /// Changes `sequencer.logins` where a member has that line. An older member would refuse the key.
     [[nodiscard]] Status name_logins(const std::string& removed = "");

@@ -137,6 +137,9 @@ class SiteFolder(SystemTest):
             file.write_text(file.read_text() + 'logins = {risk = "teller"}\n')
         self.change('application', self.program('ledger'))
         self.assertEqual(self.settings()['sequencer']['logins'], {'bank': 'bank', 'ledger': 'ledger', 'risk': 'teller'})
+        before = self.files()
+        self.assert_refused(self.try_change('remove', 'teller'), 1, "'risk' runs as 'teller'")
+        self.assertEqual(self.files(), before)
 
     def test_a_script_must_run_alone_and_a_zipapp_gets_its_interpreter(self):
         self.make()
