@@ -133,7 +133,8 @@ def bad_path(out, mbit, delay_ms, share_min=0, loss=0, late=0, control='default'
         stream = Streams(sites, 'udp', 1, 1, ('--congestion-control', control))
         time.sleep(SETTLE_ON_BAD_PATH_S)
         figures = stream.measure()
-    checks = {'the stream has at least four fifths of the rate of TCP': figures['mbit'] >= 0.8 * tcp_mbit}
+    checks = {'the stream has at least four fifths of the rate of TCP': figures['mbit'] >= 0.8 * tcp_mbit,
+              'the stream flows': figures['mbit'] > 0}
     if share_min:
         checks[f'{share_min:.0%} of the link are used'] = figures['mbit'] >= share_min * mbit
     return {**figures, 'tcp_mbit': tcp_mbit}, checks

@@ -13,6 +13,7 @@ class ClosedPort {
 
     bool run() {
         if (!await([this] { return is_whole(); })) {
+            fail("the cluster does not become whole");
             return false;
         }
         draw();
@@ -144,7 +145,7 @@ class ClosedPort {
     bool is_way_back_ = false;
     raft::MemberId only_owner_ = raft::kNobody;  // of the port
     raft::MemberId only_peer_ = raft::kNobody;   // that sends to it
-    std::string text_;
+    std::string text_ = "no port is closed yet";
 };
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "cluster/visit_schema.h"
 #include "cluster_log/quorum_recovery.h"
 #include "sequencer/leader/operator_schema.h"
+#include "tests/sim/history_disk.h"
 #include "tests/sim/history_world_inside.h"
 
 namespace fulmar::sim {
@@ -159,9 +160,18 @@ void HistoryWorld::await_new_history(cluster::BranchCause cause) {
 /// A follower falls behind, and then the other disks are lost.
 void HistoryWorld::recover() {
     has_trouble_ = false;
-    await("all members run", [this] {
-        return leader() != nullptr && std::ranges::all_of(members(), [this](const auto& host) {
-            return host->member() != nullptr && host->member()->consensus().durable() >= oracle_.end() &&
+    // Only a quorum must hold a snapshot, and nothing can replace that of a hand-over.
+    const auto has_handed_over_state = [this](ClusterHost& host) {
+        const sequencer::ClaimedApplication* engine = oracle_.claims().find(HistoryOracle::kRequired);
+        const sequencer::RuleChange* last = engine == nullptr ? nullptr : engine->rules.last_switch();
+        return last == nullptr || std::ranges::all_of(engine->snapshots, [&](const auto& each) {
+            return !last->hands_over_at(each.place) || MemberDirectory(host.disk()).file(each.file_name());
+        });
+    };
+    await("all members run", [&] {
+        return leader() != nullptr && std::ranges::all_of(members(), [&](const auto& host) {
+            return host->member() != nullptr && has_handed_over_state(*host) &&
+                   host->member()->consensus().durable() >= oracle_.end() &&
                    host->member()->consensus().commit() >= oracle_.end();
         });
     });

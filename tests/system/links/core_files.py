@@ -7,7 +7,7 @@ import subprocess
 import unittest
 
 from certificates import Authority
-from harness import FULMARD, SMALL, SystemTest, main
+from harness import FULMARD, SLOW, SMALL, SystemTest, main
 
 PATTERN = pathlib.Path('/proc/sys/kernel/core_pattern').read_text(encoding='ascii')
 LIMIT = 1 << 20
@@ -15,6 +15,7 @@ LIMIT = 1 << 20
 
 @unittest.skipIf(PATTERN[0] in '|/@' or 0 <= resource.getrlimit(resource.RLIMIT_CORE)[1] < LIMIT,
                  'this machine writes no core file into the working directory')
+@unittest.skipIf(SLOW > 1, 'a sanitizer turns core files off')
 class CoreFiles(SystemTest):
     def dumps_core(self, name, *args, **env):
         def allow_core():
@@ -29,8 +30,7 @@ class CoreFiles(SystemTest):
 
     def test_only_a_driver_without_keys_dumps_core_unless_the_operator_allows_it(self):
         folder = Authority(self.scratch).write_folder(f'{self.scratch}/keys', 'ours.member.test')
-        if not self.dumps_core('plain'):
-            self.skipTest('this build writes no core files, as with a sanitizer')
+        self.assertTrue(self.dumps_core('plain'))
         self.assertFalse(self.dumps_core('sealed', '--secure-dir', folder))
         self.assertTrue(self.dumps_core('allowed', '--secure-dir', folder, FULMAR_CORE_WITH_KEYS='1'))
 
