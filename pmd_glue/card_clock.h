@@ -20,7 +20,7 @@ class CardClock {
     /// Returns null if the card's clock cannot be read. `is_wall_clock`: the stamps need no conversion.
     [[nodiscard]] static std::unique_ptr<CardClock> open(std::uint16_t port_id, bool is_wall_clock);
 
-    /// Whose clock makes the stamps.
+    /// Returns which clock stamps the frames.
     [[nodiscard]] std::string_view name() const { return is_wall_clock_ ? "kernel" : "card"; }
     /// Reads the card's clock beside the machine's. Times are known from the second call on.
     void compare();

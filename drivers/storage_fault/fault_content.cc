@@ -138,8 +138,8 @@ void FaultStorage::write_early(Job& job, std::uint64_t begin, std::uint64_t end)
         }
         base::count(counts_.torn_sectors);
     }
-    // Backwards, because erase() copies the rest of a stretch. Forwards, a long write would block for
-    // seconds.
+    // The loop runs backwards because erase() copies the rest of a stretch, which would take seconds for a
+    // long write.
     for (auto each = early.stretches().rbegin(); each != early.stretches().rend(); ++each) {
         file.dirty.erase(each->first, each->first + each->second.size());
     }

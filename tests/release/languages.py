@@ -29,7 +29,7 @@ class Languages(JudgeTest):
         super().members(members, fill if self.stored.exists() else None, **settings)
 
     def write_sample(self):
-        """Is run by name, as tests/golden/README.md says."""
+        """Run this by name to write the sample; see tests/golden/README.md."""
         self.serve()
         self.live(LANGUAGES)
         self.open(GATEWAYS)

@@ -47,7 +47,7 @@ class StoredSite(SiteTest):
         self.succeed(self.top / site / 'deploy', env={'SSH': 'echo', 'PATH': f'{os.path.dirname(FULMAR)}:{os.environ["PATH"]}'})
 
     def write_sample(self):
-        """Is run by name, as tests/golden/README.md says."""
+        """Run this by name to write the sample; see tests/golden/README.md."""
         self.top.mkdir()
         (self.top / 'written').write_text(str(int(time.time())))
         common = ['--application', self.program(1), '--gateway', 'teller']

@@ -198,7 +198,8 @@ Run add_send(CLI::App& app) {
     add_member_login(*verb, options->login, "a client");
     verb->footer(
         "The exit status is 0 for an answer, 3 for a refusal, and 4 for a timeout. After a timeout the request\n"
-        "may have taken effect. With 1 or 2 it was not sent. Lines are sent one after another, until one has no answer.");
+        "may have taken effect. With 1 or 2 it was not sent. Lines are sent one after another, until one has no answer.\n"
+        "Empty lines and the ends of lines are left out. If a word begins with -, put -- before the first word.");
     return [options] {
         auto schema = read_send_schema(options->schema);
         if (!schema) {
