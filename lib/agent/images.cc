@@ -178,7 +178,10 @@ void Images::on_request(const ImageRequest& request) {
     }
     std::int32_t window = 0;
     if (auto checked = check(request, window); !checked) {
-        if (checked.error().code != ErrorCode::kNone) {
+        if (checked.error().code == ErrorCode::kInvalidChannel) {
+            // The stream never starts until somebody changes a channel, and no client is told.
+            services_.log_error(checked.error().code, checked.error().message);
+        } else if (checked.error().code != ErrorCode::kNone) {
             services_.log_refusal(checked.error().code, checked.error().message);
         }
         tell_failed(endpoint, request.setup);

@@ -61,8 +61,8 @@ Result<std::shared_ptr<OwnDriver>> OwnDriver::unless_found(
         options.settings.insert(
             options.settings.end(), {"client-liveness-timeout=1000h", "publication-unblock-timeout=1001h"});
         options.on_error = [](const Error& error) {
-            // A sender that is refused or rejected would look like one that is not there.
-            if (error.code == ErrorCode::kInvalidChannel || error.code == ErrorCode::kImageRejected) {
+            // A sender that is refused would look like one that is not there.
+            if (error.code == ErrorCode::kInvalidChannel) {
                 print(error.message);
             }
         };
