@@ -249,7 +249,9 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: three writers compare even a slow has
     bank(all[1]).balance = 30;
     (void)obey(ControlVerb::kSnapshot, "b");  // It fails if the comparison is quicker than its answer.
     run_for(seconds(2));
-    CHECK((shows(health::Kind::kDiverged) || shows(health::Kind::kHeld)));
+    for (const Started& each : all) {
+        CHECK(bank(each).replica().divergence().has_value() == (bank(each).balance == 30));
+    }
     all[0].process.die({});
     await_live(all[0]);
     CHECK(bank(all[0]).balance == 99);

@@ -242,8 +242,7 @@ void Replica::on_kept(const KeptSnapshot& snapshot, const OrderState& order) {
     // Restarts would let a wrong snapshot replace a majority's state, which is worse than a pause. An
     // application that has chosen a longer interval prefers fewer pauses.
     const bool has_majority = order.find(source_)->writers.size() > 2;
-    const bool is_owed =
-        has_majority && timed_.periods_live && !tells_running() && interval_ <= usual_interval_;
+    const bool is_owed = has_majority && !tells_running() && interval_ <= usual_interval_;
     const StateAt* state = record_cheaply(is_owed ? HashSeries::kAtAnyCost : 0, order.index());
     if (state == nullptr || is_yielding()) {
         return;
@@ -255,8 +254,9 @@ void Replica::on_kept(const KeptSnapshot& snapshot, const OrderState& order) {
     if (is_equal && !is_own && cause_ != 0) {
         trust_.on_equal(order.index());
     }
-    // The first hash in the log counts, so a majority must not leave the word to the one that differs.
-    if (timed_.periods_live && !trust_.is_overruled && (!is_equal || has_majority)) {
+    // The first hash in the log counts. So a majority must leave the word neither to the one that differs,
+    // nor to the snapshot's writer, whose state would spread.
+    if (timed_.periods_live && !trust_.is_overruled && (has_majority ? !is_own : !is_equal)) {
         told_state_ = *state;
     }
 }
