@@ -8,6 +8,7 @@
 
 #include "client/inherited.h"
 #include "drivers/memory_map/system_clock.h"
+#include "drivers/output/output.h"
 #include "drivers/sequencer_runtime/connection_flags.h"
 #include "drivers/sequencer_runtime/lasting_client.h"
 #include "sequencer/client/lasting_gateway.h"
@@ -116,11 +117,12 @@ class Requester::Core {
              (left = gateway_.unordered_requests()) > 0 && left < before; before = left) {
             (void)poll(after(kDeliveryPatience), [&](int) { return gateway_.unordered_requests() < left; });
         }
-        if (const std::size_t doubtful = lost_ + gateway_.unordered_requests();
-            doubtful > 0 && sequencer_.on_error) {
-            sequencer_.on_error({ErrorCode::kGeneric,
+        if (const std::size_t doubtful = lost_ + gateway_.unordered_requests(); doubtful > 0) {
+            const std::string line =
                 "'" + gateway_.name() + "' closes, and " + std::to_string(doubtful) +
-                    " of its requests may not be in the order: poll until open_requests() is 0 to learn which"});
+                " of its requests may not be in the order: poll until open_requests() is 0 to learn which";
+            sequencer_.on_error ? sequencer_.on_error({ErrorCode::kGeneric, line})
+                                : drivers::print_error_line(line);
         }
     }
 

@@ -60,8 +60,17 @@ class Requester(SequencerTest):
         self.assertGreaterEqual(self.source('teller', self.cluster.leader())['epoch'], 3)
 
     def test_its_destructor_delivers_the_open_requests(self):
-        self.assertEqual(run([LOAD, *self.at, 'alice', '100000', 'leave'], 120).returncode, 0)
+        def leave(before_the_end):
+            load = self.start([LOAD, *self.at, 'alice', '100000', 'leave'], stdin=subprocess.PIPE)
+            load.await_line('leaving')
+            before_the_end()
+            load.send('\n')
+            self.assertEqual(load.wait(120), 0)
+            return load.stderr
+
+        self.assertEqual(leave(lambda: None), '')
         self.assertEqual(self.balance('alice'), 100000)
+        self.assertIn('100000 of its requests may not be', leave(lambda: [each.kill() for each in self.cluster.members]))
 
     def test_a_successor_is_not_fenced(self):
         first = self.start([LOAD, *self.at, 'alice', '100000000'])

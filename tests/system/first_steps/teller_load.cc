@@ -2,7 +2,7 @@
 // answer. Each request pays 1 into one account, so its answer says how many the bank has counted.
 // usage: teller_load [FLAGS OF A REQUESTER] ACCOUNT COUNT [leave]
 // A number on its input lets it go on to that request. At the input's end it goes on to COUNT.
-// With `leave` it makes all requests at once, and ends without a poll.
+// With `leave` it makes all requests at once, and ends without a poll after a line of input.
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -22,6 +22,9 @@ int main(int argc, char** argv) {
             const auto on_end = [](const fulmar::Answer&) { std::abort(); };
             (void)teller.request(account + " 1", std::chrono::minutes(2), on_end).value();
         }
+        std::puts("leaving");
+        (void)std::fflush(stdout);
+        (void)std::getchar();
         return 0;
     }
     std::uint64_t ended = 0;
