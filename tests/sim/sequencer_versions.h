@@ -25,6 +25,10 @@ class SequencerVersions {
         if (change.is_switch()) {
             after_[ends ? begun_ : index] = change.to;
         }
+        if (change.kind == ChangeKind::kAbandoned) {
+            after_.erase(after_.upper_bound(change.index), after_.end());
+            after_[change.index] = change.to;
+        }
         begun_ = change.kind == ChangeKind::kBegun ? index : 0;
         if (change.kind == ChangeKind::kSkipped) {
             skipped_.insert(change.index);

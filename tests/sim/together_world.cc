@@ -150,7 +150,9 @@ void TogetherWorld::make_eager(SimProcess& process, FollowerOptions& options) {
 }
 
 void TogetherWorld::move_eager_to(ClusterHost& leading) {
-    if (eager_ != nullptr && eager_->life() != nullptr && &eager_->node() != &leading.node()) {
+    // It must not stay on the machine of a member that is gone for good.
+    if (eager_ != nullptr && (eager_->life() != nullptr || !eager_->node().is_up()) &&
+        &eager_->node() != &leading.node()) {
         eager_options_->sequencer.channel =
             "aeron:udp?endpoint=" + port::to_string(SimNet::address_of(leading.id())) + ":0";
         eager_->move_to(leading.node());
