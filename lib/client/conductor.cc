@@ -86,7 +86,9 @@ int Conductor::poll(Instant now) {
                                       " ms, so the driver has timed it out; connect again"});
         return 1;
     }
-    if (silence > options_.driver_timeout) [[unlikely]] {
+    // A program whose polls are all late must still notice a dead driver.
+    const bool is_late = silence > options_.driver_timeout;
+    if (!std::exchange(was_late_, is_late) && is_late) [[unlikely]] {
         link_.forgive_driver(now);
     }
     last_poll_ = now;

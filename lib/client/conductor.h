@@ -222,6 +222,7 @@ class Conductor : public std::enable_shared_from_this<Conductor> {
     bool is_reclaiming_ = false;
 
     Instant last_poll_;
+    bool was_late_ = false;  ///< The last poll came after more than the driver's timeout.
     Instant first_request_ =
         Instant::never();  ///< the driver knows us since then, and expects to hear from us
     Instant next_keepalive_;

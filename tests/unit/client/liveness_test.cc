@@ -89,6 +89,18 @@ TEST_CASE("liveness: a silent driver ends the client after its time-out, not bef
     CHECK(at.driver.errors.at(0).message.find("10500 ms") != std::string::npos);
 }
 
+TEST_CASE("liveness: one late poll excuses a silent driver, and a second one does not") {
+    Connected at([](ClientOptions& options) { options.driver_timeout = seconds(1); });
+    const auto subscription = at.subscription();
+    at.driver.make_heartbeat_counter(at.client->client_id());
+    tick(at);
+    for (const bool ends : {false, true}) {
+        at.driver.clock.advance(seconds(2));
+        at.poll();
+        CHECK(at.client->is_closed() == ends);
+    }
+}
+
 TEST_CASE("liveness: a wall clock that is set ends no client") {
     Connected at;
     for (const Duration step : {seconds(60), seconds(-7200), seconds(86'400)}) {
