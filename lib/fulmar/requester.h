@@ -99,7 +99,7 @@ class Requester {
     Requester(Requester&& other) noexcept;
     Requester& operator=(Requester&& other) noexcept;
     /// Waits until the open requests are in the order, and gives up after 5 s without progress. It calls none
-    /// of their callbacks. `sequencer.on_error` hears if some may be lost.
+    /// of their callbacks. If some may be lost, it tells `sequencer.on_error`, or else stderr.
     ~Requester();
 
     /// Sends a request and waits for its end. The next call() overwrites the result, so copy it to keep it.
