@@ -88,7 +88,8 @@ endforeach
 # segment's sidecar, a lost checksum before frames that were never written, bytes that had been cut and came back, a gateway
 # that nobody told of the one in its place, a reader whose first request for a feed was
 # lost, a fenced gateway that read on, and a leader that took answers to what it had not applied, while the application was to be held.
-# The last three have a purge that was not synced, a member that joins where a term begins, and a cut while a gateway opens.
+# The last four have a purge that was not synced, a member that joins where a term begins, a cut while a gateway opens, and
+# a reader that asks removed members for purged log.
 foreach name, world : {'transport late_receiver': ['transport', '7700461'], 'transport missed_start': ['transport', '1976823211'],
     'transport missed_end': ['transport', '2559304852'], 'transport left_behind': ['transport', '2492059338'],
     'transport slept': ['transport', '1493709095'], 'transport late_by_one': ['transport', '4241663895'],
@@ -101,7 +102,8 @@ foreach name, world : {'transport late_receiver': ['transport', '7700461'], 'tra
     'sequencer apart_after_promotion': ['sequencer', '920'], 'together skip_after_restore': ['together', '261'],
     'sequencer stream_dropped_while_connecting': ['sequencer', '354'],
     'bugs diverged_heir': ['bugs', '77'], 'bugs diverged_then_threw': ['bugs', '1024'],
-    'log unsynced_purge': ['log', '567'], 'sequencer joins_at_term': ['sequencer', '953'], 'sequencer cut_while_opening': ['sequencer', '985']}
+    'log unsynced_purge': ['log', '567'], 'sequencer joins_at_term': ['sequencer', '953'], 'sequencer cut_while_opening': ['sequencer', '985'],
+    'together purged_beside_removed': ['together', '94']}
     test('sim ' + name, simulate, args: ['--profile', world[0], '--seed', world[1], '--count', '1'], suite: 'sim')
 endforeach
 # Each as long as all the others together.

@@ -191,7 +191,7 @@ void FeedReader::follow_members() {
     if (!feeds.empty()) {
         live_->set_feeds(feeds);
     }
-    replay_->learn(cluster_client::endpoints_text(members));
+    replay_->learn(members);
 }
 
 void FeedReader::end_as_purged() {

@@ -166,12 +166,23 @@ void FeedReplay::request(std::int64_t position, Instant now) {
     send_request(now);
 }
 
+void FeedReplay::learn(std::vector<cluster_client::MemberEndpoint> members) {
+    present_ = std::move(members);
+    (void)ingress_->learn(cluster_client::endpoints_text(present_));
+}
+
+/// A removed member cannot bring back purged log. Its replay only waits at the end of what it has.
+bool FeedReplay::may_ask(const cluster_client::IngressMember& member) const {
+    return !log_begin_ || present_.empty() ||
+           std::ranges::count(present_, member.id, &cluster_client::MemberEndpoint::member_id) > 0;
+}
+
 /// The next member that is connected.
 std::size_t FeedReplay::next_member() const {
     const auto& members = ingress_->members();
     for (std::size_t i = 1; i < members.size(); ++i) {
         const std::size_t other = (current_.member + i) % members.size();
-        if (members[other]->is_connected()) {
+        if (members[other]->is_connected() && may_ask(*members[other])) {
             return other;
         }
     }
@@ -226,7 +237,9 @@ void FeedReplay::send_stop(const Request& request) {
 }
 
 std::optional<std::int64_t> FeedReplay::purged_until() const {
-    return attempts_ > kAttemptsPerMember * ingress_->members().size() ? log_begin_ : std::nullopt;
+    const auto asked = static_cast<std::size_t>(
+        std::ranges::count_if(ingress_->members(), [this](const auto& each) { return may_ask(*each); }));
+    return attempts_ > kAttemptsPerMember * asked ? log_begin_ : std::nullopt;
 }
 
 }  // namespace fulmar::sequencer

@@ -30,8 +30,8 @@ class FeedReplay {
 
     /// From now on, requests carry this visitor's tickets. It outlives this object, and its owner polls it.
     void log_in_with(cluster_client::Visitor& visitor) { login_.emplace(visitor, *ingress_); }
-    /// Adds members that may be asked.
-    void learn(std::string_view endpoints) { (void)ingress_->learn(endpoints); }
+    /// Takes the cluster's present members. Those of the reader's own list may still be asked.
+    void learn(std::vector<cluster_client::MemberEndpoint> members);
     /// Says why the members refuse this reader, or is empty.
     [[nodiscard]] std::string_view refusal() const { return login_ ? login_->refusal() : std::string_view(); }
 
@@ -75,6 +75,7 @@ class FeedReplay {
         std::optional<Instant> sent_at{};  ///< the first time
     };
 
+    [[nodiscard]] bool may_ask(const cluster_client::IngressMember& member) const;
     [[nodiscard]] std::size_t next_member() const;
     [[nodiscard]] Image* image_of(const Request& request);
     [[nodiscard]] Status listen();
@@ -88,6 +89,7 @@ class FeedReplay {
     Client& client_;
     connecting::Caller caller_;
     const std::unique_ptr<cluster_client::Ingress> ingress_;
+    std::vector<cluster_client::MemberEndpoint> present_;  // empty until the members change
     std::optional<ReplayLogin> login_;
     base::Prng random_;
     client::Requested<Subscription> subscription_;
