@@ -350,8 +350,11 @@ void ReplicaInstructions::poll(Instant now, const Append& append) {
         }
         std::string refusal = command.failures;
         if (!is_done) {
-            refusal += (refusal.empty() ? "" : "; ") + explain_delay(command.steps.back()) +
-                       name_waiting(command.steps);
+            refusal += refusal.empty() ? "" : "; ";
+            refusal +=
+                command.is_planned
+                    ? explain_delay(command.steps.back()) + name_waiting(command.steps)
+                    : "the leader is new, and has not heard from all replicas yet: run the command again";
         }
         log_.finish(command.record, refusal.empty());
         if (!refusal.empty() && !command.successes.empty()) {
@@ -472,9 +475,6 @@ std::string ReplicaInstructions::explain_delay(const Step& wanted) const {
     if (wanted.verb == ControlVerb::kContinue) {
         return "'" + wanted.application +
                "' is still held: the command did not reach the log in time, so run it again";
-    }
-    if (wanted.verb == ControlVerb::kSnapshot && wanted.replica.empty()) {
-        return "the leader is new, and has not heard from all replicas yet: run the command again";
     }
     if (wanted.verb == ControlVerb::kSnapshot) {
         return "replica '" + wanted.replica + "'" + of +
