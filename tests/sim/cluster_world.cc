@@ -327,8 +327,8 @@ ClusterWorldResult ClusterWorld::run() {
         // What comes late must not do harm.
         advance(time_.now + (guests_ != nullptr ? milliseconds(20) : Duration{}));
         // A sequencer's log goes on by itself, if only by a tick, and what a reader has lost of that comes
-        // when it doubts the silence.
-        for (int i = 0; i < 400 && guests_ != nullptr && !is_done() && !verdict_.failed(); ++i) {
+        // when it doubts the silence. A new leader obeys operators only after a second.
+        for (int i = 0; i < 1'500 && guests_ != nullptr && !is_done() && !verdict_.failed(); ++i) {
             advance(time_.now + milliseconds(1));
         }
         check_end();

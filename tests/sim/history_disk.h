@@ -28,7 +28,14 @@ class MemberDirectory {
         bool operator==(const Message&) const = default;
     };
 
-    explicit MemberDirectory(drivers::MemoryDisk& disk) : disk_(disk) {}
+    /// Each snapshot that a member begins to install starts a new recording. The last one is its log.
+    explicit MemberDirectory(drivers::MemoryDisk& disk) : disk_(disk) {
+        for (const port::DirectoryEntry& entry : disk.list()) {
+            if (const auto segment = archive::parse_segment_name(entry.name)) {
+                recording_ = std::max(recording_, segment->recording_id);
+            }
+        }
+    }
 
     /// Returns nothing if there is no such file.
     [[nodiscard]] std::optional<std::vector<std::byte>> file(const std::string& name) {
@@ -79,7 +86,7 @@ class MemberDirectory {
     /// A segment that is not there leaves `into` as it is.
     void read_log(std::int64_t position, std::span<std::byte> into) {
         const std::int64_t offset = position % kSegmentLength;
-        const auto opened = disk_.open(archive::segment_name(0, position - offset));
+        const auto opened = disk_.open(archive::segment_name(recording_, position - offset));
         if (opened.code == drivers::MemoryDisk::Code::kOk) {
             (void)disk_.read(opened.file, static_cast<std::uint64_t>(offset), into);
             disk_.close(opened.file);
@@ -87,6 +94,7 @@ class MemberDirectory {
     }
 
     drivers::MemoryDisk& disk_;
+    std::int64_t recording_ = 0;
 };
 
 }  // namespace fulmar::sim
