@@ -29,8 +29,13 @@ class ClusterNames(private_names.NamesTest):
         last = self.client('127.0.0.1')
         server = self.silent_name_server()
         private_names.write(self.hosts, '127.0.0.1 localhost\n')
+        # After a pause of the leader, a follower has its streams to the clients ready, and needs no name.
         leader = self.cluster.leader()
-        leader.kill()
+        for follower in [member for member in self.cluster.members if member is not leader]:
+            follower.kill()
+            self.cluster.start(follower)
+            self.cluster.await_caught_up(follower)
+        self.cluster.leader().kill()
         self.assertIn(b'peer', server.recv(512))
         for client in (first, last):
             client.await_answers(5, 15)
