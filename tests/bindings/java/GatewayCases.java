@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 
 /** Gateways to one replica of Probe, in the cluster of FULMAR_CLUSTER. */
@@ -175,6 +176,27 @@ public final class GatewayCases {
         Thread.interrupted();
         Cases.fails(ExecutionException.class, "NoAnswerException: the gateway 'cases' was closed", silent::get);
         Cases.fails(IllegalStateException.class, "is closed", () -> gateway.callAsync("x", LONG));
+    }
+
+    static void testActionsThatJoinTakeALimitedNumberOfThreads() throws Exception {
+        try (Gateway gateway = open()) {
+            CompletableFuture<Void> release = new CompletableFuture<>();
+            Thread caller = Thread.currentThread();
+            CompletableFuture<?>[] joining = new CompletableFuture<?>[600];
+            for (int i = 0; i < joining.length; i++) {
+                joining[i] = gateway.callAsync("!silent", Duration.ofMillis(300)).whenComplete((answer, error) -> {
+                    try {
+                        if (Thread.currentThread() != caller) {
+                            release.join();
+                        }
+                    } catch (RejectedExecutionException refused) {
+                        release.complete(null);
+                    }
+                });
+            }
+            release.get(100, SECONDS);
+            CompletableFuture.allOf(joining).exceptionally(timedOut -> null).get(100, SECONDS);
+        }
     }
 
     static void testWithoutAThreadCallsAndACloseCompleteFutures() throws Exception {

@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class Traffic {
     private static final long LINGER_NANOS = SECONDS.toNanos(5);
+    private static final int THREADS_MAX = 256;
     /** Calls are refused while more than this waits for a poll. */
     private static final int UNPOLLED_BYTES_MAX = 64 << 20;
     /** An idle gateway leaves further messages in the cluster. */
@@ -43,8 +44,12 @@ final class Traffic {
     private final Map<Long, Message> calls = new HashMap<>();
     private final Map<Long, CompletableFuture<Message>> futures = new HashMap<>();
     private final Set<Long> interrupted = new HashSet<>();
-    /** It has a thread only while futures complete or lines are logged, and adds one while an action joins another future. */
-    private final ForkJoinPool completer = new ForkJoinPool(1, ForkJoinPool.defaultForkJoinWorkerThreadFactory, null, true);
+    /**
+     * It has a thread only while futures complete or lines are logged, and adds one while an action joins another future.
+     * Beyond {@link #THREADS_MAX} threads such a join throws RejectedExecutionException.
+     */
+    private final ForkJoinPool completer = new ForkJoinPool(1, ForkJoinPool.defaultForkJoinWorkerThreadFactory, null, true,
+            0, THREADS_MAX, 1, null, 60, SECONDS);
     /** The library's batch, until it is copied. */
     private long batch;
     private Records received = new Records();
