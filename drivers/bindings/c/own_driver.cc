@@ -3,7 +3,9 @@
 #include <cstdio>
 #include <cstdlib>
 #include <map>
+#include <poll.h>
 #include <pthread.h>
+#include <unistd.h>
 #include <utility>
 
 #include "drivers/cluster_file/private_driver.h"
@@ -61,8 +63,10 @@ Result<std::shared_ptr<OwnDriver>> OwnDriver::unless_found(
         options.settings.insert(
             options.settings.end(), {"client-liveness-timeout=1000h", "publication-unblock-timeout=1001h"});
         options.on_error = [](const Error& error) {
-            // A sender that is refused would look like one that is not there.
-            if (error.code == ErrorCode::kInvalidChannel) {
+            // A sender that is refused would look like one that is not there. The driver must not wait
+            // for a full pipe, and its error log has the line too.
+            pollfd output{STDERR_FILENO, POLLOUT, 0};
+            if (error.code == ErrorCode::kInvalidChannel && ::poll(&output, 1, 0) > 0) {
                 print(error.message);
             }
         };

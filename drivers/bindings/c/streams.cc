@@ -87,8 +87,10 @@ class PublicationObject final : public StreamObject {
     [[nodiscard]] std::string_view why_not_connected() {
         if (const Instant now = loop()->now(); now >= next_look_) {
             next_look_ = now + milliseconds(250);
-            why_not_connected_ = "the stream has no subscriber: start one, and offer it again" +
-                                 connecting::refusal_during(client(), connecting::kRefusalAge);
+            why_not_connected_ =
+                "the stream has no subscriber: start one, or see why `fulmar errors` on its machine refuses this "
+                "stream, and offer it again" +
+                connecting::refusal_during(client(), connecting::kRefusalAge);
         }
         return why_not_connected_;
     }
