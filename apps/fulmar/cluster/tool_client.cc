@@ -85,4 +85,11 @@ Result<ToolClient> ToolClient::open(const Common& common, std::string_view verb)
     return tool;
 }
 
+void ToolClient::drain() {
+    client_.reset();
+    if (driver_ != nullptr) {
+        (void)driver_->drain();
+    }
+}
+
 }  // namespace fulmar::cli

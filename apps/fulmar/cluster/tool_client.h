@@ -34,6 +34,9 @@ class ToolClient {
     /// small one.
     [[nodiscard]] static Result<ToolClient> open(const Common& common, std::string_view verb);
 
+    /// Ends the client. The tool's own driver then delivers the ends of its streams.
+    void drain();
+
     Client& operator*() const { return *client_; }
     Client* operator->() const { return client_.get(); }
 

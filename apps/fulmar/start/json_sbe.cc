@@ -127,14 +127,20 @@ class JsonEncoder {
   public:
     explicit JsonEncoder(const sbe::ResolvedSchema& schema) : schema_(schema) {}
 
-    Result<std::vector<std::byte>> message(const sbe::BlockLayout& layout, const Input& fields) && {
+    Result<std::vector<std::byte>> message(const sbe::BlockLayout& layout, const Input& given) && {
         const sbe::HeaderLayout& header = schema_.header();
         const std::size_t at = extend(header.size);
         FULMAR_TRY_VOID(count(at, header.block_length, layout.block_length, "blockLength"));
         FULMAR_TRY_VOID(count(at, header.template_id, layout.named->id, "templateId"));
         FULMAR_TRY_VOID(count(at, header.schema_id, schema_.schema().id, "schemaId"));
         FULMAR_TRY_VOID(count(at, header.version, schema_.schema().version, "version"));
-        FULMAR_TRY_VOID(block(layout, fields));
+        if (const Input& others = value_in(given, "header"); !others.is_null()) {
+            FULMAR_TRY_VOID(check_keys(others, "header", names_in(header.others, name_of_part<Element>)));
+            for (const Element& each : header.others) {
+                FULMAR_TRY_VOID(field(at, each, value_in(others, name_of_part(each)), false));
+            }
+        }
+        FULMAR_TRY_VOID(block(layout, value_in(given, "fields")));
         return std::move(bytes_);
     }
 
@@ -290,8 +296,8 @@ Result<std::vector<std::byte>> encode_json(const sbe::ResolvedSchema& schema, st
                 given.is_discarded() ? "this is no JSON on one line" : "the schema has no such message",
                 fmt::join(names_in(all, name_of_part<sbe::BlockLayout>), ", ")));
     }
-    FULMAR_TRY_VOID(check_keys(given, "the JSON", {"message", "fields", "template_id", "version"}));
-    return JsonEncoder(schema).message(*layout, value_in(given, "fields"));
+    FULMAR_TRY_VOID(check_keys(given, "the JSON", {"message", "fields", "header", "template_id", "version"}));
+    return JsonEncoder(schema).message(*layout, given);
 }
 
 }  // namespace fulmar::cli

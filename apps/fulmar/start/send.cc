@@ -62,6 +62,14 @@ class Sender {
             is_refused ? kExitRefused : kExitTimedOut);
     }
 
+    /// Tells the members that the streams have ended, so that they report no loss.
+    void close() {
+        requester_.reset();
+        if (client_) {
+            client_->drain();
+        }
+    }
+
     /// Returns false if a signal comes first. The gateway keeps its name meanwhile.
     bool await_input() {
         for (pollfd input{STDIN_FILENO, POLLIN, 0}; !stop_requested();) {
@@ -199,7 +207,8 @@ Run add_send(CLI::App& app) {
     verb->footer(
         "The exit status is 0 for an answer, 3 for a refusal, and 4 for a timeout. After a timeout the request\n"
         "may have taken effect. With 1 or 2 it was not sent. Lines are sent one after another, until one has no answer.\n"
-        "Empty lines and the ends of lines are left out. If a word begins with -, put -- before the first word.");
+        "Empty lines and the ends of lines are left out. If a word begins with -, put -- before the first word.\n"
+        R"(Further members of an SBE header are zero, unless the JSON has "header":{...}.)");
     return [options] {
         auto schema = read_send_schema(options->schema);
         if (!schema) {
@@ -207,8 +216,13 @@ Run add_send(CLI::App& app) {
         }
         watch_signals();
         Sender sender(*options, *std::move(schema));
-        return options->words.empty() ? send_lines(sender)
-                                      : sender.send(fmt::format("{}", fmt::join(options->words, " ")), "");
+        const int status = options->words.empty()
+                               ? send_lines(sender)
+                               : sender.send(fmt::format("{}", fmt::join(options->words, " ")), "");
+        if (status == kExitPass) {
+            sender.close();
+        }
+        return status;
     };
 }
 
