@@ -56,6 +56,11 @@ namespace fulmar::sim {
 [[nodiscard]] constexpr bool aims_at_slow_hashes(std::uint64_t seed) {
     return seed % 7 >= 4;
 }
+/// In those of them with a drift, the application has a long hash_interval. Three writers then do not compare
+/// a slow hash after a snapshot either.
+[[nodiscard]] constexpr bool aims_at_rare_hashes(std::uint64_t seed) {
+    return aims_at_drift(seed) && aims_at_slow_hashes(seed) && seed % 7 != 6;
+}
 /// In those worlds, one replica is eager, and is started beside each new leader.
 [[nodiscard]] constexpr bool aims_at_eager_beside_leader(std::uint64_t seed) {
     return seed % 5 == 3;

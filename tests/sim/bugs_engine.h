@@ -31,6 +31,8 @@ class ChainEngine final : public Application {
     [[nodiscard]] const State& state() const { return state_; }
     void drift() { state_.drift = noise_; }
     [[nodiscard]] std::int64_t hashes() const { return hashes_; }
+    void set_hash_interval(std::optional<std::uint64_t> interval) { hash_interval_ = interval; }
+    [[nodiscard]] std::optional<std::uint64_t> hash_interval() const override { return hash_interval_; }
 
     /// A handler fails when it has changed the state already.
     void on_message(const Sequenced& message, Turn& turn) override {
@@ -109,6 +111,7 @@ class ChainEngine final : public Application {
     const std::uint64_t noise_;
     const Risk risk_;
     State state_;
+    std::optional<std::uint64_t> hash_interval_;
     mutable std::int64_t hashes_ = 0;
 };
 

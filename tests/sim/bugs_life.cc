@@ -62,6 +62,7 @@ FaultyLife::FaultyLife(Client& client, Home& home, std::uint32_t process, const 
       haste_(world.draws.chance(0.1) ? 1 : 20),
       engine_(home.versions, process, std::bind_front(&FaultyLife::risk, this)),
       core_(client, own_options(), std::make_unique<SnapshotShelf>(home.files)) {
+    engine_.set_hash_interval(home.hash_interval);
     core_.remember_in(std::make_unique<Memory>(*this));
     core_.check_snapshots_with(std::make_unique<Checker>(*this));
     core_.add(HistoryOracle::kRequired, home.versions.newest, engine_);

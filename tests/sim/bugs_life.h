@@ -26,6 +26,7 @@ class FaultyLife final : public SimProcess::Life {
         SnapshotShelf::Files files{};
         std::map<std::uint64_t, sequencer::EventPage> pages{};
         Duration hash_cost{};
+        std::optional<std::uint64_t> hash_interval{};
     };
     struct Surroundings {
         Verdict& verdict;

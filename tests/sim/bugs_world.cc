@@ -53,6 +53,9 @@ void BugsWorld::add_faulty(const std::string& name, sequencer::VersionRange vers
     FaultyLife::Home& home = replica.home;
     home.versions = versions;
     home.hash_cost = shape_.hash_cost;
+    if (aims_at_rare_hashes(plan_.seed)) {
+        home.hash_interval = std::uint64_t{1} << 30;
+    }
     home.files.has_folder = draws_.chance(0.5);
     home.options.sequencer = options_of(name);
     home.options.replica = name;
