@@ -98,8 +98,9 @@ class Requester {
     explicit Requester(std::unique_ptr<Core> core);
     Requester(Requester&& other) noexcept;
     Requester& operator=(Requester&& other) noexcept;
-    /// Waits until the open requests are in the order, and gives up after 5 s without progress. It calls none
-    /// of their callbacks. If some may be lost, it tells `sequencer.on_error`, or else stderr.
+    /// Waits until each open request is in the order or has timed out, and gives up after 5 s without
+    /// progress. It calls none of their callbacks. If some may be lost, it tells `sequencer.on_error`, or
+    /// else stderr.
     ~Requester();
 
     /// Sends a request and waits for its end. The next call() overwrites the result, so copy it to keep it.

@@ -134,10 +134,11 @@ class JsonEncoder {
         FULMAR_TRY_VOID(count(at, header.template_id, layout.named->id, "templateId"));
         FULMAR_TRY_VOID(count(at, header.schema_id, schema_.schema().id, "schemaId"));
         FULMAR_TRY_VOID(count(at, header.version, schema_.schema().version, "version"));
-        if (const Input& others = value_in(given, "header"); !others.is_null()) {
-            FULMAR_TRY_VOID(check_keys(others, "header", names_in(header.others, name_of_part<Element>)));
-            for (const Element& each : header.others) {
-                FULMAR_TRY_VOID(field(at, each, value_in(others, name_of_part(each)), false));
+        const Input& others = value_in(given, "header");
+        FULMAR_TRY_VOID(check_keys(others, "header", names_in(header.others, name_of_part<Element>)));
+        for (const Element& each : header.others) {
+            if (const Input& value = value_in(others, name_of_part(each)); !value.is_null()) {
+                FULMAR_TRY_VOID(field(at, each, value, false));
             }
         }
         FULMAR_TRY_VOID(block(layout, value_in(given, "fields")));

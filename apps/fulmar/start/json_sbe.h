@@ -11,7 +11,7 @@
 namespace fulmar::cli {
 
 /// `json` is `{"message":NAME,"fields":{...}}`. Optional fields, constants, groups and data may be left out.
-/// `"header":{...}` sets the header's members beside the four standard ones, which are zero without it.
+/// `"header":{...}` sets the header's members beside the four standard ones, which are otherwise zero.
 /// errors: kGeneric, one line with the field and what it needs.
 [[nodiscard]] Result<std::vector<std::byte>> encode_json(
     const sbe::ResolvedSchema& schema, std::string_view json);

@@ -84,7 +84,7 @@ class Send(DevTest):
     def test_json_sets_further_members_of_the_header(self):
         self.dev('--', BANK)
         members = ''.join(f'<type name="{name}" primitiveType="uint16"/>'
-                          for name in ('blockLength', 'templateId', 'schemaId', 'version', 'sequence'))
+                          for name in ('blockLength', 'templateId', 'schemaId', 'version', 'sequence', 'source'))
         pathlib.Path('s.xml').write_text(
             '<sbe:messageSchema xmlns:sbe="http://fixprotocol.io/2016/sbe" package="s" id="7" version="0"><types>'
             f'<composite name="messageHeader">{members}</composite></types><sbe:message name="M" id="3"/></sbe:messageSchema>')
@@ -92,7 +92,7 @@ class Send(DevTest):
         self.assertEqual(sent.returncode, 0, sent.stderr)
         logged = json_lines(run([TOOL, 'sequencer', 'log', '--end', '--json']).stdout)
         self.assertEqual([each['hex'] for each in logged if 'hex' in each and not each.get('cause')],
-                         ['00000300070000000500', '00000300070000000000'])
+                         ['000003000700000005000000', '000003000700000000000000'])
 
     def test_bad_json_is_not_sent(self):
         pathlib.Path('cluster.toml').write_text('name = "none"\n[members]\n0 = "127.0.0.1:1"\n')
