@@ -188,8 +188,10 @@ void NetworkPublication::announce_end() {
 /// However short the linger is, receivers are told of the end. Otherwise their images would stay until they
 /// time out, and keep the session id from coming back.
 bool NetworkPublication::owes_end() const {
+    // relaxed: only this agent writes it.
+    const bool tells_end = options_.signal_eos || revoked_.load(std::memory_order_relaxed);
     // relaxed: it tells of nothing else.
-    return options_.signal_eos && is_end_due() && has_untold_receivers_.load(std::memory_order_relaxed);
+    return tells_end && is_end_due() && has_untold_receivers_.load(std::memory_order_relaxed);
 }
 
 void NetworkPublication::on_timer(Instant now) {

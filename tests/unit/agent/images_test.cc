@@ -183,6 +183,24 @@ TEST_CASE("agent: a stream without a linger announces its end, so its session id
     }
 }
 
+TEST_CASE(
+    "agent: a revocation is announced without a linger and with eos=false, however late the sender is") {
+    Pair pair;
+    pair.subscribe();
+    pair.publisher.add_publication(kUdp + "|linger=0|eos=false", kStream, true);
+    const std::int64_t id = pair.publisher.await_publication(true).registration_id;
+    const auto image = ClientLog::open(pair.world, pair.await_image().log_file_name);
+    pair.run(milliseconds(10));
+    pair.publisher.remove_publication(id, layout::kRemovePublicationFlagRevoke);
+    for (int turn = 0; turn < 3; ++turn) {
+        pair.world.clock.advance(milliseconds(500));
+        pair.sender->poll_conductor(pair.world.clock.now());
+    }
+    pair.run(milliseconds(110));
+    CHECK(image.log.end_of_stream_position() == 0);
+    CHECK_FALSE(find_counter(*pair.sender, layout::counter_type::kSenderPosition, id));
+}
+
 TEST_CASE("agent: after a partition the stream comes back as a new image") {
     Pair pair;
     pair.publish();
