@@ -27,7 +27,7 @@ MANUAL = {
     r'alarms?': '"trouble" or "alert"',
 }
 ONLY_IN_UPGRADING = {
-    r'levels?|(?:older|earlier)\s+(?:releases?|members?|programs?|tools?|Fulmar)': 'a step in guide/upgrading.md',
+    r'levels?|(?:older|earlier)\s+(?:releases?|members?|programs?|tools?|Fulmar)': 'a step in reference/older-releases.md',
 }
 PRODUCT = ('lib', 'drivers', 'pmd_glue', 'apps', 'perf', 'scripts')
 LITERAL = r'"(?:[^"\\\n]|\\.)*"'
@@ -75,7 +75,7 @@ def rules_for(root: pathlib.Path, path: pathlib.Path) -> dict[str, str]:
     is_manual = path == root / 'README.md' or (path.suffix == '.md' and root / 'apps/manual' in path.parents)
     if not is_manual or path.read_text().startswith('<!-- scripts/packaging/reference.py'):
         return WRONG
-    return WRONG | MANUAL | ({} if path.name == 'upgrading.md' else ONLY_IN_UPGRADING)
+    return WRONG | MANUAL | ({} if path.name in ('upgrading.md', 'older-releases.md') else ONLY_IN_UPGRADING)
 
 
 def findings(root: pathlib.Path) -> Iterator[str]:
