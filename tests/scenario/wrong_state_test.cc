@@ -237,8 +237,12 @@ TEST_CASE_FIXTURE(
     CHECK(ask() == 99);
 }
 
-TEST_CASE_FIXTURE(BankScene, "wrong state: three writers compare even a slow hash after a snapshot") {
-    const std::array all{live({.replica = "a"}), live({.replica = "b"}), live({.replica = "c"})};
+TEST_CASE_FIXTURE(BankScene, "wrong state: writers compare even a slow hash after a snapshot") {
+    std::vector all{live({.replica = "a"}), live({.replica = "b"})};
+    SUBCASE("two") {}
+    SUBCASE("three") {
+        all.push_back(live({.replica = "c"}));
+    }
     for (const Started& each : all) {
         bank(each).replica().compare_by_time([now = Instant{}]() mutable { return now = now + seconds(1); });
     }
@@ -255,6 +259,25 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: three writers compare even a slow has
     all[0].process.die({});
     await_live(all[0]);
     CHECK(bank(all[0]).balance == 99);
+}
+
+TEST_CASE_FIXTURE(BankScene, "wrong state: a returning replica passes over a snapshot that nobody compared") {
+    const Started a = live({.replica = "a"});
+    const Started b = live({.replica = "b"});
+    for (const Started& each : {a, b}) {
+        bank(each).replica().compare_by_time([] { return Instant{}; });
+    }
+    REQUIRE(ask() == 99);
+    REQUIRE(obey(ControlVerb::kSnapshot, "a") == "");
+    run_for(seconds(1));
+    a.process.die(seconds(15));
+    run_for(seconds(12));
+    REQUIRE(ask() == 99);
+    bank(b).balance = 30;
+    REQUIRE(obey(ControlVerb::kSnapshot, "b") == "");
+    run_for(seconds(3));
+    await_live(a);
+    CHECK(bank(a).balance == 99);
 }
 
 TEST_CASE_FIXTURE(BankScene, "wrong state: a diverged replica restarts from none of its own snapshots") {

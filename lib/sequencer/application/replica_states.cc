@@ -136,7 +136,7 @@ void Replica::report_uncompared(std::uint64_t index, const Error& why) const {
 }
 
 void Replica::check_cost(HashSeries& series, Callback callback) {
-    if (series.calls < 2 || series.cost <= HashSeries::kCheap || std::exchange(series.has_warned, true)) {
+    if (series.slow_calls < HashSeries::kSlowCallsWarned || std::exchange(series.has_warned, true)) {
         return;
     }
     const char* remedy = "give it a running_hash, or a longer hash_interval";
@@ -239,10 +239,10 @@ void Replica::on_kept(const KeptSnapshot& snapshot, const OrderState& order) {
     const bool is_own =
         trust_.last_sent == snapshot.place.index || snapshot_calls_.returned_at == snapshot.place.index;
     trust_.last_kept = is_own ? snapshot.place.index : trust_.last_kept;
-    // Restarts would let a wrong snapshot replace a majority's state, which is worse than a pause. An
+    // Restarts would let a wrong snapshot replace the others' state, which is worse than a pause. An
     // application that has chosen a longer interval prefers fewer pauses.
-    const bool has_majority = order.find(source_)->writers.size() > 2;
-    const bool is_owed = has_majority && !tells_running() && interval_ <= usual_interval_;
+    const bool has_peers = order.find(source_)->writers.size() > 1;
+    const bool is_owed = has_peers && !tells_running() && interval_ <= usual_interval_;
     const StateAt* state = record_cheaply(is_owed ? HashSeries::kAtAnyCost : 0, order.index());
     if (state == nullptr || is_yielding()) {
         return;
@@ -254,9 +254,9 @@ void Replica::on_kept(const KeptSnapshot& snapshot, const OrderState& order) {
     if (is_equal && !is_own && cause_ != 0) {
         trust_.on_equal(order.index());
     }
-    // The first hash in the log counts. So a majority must leave the word neither to the one that differs,
-    // nor to the snapshot's writer, whose state would spread.
-    if (timed_.periods_live && !trust_.is_overruled && (has_majority ? !is_own : !is_equal)) {
+    // The first hash in the log counts. So the snapshot's writer, whose state would spread, lets the others
+    // speak.
+    if (timed_.periods_live && !trust_.is_overruled && (has_peers ? !is_own : !is_equal)) {
         told_state_ = *state;
     }
 }

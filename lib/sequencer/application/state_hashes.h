@@ -35,8 +35,10 @@ struct StateTrust {
 
 /// The recent hashes of one kind, and what they cost.
 struct HashSeries {
-    /// A hash may take this long for each period since the last one. A slower one causes a warning.
+    /// A hash may take this long for each period since the last one.
     static constexpr Duration kCheap = milliseconds(1);
+    /// So many slower ones in a row cause a warning. A busy machine delays one or two.
+    static constexpr std::uint64_t kSlowCallsWarned = 4;
     /// All replicas pause at the same index, so a slower hash is never taken by time.
     static constexpr Duration kCostMax = milliseconds(64);
     /// It takes the place of a period for a hash that is taken whatever it costs.
@@ -50,6 +52,7 @@ struct HashSeries {
     Duration cost{};                  ///< the lower of the last two, since the thread may have been preempted
     Duration last_cost{};
     std::uint64_t calls = 0;
+    std::uint64_t slow_calls = 0;  ///< in a row
     bool has_warned = false;
 
     [[nodiscard]] const StateAt& newest() const { return states[recorded % kKept]; }
@@ -57,6 +60,7 @@ struct HashSeries {
     void note_cost(Duration taken) {
         cost = std::max(Duration{}, calls++ == 0 ? taken : std::min(taken, last_cost));
         last_cost = taken;
+        slow_calls = taken > kCheap ? slow_calls + 1 : 0;
     }
     /// The strides are powers of two, so that replicas of different speeds still meet.
     [[nodiscard]] bool can_afford(std::uint64_t period) const {

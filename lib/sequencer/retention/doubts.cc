@@ -47,6 +47,13 @@ bool has_ended(const Situation& at, const ClaimedApplication& application, const
                std::ranges::none_of(application.snapshots, is_covered));
 }
 
+/// Whether a replica of this version can begin with one of the starts and reach the log's end.
+bool has_start(const ClaimedApplication& application, const Stock& stock, std::uint32_t version) {
+    return std::ranges::any_of(find_starts(application, stock), [&](const RebuildStart& each) {
+        return application.rules.can_replay({version, version}, each.place.position);
+    });
+}
+
 }  // namespace
 
 void Doubts::on_sent(const KeptSnapshot& snapshot, const Attendance& replica) {
@@ -145,13 +152,10 @@ bool is_to_withdraw(
     const auto is_trusted = [&](const KeptSnapshot& each) {
         return each.version == snapshot.version && !at.is_lost(each) && at.doubt_of(each) == nullptr;
     };
-    const auto suits = [&](const RebuildStart& each) {
-        return application.rules.can_replay({snapshot.version, snapshot.version}, each.place.position);
-    };
     const Stock trusted{.log_begin = at.safe_from(), .holds = is_trusted};
     // Going back, or a restore to before the last switch, would begin with the former version.
     const std::optional<RuleChange> undoing = undoing_of(application.rules);
-    return std::ranges::any_of(find_starts(application, trusted), suits) ||
+    return has_start(application, trusted, snapshot.version) ||
            (undoing && undoing->to == snapshot.version &&
                start_after(*undoing, application, trusted, {snapshot.version, snapshot.version}));
 }
@@ -168,6 +172,42 @@ std::optional<KeptSnapshot> doubted_start(
         best_start(find_starts(application, {.log_begin = at.begin, .holds = is_offered}), version);
     return start && start->snapshot && at.doubt_of(*start->snapshot) != nullptr ? start->snapshot
                                                                                 : std::nullopt;
+}
+
+std::vector<KeptSnapshot> uncompared_starts(
+    const Situation& at, const ClaimedApplication& application, const Attendance& starting) {
+    const std::span<const Attendee> replicas = at.attendees.of(application.id);
+    // A replica that fails at an event may need a snapshot to get past it.
+    const auto has_fault = [](const Attendee& each) {
+        return each.said.build.threw_at != 0 || each.said.build.parked;
+    };
+    if (starting.is_live || starting.version != application.active_version() ||
+        application.rules.hand_over() != nullptr || std::ranges::any_of(replicas, has_fault)) {
+        return {};
+    }
+    std::vector<KeptSnapshot> found;
+    for (const Attendee& replica : replicas) {
+        // One that has never agreed with another may be the application's first, and its snapshot the usual
+        // way to add more.
+        if (!replica.is_sound(at.now) || replica.said.build.doubted_from <= 1 ||
+            replica.said.replica == starting.replica) {
+            continue;
+        }
+        for (const Doubt& each : replica.said.build.unagreed) {
+            const KeptSnapshot* kept = application.find_snapshot(starting.version, each.index);
+            if (kept != nullptr && each.covers(*kept) && each.index > starting.build.begun_at) {
+                found.push_back(*kept);
+            }
+        }
+    }
+    const auto is_trusted = [&](const KeptSnapshot& each) {
+        return each.version == starting.version && !at.is_lost(each) && at.doubt_of(each) == nullptr &&
+               std::ranges::count(found, each) == 0;
+    };
+    if (!has_start(application, {.log_begin = at.safe_from(), .holds = is_trusted}, starting.version)) {
+        found.clear();
+    }
+    return found;
 }
 
 std::vector<const Attendee*> outvoted_writers(const Situation& at, const ClaimedApplication& application) {

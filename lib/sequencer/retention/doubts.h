@@ -51,6 +51,11 @@ class Doubts {
 [[nodiscard]] std::optional<KeptSnapshot> doubted_start(
     const Situation& at, const ClaimedApplication& application, std::uint32_t version);
 
+/// Returns the snapshots that a starting replica passes over, so that it computes their state by itself. A
+/// running replica has taken them since its last agreement with another, and an earlier start is left.
+[[nodiscard]] std::vector<KeptSnapshot> uncompared_starts(
+    const Situation& at, const ClaimedApplication& application, const Attendance& starting);
+
 /// Returns the writers that agree with the order, if more writers have each computed one other result.
 [[nodiscard]] std::vector<const Attendee*> outvoted_writers(
     const Situation& at, const ClaimedApplication& application);

@@ -245,6 +245,9 @@ Result<AttendAnswer> Retention::attend(Attendance attendance, Principal principa
     }
     FULMAR_TRY_VOID(check_start(*application, attendance));
     AttendAnswer answer = answer_about(*application);
+    for (const KeptSnapshot& each : uncompared_starts(at, *application, attendance)) {
+        std::erase(answer.snapshots, each);
+    }
     if (const SnapshotAsks::Ask* ask = asks_.ask_of(application->id);
         ask != nullptr && ask->instance == attendance.instance) {
         answer.ask = ask->number;
