@@ -98,7 +98,7 @@ class Requester {
     explicit Requester(std::unique_ptr<Core> core);
     Requester(Requester&& other) noexcept;
     Requester& operator=(Requester&& other) noexcept;
-    /// Waits until each open request is in the order or has timed out, and gives up after 5 s without
+    /// Waits until each open request is in the order, whatever its timeout is, and gives up after 5 s without
     /// progress. It calls none of their callbacks. If some may be lost, it tells `sequencer.on_error`, or
     /// else stderr.
     ~Requester();

@@ -55,7 +55,8 @@ class LastingGateway {
     [[nodiscard]] std::string why_closed() const;
     [[nodiscard]] std::size_t open_requests() const { return requests_.size(); }
     [[nodiscard]] std::size_t unordered_requests() const { return requests_.unordered(); }
-    /// From now on the ends of the open requests go to this callback, and no other message goes anywhere.
+    /// From now on the open requests do not time out, their ends go to this callback, and no other message
+    /// goes anywhere.
     void redirect(const Requester::Callback& callback);
     [[nodiscard]] std::size_t max_length() const { return max_length_; }
     [[nodiscard]] const std::string& name() const { return name_; }

@@ -193,6 +193,7 @@ void OpenRequests::end(std::uint64_t number, Answer::Outcome outcome, std::span<
 void OpenRequests::redirect(const Requester::Callback& callback) {
     for (std::uint64_t number = first_; number < bytes_.next(); ++number) {
         at(number).callback = at(number).is_open ? callback : nullptr;
+        at(number).deadline = Instant::never();
     }
 }
 

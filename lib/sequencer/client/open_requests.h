@@ -36,7 +36,7 @@ class OpenRequests {
     [[nodiscard]] std::size_t size() const { return open_; }
     /// The number that may still enter the order.
     [[nodiscard]] std::size_t unordered() const { return open_ == 0 ? 0 : bytes_.next() - unseen_; }
-    /// Gives the ends of all open requests to this callback instead of their own.
+    /// Gives the ends of all open requests to this callback instead of their own. They no longer time out.
     void redirect(const Requester::Callback& callback);
 
     /// Returns the next request for the gateway, if there is one. on_sent() follows if the gateway takes it.
