@@ -213,8 +213,8 @@ bool ClientSessions::are_most_silent(Instant since) const {
 }
 
 bool ClientSessions::reaches_any() const {
-    return std::ranges::any_of(
-        sessions_, [](const auto& each) { return each.second.egress->is_connected(); });
+    return std::ranges::any_of(sessions_,
+        [](const auto& each) { return !each.second.is_of_service && each.second.egress->is_connected(); });
 }
 
 bool ClientSessions::hold(Session& session, Instant now) {

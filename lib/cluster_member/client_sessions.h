@@ -37,6 +37,7 @@ class ClientSessions {
         std::optional<Instant> held;  ///< when a message of it was last left in its stream
         Instant assure_at;
         bool sends_requests = false;  ///< It has sent a command or a question, so it is no stock client.
+        bool is_of_service = false;   ///< It helps to answer the clients, as a sequencer's replica does.
         bool is_told = false;         ///< who leads; or it knows by itself
         bool is_ending = false;       ///< the log is to close it, or was told to
         CloseReason reason = CloseReason::kTimeout;
@@ -119,7 +120,7 @@ class ClientSessions {
     [[nodiscard]] bool has_lost_clients() const { return has_last_timed_out_ && sessions_.empty(); }
     /// It is also true without sessions.
     [[nodiscard]] bool are_most_silent(Instant since) const;
-    /// Returns whether the stream to any client is connected.
+    /// Returns whether the stream to any client is connected, not counting the service's own.
     [[nodiscard]] bool reaches_any() const;
     [[nodiscard]] const MemberOptions& options() const { return options_; }
 

@@ -250,6 +250,10 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{it} and [['{other}'|another application]] answer each other without end",
         "replace its replicas with a corrected build; until then, stop their supervisor and run "
         "<sequencer halt {subject}>"},
+    {Kind::kNoFeed, "no_feed", kCritical, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
+        "{it} is a gateway that the feed does not reach, so it gets no answers",
+        "check that UDP passes both ways between its machine and the members' feed ports, also in packets of "
+        "full length"},
     {Kind::kUnlisted, "unlisted", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} is not in `sequencer.applications`, and may write only because it was there before",
         "shut it out with <sequencer halt {subject}>, or add it to the list on all members"},

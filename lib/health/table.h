@@ -45,7 +45,7 @@ enum class Kind : std::uint8_t {
     kRingMissing,
     kSnapshotFailing,
     kClockWrong,
-    // An application, or another holder of the log
+    // An application, a gateway, or another holder of the log
     kThrows,
     kReplicaParked,
     kHangs,
@@ -58,6 +58,7 @@ enum class Kind : std::uint8_t {
     kHeld,
     kDiverged,
     kAnswerLoop,
+    kNoFeed,
     kUnlisted,
     kOnlyEager,
     kLastReplica,

@@ -50,6 +50,7 @@ constexpr auto kStops = std::to_array<Stop>({
     {Kind::kStarting, Stops::kUnless, "mild"},
     {Kind::kReplicaParked, Stops::kWithInputs},
     {Kind::kApplicationBehind, Stops::kWithInputs},
+    {Kind::kNoFeed, Stops::kUnless, "mild"},
     {Kind::kOther, Stops::kIf, "leader"},
     {Kind::kInputsRefused},
     {Kind::kInputsHeld},
@@ -82,7 +83,7 @@ bool explains(const Trouble& cause, const Trouble& other) {
     using enum Kind;
     const bool is_same_subject = cause.subject == other.subject;
     const bool needs_leader = is_one_of(other, {kNoSpareVoter, kCatchingUp, kMemberBehind, kClientsLost,
-                                                   kAway, kStarting, kStalled, kApplicationBehind});
+                                                   kAway, kStarting, kStalled, kApplicationBehind, kNoFeed});
     switch (cause.kind) {
         case kSuperseded: return other.kind != kSuperseded;
         case kNeedsRecovery:

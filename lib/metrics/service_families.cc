@@ -21,7 +21,7 @@ constexpr std::array kInputStates{"taken"sv, "held"sv, "refused"sv, "suspended"s
 constexpr std::array kApplicationStates{
     "running"sv, "starting"sv, "behind"sv, "away"sv, "held"sv, "halted"sv, "stalled"sv};
 constexpr std::array kLogClaims{"after_snapshot"sv, "whole_log"sv, "lost"sv};
-constexpr std::array kGatewayStates{"open"sv, "gone"sv, "halted"sv};
+constexpr std::array kGatewayStates{"open"sv, "gone"sv, "halted"sv, "no_feed"sv};
 constexpr std::array kClaimStates{"fine"sv, "half"sv, "four_fifths"sv, "lost"sv, "full"sv};
 constexpr std::array kBackupClaimStates{"fine"sv, "half"sv, "four_fifths"sv, "lost"sv};
 constexpr std::array kSnapshotsStates{"fine"sv, "failing"sv, "unusable"sv, "disputed"sv, "doubted"sv};

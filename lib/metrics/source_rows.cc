@@ -80,6 +80,24 @@ SourceRow application_row(
     return row;
 }
 
+SourceRow gateway_row(
+    const MemberReading& member, const std::string& name, const CounterValues& values, const Look& look) {
+    using sequencer::GatewayState;
+    SourceRow row{.cluster = member.cluster,
+        .name = name,
+        .is_gateway = true,
+        .state = state_name(of_source::kGatewayState, values.find(of_source::kGatewayState).value_or(-1))};
+    const auto state_of = [](const CounterValues& each) {
+        return each.state<GatewayState>(of_source::kGatewayState);
+    };
+    if (state_of(values) == GatewayState::kNoFeed) {
+        const bool serves_any = std::ranges::any_of(
+            member.gateways, [&](const auto& each) { return state_of(each.second) == GatewayState::kOpen; });
+        add_trouble(row, health::Trouble{health::Kind::kNoFeed, name}.when("mild", serves_any), look);
+    }
+    return row;
+}
+
 }  // namespace
 
 std::vector<SourceRow> source_rows(const Look& look) {
@@ -92,11 +110,7 @@ std::vector<SourceRow> source_rows(const Look& look) {
             rows.push_back(application_row(member, name, values, look));
         }
         for (const auto& [name, values] : member.gateways) {
-            rows.push_back({.cluster = member.cluster,
-                .name = name,
-                .is_gateway = true,
-                .state = state_name(
-                    of_source::kGatewayState, values.find(of_source::kGatewayState).value_or(-1))});
+            rows.push_back(gateway_row(member, name, values, look));
         }
     }
     std::erase_if(rows, [](const SourceRow& row) { return row.state.empty(); });

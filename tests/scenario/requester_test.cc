@@ -97,7 +97,8 @@ struct Teller final : sim::SimProcess::Life {
 
 class RequesterScene : public SequencerStage {
   public:
-    RequesterScene() : SequencerStage(milliseconds(1), kSessionTimeout) {}
+    explicit RequesterScene(const agent::DriverOptions& driver = sim::base_plan(1).driver)
+        : SequencerStage(milliseconds(1), kSessionTimeout, kPace, driver) {}
 
     Teller& start_teller(bool shares_name = false) {
         const RequesterOptions options{.sequencer = listed, .name = "teller", .shares_name = shares_name};
@@ -114,9 +115,10 @@ class RequesterScene : public SequencerStage {
         REQUIRE(run_until([&] { return teller.gateway.has_opened(); }, seconds(5)));
         return teller;
     }
-    void start_replica() {
-        const FollowerOptions options{.sequencer = listed, .replica = "a"};
-        (void)start(kClients, [this, options](Client& client) {
+    void start_replica(int machine = kClients) {
+        const FollowerOptions options{
+            .sequencer = machine == kClients ? listed : options_at(machine), .replica = "a"};
+        (void)start(machine, [this, options](Client& client) {
             auto life = std::make_unique<RemindingReplica>(client, options);
             replica_ = life.get();
             return life;
@@ -280,6 +282,44 @@ TEST_CASE_FIXTURE(RequesterScene, "requester: its end sends the requests that wa
     REQUIRE(gateway->request(bytes_of('z'), Instant::never(), [](const Answer&) { FAIL("it is called"); }));
     gateway.reset();
     CHECK(run_until([&] { return handled() == "z"; }, milliseconds(100)));
+}
+
+TEST_CASE_FIXTURE(RequesterScene, "requester: its end outlasts the timeouts of its requests") {
+    Teller& teller = open_teller();
+    teller.ask("xy", teller.polled_at);
+    int ordered = 0;
+    teller.gateway.redirect([&](const Answer& end) { ordered += end.is_in_order ? 1 : 0; });
+    settle(teller);
+    CHECK(ordered == 2);
+}
+
+/// Its publications outlast their receivers' silence for as long as they do by default.
+struct PatientScene : RequesterScene {
+    PatientScene() : RequesterScene(patient_driver()) {}
+
+    static agent::DriverOptions patient_driver() {
+        auto driver = sim::base_plan(1).driver;
+        driver.publication_connection_timeout = agent::DriverOptions{}.publication_connection_timeout;
+        return driver;
+    }
+};
+
+TEST_CASE_FIXTURE(PatientScene, "gateway: the verdict names one that hears nothing") {
+    start_replica(leader());
+    const Teller& teller = open_teller();
+    const auto verdict = [this] { return line_of(health::Verdict{member(leader()).cause()}, {}); };
+    const auto is_stopped = [&] { return verdict().starts_with("Stopped"); };
+    REQUIRE(run_until([&] { return !is_stopped(); }, seconds(2)));
+    REQUIRE_MESSAGE(!run_until(is_stopped, seconds(7)), verdict());
+    const Instant healed = now() + seconds(45);
+    for (int id = 0; id < kMembers; ++id) {
+        net.cut(id, kClients, healed);
+    }
+    REQUIRE(run_until(is_stopped, seconds(7)));
+    CHECK_MESSAGE(verdict().find("'teller' is a gateway that the feed") != std::string::npos, verdict());
+    CHECK_FALSE(run_until([&] { return !is_stopped(); }, healed - now()));
+    CHECK(run_until([&] { return !is_stopped(); }, seconds(10)));
+    CHECK_FALSE(teller.gateway.error());
 }
 
 TEST_CASE_FIXTURE(RequesterScene, "gateway: its end waits for the order, and reports what that lacks") {

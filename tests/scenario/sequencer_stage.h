@@ -21,12 +21,13 @@ class SequencerStage {
   public:
     static constexpr int kMembers = 3;
     static constexpr int kClients = kMembers;  ///< the number of their machine
+    static constexpr sim::Scheduler::Pace kPace{microseconds(2), microseconds(50)};
 
     explicit SequencerStage(Duration sync, Duration session_timeout = seconds(10),
-        sim::Scheduler::Pace pace = {microseconds(2), microseconds(50)})
+        sim::Scheduler::Pace pace = kPace, const agent::DriverOptions& driver = sim::base_plan(1).driver)
         : pace_(pace) {
         for (int i = 0; i <= kMembers; ++i) {
-            sim::NodeOptions node{.driver = sim::base_plan(1).driver,
+            sim::NodeOptions node{.driver = driver,
                 .threading = sim::Threading::kShared,
                 .clock_origin = seconds(1 + i),
                 .pace = pace_,

@@ -68,6 +68,8 @@ bool Gateway::Core::begin(Instant now) {
         writer_.set_max_length(sequencer::max_length_in_log(feed_->reader().term_length()));
         writer_.confirm();
         read_at_ = now;
+    } else if (now >= show_at_) {
+        tell_leader(now);
     }
     return has_feed;
 }
@@ -124,14 +126,25 @@ int Gateway::Core::poll(Instant now, const Handler& handler) {
 }
 
 void Gateway::Core::show(Instant now) {
-    show_at_ = now + kShowInterval;
     const sequencer::Inbox& inbox = feed_->inbox();
-    const bool is_idle = open_messages() == 0;
-    signs_.update(
-        now, {inbox.sequenced(), inbox.refused(), inbox.why_refused(), is_idle ? 0 : outbox_.first()});
-    if (is_idle && writer_.recipient() != kEverybody) {
-        (void)writer_.send_control<sequencer::Recipient>(
-            [this](auto& message) { message.template set<"application">(writer_.recipient()); });
+    signs_.update(now, {inbox.sequenced(), inbox.refused(), inbox.why_refused(),
+                           open_messages() == 0 ? 0 : outbox_.first()});
+    tell_leader(now);
+}
+
+void Gateway::Core::tell_leader(Instant now) {
+    silent_intervals_ = read_at_ >= show_at_ - kShowInterval ? 0 : silent_intervals_ + 1;
+    show_at_ = now + kShowInterval;
+    const auto name_recipient = [this](auto& message) -> auto& {
+        return message.template set<"application">(writer_.recipient());
+    };
+    if (silent_intervals_ >= kSilentIntervalsMax) {
+        has_complained_ = true;
+        (void)writer_.send_control<sequencer::RecipientWithoutFeed>([&](auto& message) {
+            name_recipient(message).template set<"readUntil">(feed_->inbox().handled());
+        });
+    } else if (has_complained_ || (open_messages() == 0 && writer_.recipient() != kEverybody)) {
+        has_complained_ &= !writer_.send_control<sequencer::Recipient>(name_recipient);
     }
 }
 

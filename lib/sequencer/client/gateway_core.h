@@ -68,12 +68,17 @@ class Gateway::Core {
     /// message.
     static constexpr std::size_t kUnsentMax = 1'300;
     static constexpr Duration kShowInterval = milliseconds(250);
+    /// The feed has a tick every second. A publication that hears nothing takes messages for 5 s, so the
+    /// complaint must leave sooner. A pause of this process counts as one interval.
+    static constexpr std::int64_t kSilentIntervalsMax = seconds(3).ns / kShowInterval.ns;
     static constexpr Duration kDeliveryPatience = seconds(5);
 
     /// One round of a wait.
     void pause(Waiter& waiter);
-    /// Tells the driver what becomes of the messages, and the leader whom they are for.
+    /// Tells the driver what becomes of the messages, and calls tell_leader().
     [[gnu::noinline]] void show(Instant now);
+    /// Says whom the messages are for, and whether the feed has fallen silent.
+    void tell_leader(Instant now);
 
     Client& client_;
     GatewayOptions options_;
@@ -89,6 +94,8 @@ class Gateway::Core {
     Previous previous_;
     sequencer::GatewaySigns signs_{client_, options_.name};
     Instant show_at_{};
+    std::int64_t silent_intervals_ = 0;
+    bool has_complained_ = false;
     Owner owner_;
 };
 

@@ -146,6 +146,7 @@ enum class GatewayState : std::uint8_t {
     kOpen = 0,
     kGone = 1,  ///< It has closed or died. The log does not distinguish these.
     kHalted = 2,
+    kNoFeed = 3,  ///< The feed does not reach it.
 };
 
 }  // namespace fulmar::sequencer

@@ -246,6 +246,7 @@ ControlledAction Leader::on_report(std::span<const std::byte> message) {
     }
     if (is_from_writer(*report)) {
         const SourceState& source = *applied_.find(report->get<"source">());
+        session->is_of_service = true;
         const ReplicaReport told{session->id, report->get<"applied">(), report->get<"deadline">()};
         versions().judge(source, session->id) == VersionGate::Verdict::kDrop
             ? on_inactive_report(source, told)
@@ -345,6 +346,7 @@ int Leader::poll(Instant now, const cluster::Leadership& leadership) {
         remove_disconnected();
         eager_.maintain();
         loops_.check(now);
+        feeds_.check(now, applied_);
         absences_.clear();
     }
     admission_.poll(now);
@@ -393,6 +395,7 @@ void Leader::begin_leading(Instant now) {
     dispute_warnings_.on_elected();
     stalls_.on_elected();
     loops_.clear();
+    feeds_ = {};
     // Writers resend from the point that the applied order has reached.
     for (const SourceState& source : applied_.sources()) {
         broadcast_progress(source);

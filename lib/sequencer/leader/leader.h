@@ -23,6 +23,7 @@
 #include "sequencer/leader/admission_control.h"
 #include "sequencer/leader/dispute_warnings.h"
 #include "sequencer/leader/eager_replicas.h"
+#include "sequencer/leader/feed_watch.h"
 #include "sequencer/leader/loop_watch.h"
 #include "sequencer/leader/openings.h"
 #include "sequencer/leader/options.h"
@@ -134,13 +135,14 @@ class Leader {
     [[nodiscard]] const AdmissionControl& admission() const { return admission_; }
     [[nodiscard]] const StallWatch& stalls() const { return stalls_; }
     [[nodiscard]] const LoopWatch& loops() const { return loops_; }
+    [[nodiscard]] const FeedWatch& feeds() const { return feeds_; }
     /// Whether this application writes only because it was there before the list.
     [[nodiscard]] bool is_unlisted(const SourceState& source) const;
     /// How many of its replicas read this member's log before it is committed.
     [[nodiscard]] std::int64_t eager_replicas(const SourceState& source) const;
     /// Whether each replica that serves this application would have to restart if this member's log were cut.
     [[nodiscard]] bool is_only_eager(const SourceState& source) const;
-    /// Returns the troubles of applications that only a leader knows.
+    /// Returns the troubles of applications and gateways that only a leader knows.
     [[nodiscard]] health::Troubles troubles() const;
     /// The source's last message in the log, committed or not. A follower knows only what it has applied.
     [[nodiscard]] std::uint64_t last_taken(const SourceState& source) const {
@@ -274,6 +276,7 @@ class Leader {
     AdmissionControl admission_;
     DisputeWarnings dispute_warnings_;
     StallWatch stalls_;
+    FeedWatch feeds_;
     LoopWatch loops_{applied_, reports_};
     std::map<SourceId, std::string> absences_;  ///< what awaited_text() has returned in the last milliseconds
     EagerReplicas eager_{sessions_, log_, applied_};

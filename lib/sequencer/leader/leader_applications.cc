@@ -92,7 +92,13 @@ ControlledAction Leader::on_recipient(std::span<const std::byte> message) {
     if (!said || !is_from_writer(*said)) {
         return refuse();
     }
-    admission_.set_recipient(*applied_.find(said->get<"source">()), said->get<"application">());
+    const SourceState& gateway = *applied_.find(said->get<"source">());
+    admission_.set_recipient(gateway, said->get<"application">());
+    if (const auto complaint = sbe::Decoder<RecipientWithoutFeed>::decode(message)) {
+        feeds_.on_complaint(gateway, complaint->get<"readUntil">(), now_);
+    } else {
+        feeds_.on_content(gateway);
+    }
     return ControlledAction::kContinue;
 }
 
@@ -119,8 +125,12 @@ std::string_view Leader::awaited_text(SourceId to, RefusalReason reason) {
 }
 
 health::Troubles Leader::troubles() const {
+    const bool serves_any = feeds_.serves_any(applied_);
     health::Troubles found;
     for (const SourceState& source : is_leading() ? applied_.sources() : std::span<const SourceState>()) {
+        if (feeds_.lacks_feed(source)) {
+            found.push_back(health::Trouble{health::Kind::kNoFeed, source.name}.when("mild", serves_any));
+        }
         if (const SourceState* partner = applied_.find(loops_.loop_of(source.id).partner)) {
             found.push_back(
                 health::Trouble{health::Kind::kAnswerLoop, source.name}.with("other", partner->name));

@@ -152,9 +152,10 @@ void Monitor::update_sources(Instant now, const LogExtent& log) {
         }
         Subject& subject = subject_of(source);
         if (is_gateway) {
-            const GatewayState state = source.is_halted ? GatewayState::kHalted
-                                       : source.is_gone ? GatewayState::kGone
-                                                        : GatewayState::kOpen;
+            const GatewayState state = source.is_halted                     ? GatewayState::kHalted
+                                       : leader_.feeds().lacks_feed(source) ? GatewayState::kNoFeed
+                                       : source.is_gone                     ? GatewayState::kGone
+                                                                            : GatewayState::kOpen;
             set(subject, counter_type::kGatewayState, "gateway state", static_cast<std::int64_t>(state));
         } else {
             update_application(now, subject, source, log);

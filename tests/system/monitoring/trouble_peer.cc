@@ -79,6 +79,7 @@ Values symptoms_of(Kind kind) {
         case Kind::kHeld: return {{order::kApplicationState, 4}};
         case Kind::kDiverged: return {{order::kReplicasDiverged, 1}};
         case Kind::kAnswerLoop: return {{order::kAnswerLoop, 1}};
+        case Kind::kNoFeed: return {{order::kGatewayState, 3}};
         case Kind::kUnlisted: return {{order::kIsUnlisted, 1}};
         case Kind::kOnlyEager: return {{order::kIsOnlyEager, 1}};
         case Kind::kLastReplica: return {{order::kLastOfReplicas, 3}};

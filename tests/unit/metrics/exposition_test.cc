@@ -82,6 +82,7 @@ TEST_CASE("exposition: a state has a sample for each word, and what a member doe
     CHECK(text.ends_with(R"(fulmar_sequencer_gateway_state{cluster="0",member="1",name="desk",state="open"} 0
 fulmar_sequencer_gateway_state{cluster="0",member="1",name="desk",state="gone"} 1
 fulmar_sequencer_gateway_state{cluster="0",member="1",name="desk",state="halted"} 0
+fulmar_sequencer_gateway_state{cluster="0",member="1",name="desk",state="no_feed"} 0
 )"));
     CHECK(text.find("fulmar_sequencer_inputs") == std::string::npos);
     CHECK(text.find("fulmar_sequencer_replicas_live") == std::string::npos);
