@@ -247,9 +247,10 @@ Verdict IpStack::on_arp(Instant now, std::span<const std::byte> frame) {
     if (!arp) {
         return drop(stats_.rx_arp_malformed);
     }
-    if (arp->sender_ip == options_.ip) {
+    if (watch_address(now, *arp, to) || !claim_.is_claimed()) {
         base::count(stats_.rx_arp);
-        base::count(stats_.address_conflicts, arp->sender_mac == options_.mac ? 0 : 1);
+        base::count(stats_.address_conflicts,
+            arp->sender_ip == options_.ip && arp->sender_mac != options_.mac ? 1 : 0);
         return Verdict::kConsumed;
     }
     // A sender of 0 probes whether the address is taken (RFC 5227) and has none of its own yet.
@@ -266,6 +267,19 @@ Verdict IpStack::on_arp(Instant now, std::span<const std::byte> frame) {
     return Verdict::kConsumed;
 }
 
+bool IpStack::watch_address(Instant now, const wire::ArpPacket& arp, const wire::MacAddress& to) {
+    const bool is_probe = arp.sender_ip == 0 && asks_us(arp);
+    if (arp.sender_mac == options_.mac) {
+        return is_probe || arp.sender_ip == options_.ip;
+    }
+    if (arp.sender_ip == options_.ip) {
+        claim_.on_claim(now, arp.sender_mac);
+    } else if (is_probe && to.is_group()) {
+        claim_.on_probe(now, arp.sender_mac, options_.mac);
+    }
+    return arp.sender_ip == options_.ip;
+}
+
 void IpStack::learn(Instant now, const wire::ArpPacket& arp) {
     if (is_neighbour(arp.sender_ip)) {
         neighbours_.on_arp(now, arp.sender_ip, arp.sender_mac, asks_us(arp));
@@ -273,7 +287,8 @@ void IpStack::learn(Instant now, const wire::ArpPacket& arp) {
 }
 
 void IpStack::overhear(Instant now, std::span<const std::byte> frame) {
-    if (const auto arp = wire::parse_arp(frame.subspan(wire::kEthernetHeaderLength))) {
+    if (const auto arp = wire::parse_arp(frame.subspan(wire::kEthernetHeaderLength));
+        arp && !watch_address(now, *arp, wire::load_mac(frame.data()))) {
         learn(now, *arp);
     }
 }

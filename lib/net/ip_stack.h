@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "fulmar/time.h"
+#include "net/address_claim.h"
 #include "net/group_bindings.h"
 #include "net/igmp_host.h"
 #include "net/neighbour_table.h"
@@ -102,6 +103,7 @@ struct IpStackOptions {
     bool rx_accept_partial = false;  ///< af_packet, af_xdp: local senders leave the sum to a device
     bool shares_address = false;     ///< another stack has bindings of the same address
     bool speaks_igmp = true;         ///< false: the other stack does it for both
+    AddressClaim::Start claim = AddressClaim::Start::kAtOnce;
     NeighbourTable::Options neighbours;
     std::size_t output_max = 32;  ///< frames waiting in pending()
     std::size_t parked_max = 32;  ///< payloads waiting for neighbours
@@ -174,8 +176,10 @@ class IpStack {
                !output_.empty();
     }
     void consume(std::size_t count) { output_.consume(count); }
-    /// Tells the network where we are: at start, and when the link comes up.
+    /// Tells the network where we are when the link comes up, if the address is ours by then.
     void announce();
+    /// See AddressClaim::next_round().
+    void tend_address(Instant now, bool may_claim);
     /// The device has another address now.
     void set_mac(const wire::MacAddress& mac);
 
@@ -241,6 +245,8 @@ class IpStack {
     void send_igmp(Instant now);
     [[nodiscard]] bool is_for_us(std::span<const std::byte> frame, const wire::Ipv4Header& ip) const;
     [[nodiscard]] Verdict on_arp(Instant now, std::span<const std::byte> frame);
+    /// Returns whether nothing more is to be done with the packet.
+    bool watch_address(Instant now, const wire::ArpPacket& arp, const wire::MacAddress& to);
     void learn(Instant now, const wire::ArpPacket& arp);
     [[nodiscard]] bool asks_us(const wire::ArpPacket& arp) const {
         return arp.operation == wire::ArpOperation::kRequest && arp.target_ip == options_.ip;
@@ -299,6 +305,7 @@ class IpStack {
     std::uint32_t heard_ip_ = 0;  // the last neighbour confirmed by a datagram, and when
     wire::MacAddress heard_mac_;
     Instant heard_at_;
+    AddressClaim claim_{options_.claim};
 };
 
 struct IpStack::KeptHeaders : private Template {

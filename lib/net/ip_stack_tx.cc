@@ -41,6 +41,10 @@ IpStack::Route IpStack::route(const port::Endpoint& destination) const {
 }
 
 TxOutcome IpStack::resolve_route(Instant now, const Route& route, std::uint32_t& neighbour) {
+    // Any datagram would make its receiver take us for the address's owner.
+    if (route.outcome == TxOutcome::kReady && !claim_.is_claimed()) {
+        return TxOutcome::kUnresolved;
+    }
     if (route.outcome != TxOutcome::kReady || route.next_hop == 0) {
         return route.outcome;
     }
@@ -258,6 +262,9 @@ void IpStack::drop_parked(std::uint32_t next_hop) {
 }
 
 bool IpStack::ask(const NeighbourQuestion& question) {
+    if (!claim_.is_claimed()) {
+        return false;
+    }
     // Half of the room stays for replies and for datagrams that have waited.
     if (output_.room() <= options_.output_max / 2) {
         base::count(stats_.tx_output_full);
@@ -270,7 +277,26 @@ bool IpStack::ask(const NeighbourQuestion& question) {
     return true;
 }
 
+void IpStack::tend_address(Instant now, bool may_claim) {
+    const AddressClaim::Step step = claim_.next_round(now, may_claim);
+    if (step == AddressClaim::Step::kProbe) {
+        send_arp({wire::ArpOperation::kRequest, options_.mac, 0, {}, options_.ip},
+            wire::MacAddress::broadcast(), stats_.tx_arp_requests);
+    } else if (step == AddressClaim::Step::kAnnounce) {
+        announce();
+    }
+    std::uint64_t rival = 0;
+    if (claim_.rival()) {
+        std::memcpy(&rival, claim_.rival()->bytes.data(), claim_.rival()->bytes.size());
+        rival |= claim_.is_claimed() ? 0 : NetStats::kRivalWasFirst;
+    }
+    base::count(stats_.rival, rival - stats_.rival);
+}
+
 void IpStack::announce() {
+    if (!claim_.is_claimed()) {
+        return;
+    }
     // Sender and target are both us: a request, which more hosts heed than a reply (RFC 5227, 3).
     send_arp({wire::ArpOperation::kRequest, options_.mac, options_.ip, {}, options_.ip},
         wire::MacAddress::broadcast(), stats_.tx_arp_requests);

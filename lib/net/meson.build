@@ -1,6 +1,6 @@
 net_lib = static_library('fulmar_net',
-    'bond.cc', 'fault_model.cc', 'fault_spec.cc', 'gap_loss.cc', 'igmp_host.cc', 'ip_stack.cc',
-    'ip_stack_groups.cc', 'ip_stack_tx.cc', 'lacp_frame.cc', 'neighbour_table.cc',
+    'address_claim.cc', 'bond.cc', 'fault_model.cc', 'fault_spec.cc', 'gap_loss.cc', 'igmp_host.cc', 'ip_stack.cc',
+    'ip_stack_groups.cc', 'ip_stack_tx.cc', 'lacp_frame.cc', 'name_exchange.cc', 'neighbour_table.cc',
     include_directories: lib_inc,
     dependencies: [wire_dep, config_dep, port_dep, base_dep],
     build_by_default: not is_part)

@@ -10,6 +10,8 @@
 namespace fulmar::net {
 
 struct NetStats {
+    static constexpr std::uint64_t kRivalWasFirst = std::uint64_t{1} << 63;
+
     // received
     std::uint64_t rx_udp = 0;
     std::uint64_t rx_arp = 0;
@@ -44,7 +46,8 @@ struct NetStats {
     std::uint64_t neighbour_failures = 0;  ///< gave up asking
     std::uint64_t neighbour_moves = 0;     ///< a known address turned up at another MAC
     std::uint64_t address_conflicts = 0;   ///< somebody else claims our address
-    std::uint64_t router_silent = 0;       ///< 1 from when it has failed until it is heard
+    std::uint64_t rival = 0;  ///< its MAC address in the first bytes while it does, and kRivalWasFirst
+    std::uint64_t router_silent = 0;  ///< 1 from when it has failed until it is heard
     std::uint64_t parked = 0;
     std::uint64_t parked_dropped = 0;
 

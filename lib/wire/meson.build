@@ -1,6 +1,6 @@
 fs = import('fs')
 wire_sources = []
-foreach source : ['frame.cc', 'ethernet.cc', 'arp.cc', 'ipv4.cc', 'udp.cc', 'icmp.cc', 'igmp.cc']
+foreach source : ['frame.cc', 'ethernet.cc', 'arp.cc', 'ipv4.cc', 'udp.cc', 'icmp.cc', 'igmp.cc', 'resolution.cc']
     if fs.exists(source)
         wire_sources += source
     endif
