@@ -93,9 +93,7 @@ if with_tests
 endif
 
 subdir('lib')
-if with_drivers
-    subdir('pmd_glue')
-endif
+subdir('pmd_glue')
 subdir('drivers')
 if with_apps
     subdir('apps')

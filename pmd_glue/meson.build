@@ -1,8 +1,7 @@
-# Which thread runs where. A driver without DPDK needs this too.
-placement_lib = static_library('fulmar_placement', 'cpu_claims.cc', 'kernel_cpus.cc', 'placement.cc',
+# Which thread runs where. Programs without DPDK need this too.
+placement_lib = static_library('fulmar_placement', 'cpu_claims.cc', 'kernel_cpus.cc', 'placement.cc', 'polling_core.cc',
     include_directories: [lib_inc, root_inc],
-    dependencies: [base_dep, threads_dep],
-    build_by_default: not is_part)
+    dependencies: [base_dep, threads_dep])
 placement_dep = declare_dependency(link_with: placement_lib, include_directories: [lib_inc, root_inc], dependencies: base_dep)
 if not with_dpdk
     subdir_done()

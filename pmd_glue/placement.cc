@@ -65,8 +65,9 @@ Result<std::vector<CpuInfo>> listed_cpus(std::span<const int> list, std::span<co
         const auto found =
             std::find_if(cpus.begin(), cpus.end(), [&](const CpuInfo& cpu) { return cpu.cpu == number; });
         if (found == cpus.end()) {
-            return fail(ErrorCode::kGeneric, "--cpus names processor " + std::to_string(number) +
-                                                 ", which this process may not use: see taskset -p $$");
+            return fail(ErrorCode::kGeneric,
+                "processor " + std::to_string(number) +
+                    " does not exist, or this process may not use it: choose one that `taskset -cp $$` lists");
         }
         chosen.push_back(*found);
     }

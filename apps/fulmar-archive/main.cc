@@ -13,6 +13,7 @@
 #include "drivers/driver_runtime/version.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/output/output.h"
+#include "drivers/packet_dpdk/address_hold.h"
 
 extern char** environ;
 
@@ -119,6 +120,7 @@ int run(drivers::ArchiveOptions options, const watch::HttpOptions& http,
     options.driver.on_error = [](const Error& error) { (void)report(error, 0); };
     options.driver.on_notice = drivers::print_line;
     const std::string archive_dir = options.archive_dir;
+    drivers::hold_addresses();
     auto archive = drivers::Archive::start(std::move(options));
     if (!archive) {
         return report(archive.error(), kExitFailed);
@@ -134,6 +136,7 @@ int run(drivers::ArchiveOptions options, const watch::HttpOptions& http,
     if (!pages) {
         return report(pages.error(), kExitFailed);
     }
+    drivers::announce_addresses();
     drivers::print_line("ready in " + archive_dir);
     daemon::Supervisor supervisor;
     supervisor.tell_ready();

@@ -7,6 +7,8 @@
 #include "config/channel_uri.h"
 #include "config/duration.h"
 #include "drivers/memory_map/user_path.h"
+#include "fulmar/client.h"
+#include "pmd_glue/polling_core.h"
 #include "wire/frame.h"
 
 namespace fulmar::archived {
@@ -205,6 +207,11 @@ void add_sessions(SettingTable& table, ArchiveOptions& o) {
 void add_threads(SettingTable& table, ArchiveOptions& o) {
     table.add({"threading", "aeron.archive.threading.mode"}, o.threading, Words<Threading>{kThreadingWords},
         "dedicated, shared or inline (on the embedded driver's thread)");
+    table
+        .add({"cpu"}, o.cpu, config::Text{},
+            "Pins the thread that polls to this processor, and keeps the others off its core. auto: an isolated "
+            "one near the card. By default that thread then spins, and polls the embedded driver too")
+        .defaults_to("not pinned");
     table.add({"idle", "aeron.archive.idle.strategy"}, o.idle, config::idle_strategy_words(),
         "What idle threads do: wake (sleep until there is work), spin, yield, backoff, sleep or noop");
     table.add({"cycle-threshold", "aeron.archive.conductor.cycle.threshold"}, o.server.cycle_threshold,
@@ -230,6 +237,13 @@ Status check(const ArchiveOptions& options) {
     }
     if (!options.attach_to.empty() && (!options.driver.ports.empty() || !options.driver.settings.empty())) {
         return fail(ErrorCode::kGeneric, "--port and --driver need the embedded driver; remove --attach");
+    }
+    if (!options.cpu.empty() && options.threading == Threading::kDedicated) {
+        return fail(
+            ErrorCode::kGeneric, "--cpu pins one thread, and threading=dedicated has three; remove either");
+    }
+    if (!options.cpu.empty()) {
+        FULMAR_TRY_VOID(pmd_glue::check_cpu_wish(options.cpu));
     }
     if (options.server.events_enabled.value_or(false) && options.server.events_channel.empty()) {
         return fail(ErrorCode::kGeneric,
@@ -264,6 +278,17 @@ Status complete(const config::SettingsLoader& loader, ArchiveOptions& options) {
         options.attach_to.clear();  // A directory that was named goes before one that the environment names.
     }
     settings.insert(settings.begin(), loader.others().begin(), loader.others().end());
+    const auto is_implied = [&](std::string_view name) {
+        return !options.cpu.empty() && loader.origin(name).layer == SettingLayer::kDefault;
+    };
+    options.idle = is_implied("idle") ? config::IdleStrategy::kSpin : options.idle;
+    if (is_implied("threading") && options.attach_to.empty()) {
+        options.threading = Threading::kInline;
+        // Programs still find the driver, which would otherwise take a directory of its own.
+        if (options.driver.dir.empty()) {
+            settings.insert(settings.begin(), "dir=" + default_directory());
+        }
+    }
     if (Status checked = check(options); !checked) {
         return checked;
     }

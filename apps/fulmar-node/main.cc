@@ -15,6 +15,7 @@
 #include "drivers/driver_runtime/version.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/output/output.h"
+#include "drivers/packet_dpdk/address_hold.h"
 
 namespace fulmar::noded {
 namespace {
@@ -106,6 +107,7 @@ int run(drivers::NodeOptions options, const watch::HttpOptions& http, const std:
     const std::string driver_dir = options.driver.dir;  // Only a configured one is there after a restart.
     // A pause is to be as short as it says.
     (void)::prctl(PR_SET_TIMERSLACK, 1000);
+    drivers::hold_addresses();
     auto node = drivers::Node::start(std::move(options));
     if (!node) {
         return report_end(node.error(), driver_dir);
@@ -124,6 +126,7 @@ int run(drivers::NodeOptions options, const watch::HttpOptions& http, const std:
     if (!pages) {
         return report(pages.error(), kExitFailed);
     }
+    drivers::announce_addresses();
     drivers::print_line("ready: member " + std::to_string(id));
     daemon::Supervisor supervisor;
     supervisor.tell_ready();

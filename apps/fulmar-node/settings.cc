@@ -250,8 +250,15 @@ void add_behaviour(SettingTable& table, NodeOptions& o) {
     table.add({"snapshot-interval"}, m.snapshot_interval, LogAmount(),
         "Take a snapshot after this much log, and remove the log before the last two snapshots; 0: only "
         "on an operator's command");
-    table.add({"idle"}, o.idle, config::idle_strategy_words(),
-        "What the member does when idle: wake (sleep until there is work), backoff, yield, spin on a core of its own, or sleep for 1 ms");
+    table
+        .add({"cpu"}, o.cpu, Text{},
+            "Pins the thread that polls to this processor, and keeps the member's other threads off its core. "
+            "auto: an isolated one near the card")
+        .defaults_to("not pinned");
+    table
+        .add({"idle"}, o.idle, config::idle_strategy_words(),
+            "What the member does when idle: wake (sleep until there is work), backoff, yield, spin on a core of its own, or sleep for 1 ms")
+        .defaults_to("wake, and spin with a cpu");
     table.add({"storage-fault"}, o.storage_fault, Text{}, "Inject disk faults, for tests")
         .defaults_to("none");
 }
@@ -485,6 +492,9 @@ Status complete(const config::SettingsLoader& loader, NodeOptions& options) {
         set_feeds(options.member);
     }
     FULMAR_TRY_VOID(check(loader, options));
+    if (!options.cpu.empty() && loader.origin("idle").layer == config::SettingLayer::kDefault) {
+        options.idle = config::IdleStrategy::kSpin;
+    }
     std::sort(options.member.members.begin(), options.member.members.end(),
         [](const MemberAddress& a, const MemberAddress& b) { return a.id < b.id; });
     std::vector<std::string>& settings = options.driver.settings;

@@ -19,6 +19,8 @@
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/secure_dir/secure_folder.h"
+#include "health/path_troubles.h"
+#include "health/placement_words.h"
 #include "metrics/link_rows.h"
 #include "pmd_glue/hugepages.h"
 #include "pmd_glue/pci_check.h"
@@ -180,6 +182,25 @@ void check_links(Findings& findings, const watch::DriverView& driver) {
     }
 }
 
+void check_parties(Findings& findings, const watch::DriverView& driver) {
+    const metrics::Look look = watch::look_at(driver);
+    for (const observe::CounterView& counter : look.counters()) {
+        const std::string_view label = counter.label;
+        if (const auto trouble = health::path_trouble(counter.type_id, counter.value)) {
+            findings.add("driver", *trouble);
+        }
+        const auto placement = layout::Placement::decode(counter.value);
+        if (counter.type_id == layout::counter_type::kPlacement &&
+            label.starts_with(layout::kPlacementLabel) && placement) {
+            const std::string party =
+                base::printable(std::string(label.substr(layout::kPlacementLabel.size())));
+            const std::string kind = party.substr(0, party.find(' '));
+            findings.add(health::placement_remedy(*placement, kind).empty() ? Health::kOk : Health::kNote,
+                "party", party + ": " + health::placement_line(*placement, kind));
+        }
+    }
+}
+
 /// Reads the folder as a driver would at its start.
 void check_secure_dir(Findings& findings, const std::string& dir) {
     const auto folder = drivers::read_secure_folder(dir);
@@ -214,6 +235,7 @@ std::optional<std::int64_t> check_driver(Findings& findings, const std::string& 
         findings.add(Health::kOk, "driver",
             fmt::format("pid {} in {}, alive {} ms ago", driver->cnc().pid(), dir, age));
         check_links(findings, *driver);
+        check_parties(findings, *driver);
         return driver->cnc().pid();
     }
     return std::nullopt;

@@ -17,6 +17,7 @@
 #include "drivers/driver_runtime/small_memory.h"
 #include "drivers/driver_runtime/version.h"
 #include "drivers/output/output.h"
+#include "drivers/packet_dpdk/address_hold.h"
 #include "fulmar/client.h"
 
 extern char** environ;
@@ -102,6 +103,7 @@ int run(drivers::DriverSettings settings, const watch::HttpOptions& http, const 
     callbacks.on_terminate = request_stop;
     callbacks.on_notice = drivers::print_line;
     EventLog event_log(events, settings.notes);
+    drivers::hold_addresses();
     auto driver = drivers::start_driver(std::move(settings), std::move(callbacks), is_polled);
     if (!driver) {
         return report(driver.error(), kExitFailed);
@@ -115,6 +117,7 @@ int run(drivers::DriverSettings settings, const watch::HttpOptions& http, const 
     if (const Status logs = event_log.follow((*driver)->dir()); !logs) {
         (void)report({logs.error().code, "event log: " + logs.error().message}, 0);
     }
+    drivers::announce_addresses();
     drivers::print_line("ready in " + (*driver)->dir());
     daemon::Supervisor supervisor;
     supervisor.tell_ready();

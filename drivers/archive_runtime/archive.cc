@@ -22,13 +22,16 @@
 #include "drivers/archive_runtime/error_file.h"
 #include "drivers/archive_runtime/mark_link.h"
 #include "drivers/archive_runtime/shared_credentials.h"
+#include "drivers/client_runtime/polling_thread.h"
 #include "drivers/driver_runtime/agent_runner.h"
 #include "drivers/driver_runtime/media_driver.h"
+#include "drivers/driver_runtime/unused_settings.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/storage_fault/fault_storage.h"
 #include "fulmar/client.h"
 #include "fulmar/idle.h"
+#include "pmd_glue/kernel_cpus.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -101,6 +104,7 @@ class RunningArchive final : public Archive {
     Status open_storages();
     Result<std::unique_ptr<port::Storage>> open_storage(std::size_t thread);
     Status open_driver();
+    Status take_core();
     void recover(archive::StartUp& start_up);
     Status start_server();
     Status start_threads();
@@ -130,7 +134,9 @@ class RunningArchive final : public Archive {
     std::unique_ptr<Counter> reload_alarm_;
     std::unique_ptr<archive::Server> server_;
     std::optional<ArchiveSleep> sleep_;  // with IdleStrategy::kWake
-    BackoffIdle inline_idle_;
+    Idle inline_idle_{options_.idle};
+    std::shared_ptr<pmd_glue::PollingCore> core_;
+    std::unique_ptr<Counter> placement_;
     std::vector<std::unique_ptr<AgentRunner>> runners_;
     std::array<std::uint64_t, 3> rounds_{};  ///< by runner
     std::array<std::uint64_t, 3> rounds_seen_{};
@@ -164,6 +170,7 @@ Status RunningArchive::start() {
     open_errors();
     FULMAR_TRY(alarm, add_reload_alarm(*client_, "archive-" + std::to_string(::getpid())));
     reload_alarm_ = std::move(alarm);
+    FULMAR_TRY_VOID(take_core());
     FULMAR_TRY_VOID(start_server());
     return options_.threading == Threading::kInline ? Status(Done{}) : start_threads();
 }
@@ -336,6 +343,9 @@ Status RunningArchive::open_driver() {
         options_.driver.threading = options_.threading == Threading::kInline
                                         ? MediaDriverOptions::Threading::kInline
                                         : options_.driver.threading;
+        const std::string cpu = options_.threading == Threading::kInline ? options_.cpu : "";
+        std::ranges::move(
+            settle_daemon_settings(cpu, options_.driver.settings), std::back_inserter(description_));
         FULMAR_TRY(driver, start_driver(options_.driver));
         driver_ = std::move(driver);
         client.dir = driver_->dir();
@@ -355,6 +365,24 @@ Status RunningArchive::open_driver() {
             sleep_->waiter(kConductor).watch(*driver_);
         }
     }
+    return Done{};
+}
+
+/// An inline driver has pinned the calling thread already.
+Status RunningArchive::take_core() {
+    core_ = pmd_glue::PollingCore::of_this_thread();
+    if (!options_.cpu.empty() && options_.threading == Threading::kShared) {
+        FULMAR_TRY(
+            core, pmd_glue::PollingCore::reserve(options_.cpu, pmd_glue::usable_of(pmd_glue::online_cpus())));
+        core_ = std::move(core);
+        description_.push_back("polls on cpu " + std::to_string(core_->cpu()));
+        if (core_->is_shared()) {
+            description_.push_back(core_->warning());
+        }
+    }
+    FULMAR_TRY(counter,
+        show_placement(*client_, "archive " + std::to_string(::getpid()), options_.idle, core_.get()));
+    placement_ = std::move(counter);
     return Done{};
 }
 
@@ -422,6 +450,7 @@ Status RunningArchive::start_server() {
 Status RunningArchive::run(const std::string& role, std::size_t thread, AgentRunner::Poll poll) {
     AgentRunner::Options options;
     options.name = "archive-" + role;
+    options.cpu = core_ != nullptr ? core_->cpu() : -1;
     options.idle = sleep_ ? config::IdleStrategy::kNoOp : options_.idle;
     const auto counted = [this, thread, poll = std::move(poll), rounds = &rounds_.at(runners_.size())](
                              Instant now) {

@@ -27,6 +27,8 @@ struct ArchiveOptions {
     bool delete_dir_on_start = false;
     Threading threading = Threading::kShared;
     config::IdleStrategy idle = config::IdleStrategy::kWake;
+    /// Pins the one thread that polls: a processor's number, or `auto`. It does not suit kDedicated.
+    std::string cpu;
     FileStorage::Engine engine = FileStorage::Engine::kBest;
     /// Faults for its disk (drivers/storage_fault); empty: none. Needs a threading of one thread.
     std::string storage_fault;

@@ -35,7 +35,8 @@ struct FileKey {
 constexpr std::array kFileKeys{FileKey{"name", &ClusterFile::name, false},
     FileKey{"credentials-file", &ClusterFile::credentials_file},
     FileKey{"driver-dir", &ClusterFile::driver_dir}, FileKey{"secure-dir", &ClusterFile::secure_dir},
-    FileKey{"secure", &ClusterFile::secure, false}};
+    FileKey{"secure", &ClusterFile::secure, false}, FileKey{"port", &ClusterFile::port, false},
+    FileKey{"cpu", &ClusterFile::cpu, false}};
 
 std::string_view variable(const char* name) {
     const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nothing sets the environment
@@ -74,7 +75,7 @@ Status take_key(ClusterFile& file, const config::TomlKey& key) {
         return refuse(place,
             "unknown key " + config::quoted(key.name) +
                 (meant.empty()
-                        ? ": it has name, credentials-file, driver-dir, secure-dir, secure and [members], "
+                        ? ": it has name, credentials-file, driver-dir, secure-dir, secure, port, cpu and [members], "
                           "and is not a member's configuration"
                         : meant));
     }
@@ -130,6 +131,9 @@ Result<std::optional<ClusterFile>> read_project_file() {
     }
     if (!file.secure_dir.empty() && !resolved(file.secure_dir).string().starts_with(inside)) {
         return distrust("its secure-dir is outside its folder");
+    }
+    if (!file.port.empty()) {
+        return distrust("it names a port");
     }
     std::error_code unknown;
     if (file.driver_dir.starts_with(kProjectDriverPrefix)) {

@@ -5,6 +5,8 @@
 ///     driver-dir = "/dev/shm/fulmar-node-prod"  # optional
 ///     secure-dir = "admin.secure"               # optional: for a driver that the program starts itself
 ///     secure = "require"                        # optional: the round
+///     port = "af_xdp:eth1,ip=10.0.1.20/24"      # optional: of a Requester's inline driver
+///     cpu = 3                                   # optional: of a Requester or a replica
 ///     [members]
 ///     0 = "10.0.0.10:20000"
 ///
@@ -32,6 +34,8 @@ struct ClusterFile {
     std::string driver_dir{};
     std::string secure_dir{};
     std::string secure{};
+    std::string port{};
+    std::string cpu{};
 };
 
 /// What a command line has said about its cluster.

@@ -1,5 +1,5 @@
-/// The small driver that the tool and the C library start when they find no suitable one. Only programs that
-/// link a driver may include this.
+/// The small driver that the tool, the C library and a Requester start when they find no suitable one. Only
+/// programs that link a driver may call this.
 /// threads: any; blocks on files.
 #pragma once
 
@@ -8,22 +8,27 @@
 #include <utility>
 
 #include "client/link_state.h"
+#include "drivers/client_runtime/linked_driver.h"
 #include "drivers/cluster_file/sealing.h"
-#include "drivers/driver_runtime/inline_directory.h"
-#include "drivers/secure_dir/secure_folder.h"
 #include "fulmar/driver.h"
 
 namespace fulmar::drivers {
 
 [[nodiscard]] inline MediaDriverOptions private_driver_options(const Sealing& sealing) {
     MediaDriverOptions options{.threading = MediaDriverOptions::Threading::kShared,
-        .dir = new_inline_directory({}),
+        .dir = linked_driver()->new_directory(),
         .settings = {"dir-delete-on-shutdown=true", "term-buffer-sparse-file=true",
             "counters-buffer-length=1m", "shared-idle-strategy=wake", "timer-interval=100ms"}};
-    if (!sealing.dir.empty()) {
-        options.settings.insert(
-            options.settings.end(), {"secure-dir=" + sealing.dir, "secure=" + sealing.round});
-    }
+    sealing.add_to(options.settings);
+    return options;
+}
+
+/// The same for one whose clients are all in its process. They pause and end together with it, so it need not
+/// time them out.
+[[nodiscard]] inline MediaDriverOptions own_driver_options(const Sealing& sealing) {
+    MediaDriverOptions options = private_driver_options(sealing);
+    options.settings.insert(
+        options.settings.end(), {"client-liveness-timeout=1000h", "publication-unblock-timeout=1001h"});
     return options;
 }
 
@@ -33,10 +38,10 @@ namespace fulmar::drivers {
     if (sealing.dir.empty()) {
         return true;
     }
-    const auto folder = read_secure_folder(sealing.dir);
+    const std::string name = linked_driver()->link_name_in(sealing.dir);
     const auto client = Client::connect({.dir = dir, .own_thread = false});
-    return folder && client && sealing.check(**client) &&
-           client::own_link_name((*client)->counters()) == folder->credentials->own().name;
+    return !name.empty() && client && sealing.check(**client) &&
+           client::own_link_name((*client)->counters()) == name;
 }
 
 }  // namespace fulmar::drivers

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "fulmar/client.h"
 #include "layout/link_counters.h"
@@ -26,6 +27,12 @@ struct Sealing {
     /// The file's keys come before FULMAR_SECURE_DIR and FULMAR_SECURE. The file may be null.
     [[nodiscard]] static Sealing of(const ClusterFile* file = nullptr);
 
+    /// Adds the settings of a driver that seals so.
+    void add_to(std::vector<std::string>& settings) const {
+        if (!dir.empty()) {
+            settings.insert(settings.end(), {"secure-dir=" + dir, "secure=" + round});
+        }
+    }
     /// errors: kGeneric with the fix, if the client's driver would send or take more in the clear than this.
     [[nodiscard]] Status check(const Client& client) const;
 };

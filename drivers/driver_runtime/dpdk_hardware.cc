@@ -38,6 +38,14 @@ DpdkPortOptions::Checksums checksums(config::ChecksumMode mode) {
     return DpdkPortOptions::Checksums::kAuto;
 }
 
+net::AddressClaim::Start claim_of(const config::PortSpec& spec) {
+    using enum net::AddressClaim::Start;
+    const bool has_third_party = spec.kind != DeviceKind::kMemifServer &&
+                                 spec.kind != DeviceKind::kMemifClient && spec.kind != DeviceKind::kRing &&
+                                 spec.kind != DeviceKind::kNull;
+    return !has_third_party ? kAtOnce : spec.probes_address ? kAfterProbes : kWhenAllowed;
+}
+
 Status start_devices(
     const std::vector<config::PortSpec>& specs, const DriverSettings& settings, OpenPorts& out) {
     pmd_glue::EalOptions options;
@@ -80,6 +88,7 @@ Result<std::unique_ptr<port::PacketPort>> open_device(
     options.gateway = spec.gateway;
     options.vlan = static_cast<std::uint16_t>(spec.vlan);
     options.checksums = checksums(spec.checksum);
+    options.claim = claim_of(spec);
     FULMAR_TRY(port, DpdkPort::open(options));
     out.description.push_back(port->describe());
     for (const std::string& warning : port->bond_warnings()) {

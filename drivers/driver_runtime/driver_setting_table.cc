@@ -82,7 +82,8 @@ using Hugepages = pmd_glue::EalOptions::Hugepages;
 constexpr std::array kHugepageWords{Word<Hugepages>{"auto", Hugepages::kAuto},
     Word<Hugepages>{"on", Hugepages::kOn}, Word<Hugepages>{"off", Hugepages::kOff}};
 
-constexpr std::array kResolverWords{Word<bool>{"default", false}, Word<bool>{"csv-table", true}};
+constexpr std::array kResolverWords{
+    Word<bool>{"default", false}, Word<bool>{"driver", false}, Word<bool>{"csv-table", true}};
 
 /// `20000 20100` as Aeron has it, or `20000-20100`.
 struct Ports {
@@ -128,7 +129,7 @@ void add_directory(SettingTable& table, DriverSettings& s) {
 void add_ports(SettingTable& table, DriverSettings& s) {
     table.add_list({"port"}, s.ports,
         "A network port to send and receive on; may be repeated: "
-        "DEVICE[,ip=CIDR][,gw=IP][,vlan=N][,mtu=N][,queues=N][,csum=MODE][,timestamps=off][,fault=SPEC]. "
+        "DEVICE[,ip=CIDR][,gw=IP][,vlan=N][,mtu=N][,queues=N][,csum=MODE][,timestamps=off][,probe=off][,fault=SPEC]. "
         "With queues=2 sender and receiver have a queue each. DEVICE is udp (kernel sockets), pci:ADDRESS, "
         "pci:[ADDRESS,DRIVER_ARGUMENTS], af_packet:INTERFACE, af_xdp:INTERFACE, memif:server:/PATH, "
         "memif:client:/PATH, tap:NAME, ring:NAME, null:, vdev:[RAW] or bond:[DEVICE,DEVICE]. A bond also "
@@ -196,7 +197,8 @@ void add_threads(SettingTable& table, DriverSettings& s) {
         "dedicated, shared-network, shared, invoker, or auto: dedicated if there are spare cores, else "
         "shared.");
     table.add({"cpus"}, s.cpus, Text{},
-        "Cores for the agents in the order conductor, sender, receiver, such as 2,4-6. Empty: by topology.");
+        "Cores for the agents in the order conductor, sender, receiver, such as 2,4-6. Empty: by topology. "
+        "With an inline driver, the first one pins the thread that polls, and auto chooses it.");
     table.add({"conductor-cpu-affinity", "aeron.conductor.cpu.affinity"}, s.conductor_cpu, kCpu,
         "Core of the conductor, and of the only thread in shared mode; -1 for none.");
     table.add({"sender-cpu-affinity", "aeron.sender.cpu.affinity"}, s.sender_cpu, kCpu,
@@ -387,11 +389,32 @@ void add_groups(SettingTable& table, DriverSettings& s) {
         "Whether receivers spread their NAKs as members of a group; infer: by the sender's address and flags.");
 }
 
+void add_names(SettingTable& table, DriverSettings& settings) {
+    NameSettings& s = settings.names;
+    table.add({"resolver-name", "aeron.driver.resolver.name"}, s.name, Text{},
+        "The name by which channels on other drivers may refer to this one's machine.");
+    table.add({"resolver-interface", "aeron.driver.resolver.interface"}, s.interface, Text{},
+        "Address and port of the kernel at which drivers tell each other their names, such as 0.0.0.0:8050. "
+        "Empty: they do not.");
+    table.add({"resolver-bootstrap-neighbor", "aeron.driver.resolver.bootstrap.neighbor"}, s.neighbours,
+        Text{},
+        "The resolver-interface of up to 20 other drivers, as HOST:PORT,HOST:PORT. They tell of the rest.");
+    table.add({"resolver-neighbor-timeout", "aeron.driver.resolver.neighbor.timeout"}, s.timeout, kTimeout,
+        "The name of a driver that is silent for this long is forgotten.");
+    table.add({"resolver-self-resolution-interval", "aeron.driver.resolver.self.resolution.interval"},
+        s.own_interval, kTimeout, "How often a driver tells its own name.");
+    table.add({"resolver-neighbor-resolution-interval", "aeron.driver.resolver.neighbor.resolution.interval"},
+        s.others_interval, kTimeout, "How often it passes the others' names on.");
+    table.add({"resolver-bootstrap-neighbor-resolution-interval",
+                  "aeron.driver.resolver.bootstrap.neighbor.resolution.interval"},
+        s.look_up_interval, kTimeout, "How often it looks up the host of a silent bootstrap neighbor.");
+}
+
 /// Aeron's ways to try a driver out. Its own driver loads further resolvers and interceptors from libraries.
 void add_trials(SettingTable& table, DriverSettings& s) {
     table
         .add({"name-resolver", "aeron.name.resolver.supplier"}, s.has_name_table, Words<bool>{kResolverWords},
-            "default: the system's resolver; csv-table: look in name-table first.")
+            "default or driver: other drivers' names if there is a resolver-interface, and the system's; csv-table: look in name-table first.")
         .takes_what_it_knows();
     table
         .add({"name-table", "aeron.name.resolver.init.args"}, s.name_table, Text{},
@@ -433,8 +456,8 @@ void add_watching(SettingTable& table, DriverSettings& s) {
 SettingTable driver_setting_table(DriverSettings& settings) {
     SettingTable table;
     for (const auto add : {add_directory, add_ports, add_links, add_bypass, add_port_ranges, add_threads,
-             add_lengths, add_shared_buffers, add_timeouts, add_losses, add_streams, add_groups, add_trials,
-             add_watching}) {
+             add_lengths, add_shared_buffers, add_timeouts, add_losses, add_streams, add_groups, add_names,
+             add_trials, add_watching}) {
         add(table, settings);
     }
     return table;

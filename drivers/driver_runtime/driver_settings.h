@@ -21,6 +21,19 @@
 
 namespace fulmar::drivers {
 
+/// For drivers that tell each other their names (name_service.h).
+struct NameSettings {
+    std::string name;
+    std::string interface;   ///< empty: they do not
+    std::string neighbours;  ///< HOST:PORT,HOST:PORT
+    Duration timeout = seconds(10);
+    Duration own_interval = seconds(1);
+    Duration others_interval = seconds(2);
+    Duration look_up_interval = seconds(10);
+
+    bool operator==(const NameSettings&) const = default;
+};
+
 /// What the agents are built from, and beside it what starts them.
 struct DriverSettings : agent::DriverOptions {
     bool dir_warn_if_exists = false;
@@ -51,6 +64,7 @@ struct DriverSettings : agent::DriverOptions {
     bool print_configuration = false;
     std::string name_table;  ///< rows of a TableResolver; used when has_name_table
     bool has_name_table = false;
+    NameSettings names;
     LossInterceptors loss;  ///< of all ports that have no fault of their own
 
     /// What was asked for and is not done, a line each: told at start, and in the error log.

@@ -15,19 +15,23 @@
 #include "config/settings_loader.h"
 #include "config/text.h"
 #include "drivers/client_runtime/lanes.h"
+#include "drivers/client_runtime/linked_driver.h"
 #include "drivers/driver_runtime/agent_runner.h"
 #include "drivers/driver_runtime/drain.h"
 #include "drivers/driver_runtime/hardware.h"
 #include "drivers/driver_runtime/inline_directory.h"
+#include "drivers/driver_runtime/name_service.h"
 #include "drivers/driver_runtime/port_factory.h"
 #include "drivers/driver_runtime/sealed_links.h"
 #include "drivers/driver_runtime/small_memory.h"
 #include "drivers/driver_runtime/system_resolver.h"
 #include "drivers/driver_runtime/table_resolver.h"
 #include "drivers/driver_runtime/threading.h"
+#include "drivers/driver_runtime/unused_settings.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/memory_map/user_path.h"
+#include "drivers/secure_dir/secure_folder.h"
 #include "drivers/workers/worker_threads.h"
 #include "fulmar/client.h"
 #include "net/fault_spec.h"
@@ -114,6 +118,7 @@ class RunningDriver final : public MediaDriver {
         };
     }
     [[gnu::noinline]] int poll_first(Instant now);
+    Result<port::Resolver*> open_resolvers(const DriverSettings& settings, std::vector<std::string>& notes);
     Status start_threads();
     void stop_threads();
     Status start_resource_thread();
@@ -129,7 +134,8 @@ class RunningDriver final : public MediaDriver {
     FileMemoryMap memory_;
     WorkerThreads workers_;
     SystemResolver resolver_;
-    std::unique_ptr<TableResolver> table_resolver_;  // before the system's, when there is one
+    std::unique_ptr<NameService> names_;             // before the system's, when there is one
+    std::unique_ptr<TableResolver> table_resolver_;  // before both
     CallbackListener listener_;
     std::function<void()> on_terminate_;
     std::function<void(const std::string&)> on_notice_;
@@ -179,14 +185,10 @@ Status RunningDriver::start(DriverSettings settings) {
     settings.threading = aeron_name(plan_.mode);
     notes.insert(notes.end(), ports_.notes.begin(), ports_.notes.end());
 
-    if (settings.has_name_table) {
-        auto names = TableResolver::parse(settings.name_table);
-        if (names) {
-            table_resolver_ = std::make_unique<TableResolver>(*std::move(names), resolver_);
-        } else {
-            notes.push_back("unused setting: name-resolver=csv-table: " + names.error().message);
-        }
+    if (plan_.core != nullptr && plan_.core->is_shared()) {
+        notes.push_back(plan_.core->warning());
     }
+    FULMAR_TRY(resolver, open_resolvers(settings, notes));
 
     memory_ =
         FileMemoryMap({.transparent_hugepages = settings.hugepages != pmd_glue::EalOptions::Hugepages::kOff});
@@ -196,8 +198,7 @@ Status RunningDriver::start(DriverSettings settings) {
     parts.links = sealed_ != nullptr ? &sealed_->links() : nullptr;
     parts.memory = &memory_;
     parts.clock = &clock_;
-    parts.resolver =
-        table_resolver_ != nullptr ? static_cast<port::Resolver*>(table_resolver_.get()) : &resolver_;
+    parts.resolver = resolver;
     // An inline driver without a thread of its own has its files made where it is polled.
     const bool has_threads = plan_.mode != ThreadingMode::kInvoker || has_resource_thread_;
     parts.workers = has_threads ? &workers_ : nullptr;
@@ -209,11 +210,14 @@ Status RunningDriver::start(DriverSettings settings) {
         parts.notes.push_back(dir_ + " exists");
         describe({"WARNING: " + dir_ + " exists"});
     }
-    if (table_resolver_ != nullptr) {
-        parts.add_counters = [this](observe::CountersManager& counters, std::int64_t now_ms) {
+    parts.add_counters = [this](observe::CountersManager& counters, std::int64_t now_ms) {
+        if (table_resolver_ != nullptr) {
             table_resolver_->add_counters(counters, now_ms);
-        };
-    }
+        }
+        if (names_ != nullptr) {
+            names_->add_counters(counters, now_ms);
+        }
+    };
     parts.on_notice = on_notice_;
     const bool has_lane = settings.fast_path && plan_.mode == ThreadingMode::kInvoker;
     std::shared_ptr<port::Lane> lane = has_lane ? std::make_shared<port::Lane>() : nullptr;
@@ -223,6 +227,10 @@ Status RunningDriver::start(DriverSettings settings) {
     register_driver(dir_, std::move(lane));
     if (sealed_ != nullptr) {
         FULMAR_TRY_VOID(sealed_->start());
+    }
+    if (names_ != nullptr) {
+        FULMAR_TRY_VOID(names_->start(core_->cnc().counter_metadata()));
+        describe({names_->description()});
     }
     if (ports_.has_devices) {
         telemetry_ = hardware()->serve_telemetry(core_->cnc(), ports_.ports);
@@ -238,6 +246,29 @@ Status RunningDriver::start(DriverSettings settings) {
         return has_resource_thread_ ? start_resource_thread() : Status(Done{});
     }
     return start_threads();
+}
+
+/// Returns the one that is asked first.
+Result<port::Resolver*> RunningDriver::open_resolvers(
+    const DriverSettings& settings, std::vector<std::string>& notes) {
+    port::Resolver* first = &resolver_;
+    if (const std::string why = why_no_names(settings); !why.empty()) {
+        notes.push_back("unused setting: resolver-interface=" + settings.names.interface + ": " + why);
+    } else if (!settings.names.interface.empty()) {
+        FULMAR_TRY(names, NameService::open(settings.names, clock_, resolver_, on_notice_));
+        names_ = std::move(names);
+        first = names_.get();
+    }
+    if (!settings.has_name_table) {
+        return first;
+    }
+    auto table = TableResolver::parse(settings.name_table);
+    if (!table) {
+        notes.push_back("unused setting: name-resolver=csv-table: " + table.error().message);
+        return first;
+    }
+    table_resolver_ = std::make_unique<TableResolver>(*std::move(table), *first);
+    return table_resolver_.get();
 }
 
 int RunningDriver::poll_first(Instant now) {
@@ -347,7 +378,11 @@ void RunningDriver::close() {
     if (sealed_ != nullptr) {
         sealed_->stop();
     }
+    if (names_ != nullptr) {
+        names_->stop();
+    }
     plan_.claims.release();
+    plan_.core.reset();
     telemetry_.reset();
     if (core_ != nullptr) {
         polled_ = nullptr;
@@ -391,7 +426,16 @@ void apply_options(
     const MediaDriverOptions& options, const config::SettingsLoader& loader, DriverSettings& settings) {
     const bool is_inline = options.threading == MediaDriverOptions::Threading::kInline;
     const bool names_dir = loader.origin("dir").layer > config::SettingLayer::kEnvironment;
+    const auto note_replaced = [&](const std::string& name, const std::string& by) {
+        if (loader.origin(name).layer > config::SettingLayer::kEnvironment) {
+            settings.notes.push_back("unused setting: " + name + " (" + loader.origin(name).where +
+                                     "): the program that holds this driver has chosen " + by);
+        }
+    };
     if (!options.dir.empty()) {
+        if (settings.dir != options.dir) {
+            note_replaced("dir", options.dir);
+        }
         settings.dir = options.dir;
     } else if (is_inline && !names_dir) {
         settings.dir = new_inline_directory(settings.log_dir);
@@ -400,6 +444,9 @@ void apply_options(
         settings.dir = default_directory();
     }
     if (!options.ports.empty()) {
+        if (settings.ports != options.ports) {
+            note_replaced("port", options.ports.front());
+        }
         settings.ports = options.ports;
     }
     const ThreadingMode given = settings.threading_mode;
@@ -444,6 +491,7 @@ Result<DriverSettings> load_settings(MediaDriverOptions& options) {
     FULMAR_TRY(dir, expand_home(options.dir));
     options.dir = std::move(dir);
     apply_options(options, loader, settings);
+    note_unused_settings(loader, settings);
     fit_terms(settings, loader);
     return settings;
 }
@@ -515,4 +563,22 @@ Result<std::unique_ptr<MediaDriver>> MediaDriver::start(MediaDriverOptions optio
     return driver;
 }
 
+namespace drivers {
+namespace {
+
+Result<std::unique_ptr<MediaDriver>> start_linked(MediaDriverOptions options, bool drains) {
+    return drains ? MediaDriver::start(std::move(options)) : start_driver(std::move(options));
+}
+
+std::string link_name_in(const std::string& secure_dir) {
+    const auto folder = read_secure_folder(secure_dir);
+    return folder ? std::string(folder->credentials->own().name) : std::string();
+}
+
+}  // namespace
+
+extern "C" const LinkedDriver fulmar_linked_driver{
+    start_linked, [] { return new_inline_directory({}); }, link_name_in};
+
+}  // namespace drivers
 }  // namespace fulmar

@@ -14,6 +14,10 @@ namespace {
 using config::IdleStrategy;
 using config::ThreadingMode;
 
+bool names_cpus(const DriverSettings& settings) {
+    return !settings.cpus.empty() && settings.cpus != pmd_glue::kBestCpuWord;
+}
+
 std::vector<std::string> roles_of(ThreadingMode mode) {
     switch (mode) {
         case ThreadingMode::kDedicated: return {"conductor", "sender", "receiver"};
@@ -59,19 +63,20 @@ int affinity_of(const DriverSettings& settings, const std::string& role) {
                : first_given({settings.conductor_cpu, settings.sender_cpu, settings.receiver_cpu});
 }
 
+Result<std::vector<pmd_glue::CpuInfo>> usable_cpus() {
+    return hardware() != nullptr ? hardware()->usable_cpus() : pmd_glue::usable_of(pmd_glue::online_cpus());
+}
+
 Result<pmd_glue::Plan> place(const DriverSettings& settings, std::vector<std::string> roles, int numa_node,
     pmd_glue::CpuClaims& claims) {
     pmd_glue::PlacementRequest request;
     request.roles = std::move(roles);
     request.numa_node = numa_node;
-    if (!settings.cpus.empty()) {
+    if (names_cpus(settings)) {
         FULMAR_TRY(cpus, pmd_glue::parse_cpu_list(settings.cpus));
         request.cpus = std::move(cpus);
     }
-    if (hardware() == nullptr) {
-        return pmd_glue::claim_placement(request, pmd_glue::usable_of(pmd_glue::online_cpus()), claims);
-    }
-    FULMAR_TRY(usable, hardware()->usable_cpus());
+    FULMAR_TRY(usable, usable_cpus());
     return pmd_glue::claim_placement(request, std::move(usable), claims);
 }
 
@@ -110,6 +115,23 @@ std::string text_of(const ThreadPlan& thread) {
            std::string(config::idle_strategy_words().show(thread.idle)) + ")";
 }
 
+/// The caller has only one thread, so it takes the first processor of a list.
+Status pin_caller(const DriverSettings& settings, ThreadingPlan& plan) {
+    std::string wish = settings.cpus;
+    if (names_cpus(settings)) {
+        FULMAR_TRY(listed, pmd_glue::parse_cpu_list(settings.cpus));
+        wish = std::to_string(listed.front());
+    }
+    FULMAR_TRY(usable, usable_cpus());
+    FULMAR_TRY(core, pmd_glue::PollingCore::enter(wish, std::move(usable), plan.memory_node));
+    plan.core = std::move(core);
+    plan.description += " on cpu " + std::to_string(plan.core->cpu());
+    if (plan.memory_node < 0 && hardware() != nullptr) {
+        plan.memory_node = hardware()->numa_node_of(plan.core->cpu());
+    }
+    return Done{};
+}
+
 }  // namespace
 
 Result<bool> wants_two_network_threads(const DriverSettings& settings) {
@@ -127,6 +149,9 @@ Result<ThreadingPlan> plan_threading(const DriverSettings& settings, bool one_ne
     out.memory_node = numa_node;
     if (out.mode == ThreadingMode::kInvoker) {
         out.description = "threading invoker: the application polls";
+        if (!settings.cpus.empty()) {
+            FULMAR_TRY_VOID(pin_caller(settings, out));
+        }
         return out;
     }
     out.description = "threading " + std::string(to_string(out.mode)) + ", " + choice.why + ":";
@@ -136,7 +161,7 @@ Result<ThreadingPlan> plan_threading(const DriverSettings& settings, bool one_ne
         ThreadPlan thread{roles[i], affinity_of(settings, roles[i]), idle_of(settings, roles[i])};
         const auto& assigned = plan.assignments[i];
         // A core that others use as well is not ours to be tied to: two drivers would meet on it.
-        const bool owned = assigned.cpu >= 0 && (assigned.exclusive || !settings.cpus.empty());
+        const bool owned = assigned.cpu >= 0 && (assigned.exclusive || names_cpus(settings));
         if (thread.cpu < 0 && owned) {
             thread.cpu = assigned.cpu;
         }

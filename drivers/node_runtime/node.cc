@@ -16,8 +16,10 @@
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/archive_runtime/directory_watch.h"
 #include "drivers/archive_runtime/error_file.h"
+#include "drivers/client_runtime/polling_thread.h"
 #include "drivers/driver_runtime/idle.h"
 #include "drivers/driver_runtime/media_driver.h"
+#include "drivers/driver_runtime/unused_settings.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/node_runtime/ingress_watch.h"
@@ -124,6 +126,7 @@ class RunningNode final : public Node {
     std::unique_ptr<Client> client_;
     std::unique_ptr<Client> log_client_;
     std::unique_ptr<Counter> reload_alarm_;
+    std::unique_ptr<Counter> placement_;
     std::optional<IngressWatch> ingress_;
     Waiter waiter_;
     Idle idle_{options_.idle, kNodeParkMax};
@@ -163,6 +166,10 @@ void RunningNode::install_sequencer() {
 
 Status RunningNode::prepare_links() {
     options_.driver.threading = MediaDriverOptions::Threading::kInline;
+    if (!options_.cpu.empty()) {
+        FULMAR_TRY_VOID(pmd_glue::check_cpu_wish(options_.cpu));
+    }
+    description_ = settle_daemon_settings(options_.cpu, options_.driver.settings);
     FULMAR_TRY(driver, settings_of(options_.driver));
     link_mode_ = link_mode_of(driver);
     return check_links(options_, driver, has_log());
@@ -289,7 +296,9 @@ Status RunningNode::open_storage() {
     FileStorage::Options file;
     file.directory = options_.dir;
     file.capacity = 1024;
-    file.idle = options_.idle;
+    // The storage's thread has no core of its own.
+    const bool is_pinned_spinner = !options_.cpu.empty() && options_.idle == config::IdleStrategy::kSpin;
+    file.idle = is_pinned_spinner ? config::IdleStrategy::kBackoff : options_.idle;
     // Each look may take the member's core, which pays only where acknowledgements wait for the disk.
     if (options_.member.durability != raft::Durability::kMemory) {
         file.park_max = kNodeParkMax;
@@ -324,6 +333,9 @@ Status RunningNode::open_driver() {
     const std::string name = "fulmar-node " + std::to_string(options_.member.id);
     FULMAR_TRY_VOID(connect(client_, name));
     FULMAR_TRY_VOID(connect(log_client_, name));  // Tools know a member's streams by this name.
+    FULMAR_TRY(placement, show_placement(*client_, "member " + std::to_string(options_.member.id),
+                              options_.idle, pmd_glue::PollingCore::of_this_thread().get()));
+    placement_ = std::move(placement);
     if (sleeps()) {
         waiter_.watch(*client_);
         waiter_.watch(*log_client_);

@@ -41,6 +41,8 @@ struct NodeOptions {
     std::string storage_fault;
     /// What a round without work is followed by, here and on the storage's thread.
     config::IdleStrategy idle = config::IdleStrategy::kWake;
+    /// Pins the thread that calls start(): a processor's number, or `auto`.
+    std::string cpu;
     /// The driver's settings `secure-dir` and `secure`, as a configuration names them. Empty: `driver`
     /// decides.
     std::string secure_dir;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <cerrno>
+#include <cstring>
 #include <fmt/format.h>
 #include <utility>
 
@@ -54,6 +55,7 @@ net::IpStackOptions stack_options(
     stack.gateway = options.gateway.is_v4() ? options.gateway.to_v4() : 0;
     stack.neighbours.router = stack.gateway;
     stack.mtu = static_cast<std::uint32_t>(device.mtu);
+    stack.claim = options.claim;
     stack.rx_accept_partial = device.kernel_senders;
     using Checksums = DpdkPortOptions::Checksums;
     const bool none = options.checksums == Checksums::kNone ||
@@ -288,6 +290,11 @@ void DpdkPort::add_state_counters(port::StatisticsList& out) const {
     out.add_level(types::kPortGroupsRefused, "groups-refused", refuses_groups ? 1 : 0);
     out.add_level(types::kPortLink, "link", is_link_up() ? 1 : 0);
     out.add_level(types::kPortDeviceGone, "device-gone", is_gone ? 1 : 0);
+    const std::uint64_t rival = base::read_count(net_stats().rival);
+    out.add_level(types::kPortAddressConflict, "address-conflict",
+        rival == 0                                     ? 0
+        : (rival & net::NetStats::kRivalWasFirst) == 0 ? 1
+                                                       : 2);
     if (bond_ != nullptr) {
         const net::BondState state = bond_->state;
         out.add_level(
@@ -303,10 +310,26 @@ std::string DpdkPort::trouble() const {
             return text;
         }
     }
+    if (std::string text = address_trouble(); !text.empty()) {
+        return text;
+    }
     if (is_router_silent() && is_link_up()) {
         return name_ + ": the router does not answer ARP; check it, and the port's gw=";
     }
     return bond_ != nullptr ? bond_trouble() : std::string();
+}
+
+std::string DpdkPort::address_trouble() const {
+    const std::uint64_t rival = base::read_count(net_stats().rival);
+    if (rival == 0) {
+        return {};
+    }
+    wire::MacAddress mac;
+    std::memcpy(mac.bytes.data(), &rival, mac.bytes.size());
+    return fmt::format(
+        "{}: the machine with the MAC address {} has the same address {}, {}: change one's ip=", name_,
+        wire::to_string(mac), port::to_string(ip_),
+        (rival & net::NetStats::kRivalWasFirst) != 0 ? "so this port stays silent" : "which this port keeps");
 }
 
 bool DpdkPort::is_router_silent() const {

@@ -32,6 +32,7 @@ struct DpdkPortOptions {
     port::IpAddress gateway;
     std::uint16_t vlan = 0;  ///< 802.1Q tag of every frame; 0: none
     Checksums checksums = Checksums::kAuto;
+    net::AddressClaim::Start claim = net::AddressClaim::Start::kAtOnce;
 
     static constexpr std::uint16_t kQueuePairsMax = 2;
     /// At most so many, as the device has them; 0: one for each thread. Takes the place of device_options'.
@@ -77,6 +78,7 @@ class DpdkPort final : public port::PacketPort {
 
   private:
     [[nodiscard]] bool is_router_silent() const;
+    [[nodiscard]] std::string address_trouble() const;
     [[nodiscard]] Result<std::unique_ptr<port::Binding>> open_in_group(const port::BindRequest& request);
     using Devices = std::vector<std::unique_ptr<pmd_glue::Device>>;
 

@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/statistic.h"
+#include "drivers/packet_dpdk/address_hold.h"
 #include "pmd_glue/eal.h"
 #include "pmd_glue/mbuf_burst.h"
 
@@ -129,7 +130,9 @@ void DpdkQueue::check_link(Instant now) {
     if (up && !link_up_) {
         stack_.announce();
     }
-    if (!up) {
+    if (up) {
+        stack_.tend_address(now, may_announce_addresses());
+    } else {
         drop_waiting();
     }
     link_up_ = up;

@@ -1,6 +1,5 @@
 #include "drivers/sequencer_runtime/connection_flags.h"
 
-#include <algorithm>
 #include <array>
 #include <string_view>
 #include <utility>
@@ -36,32 +35,15 @@ void ConnectionFlags::add_to(Flags& command) {
     }
 }
 
-Result<std::vector<std::string>> ConnectionFlags::take_from(int argc, char** argv) {
-    std::vector<std::string> others;
-    for (int at = 1; at < argc; ++at) {
-        const std::string_view word = argv[at];
-        const std::string_view name = word.substr(0, word.find('='));
-        const auto* flag = std::ranges::find(kConnectionFlags, name, &ConnectionFlag::name);
-        if (word == "--") {
-            others.insert(others.end(), argv + at + 1, argv + argc);
-            break;
-        }
-        if (word == "--help" && argc == 2) {
-            return fail(ErrorCode::kGeneric,
-                "this gateway finds its cluster by --cluster FILE, by FULMAR_CLUSTER, or in the folder of `fulmar dev`; "
-                "it also takes --members, --dir, --channel and --credentials-file, as a replica does");
-        }
-        if (flag == kConnectionFlags.end()) {
-            others.emplace_back(word);
-        } else if (name != word) {
-            this->*flag->value = word.substr(name.size() + 1);
-        } else if (++at < argc) {
-            this->*flag->value = argv[at];
-        } else {
-            return fail(ErrorCode::kGeneric, std::string(name) + " has no value: give one after it");
-        }
+Result<std::vector<std::string>> ConnectionFlags::take_from(
+    int argc, char** argv, std::vector<OwnFlag> further) {
+    for (const ConnectionFlag& flag : kConnectionFlags) {
+        further.push_back({flag.name, &(this->*flag.value)});
     }
-    return others;
+    return take_own_flags(argc, argv, further,
+        "this gateway finds its cluster by --cluster FILE, by FULMAR_CLUSTER, or in the folder of `fulmar dev`; "
+        "it also takes --members, --dir, --channel and --credentials-file, as a replica does, and "
+        "--fulmar-port, --fulmar-cpu and --fulmar-idle for a driver on its own thread");
 }
 
 Status ConnectionFlags::find() {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "drivers/client_runtime/own_flags.h"
 #include "drivers/cluster_file/cluster_file.h"
 #include "drivers/cluster_file/sealing.h"
 #include "drivers/flags/flags.h"
@@ -24,8 +25,9 @@ struct ConnectionFlags {
 
     void add_to(Flags& command);
     /// For a program that parses its own flags. Returns the other words, which all those after `--` are.
-    /// errors: a flag has no value, or `--help` is the only word.
-    [[nodiscard]] Result<std::vector<std::string>> take_from(int argc, char** argv);
+    /// It takes the `further` ones too.  errors: a flag has no value, or `--help` is the only word.
+    [[nodiscard]] Result<std::vector<std::string>> take_from(
+        int argc, char** argv, std::vector<OwnFlag> further);
 
     /// Looks for the cluster file.  errors: it is faulty, or nothing names the members.
     [[nodiscard]] Status find();

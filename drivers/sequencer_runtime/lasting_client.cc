@@ -4,36 +4,46 @@
 
 #include "client/waiter_core.h"
 #include "drivers/client_runtime/route_search.h"
-#include "drivers/memory_map/file_memory_map.h"
-#include "drivers/memory_map/system_clock.h"
-#include "drivers/memory_map/user_path.h"
 #include "fulmar/route.h"
 
 namespace fulmar::drivers {
-
-Status probe_driver(const std::string& dir) {
-    FileMemoryMap memory_map;
-    SystemClock clock;
-    FULMAR_TRY(expanded, expand_home(dir.empty() ? default_directory() : dir));
-    FULMAR_TRY_VOID(Client::try_connect({.dir = std::move(expanded)}, {&memory_map, &clock}));
-    return Done{};
-}
 
 LastingClient::LastingClient(ClientOptions options, Sealing sealing)
     : options_(std::move(options)), sealing_(std::move(sealing)) {
     options_.own_thread = true;
 }
 
+LastingClient::~LastingClient() {
+    if (MediaDriver* inside = thread_.driver()) {
+        (void)inside->poll();
+    }
+}
+
+Status LastingClient::place(PollingWishes wishes, std::string party, const ErrorHandler& tell) {
+    party_ = std::move(party);
+    // A session's streams are made while its requests wait, so their memory comes as it is used.
+    wishes.settings.emplace_back("term-buffer-sparse-file=true");
+    sealing_.add_to(wishes.settings);
+    return thread_.start(wishes, options_, tell);
+}
+
 Status LastingClient::connect() {
     if (client_ && !client_->is_closed()) {
         return Done{};
     }
-    FULMAR_TRY_VOID(probe_driver(options_.dir));
+    if (!thread_.polls_driver()) {
+        FULMAR_TRY_VOID(probe_driver(options_.dir));
+    }
     FULMAR_TRY(client, Client::connect(options_));
     FULMAR_TRY_VOID(sealing_.check(*client));
     disconnect();
     client_ = std::move(client);
-    waiter_.watch(*client_);
+    thread_.watch(*client_, waiter_);
+    if (!party_.empty()) {
+        // It is only for display, so a driver without room for it serves all the same.
+        auto shown = thread_.show(*client_, party_);
+        placement_ = shown ? *std::move(shown) : nullptr;
+    }
     return Done{};
 }
 
@@ -45,6 +55,7 @@ Result<std::string> LastingClient::connect_for(const SequencerOptions& sequencer
 
 void LastingClient::disconnect() {
     waiter_.core().forget_watched();
+    placement_.reset();
     client_.reset();
 }
 

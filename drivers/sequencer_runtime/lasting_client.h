@@ -6,6 +6,8 @@
 #include <memory>
 #include <string>
 
+#include "drivers/client_runtime/linked_driver.h"
+#include "drivers/client_runtime/polling_thread.h"
 #include "drivers/cluster_file/sealing.h"
 #include "fulmar/client.h"
 #include "fulmar/result.h"
@@ -14,8 +16,6 @@
 
 namespace fulmar::drivers {
 
-/// Looks whether a driver runs in this directory, without waiting. An empty one stands for the default.
-[[nodiscard]] Status probe_driver(const std::string& dir);
 /// Whether the driver or the members' names may yet come, after this error.
 [[nodiscard]] inline bool is_worth_waiting(const Error& error) {
     return error.code == ErrorCode::kResourceTemporarilyUnavailable || error.code == ErrorCode::kUnknownHost;
@@ -23,13 +23,21 @@ namespace fulmar::drivers {
 
 class LastingClient {
   public:
-    /// The client gets a thread of its own, which keeps it alive while the program pauses.
+    /// The client gets a thread of its own, which keeps it alive while the program pauses. With an inline
+    /// driver it needs none.
     explicit LastingClient(ClientOptions options = {}, Sealing sealing = Sealing::of());
+    /// An inline driver sends the last words, such as a session's goodbye.
+    ~LastingClient();
+    LastingClient(const LastingClient&) = delete;
+    LastingClient& operator=(const LastingClient&) = delete;
 
     /// They apply to the next connection.
     [[nodiscard]] ClientOptions& options() { return options_; }
     /// It refuses a driver that seals less.
     [[nodiscard]] Sealing& sealing() { return sealing_; }
+    /// Sets the calling thread up as wished, before the first connection. Each connection then shows the
+    /// placement of `party`.
+    [[nodiscard]] Status place(PollingWishes wishes, std::string party, const ErrorHandler& tell);
     /// Makes one attempt, unless it is connected.  errors: is_worth_waiting() says whether to try again.
     [[nodiscard]] Status connect();
     /// The same, and returns the channel on which these members reach it.
@@ -40,10 +48,20 @@ class LastingClient {
     [[nodiscard]] const std::shared_ptr<Client>& get() const { return client_; }
     [[nodiscard]] Waiter& waiter() { return waiter_; }
 
+    // These two do nothing without an inline driver.
+    int poll(Instant now) {
+        return thread_.polls_driver() && client_ ? thread_.poll(now) + client_->poll(now) : 0;
+    }
+    void flush(Instant now) { thread_.flush(now); }
+    void idle(int work, Instant deadline = Instant::never()) { thread_.idle(work, waiter_, deadline); }
+
   private:
+    PollingThread thread_;
+    std::string party_;
     ClientOptions options_;
     Sealing sealing_;
     std::shared_ptr<Client> client_;
+    std::unique_ptr<Counter> placement_;
     Waiter waiter_;
 };
 

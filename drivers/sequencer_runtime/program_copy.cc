@@ -14,6 +14,8 @@
 #include <system_error>
 #include <unistd.h>
 
+#include "pmd_glue/polling_core.h"
+
 namespace fulmar::drivers {
 namespace {
 
@@ -33,6 +35,7 @@ struct Launch {
     std::array<int, ProgramCopy::kReport + 1> descriptors;
     int nice = 0;
     pid_t parent = ::getpid();
+    std::optional<cpu_set_t> cpus = pmd_glue::spare_cpus();
 };
 
 std::vector<char*> pointers_to(std::vector<std::string>& words) {
@@ -56,6 +59,9 @@ void block_only_group_signals() {
 void become_copy(const Launch& launch) {
     (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);
     (void)::setpriority(PRIO_PROCESS, 0, launch.nice);
+    if (launch.cpus) {
+        (void)::sched_setaffinity(0, sizeof *launch.cpus, &*launch.cpus);
+    }
     const rlimit none{};
     (void)::setrlimit(RLIMIT_CORE, &none);
     [[maybe_unused]] const int stays_if_gone = ::chdir(first_directory.data());

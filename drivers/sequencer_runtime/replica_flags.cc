@@ -36,10 +36,11 @@ ReplicaFlags::ReplicaFlags(std::string_view group, SnapshotChecks checks, Interp
         "--replica", options_.replica, "A unique name for this replica (default: host and process id)");
     add_snapshot_flags();
     add_role_flags();
+    command_.add_option("--cpu", cpu_,
+        "Pin the thread that runs the application to this processor, and keep the others off its core; auto: an isolated one (default: the cluster file's, or not pinned)");
     command_
         .add_option("--idle", idle_,
-            "What it does without work: sleep until it is woken, back off, yield, or spin on a core of its own")
-        ->capture_default_str()
+            "What it does without work: sleep until it is woken, back off, yield, or spin on a core of its own (default: wake, and spin with --cpu)")
         ->one_of({"backoff", "spin", "wake", "yield"});
     command_.add_flag("--json", is_json_, "Print index and state once a second, as JSON lines");
     command_.add_flag_callback(
@@ -137,11 +138,12 @@ std::unique_ptr<sequencer::SnapshotChecker> ReplicaFlags::checker() const {
     return is_on ? std::make_unique<ProcessChecker>(seconds(check_timeout_s_), program_) : nullptr;
 }
 
-config::IdleStrategy ReplicaFlags::idle() const {
-    return idle_ == "backoff" ? config::IdleStrategy::kBackoff
-           : idle_ == "yield" ? config::IdleStrategy::kYield
-           : idle_ == "spin"  ? config::IdleStrategy::kSpin
-                              : config::IdleStrategy::kWake;
+PollingWishes ReplicaFlags::wishes() const {
+    const ClusterFile file = connection_.file.value_or(ClusterFile{});
+    if (!file.port.empty()) {
+        print_error_line("unused setting: port in " + file.path + ": a replica uses its member's driver");
+    }
+    return {.cpu = cpu_.value_or(file.cpu), .idle = idle_};
 }
 
 std::optional<int> ReplicaFlags::halt_status() const {

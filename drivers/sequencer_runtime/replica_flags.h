@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "config/settings.h"
+#include "drivers/client_runtime/polling_thread.h"
 #include "drivers/flags/flags.h"
 #include "drivers/sequencer_runtime/connection_flags.h"
 #include "drivers/sequencer_runtime/program_copy.h"
@@ -42,7 +42,7 @@ class ReplicaFlags {
     /// It is null if snapshots are not checked.
     [[nodiscard]] std::unique_ptr<sequencer::SnapshotChecker> checker() const;
     [[nodiscard]] const RehearsalFlags& rehearsal() const { return *rehearsal_; }
-    [[nodiscard]] config::IdleStrategy idle() const;
+    [[nodiscard]] PollingWishes wishes() const;
     [[nodiscard]] bool is_json() const { return is_json_; }
     /// The exit status after a halt, or nothing if the process must outlive it.
     [[nodiscard]] std::optional<int> halt_status() const;
@@ -63,7 +63,8 @@ class ReplicaFlags {
     std::int64_t interval_s_ = 60;
     std::int64_t check_timeout_s_ = 30;
     std::string start_ = "oldest";
-    std::string idle_ = "wake";
+    std::optional<std::string> cpu_;
+    std::string idle_;
     int halt_status_ = kNotGiven;
     bool wants_checks_ = false;
     bool wants_no_checks_ = false;

@@ -75,6 +75,10 @@ std::optional<int> ReplicaProgram::begin(Application& application, SnapshotCheck
         !chosen) {
         return print_failure(chosen.error());
     }
+    const std::string party = "replica " + options_.group + "/" + follower_options_.replica;
+    if (const Status placed = client_.place(flags_->wishes(), party, driver.on_error); !placed) {
+        return print_failure(placed.error());
+    }
     if (!follower_options_.waits_for_cluster) {
         end_at_ = client_.waiter().now() + follower_options_.sequencer.connect_timeout;
     }
@@ -114,8 +118,7 @@ std::optional<int> ReplicaProgram::poll() {
 
 void ReplicaProgram::wait(Instant deadline) {
     if (follower_) [[likely]] {
-        idle_->idle(work_, client_.waiter(),
-            work_ > 0 ? polled_at_ : earlier(deadline, follower_->next_due(polled_at_)));
+        client_.idle(work_, work_ > 0 ? polled_at_ : earlier(deadline, follower_->next_due(polled_at_)));
     } else if (!is_stopped()) {
         client_.waiter().idle(0, earlier(deadline, attempt_at_));
     }
@@ -144,7 +147,6 @@ std::optional<int> ReplicaProgram::start(Instant now) {
     follower_ = *std::move(follower);
     follower_->add(options_.group, options_.version, *application_);
     lines_.emplace(*follower_, options_.group, flags_->is_json(), flags_->rehearsal().decoding());
-    idle_.emplace(flags_->idle(), microseconds(100));
     end_at_ = stand_in_ ? client_.waiter().now() + Unconstructed::kLife : Instant::never();
     work_ = 1;
     return std::nullopt;

@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-#include "drivers/driver_runtime/idle.h"
+#include "drivers/sequencer_runtime/lasting_client.h"
 #include "drivers/sequencer_runtime/replica_flags.h"
 #include "drivers/sequencer_runtime/start.h"
 #include "drivers/sequencer_runtime/status_lines.h"
@@ -67,7 +67,6 @@ class ReplicaProgram {
     StartAttempts attempts_;
     std::unique_ptr<Follower> follower_;  // null before the start, and after the end
     std::optional<StatusLines> lines_;
-    std::optional<Idle> idle_;
     Instant attempt_at_{};
     Instant end_at_ = Instant::never();
     Instant polled_at_{};

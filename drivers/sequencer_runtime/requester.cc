@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "client/inherited.h"
+#include "drivers/cluster_file/private_driver.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/output/output.h"
 #include "drivers/sequencer_runtime/connection_flags.h"
@@ -30,22 +31,43 @@ class Finally {
     Function function_;
 };
 
+void print_error(const Error& error) {
+    drivers::print_error_line(error.message);
+}
+
+bool lacks_driver(const ClientOptions& options, const drivers::Sealing& sealing) {
+    return drivers::linked_driver() != nullptr && !drivers::is_driver_named(options.dir) &&
+           !options.has_inline_driver &&
+           !(drivers::probe_driver({}) && drivers::is_suitable_driver({}, sealing));
+}
+
 }  // namespace
 
 class Requester::Core {
   public:
-    Core(RequesterOptions options, drivers::Sealing sealing)
-        : client_(options.driver, std::move(sealing)),
+    Core(RequesterOptions options, drivers::Sealing sealing, std::unique_ptr<MediaDriver> own_driver)
+        : own_driver_(std::move(own_driver)),
+          client_(options.driver, std::move(sealing)),
           sequencer_(options.sequencer),
           gateway_(std::move(options),
               static_cast<std::uint64_t>(now().ns) * static_cast<std::uint64_t>(::getpid())) {}
 
-    static Result<Requester> open(RequesterOptions options, drivers::Sealing sealing) {
+    static Result<Requester> open(
+        RequesterOptions options, drivers::Sealing sealing, const drivers::PollingWishes& wishes) {
         if (options.driver.name.empty()) {
             options.driver.name = options.name.substr(0, 100);
         }
         const auto gives_up = options.gives_up;
-        auto core = std::make_unique<Core>(std::move(options), std::move(sealing));
+        const std::string party = "gateway " + options.name;
+        const ErrorHandler tell = options.sequencer.on_error ? options.sequencer.on_error : print_error;
+        std::unique_ptr<MediaDriver> own_driver;
+        if (options.starts_driver && !wishes.has_port() && lacks_driver(options.driver, sealing)) {
+            FULMAR_TRY(started, drivers::linked_driver()->start(drivers::own_driver_options(sealing), false));
+            own_driver = std::move(started);
+            options.driver.dir = own_driver->dir();
+        }
+        auto core = std::make_unique<Core>(std::move(options), std::move(sealing), std::move(own_driver));
+        FULMAR_TRY_VOID(core->client_.place(wishes, party, tell));
         FULMAR_TRY_VOID(core->await_opening(gives_up));
         return Requester(std::move(core));
     }
@@ -149,10 +171,10 @@ class Requester::Core {
             const int done = poll_once(begin);
             work += done;
             if (is_done(work) || begin >= deadline || gateway_.error()) {
-                client_.waiter().idle(1);
+                client_.idle(1);
                 return work;
             }
-            client_.waiter().idle(done, earlier(deadline, gateway_.next_due(begin)));
+            client_.idle(done + std::exchange(driver_work_, 0), earlier(deadline, gateway_.next_due(begin)));
         }
     }
 
@@ -164,7 +186,12 @@ class Requester::Core {
         }
         is_polling_ = true;
         const Finally leave([this] { is_polling_ = false; });
-        return gateway_.poll(now);
+        driver_work_ = client_.poll(now);
+        const int work = gateway_.poll(now);
+        if (work > 0) {
+            client_.flush(now);
+        }
+        return work;
     }
 
     Status connect() {
@@ -175,12 +202,14 @@ class Requester::Core {
     }
 
     drivers::SystemClock clock_;
+    std::unique_ptr<MediaDriver> own_driver_;  // with a thread, for RequesterOptions::starts_driver
     drivers::LastingClient client_;
     SequencerOptions sequencer_;
     sequencer::LastingGateway gateway_;
     std::optional<Error> driver_failure_;
     Instant look_at_{};
     bool is_polling_ = false;
+    int driver_work_ = 0;  // It keeps the thread awake, and ends no wait.
     std::uint64_t calls_ = 0;
     std::uint64_t calls_ended_ = 0;
     std::size_t lost_ = 0;  // the requests that have ended outside the order during deliver()
@@ -189,18 +218,28 @@ class Requester::Core {
 };
 
 Result<Requester> Requester::open(RequesterOptions options) {
-    return Core::open(std::move(options), drivers::Sealing::of());
+    const auto wishes = drivers::PollingWishes::of(options.port, options.cpu, options.idle);
+    return Core::open(std::move(options), drivers::Sealing::of(), wishes);
 }
 
 Result<Requester> Requester::open(RequesterOptions options, int argc, char** argv) {
     drivers::ConnectionFlags flags;
-    FULMAR_TRY(arguments, flags.take_from(argc, argv));
+    drivers::PollingWishes wishes;
+    FULMAR_TRY(arguments, flags.take_from(argc, argv, wishes.flags()));
     if (!flags.members && !flags.cluster && !options.sequencer.members.empty()) {
         flags.members = options.sequencer.members;
     }
     FULMAR_TRY_VOID(flags.find());
+    const drivers::ClusterFile file = flags.file.value_or(drivers::ClusterFile{});
+    const auto usual = drivers::PollingWishes::of(options.port, options.cpu, options.idle);
+    wishes.port = wishes.port ? wishes.port : file.port.empty() ? usual.port : file.port;
+    wishes.cpu = wishes.cpu ? wishes.cpu : file.cpu.empty() ? usual.cpu : file.cpu;
+    wishes.idle = wishes.idle ? wishes.idle : usual.idle;
+    if (flags.file && wishes.has_port()) {
+        flags.file->driver_dir.clear();  // It is that of another driver.
+    }
     FULMAR_TRY_VOID(flags.apply(options.driver, options.sequencer));
-    FULMAR_TRY(requester, Core::open(std::move(options), flags.sealing()));
+    FULMAR_TRY(requester, Core::open(std::move(options), flags.sealing(), wishes));
     requester.core_->arguments = std::move(arguments);
     return requester;
 }

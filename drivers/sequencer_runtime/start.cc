@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "drivers/output/output.h"
+#include "drivers/sequencer_runtime/lasting_client.h"
 
 namespace fulmar::drivers {
 

@@ -7,9 +7,12 @@
 #include <memory>
 #include <string>
 
-#include "drivers/sequencer_runtime/lasting_client.h"
+#include "drivers/cluster_file/sealing.h"
+#include "fulmar/sequencer.h"
 
 namespace fulmar::drivers {
+
+class LastingClient;
 
 class StartAttempts {
   public:

@@ -15,7 +15,7 @@ inline constexpr const char* kOperatorChannel = "aeron:ipc?term-length=64k";
 inline constexpr std::int32_t kOperatorRequestStream = 7110;
 inline constexpr std::int32_t kOperatorAnswerStream = 7111;
 
-struct OperatorSchema : sbe::Schema<"fulmar.cluster.operator", 7104, 9,
+struct OperatorSchema : sbe::Schema<"fulmar.cluster.operator", 7104, 10,
                             sbe::Description<"Commands to a member, and how it is.">> {};
 
 enum class OperatorVerb : std::uint8_t {
@@ -118,6 +118,7 @@ struct StatusAnswer
               sbe::Field<"protocol", 25, std::uint16_t, sbe::Since<2>>,
               sbe::Field<"linkMode", 58, std::int8_t, sbe::Since<9>>,  // a layout::LinkMode, or -1 if it is
                                                                        // not known
+              sbe::Field<"placement", 60, std::int32_t, sbe::Since<10>>,  // see layout/placement.h
               sbe::Data<"ingress", 24, sbe::VarAscii>>,
           sbe::Group<"differences", 26, sbe::Since<2>, sbe::Data<"text", 27, sbe::VarUtf8>>, PeerGroup,
           sbe::Data<"whyNotReady", 42, sbe::VarUtf8, sbe::Since<5>>,

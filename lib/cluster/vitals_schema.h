@@ -7,7 +7,7 @@
 
 namespace fulmar::cluster {
 
-struct VitalsSchema : sbe::Schema<"fulmar.cluster.vitals", 7109, 2,
+struct VitalsSchema : sbe::Schema<"fulmar.cluster.vitals", 7109, 3,
                           sbe::Description<"The clocks and the standing of a cluster's members.">> {
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kVitals;
 };
@@ -17,13 +17,14 @@ struct VitalsQuestion : sbe::Message<VitalsSchema, "VitalsQuestion", 1, ClusterI
                             sbe::Field<"askedAt", 4, std::int64_t>> {};
 
 /// clock: the sender's wall clock, in nanoseconds since 1970. standing: a Standing (member_health.h).
-/// signs: bits of Sign. layerState: see Layer::state_for_peers().
+/// signs: bits of Sign. layerState: see Layer::state_for_peers(). placement: see layout/placement.h.
 struct VitalsAnswer
     : sbe::Message<VitalsSchema, "VitalsAnswer", 2, ClusterIdField, FromField, ToField,
           sbe::Field<"askedAt", 4, std::int64_t>, sbe::Field<"clock", 5, std::int64_t>,
           sbe::Field<"standing", 6, std::uint8_t>, sbe::Field<"isSnapshotFailing", 7, std::uint8_t>,
           sbe::Field<"signs", 8, std::uint8_t, sbe::Since<2>>,
-          sbe::Field<"layerState", 9, std::uint8_t, sbe::Since<2>>> {};
+          sbe::Field<"layerState", 9, std::uint8_t, sbe::Since<2>>,
+          sbe::Field<"placement", 10, std::int32_t, sbe::Since<3>>> {};
 
 /// In the order of their template ids.
 using VitalsMessages = sbe::Messages<VitalsQuestion, VitalsAnswer>;

@@ -63,7 +63,8 @@ std::string line_for_older_tools(const health::Troubles& troubles, const std::st
         Kind::kMayFoundAlone, Kind::kIngressLost, Kind::kWindowLimited, Kind::kPacketsTooLong,
         Kind::kLossyPath, Kind::kReloadFailed, Kind::kMemberRefused, Kind::kRoleLost,
         Kind::kCertificateExpired, Kind::kSecureFilesRejected, Kind::kCertificateExpiring,
-        Kind::kPeerCertificateExpiring, Kind::kBackupSilent, Kind::kNoCommits, Kind::kAnswersLost};
+        Kind::kPeerCertificateExpiring, Kind::kBackupSilent, Kind::kNoCommits, Kind::kAnswersLost,
+        Kind::kAddressConflict};
     std::string line;
     for (const health::Trouble& trouble : troubles) {
         const std::string text = words_for(trouble, {dir}).text;
@@ -136,6 +137,7 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
             .set<"protocol">(static_cast<std::uint16_t>(is_own ? kOwnProtocol : links_.protocol(member.id)));
         const auto link_mode = health_.link_mode(member.id, now_);
         entry.set<"linkMode">(link_mode ? static_cast<std::int8_t>(*link_mode) : std::int8_t{-1});
+        entry.set<"placement">(health_.placement(member.id));
         entry.data<"ingress">(address != nullptr ? std::string_view(address->ingress) : std::string_view());
     }
     auto differences = answer.group<"differences">();

@@ -17,8 +17,8 @@ constexpr std::int32_t kVlanMax = 4094;  // 802.1Q keeps 0 and 4095 for itself
 constexpr std::size_t kBondLinksMax = 8;
 constexpr int kDefaultPrefixLength = 24;
 
-constexpr std::array<std::string_view, 10> kOptionNames{
-    "ip", "gw", "vlan", "mtu", "queues", "csum", "timestamps", "fault", "mode", "lacp-timeout"};
+constexpr std::array<std::string_view, 11> kOptionNames{
+    "ip", "gw", "vlan", "mtu", "queues", "csum", "timestamps", "probe", "fault", "mode", "lacp-timeout"};
 
 struct NumberOption {
     std::string_view key;
@@ -103,6 +103,17 @@ Status parse_lacp_timeout(std::string_view value, PortSpec& out) {
     return Done{};
 }
 
+Status parse_probe(std::string_view value, PortSpec& out) {
+    if (out.has_kernel_stack()) {
+        return wrong("udp uses the kernel's addresses, so it probes none; leave probe out");
+    }
+    if (value != "on" && value != "off") {
+        return wrong("probe=" + quoted(value) + " must be on or off");
+    }
+    out.probes_address = value == "on";
+    return Done{};
+}
+
 Status parse_timestamps(std::string_view value, PortSpec& out) {
     if (out.has_kernel_stack()) {
         return wrong("udp has timestamps only for the channels that ask for them; leave timestamps out");
@@ -147,6 +158,9 @@ Status parse_option(std::string_view key, std::string_view value, PortSpec& out)
     if (key == "timestamps") {
         return parse_timestamps(value, out);
     }
+    if (key == "probe") {
+        return parse_probe(value, out);
+    }
     if (key == "gw") {
         const auto ip = port::parse_ip(value);
         if (!ip || ip->is_any() || ip->is_multicast()) {
@@ -187,7 +201,7 @@ Status parse_option(std::string_view key, std::string_view value, PortSpec& out)
                                  ? "; arguments for the device's driver go into pci:[ADDRESS,key=value]"
                                  : "";
     return wrong("option " + quoted(key) + " is unknown" + suggestion(key, kOptionNames) +
-                 " (known: ip gw vlan mtu queues csum timestamps fault mode lacp-timeout)" + hint);
+                 " (known: ip gw vlan mtu queues csum timestamps probe fault mode lacp-timeout)" + hint);
 }
 
 Status parse_options(std::string_view options, PortSpec& out) {

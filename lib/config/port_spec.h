@@ -1,6 +1,6 @@
 /// What a user types for a port:
 /// `DEVICE[,ip=CIDR][,gw=IP][,vlan=N][,mtu=N][,queues=N][,csum=auto|on|off][,timestamps=on|off][,fault=SPEC]`
-/// with DEVICE one of
+/// and `[,probe=on|off]`, with DEVICE one of
 /// `udp`, `pci:ADDR`, `pci:[ADDR,driver's,arguments]`, `af_packet:IF`, `af_xdp:IF`, `memif:server:/path`,
 /// `memif:client:/path`, `tap:NAME`, `ring:NAME`, `null:`, `vdev:[raw,string]`, `bond:[DEVICE,DEVICE]`. A
 /// device takes commas only inside its brackets. A bond also has `mode=active-backup|lacp` and
@@ -52,6 +52,7 @@ struct PortSpec {
     bool speaks_lacp = false;
     LacpTimeout lacp_timeout = LacpTimeout::kNotGiven;
     bool has_timestamps = true;  ///< The device is asked to stamp the frames that it receives.
+    bool probes_address = true;  ///< The port asks by ARP whether its address is free.
 
     [[nodiscard]] bool has_kernel_stack() const { return kind == DeviceKind::kUdp; }
     /// A PCI device as DPDK takes it after -a.

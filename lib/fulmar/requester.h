@@ -20,6 +20,7 @@
 #include <string_view>
 #include <vector>
 
+#include "fulmar/cpu.h"
 #include "fulmar/sequencer.h"
 
 namespace fulmar {
@@ -60,6 +61,20 @@ struct RequesterOptions {
     Gateway::Handler on_message{};
     /// open() asks this now and then, and fails if it returns true, as after a signal.
     std::function<bool()> gives_up{};
+
+    /// With a port such as `af_xdp:eth1,ip=10.0.1.20/24`, the driver runs inside, and call() and poll() poll
+    /// it. The program must link fulmar-driver, or fulmar-socket-driver for `udp`. `--fulmar-port` replaces
+    /// it.
+    std::string port{};
+    /// Pins the thread that calls open(), and keeps the program's others off its core. `--fulmar-cpu`
+    /// replaces it.
+    int cpu = kAnyCpu;
+    /// How call() and poll() wait: `wake`, `backoff`, `yield` or `spin`. By default they spin with a `cpu`,
+    /// back off on a DPDK port, and otherwise sleep until they are woken. `--fulmar-idle` replaces it.
+    std::string idle{};
+    /// If no directory is named and no driver runs in the default one, open() starts a driver with a thread
+    /// of its own. That needs a program which links one.
+    bool starts_driver = false;
 };
 
 class Requester {

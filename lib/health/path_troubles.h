@@ -1,5 +1,5 @@
-/// Judges the counters of layout/path_counters.h and that of a failed reload, for `top` and for the status of
-/// a member on that driver.
+/// Judges the counters of layout/path_counters.h, of an address conflict and of a failed reload, for `top`
+/// and for the status of a member on that driver.
 /// threads: pure functions.
 #pragma once
 
@@ -9,6 +9,7 @@
 
 #include "health/trouble.h"
 #include "layout/path_counters.h"
+#include "layout/port_counters.h"
 
 namespace fulmar::health {
 
@@ -27,6 +28,9 @@ inline constexpr std::int32_t kReloadFailedType = 7408;
     }
     if (value > 0 && type == layout::counter_type::kSteadyLoss) {
         return Trouble{Kind::kLossyPath}.with("percent", value);
+    }
+    if (value > 0 && type == layout::counter_type::kPortAddressConflict) {
+        return Trouble{Kind::kAddressConflict}.when("silent", value > 1);
     }
     if (value > 0 && type == kReloadFailedType) {
         return Trouble{Kind::kReloadFailed};

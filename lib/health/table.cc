@@ -383,6 +383,10 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarPortRefusesGroups", "its device does not let all multicast groups in"},
     {Kind::kPortDeviceGone, "port_device_gone", kCritical, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
         "its card was removed, or its interface deleted", "the driver's output says what to do"},
+    {Kind::kAddressConflict, "address_conflict", kCritical, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
+        "another machine has the same address as a DPDK port here[[{?silent}, which stays silent]]",
+        "give one of them another `ip=`; the driver's output has the other's MAC address; behind a router that "
+        "answers for every address, give the port `probe=off`"},
     {Kind::kBondLinkLost, "bond_link_lost", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
         "its bond has lost a link",
         "check the cable and the switch of the link that the driver's output names"},

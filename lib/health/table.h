@@ -92,6 +92,7 @@ enum class Kind : std::uint8_t {
     kPortWithoutLink,
     kPortRefusesGroups,
     kPortDeviceGone,
+    kAddressConflict,
     kBondLinkLost,
     kWindowLimited,
     kPacketsTooLong,

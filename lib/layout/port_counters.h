@@ -27,6 +27,8 @@ inline constexpr std::int32_t kPortLink = 7113;
 inline constexpr std::int32_t kPortResets = 7114;  ///< that the device has asked for
 /// 1 while the device does not let all multicast groups of the port in.
 inline constexpr std::int32_t kPortGroupsRefused = 7115;
+/// 1 while another machine claims the port's address, and 2 if that one had it first.
+inline constexpr std::int32_t kPortAddressConflict = 7116;
 /// 1 while a card of the port is removed, or its interface deleted.
 inline constexpr std::int32_t kPortDeviceGone = 7120;
 inline constexpr std::int32_t kPortLinksUsable = 7121;  ///< of a bond

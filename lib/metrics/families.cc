@@ -10,6 +10,7 @@
 #include "layout/counters.h"
 #include "layout/link_counters.h"
 #include "layout/path_counters.h"
+#include "layout/placement.h"
 #include "layout/port_counters.h"
 #include "sequencer/client/gateway_signs.h"
 #include "sequencer/client/process_counters.h"
@@ -281,6 +282,15 @@ constexpr std::array kTyped{
     Typed{types::kSteadyLoss,
         gauge("fulmar_steady_loss_percent",
             "Share of its packets that a stream loses however small its window is, or 0.")},
+    Typed{layout::counter_type::kPlacement,
+        gauge("fulmar_placement",
+            "Of a party: 1 for DPDK through the kernel or 2 for bypass, plus 4 if it spins, plus 8 if it shares "
+            "its core, plus 128, plus 256 times one more than its processor.",
+            By::kProcess)},
+    Typed{types::kPortAddressConflict,
+        gauge("fulmar_port_address_conflict",
+            "1 while another machine claims a port's address, and 2 if the port stays silent for that.",
+            By::kPort)},
     Typed{health::kReloadFailedType,
         {"fulmar_reload_failed", "1 while a member or an archive could not read its configuration again.",
             Family::Kind::kGauge, Family::By::kProcess}},

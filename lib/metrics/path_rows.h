@@ -24,10 +24,11 @@ struct PathRow {
     std::vector<PathRow> rows;
     for (const observe::CounterView& counter : look.counters()) {
         if (const auto trouble = health::path_trouble(counter.type_id, counter.value)) {
-            rows.push_back({trouble->kind == health::Kind::kWindowLimited    ? "socket buffer"
-                            : trouble->kind == health::Kind::kPacketsTooLong ? "MTU"
-                            : trouble->kind == health::Kind::kLossyPath      ? "loss"
-                                                                             : "configuration"});
+            rows.push_back({trouble->kind == health::Kind::kWindowLimited     ? "socket buffer"
+                            : trouble->kind == health::Kind::kPacketsTooLong  ? "MTU"
+                            : trouble->kind == health::Kind::kLossyPath       ? "loss"
+                            : trouble->kind == health::Kind::kAddressConflict ? "address"
+                                                                              : "configuration"});
             add_trouble(rows.back(), *trouble, look);
         }
     }

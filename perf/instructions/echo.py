@@ -20,6 +20,8 @@ from count import output_under_callgrind
 
 # Arguments of echo_calls, with their names and limits.
 LIMITS = {'answer': ('from arrival to departure', 1300), 'empty': ('empty turn', 350)}
+# An answer through a Transport may take so many times the instructions of one without.
+SHORT_FORM_MAX = 1.03
 
 
 def instructions(echo_calls: str, what: str, settings: list[str]) -> float:
@@ -44,8 +46,9 @@ def main() -> int:
         return 77
     print('instructions of an echo of 32 B over memif, and their limits')
     above = []
-    for what, (name, limit) in LIMITS.items():
-        value = instructions(options.echo_calls, what, options.settings)
+    values = {what: instructions(options.echo_calls, what, options.settings) for what in (*LIMITS, 'short')}
+    for what, (name, limit) in {**LIMITS, 'short': ('arrival to departure, short', int(values['answer'] * SHORT_FORM_MAX))}.items():
+        value = values[what]
         print(f'  {name:<28} {value:>7.1f} {limit:>6}')
         if value > limit:
             above.append(name)

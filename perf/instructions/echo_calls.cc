@@ -3,6 +3,7 @@
 //
 //   answer  from the call of MediaDriver::poll that finds the request, until the device's transmit function
 //           returns with the reply
+//   short   the same through a Transport, from its poll()
 //   empty   one MediaDriver::poll and one Subscription::poll that find nothing, while both streams are active
 //   whole   both ends, through round trips and the turns between them, from one getppid to another;
 //           it also allocates once, which shows that the count finds allocations
@@ -24,6 +25,7 @@
 
 #include "fulmar/client.h"
 #include "fulmar/driver.h"
+#include "fulmar/transport.h"
 #include "layout/link_counters.h"
 
 namespace {
@@ -63,22 +65,12 @@ struct Departure {
     }
 };
 
-struct End {
-    End(const std::string& port, const std::string& from, const std::string& to,
-        const std::vector<std::string>& settings) {
-        MediaDriverOptions inside;
-        inside.ports = {port};
-        inside.settings = settings;
-        inside.settings.insert(inside.settings.end(), {"hugepages=off", "term-buffer-length=1m"});
-        driver = needed(MediaDriver::start(std::move(inside)));
-        ClientOptions options;
-        options.dir = driver->dir();
-        options.own_thread = false;
-        options.on_wait = [this] { driver->poll(); };
-        client = needed(Client::connect(std::move(options)));
-        subscription = needed(client->add_subscription("aeron:udp?endpoint=" + from, 1001));
-        publication = needed(client->add_exclusive_publication("aeron:udp?endpoint=" + to, 1001));
-    }
+std::vector<std::string> with_small_buffers(std::vector<std::string> settings) {
+    settings.insert(settings.end(), {"hugepages=off", "term-buffer-length=1m"});
+    return settings;
+}
+
+struct Streams {
     [[nodiscard]] bool is_ready() const {
         return publication->available_window() > 0 && subscription->is_connected();
     }
@@ -87,12 +79,78 @@ struct End {
         return counter ? client->counters().value(*counter) : 0;
     }
 
-    std::unique_ptr<MediaDriver> driver;
-    std::unique_ptr<Client> client;
-    std::unique_ptr<Subscription> subscription;
-    std::unique_ptr<ExclusivePublication> publication;
+    Client* client = nullptr;
+    Subscription* subscription = nullptr;
+    ExclusivePublication* publication = nullptr;
+    int fast_answers = 0;
 };
 
+void check(bool condition, const char* otherwise) {
+    if (!condition) {
+        throw std::runtime_error(otherwise);
+    }
+}
+
+struct End : Streams {
+    End(const std::string& port, const std::string& from, const std::string& to,
+        const std::vector<std::string>& settings)
+        : driver(needed(MediaDriver::start({.ports = {port}, .settings = with_small_buffers(settings)}))),
+          own_client(needed(Client::connect(
+              {.dir = driver->dir(), .own_thread = false, .on_wait = [this] { driver->poll(); }}))),
+          own_subscription(needed(own_client->add_subscription("aeron:udp?endpoint=" + from, 1001))),
+          own_publication(needed(own_client->add_exclusive_publication("aeron:udp?endpoint=" + to, 1001))) {
+        client = own_client.get();
+        subscription = own_subscription.get();
+        publication = own_publication.get();
+    }
+    void poll_all() const {
+        driver->poll();
+        client->poll();
+    }
+    [[gnu::always_inline]] int poll(Instant now, bool is_counted) {
+        driver->poll(now);
+        return subscription->poll(
+            [this, is_counted](std::span<const std::byte> request, const Header&) {
+                Departure::is_awaited = is_counted;
+                // At a term's end the first try is an admin action.
+                check(publication->offer(request) || publication->offer(request), "a reply was not taken");
+                fast_answers += is_counted && !Departure::is_awaited ? 1 : 0;
+            },
+            16);
+    }
+    void flush() const { driver->flush(); }
+
+    std::unique_ptr<MediaDriver> driver;
+    std::unique_ptr<Client> own_client;
+    std::unique_ptr<Subscription> own_subscription;
+    std::unique_ptr<ExclusivePublication> own_publication;
+};
+
+struct ShortEnd : Streams {
+    ShortEnd(const std::string& port, const std::string& from, const std::string& to,
+        const std::vector<std::string>& settings)
+        : transport(needed(Transport::open({.port = port, .settings = with_small_buffers(settings)}))) {
+        client = &transport.client();
+        subscription = needed(transport.subscribe(
+            "aeron:udp?endpoint=" + from, 1001, [this](std::span<const std::byte> request, const Header&) {
+                Departure::is_awaited = counts;
+                check(transport.send(*publication, request).is_ok(), "a reply was not taken");
+                fast_answers += counts && !Departure::is_awaited ? 1 : 0;
+            }));
+        publication = needed(transport.publish("aeron:udp?endpoint=" + to, 1001));
+    }
+    void poll_all() { transport.poll(); }
+    [[gnu::always_inline]] int poll(Instant now, bool is_counted) {
+        counts = is_counted;
+        return transport.poll(now);
+    }
+    static void flush() {}
+
+    Transport transport;
+    bool counts = false;
+};
+
+template <class Answering>
 class Echo {
   public:
     Echo(const std::string& socket, const std::vector<std::string>& settings)
@@ -105,10 +163,8 @@ class Echo {
             if (ping_.client->now() > give_up) {
                 throw std::runtime_error("the two ends did not connect within a minute");
             }
-            for (End* end : {&ping_, &pong_}) {
-                end->driver->poll();
-                end->client->poll();
-            }
+            ping_.poll_all();
+            pong_.poll_all();
             if (const auto made = ping_.handshakes() + pong_.handshakes(); made != handshakes) {
                 handshakes = made;
                 settled = ping_.client->now() + kAfterHandshake;
@@ -141,28 +197,20 @@ class Echo {
     }
 
     [[gnu::noinline]] void idle(int turns, bool is_counted) {
-        MediaDriver& driver = *pong_.driver;
-        Subscription& subscription = *pong_.subscription;
         const Instant end = now_ + kTurn * turns;
         int messages = 0;
         toggle(is_counted);
         for (Instant now = now_ + kTurn; now <= end; now = now + kTurn) {
-            driver.poll(now);
-            messages += subscription.poll([](std::span<const std::byte>, const Header&) {}, 16);
+            messages += pong_.poll(now, false);
         }
         toggle(is_counted);
         now_ = end;
         check(messages == 0, "an empty turn found a message");
     }
 
-    [[nodiscard]] int fast_answers() const { return fast_answers_; }
+    [[nodiscard]] int fast_answers() const { return pong_.fast_answers; }
 
   private:
-    static void check(bool condition, const char* otherwise) {
-        if (!condition) {
-            throw std::runtime_error(otherwise);
-        }
-    }
     [[gnu::always_inline]] static void toggle(bool is_counted) {
         if (is_counted) {
             CALLGRIND_TOGGLE_COLLECT;
@@ -171,33 +219,21 @@ class Echo {
     Instant step() { return now_ = now_ + kTurn; }
 
     [[gnu::noinline]] void answer(bool is_counted) {
-        const auto send_back = [this, is_counted](std::span<const std::byte> request, const Header&) {
-            Departure::is_awaited = is_counted;
-            // At a term's end the first try is an admin action.
-            check(pong_.publication->offer(request) || pong_.publication->offer(request),
-                "a reply was not taken");
-            fast_answers_ += is_counted && !Departure::is_awaited ? 1 : 0;
-        };
         toggle(is_counted);
-        for (int turns = 0; turns < kTurnsMax; ++turns) {
-            pong_.driver->poll(step());
-            if (pong_.subscription->poll(send_back, 16) > 0) {
-                break;
-            }
+        for (int turns = 0; turns < kTurnsMax && pong_.poll(step(), is_counted) == 0; ++turns) {
         }
-        pong_.driver->flush();
+        pong_.flush();
         check(!Departure::is_awaited, "a reply did not leave");
     }
 
-    End pong_;
+    Answering pong_;
     End ping_;
     Instant now_;
     unsigned number_ = 0;
-    int fast_answers_ = 0;
 };
 
 /// Returns how many answers were counted.
-int count_answers(Echo& echo) {
+int count_answers(auto& echo) {
     constexpr int kAnswers = 4000;
     constexpr std::array<std::size_t, 5> kNeighbours{8, 100, 33, 200, 64};
     for (int i = 0; i < kAnswers; ++i) {
@@ -210,7 +246,7 @@ int count_answers(Echo& echo) {
 }
 
 /// Returns how many turns were counted.
-int count_empty_turns(Echo& echo) {
+int count_empty_turns(auto& echo) {
     constexpr int kPauses = 20;
     constexpr int kTurnsPerPause = 2000;
     for (int i = 0; i < kPauses; ++i) {
@@ -221,7 +257,7 @@ int count_empty_turns(Echo& echo) {
 }
 
 /// Returns how many round trips were counted.
-int count_whole(Echo& echo) {
+int count_whole(auto& echo) {
     constexpr int kRoundTrips = 2000;
     (void)::getppid();
     CALLGRIND_TOGGLE_COLLECT;
@@ -236,24 +272,29 @@ int count_whole(Echo& echo) {
     return kRoundTrips;
 }
 
-}  // namespace
-
-int main(int argc, char** argv) {
-    const std::string_view what = argc >= 3 ? argv[1] : "";
-    if (what != "answer" && what != "empty" && what != "whole") {
-        std::fputs("usage: echo_calls answer|empty|whole SOCKET [DRIVER_SETTING=VALUE...]\n", stderr);
-        return 2;
-    }
-    Echo echo(argv[2], {argv + 3, argv + argc});
+template <class Answering>
+void count(std::string_view what, const std::string& socket, const std::vector<std::string>& settings) {
+    Echo<Answering> echo(socket, settings);
     for (int i = 0; i < 100; ++i) {
         echo.round_trip(kCountedLength, false);
         echo.idle(10, false);
     }
     CALLGRIND_START_INSTRUMENTATION;
-    const int counted = what == "answer"  ? count_answers(echo)
-                        : what == "empty" ? count_empty_turns(echo)
-                                          : count_whole(echo);
+    const int counted = what == "empty"   ? count_empty_turns(echo)
+                        : what == "whole" ? count_whole(echo)
+                                          : count_answers(echo);
     CALLGRIND_STOP_INSTRUMENTATION;
     std::printf("%d %d\n", counted, echo.fast_answers());
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+    const std::string_view what = argc >= 3 ? argv[1] : "";
+    if (what != "answer" && what != "short" && what != "empty" && what != "whole") {
+        std::fputs("usage: echo_calls answer|short|empty|whole SOCKET [DRIVER_SETTING=VALUE...]\n", stderr);
+        return 2;
+    }
+    (what == "short" ? count<ShortEnd> : count<End>)(what, argv[2], {argv + 3, argv + argc});
     return 0;
 }

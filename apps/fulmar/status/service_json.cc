@@ -87,7 +87,8 @@ ordered_json application_part(const SourceStatus& application, const OrderStatus
 nlohmann::ordered_json service_json(const ServiceView& view) {
     ordered_json all{{"verdict", watch::to_json(view.verdict, view.reader)}, {"cluster", nullptr},
         {"members", ordered_json::array()}, {"applications", ordered_json::array()},
-        {"backups", ordered_json::array()}, {"notes", ordered_json::array()}};
+        {"backups", ordered_json::array()}, {"notes", ordered_json::array()},
+        {"parties", parties_json(view.parties)}};
     if (view.member) {
         all["cluster"] = cluster_part(*view.member, view.order);
         all["members"] = members_part(*view.member);

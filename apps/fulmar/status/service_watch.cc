@@ -88,6 +88,7 @@ Result<ServiceView> ServiceWatch::ask() {
     }
     FULMAR_TRY(order, order_if_any(*line_));
     FULMAR_TRY(member, line_->status());
+    FULMAR_TRY(parties, ask_for_parties(*line_, member, order.has_value()));
     health::Troubles troubles = troubles_in(member);
     if (order) {
         mark_parked(*order, troubles);
@@ -100,7 +101,7 @@ Result<ServiceView> ServiceWatch::ask() {
     const auto told = health::decode_cause(member->data<"troubles">());
     ServiceView view{verdict_of(std::move(troubles), told),
         options_.is_remote() ? reader_of(options_, member) : health::Reader{.dir = local_dir_}, member,
-        std::move(order)};
+        std::move(order), std::move(parties)};
     if (options_.is_remote() && is_led_by_another(member)) {
         const std::string refusal = line_->link_refusal();
         view.verdict = {silence_as_cause("member " + std::to_string(member->get<"leaderId">()) +

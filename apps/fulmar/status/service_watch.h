@@ -8,6 +8,7 @@
 
 #include "apps/fulmar/cluster/member_line.h"
 #include "apps/fulmar/sequencer/view.h"
+#include "apps/fulmar/status/parties.h"
 #include "health/verdict.h"
 
 namespace fulmar::cli {
@@ -17,6 +18,7 @@ struct ServiceView {
     health::Reader reader{};
     std::optional<MemberStatus> member{};  ///< It is empty if no member answers.
     std::optional<OrderStatus> order{};    ///< It is empty for a plain cluster too.
+    std::vector<Party> parties{};
 };
 
 class ServiceWatch {

@@ -25,7 +25,8 @@ endif
 import('pkgconfig').generate(
     name: 'fulmar-c',
     description: 'Gateways, applications and streams of Fulmar, for C',
-    libraries: ['-L${libdir}', '-lfulmar_c'])
+    # The loader's cache may not know the folder, or the new library in it.
+    libraries: ['-L${libdir}', '-Wl,-rpath,${libdir}', '-lfulmar_c'])
 
 # Whoever passes the library on owes these notices, of the code that is linked into it.
 fulmar_c_terms = files('../../../LICENSE')

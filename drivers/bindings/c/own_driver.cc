@@ -10,7 +10,6 @@
 
 #include "drivers/cluster_file/private_driver.h"
 #include "drivers/driver_runtime/media_driver.h"
-#include "drivers/sequencer_runtime/lasting_client.h"
 
 namespace fulmar::c {
 namespace {
@@ -40,16 +39,11 @@ void print(const std::string& line) {
     (void)std::fputs(("fulmar: " + line + "\n").c_str(), stderr);
 }
 
-bool is_set(const char* variable) {
-    const char* value = std::getenv(variable);  // NOLINT(concurrency-mt-unsafe): nothing here sets it
-    return value != nullptr && *value != '\0';
-}
-
 }  // namespace
 
 Result<std::shared_ptr<OwnDriver>> OwnDriver::unless_found(
     std::string& dir, const drivers::Sealing& sealing) {
-    if (!dir.empty() || is_set("FULMAR_DIR") || is_set("AERON_DIR")) {
+    if (drivers::is_driver_named(dir)) {
         return std::shared_ptr<OwnDriver>();
     }
     const std::lock_guard guard(running->mutex);
@@ -58,10 +52,7 @@ Result<std::shared_ptr<OwnDriver>> OwnDriver::unless_found(
         if (drivers::probe_driver({}) && drivers::is_suitable_driver({}, sealing)) {
             return own;
         }
-        MediaDriverOptions options = drivers::private_driver_options(sealing);
-        // Its clients pause and end together with it, so it need not time them out.
-        options.settings.insert(
-            options.settings.end(), {"client-liveness-timeout=1000h", "publication-unblock-timeout=1001h"});
+        MediaDriverOptions options = drivers::own_driver_options(sealing);
         options.on_error = [](const Error& error) {
             // A sender that is refused would look like one that is not there. The driver must not wait
             // for a full pipe, and its error log has the line too.

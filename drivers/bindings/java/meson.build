@@ -26,11 +26,13 @@ foreach name : ['Application', 'Bench', 'BenchChild', 'Build', 'CheckingJvm', 'C
         'package-info']
     java_sources += files('src/fulmar' / name + '.java')
 endforeach
-fulmar_pom = configure_file(input: 'fulmar.pom.in', output: 'fulmar.pom', configuration: {'VERSION': meson.project_version()})
-fulmar_jar = custom_target('fulmar.jar', input: java_sources, output: 'fulmar.jar', build_by_default: true,
+java_dir = get_option('datadir') / 'java'
+fulmar_pom = configure_file(input: 'fulmar.pom.in', output: 'fulmar.pom', configuration: {'VERSION': meson.project_version()},
+    install_dir: java_dir)
+fulmar_jar = custom_target('fulmar.jar', input: java_sources, output: 'fulmar.jar', install: true, install_dir: java_dir,
     command: [find_program('make_jar.py'), '--jdk', java_home, '--strip', java_strip, '--cpu', host_machine.cpu_family(),
         '--version', meson.project_version(), '--pom', fulmar_pom, '--license', fulmar_c_licenses,
         '--c-library', fulmar_c_lib, '--glue', java_glue, '--output', '@OUTPUT@', '@INPUT@'])
 # An editor shows the comments from it.
-custom_target('fulmar-sources.jar', input: java_sources, output: 'fulmar-sources.jar', build_by_default: true,
+custom_target('fulmar-sources.jar', input: java_sources, output: 'fulmar-sources.jar', install: true, install_dir: java_dir,
     command: [java_home / 'bin/jar', '--create', '--file', '@OUTPUT@', '-C', meson.current_source_dir() / 'src', '.'])

@@ -18,9 +18,11 @@ python_sources = files('native/application.c', 'native/bench.c', 'native/connect
 subdir('fulmar')
 alias_target('python-package', python_package)
 
+python_wheel_dir = get_option('datadir') / 'fulmar'
 # The tag promises no range of distributions, because the libraries need the glibc and libstdc++ of the machine that built them.
 python_wheel = custom_target('wheel', input: [python_package, fulmar_c_licenses],
     output: 'fulmar_client-@0@-cp311-abi3-@1@.whl'.format(meson.project_version(), python_facts[2].underscorify()),
     command: [python_exe, '-B', files('wheel_build/pack.py'), meson.project_version(), '@OUTPUT@', '@INPUT@'],
-    depend_files: files('pyproject.toml'), build_by_default: false)
+    depend_files: files('pyproject.toml'), install: true, install_dir: python_wheel_dir)
 alias_target('python-wheel', python_wheel)
+meson.add_install_script(python_exe, '-B', files('wheel_build/unpack.py'), python_wheel)

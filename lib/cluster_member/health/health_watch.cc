@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "client/own_placement.h"
 #include "cluster/state_machine.h"
 #include "cluster_member/membership/former_members.h"
 #include "cluster_member/snapshot_keeper.h"
@@ -73,7 +74,8 @@ HealthWatch::HealthWatch(const Parts& parts)
     : parts_(parts),
       vitals_(parts.options, parts.links, parts.clock),
       disk_(parts.storage),
-      counters_(parts.options, parts.client) {
+      counters_(parts.options, parts.client),
+      placement_(client::own_placement(parts.client)) {
     health_.id = parts.options.id;
     on_members();
 }
@@ -96,7 +98,7 @@ void HealthWatch::on_members() {
 bool HealthWatch::on_message(const Direction& way, std::span<const std::byte> message) {
     if (!vitals_.on_message(way, message,
             {health_.standing, !parts_.snapshots.failure().empty(), signs_for_peers(health_),
-                health_.layer_state})) {
+                health_.layer_state, placement_})) {
         return false;
     }
     if (!time_.is_known()) {

@@ -63,6 +63,11 @@ class HealthWatch {
     [[nodiscard]] health::Troubles link_troubles(Instant now) const;
     /// Returns nothing for a silent member.
     [[nodiscard]] std::optional<layout::LinkMode> link_mode(raft::MemberId member, Instant now) const;
+    /// Returns what the member has told of layout/placement.h, or 0.
+    [[nodiscard]] std::int32_t placement(raft::MemberId member) const {
+        return member == health_.id ? placement_
+                                    : vitals_.told(member).value_or(PeerVitals::Told{}).placement;
+    }
     [[nodiscard]] LeaderTime& time() { return time_; }
     [[nodiscard]] const LeaderTime& time() const { return time_; }
     /// Returns this member's own wall clock.  units: ns since 1970
@@ -94,6 +99,7 @@ class HealthWatch {
     DiskRoom disk_;
     MemberHealth health_;
     HealthCounters counters_;
+    const std::int32_t placement_;
     std::optional<layout::LinkMode> link_mode_;
     health::Troubles link_troubles_;
     Instant look_at_links_at_{};

@@ -81,7 +81,8 @@ void PeerVitals::on(raft::MemberId from, const sbe::Decoder<VitalsQuestion>& que
             .template set<"standing">(static_cast<std::uint8_t>(own.standing))
             .template set<"isSnapshotFailing">(own.is_snapshot_failing ? 1 : 0)
             .template set<"signs">(own.signs)
-            .template set<"layerState">(own.layer_state);
+            .template set<"layerState">(own.layer_state)
+            .template set<"placement">(own.placement);
     });
 }
 
@@ -93,7 +94,7 @@ void PeerVitals::on(raft::MemberId from, const sbe::Decoder<VitalsAnswer>& answe
     const bool is_known = standing <= static_cast<std::uint8_t>(Standing::kPermanentLearner);
     peers_[from] = {now, Told{is_known ? static_cast<Standing>(standing) : Standing::kCatchingUp,
                              answer.get<"isSnapshotFailing">() != 0, answer.get<"signs">().value_or(0),
-                             answer.get<"layerState">().value_or(0)}};
+                             answer.get<"layerState">().value_or(0), answer.get<"placement">().value_or(0)}};
 }
 
 bool PeerVitals::answers(raft::MemberId member, Instant now) const {

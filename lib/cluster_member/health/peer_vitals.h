@@ -25,6 +25,7 @@ class PeerVitals {
         bool is_snapshot_failing = false;
         std::uint8_t signs = 0;
         std::uint8_t layer_state = 0;
+        std::int32_t placement = 0;
     };
     /// What a member says of its driver's links.
     struct ToldLinks {

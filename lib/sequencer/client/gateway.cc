@@ -140,8 +140,8 @@ void Gateway::Core::tell_leader(Instant now) {
     };
     if (silent_intervals_ >= kSilentIntervalsMax) {
         has_complained_ = true;
-        (void)writer_.send_control<sequencer::RecipientWithoutFeed>([&](auto& message) {
-            name_recipient(message).template set<"readUntil">(feed_->inbox().handled());
+        (void)writer_.send_control<sequencer::RecipientAndState>([&](auto& message) {
+            name_recipient(message).template set<"lacksFrom">(feed_->inbox().handled() + 1);
         });
     } else if (has_complained_ || (open_messages() == 0 && writer_.recipient() != kEverybody)) {
         has_complained_ &= !writer_.send_control<sequencer::Recipient>(name_recipient);

@@ -5,6 +5,7 @@
 
 #include "base/plant.h"
 #include "base/prng.h"
+#include "client/own_placement.h"
 #include "fulmar/sbe/dispatch.h"
 #include "sequencer/client/ends.h"
 #include "sequencer/order/eager_schema.h"
@@ -100,6 +101,9 @@ int SourceWriter::poll(Instant now) {
         if (confirmation_ == Confirmation::kRequested && now >= resend_at_) [[unlikely]] {
             send_open();
         }
+        if (owes_placement_) [[unlikely]] {
+            tell_placement();
+        }
     } else if (now >= resend_at_) {
         send_open();
     }
@@ -117,6 +121,15 @@ void SourceWriter::note_leader() {
     if (leader != told->end()) {
         known_->note(*leader, options_.sequencer.members);
     }
+}
+
+void SourceWriter::tell_placement() {
+    if (!placement_) {
+        placement_ = client::own_placement(client_);
+    }
+    owes_placement_ = *placement_ != 0 && !send_control<RecipientAndState>([this](auto& message) {
+        message.template set<"application">(recipient_).template set<"placement">(*placement_);
+    });
 }
 
 ClusterClientOptions SourceWriter::session_options() const {
@@ -304,6 +317,7 @@ void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
     }
     sender_.emplace(outbox_, session_->frame_length() - (options_.is_eager ? kEagerPrefix : 0));
     sender_->on_progress(sequence + 1, sequence, now_);
+    owes_placement_ = true;
     catch_up_to_ = sequence;
     catch_up_deadline_ = now_ + kCatchUpTimeout;
     sequenced_ = std::max(sequenced_, sequence);
@@ -343,6 +357,7 @@ bool SourceWriter::end_if_lost(std::uint64_t next) {
 
 void SourceWriter::on_new_leader() {
     note_leader();
+    owes_placement_ = true;
     answer_term_ = 0;  // A leader of an older version would not replace it.
     unanswered_ = 0;
     resend_at_ = {};

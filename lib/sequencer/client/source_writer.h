@@ -157,6 +157,7 @@ class SourceWriter final : private cluster_client::Companion {
     /// Whether the outbox has nothing further for this message's recipient and cause.
     [[nodiscard, gnu::cold]] bool is_last_answer(std::uint64_t number) const;
     void note_leader();
+    [[gnu::noinline]] void tell_placement();
     void send_open();
     /// The value of the open request's `replica` field. A gateway puts its step of the opening there.
     [[nodiscard]] std::string_view replica_or_step() const;
@@ -186,6 +187,8 @@ class SourceWriter final : private cluster_client::Companion {
     std::int64_t progress_term_ = 0;            ///< the term of the latest progress report
     std::optional<std::uint64_t> catch_up_to_;  ///< the last sequenced message when this term started
     Instant catch_up_deadline_{};               ///< after this it sends anyway
+    std::optional<std::int32_t> placement_;     ///< It is looked up once.
+    bool owes_placement_ = false;               ///< to the present leader
     std::uint64_t sequenced_ = 0;
     std::size_t max_length_ = 0;
     std::optional<Error> error_;

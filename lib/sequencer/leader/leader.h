@@ -136,6 +136,11 @@ class Leader {
     [[nodiscard]] const StallWatch& stalls() const { return stalls_; }
     [[nodiscard]] const LoopWatch& loops() const { return loops_; }
     [[nodiscard]] const FeedWatch& feeds() const { return feeds_; }
+    /// Returns what that writer has told of layout/placement.h, or 0.
+    [[nodiscard]] std::int32_t placement_of(cluster::SessionId id) const {
+        const cluster::ClientSessions::Session* session = sessions_.find(id);
+        return session != nullptr ? session->placement : 0;
+    }
     /// Whether this application writes only because it was there before the list.
     [[nodiscard]] bool is_unlisted(const SourceState& source) const;
     /// How many of its replicas read this member's log before it is committed.

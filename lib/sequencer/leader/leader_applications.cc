@@ -92,12 +92,17 @@ ControlledAction Leader::on_recipient(std::span<const std::byte> message) {
     if (!said || !is_from_writer(*said)) {
         return refuse();
     }
-    const SourceState& gateway = *applied_.find(said->get<"source">());
-    admission_.set_recipient(gateway, said->get<"application">());
-    if (const auto complaint = sbe::Decoder<RecipientWithoutFeed>::decode(message)) {
-        feeds_.on_complaint(gateway, complaint->get<"readUntil">(), now_);
+    const SourceState& writer = *applied_.find(said->get<"source">());
+    admission_.set_recipient(writer, said->get<"application">());
+    const auto state = sbe::Decoder<RecipientAndState>::decode(message);
+    if (state && state->get<"lacksFrom">() != 0) {
+        feeds_.on_complaint(writer, state->get<"lacksFrom">() - 1, now_);
     } else {
-        feeds_.on_content(gateway);
+        feeds_.on_content(writer);
+    }
+    if (auto* session = open_session(said->get<"clusterSessionId">());
+        session != nullptr && state && state->get<"placement">() != 0) {
+        session->placement = state->get<"placement">();
     }
     return ControlledAction::kContinue;
 }

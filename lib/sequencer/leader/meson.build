@@ -3,7 +3,7 @@ sequencer_leader_sources = files(
     'admission_control.cc', 'application_health.cc', 'application_listing.cc', 'control_requests.cc', 'dispute_warnings.cc',
     'feed_publisher.cc', 'feed_replays.cc', 'gateway_shares.cc', 'leader.cc', 'leader_batches.cc', 'leader_replies.cc',
     'leader_applications.cc', 'loop_watch.cc', 'eager_replicas.cc',
-    'monitor.cc', 'monitor_retention.cc', 'openings.cc', 'operator_commands.cc', 'order_layer.cc', 'replica_instructions.cc',
+    'monitor.cc', 'monitor_retention.cc', 'openings.cc', 'operator_commands.cc', 'order_layer.cc', 'placements.cc', 'replica_instructions.cc',
     'retention_desk.cc', 'retention_status.cc', 'sequencer_layer.cc', 'service_warnings.cc', 'status.cc',
     'leader_versions.cc', 'switch_checks.cc', 'switch_commands.cc', 'switch_desk.cc', 'switch_status.cc', 'version_gate.cc',
     'fault_verdict.cc', 'hand_over_vote.cc', 'service_troubles.cc', 'switch_faults.cc', 'switch_ways_out.cc', 'unchecked.cc', 'ways_out.cc')

@@ -169,4 +169,16 @@ struct UncheckedAnswer
               sbe::Data<"application", 4, sbe::VarAscii>, sbe::Data<"name", 5, sbe::VarAscii>>,
           sbe::Since<7>> {};
 
+/// The same for a PlacementsAnswer, which only a leader sends.
+inline constexpr std::int32_t kPlacementsInstead = -9;
+
+/// Lists as many gateways and replicas as fit, of those that have told their layout::Placement.
+/// replica: It is empty for a gateway.
+struct PlacementsAnswer
+    : sbe::Message<cluster::OperatorSchema, "PlacementsAnswer", 42,
+          sbe::Field<"correlationId", 1, std::int64_t>,
+          sbe::Group<"writers", 2, sbe::Field<"placement", 3, std::int32_t>,
+              sbe::Data<"name", 4, sbe::VarAscii>, sbe::Data<"replica", 5, sbe::VarAscii>>,
+          sbe::Since<10>> {};
+
 }  // namespace fulmar::sequencer

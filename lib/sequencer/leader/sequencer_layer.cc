@@ -20,6 +20,7 @@
 #include "sequencer/leader/operator_schema.h"
 #include "sequencer/leader/options.h"
 #include "sequencer/leader/order_layer.h"
+#include "sequencer/leader/placements.h"
 #include "sequencer/leader/retention_desk.h"
 #include "sequencer/leader/retention_status.h"
 #include "sequencer/leader/service_troubles.h"
@@ -180,6 +181,10 @@ class SequencerLayer final : public OrderLayer {
         if (question.verb == cluster::OperatorVerb::kStandbys && question.first == kUncheckedInstead &&
             has_rules() && leader_.is_leading()) {
             return encode_unchecked(claims(), desk_.switches(), question, buffer);
+        }
+        if (question.verb == cluster::OperatorVerb::kStandbys && question.first == kPlacementsInstead &&
+            leader_.is_leading()) {
+            return encode_placements(leader_, question, buffer);
         }
         const StatusView view{.applied = applied(),
             .leader = leader_,

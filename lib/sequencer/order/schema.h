@@ -256,12 +256,13 @@ struct OpenFor
 struct Recipient
     : sbe::Message<SequencerSchema, "Recipient", 29, SessionField, SourceField,
           sbe::Field<"application", 7, std::uint16_t>, sbe::Field<"mayReopen", 8, std::uint8_t>> {};
-/// A gateway that has long read nothing from the feed repeats this longer form, which earlier leaders read as
-/// a Recipient. The short form ends that.  readUntil: the last index that it has read
-struct RecipientWithoutFeed
-    : sbe::Message<SequencerSchema, "RecipientWithoutFeed", Recipient::kId, SessionField, SourceField,
+/// A writer describes itself in this longer form, which earlier leaders read as a Recipient.
+/// lacksFrom: the first index that a gateway lacks if it has long read nothing from the feed, or else 0. It
+/// repeats that, and any other form ends it.  placement: see layout/placement.h; 0: it is not told.
+struct RecipientAndState
+    : sbe::Message<SequencerSchema, "RecipientAndState", Recipient::kId, SessionField, SourceField,
           sbe::Field<"application", 7, std::uint16_t>, sbe::Field<"mayReopen", 8, std::uint8_t>,
-          sbe::Field<"readUntil", 9, std::uint64_t>> {};
+          sbe::Field<"lacksFrom", 9, std::uint64_t>, sbe::Field<"placement", 10, std::int32_t>> {};
 /// A replica that knows Level::kRepair sends this longer form, which earlier leaders read as an ActsAs.
 struct ActsAsWithRepairs
     : sbe::Message<SequencerSchema, "ActsAsWithRepairs", ActsAs::kId, SessionField, SourceField,

@@ -116,6 +116,7 @@ Values symptoms_of(Kind kind) {
             return {{layout::counter_type::kPortLink, 1}, {layout::counter_type::kPortLinksLost, 1}};
         case Kind::kPortRefusesGroups:
             return {{layout::counter_type::kPortLink, 1}, {layout::counter_type::kPortGroupsRefused, 1}};
+        case Kind::kAddressConflict: return {{layout::counter_type::kPortAddressConflict, 2}};
         case Kind::kWindowLimited: return {{layout::counter_type::kWindowLimit, 212'992}};
         case Kind::kPacketsTooLong: return {{layout::counter_type::kLongPacketsLost, 8192}};
         case Kind::kLossyPath: return {{layout::counter_type::kSteadyLoss, 20}};

@@ -1,0 +1,78 @@
+#include "apps/fulmar/status/parties.h"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
+
+#include "base/printable.h"
+#include "health/placement_words.h"
+#include "sequencer/leader/operator_schema.h"
+
+namespace fulmar::cli {
+
+Result<std::vector<Party>> ask_for_parties(MemberLine& line, const MemberStatus& status, bool is_sequencer) {
+    std::vector<Party> parties;
+    const auto add = [&parties](const char* kind, const std::string& name, std::int32_t told) {
+        if (const auto placement = layout::Placement::decode(told)) {
+            parties.push_back({kind, base::printable(name), *placement});
+        }
+    };
+    for (const auto member : status->group<"members">()) {
+        add("member", std::to_string(member.get<"id">()), member.get<"placement">().value_or(0));
+    }
+    if (!is_sequencer || parties.empty()) {
+        return parties;
+    }
+    FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kStandbys, sequencer::kPlacementsInstead));
+    if (const auto answer = sbe::Decoder<sequencer::PlacementsAnswer>::decode(bytes)) {
+        for (const auto writer : answer->group<"writers">()) {
+            const std::string name(writer.data<"name">());
+            const std::string replica(writer.data<"replica">());
+            add(replica.empty() ? "gateway" : "replica",
+                replica.empty() ? name : fmt::format("{}/{}", name, replica), writer.get<"placement">());
+        }
+    }
+    return parties;
+}
+
+nlohmann::ordered_json parties_json(const std::vector<Party>& parties) {
+    auto list = nlohmann::ordered_json::array();
+    for (const auto& [kind, name, placement] : parties) {
+        list.push_back({{"kind", kind}, {"name", name},
+            {"bypasses_kernel", placement.network == layout::Placement::Network::kBypass},
+            {"dpdk", placement.network != layout::Placement::Network::kSockets},
+            {"cpu", placement.cpu < 0 ? nlohmann::ordered_json() : nlohmann::ordered_json(placement.cpu)},
+            {"shares_core", placement.shares_core}, {"spins", placement.spins},
+            {"remedy", health::placement_remedy(placement, kind)}});
+    }
+    return list;
+}
+
+std::vector<std::string> parties_lines(const std::vector<Party>& parties) {
+    constexpr std::size_t kNamesMax = 5;
+    constexpr std::size_t kLinesMax = 12;
+    std::vector<std::string> lines;
+    for (std::vector<Party> left = parties; !left.empty();) {
+        if (lines.size() == kLinesMax) {
+            lines.push_back(fmt::format("--json lists {} further parties", left.size()));
+            break;
+        }
+        const Party first = left.front();
+        std::vector<std::string> names;
+        const std::size_t count = std::erase_if(left, [&](const Party& each) {
+            const bool is_alike =
+                each.kind == first.kind && each.placement.encoded() == first.placement.encoded();
+            if (is_alike && names.size() < kNamesMax) {
+                names.push_back(each.name);
+            }
+            return is_alike;
+        });
+        lines.push_back(fmt::format("{}{} {}{}: {}", first.kind, count > 1 ? "s" : "", fmt::join(names, ", "),
+            count > names.size() ? fmt::format(" and {} more", count - names.size()) : "",
+            health::placement_line(first.placement, first.kind)));
+    }
+    return lines;
+}
+
+}  // namespace fulmar::cli

@@ -1,0 +1,27 @@
+/// Says for each member, replica and gateway whether it bypasses the kernel, is pinned and spins.
+#pragma once
+
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+#include <vector>
+
+#include "apps/fulmar/cluster/member_line.h"
+#include "layout/placement.h"
+
+namespace fulmar::cli {
+
+struct Party {
+    std::string kind;  ///< `member`, `replica` or `gateway`
+    std::string name;
+    layout::Placement placement;
+};
+
+/// It leaves out those that tell nothing, such as programs of older releases.  errors: the line's.
+[[nodiscard]] Result<std::vector<Party>> ask_for_parties(
+    MemberLine& line, const MemberStatus& status, bool is_sequencer);
+
+[[nodiscard]] nlohmann::ordered_json parties_json(const std::vector<Party>& parties);
+/// Parties that are alike share a line.
+[[nodiscard]] std::vector<std::string> parties_lines(const std::vector<Party>& parties);
+
+}  // namespace fulmar::cli

@@ -1,0 +1,152 @@
+#include "drivers/client_runtime/polling_thread.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "drivers/client_runtime/linked_driver.h"
+#include "fulmar/cpu.h"
+#include "layout/placement.h"
+#include "layout/port_counters.h"
+#include "pmd_glue/kernel_cpus.h"
+
+namespace fulmar::drivers {
+namespace {
+
+using config::IdleStrategy;
+using layout::Placement;
+
+Result<IdleStrategy> idle_of(std::string_view word, IdleStrategy usual) {
+    constexpr std::array<std::pair<std::string_view, IdleStrategy>, 4> kWords{{{"wake", IdleStrategy::kWake},
+        {"backoff", IdleStrategy::kBackoff}, {"yield", IdleStrategy::kYield}, {"spin", IdleStrategy::kSpin}}};
+    for (const auto& [text, strategy] : kWords) {
+        if (text == word) {
+            return strategy;
+        }
+    }
+    if (!word.empty()) {
+        return fail(ErrorCode::kGeneric,
+            "the idle strategy '" + std::string(word) + "' is unknown: write wake, backoff, yield or spin");
+    }
+    return usual;
+}
+
+/// Returns the slowest way among the driver's ports. A driver that shows none has sockets.
+Placement::Network network_of(const CountersReader& counters) {
+    using namespace layout::counter_type;
+    std::optional<Placement::Network> slowest;
+    counters.for_each([&slowest](const auto& counter) {
+        if (counter.type_id >= kPortDeviceRxPackets && counter.type_id <= kPortExceededMtu) {
+            const std::string_view label = counter.label;
+            const bool is_served = label.starts_with("port tap:") || label.find("af_packet:") != label.npos;
+            const auto network = label.starts_with("port udp ") ? Placement::Network::kSockets
+                                 : is_served                    ? Placement::Network::kThroughKernel
+                                                                : Placement::Network::kBypass;
+            slowest = std::min(slowest.value_or(network), network);
+        }
+    });
+    return slowest.value_or(Placement::Network::kSockets);
+}
+
+}  // namespace
+
+PollingWishes PollingWishes::of(const std::string& port, int cpu, const std::string& idle) {
+    const std::string core = cpu == kAnyCpu    ? ""
+                             : cpu == kBestCpu ? std::string(pmd_glue::kBestCpuWord)
+                                               : std::to_string(cpu);
+    return {port, core, idle};
+}
+
+Result<std::unique_ptr<Counter>> show_placement(
+    Client& client, const std::string& party, IdleStrategy idle, const pmd_glue::PollingCore* core) {
+    const Placement placement{.network = network_of(client.counters()),
+        .spins = idle == IdleStrategy::kSpin || idle == IdleStrategy::kNoOp,
+        .shares_core = core != nullptr && core->is_shared(),
+        .cpu = core != nullptr ? core->cpu() : -1};
+    const std::string label =
+        (std::string(layout::kPlacementLabel) + party).substr(0, layout::kCounterLabelMax);
+    FULMAR_TRY(counter,
+        client.add_counter({.type_id = layout::counter_type::kPlacement, .key = {}, .label = label}));
+    counter->set(placement.encoded());
+    return counter;
+}
+
+Status PollingThread::start(const PollingWishes& wishes, ClientOptions& client, const ErrorHandler& tell) {
+    const std::string cpu = wishes.cpu.value_or("");
+    // Neither a DPDK port nor a driver that is hidden in a function can wake a thread.
+    const bool must_look = wishes.has_port() ? !wishes.port->starts_with("udp") : client.has_inline_driver;
+    const IdleStrategy usual = !cpu.empty() ? IdleStrategy::kSpin
+                               : must_look  ? IdleStrategy::kBackoff
+                                            : IdleStrategy::kWake;
+    FULMAR_TRY(strategy, idle_of(wishes.idle.value_or(""), usual));
+    strategy_ = strategy;
+    idle_ = Idle(strategy, kParkMax);
+    if (!cpu.empty()) {
+        FULMAR_TRY_VOID(pmd_glue::check_cpu_wish(cpu));
+    }
+    if (client.has_inline_driver && (wishes.has_port() || !client.on_wait)) {
+        return fail(ErrorCode::kGeneric,
+            "a program's own inline driver needs `on_wait`, which polls it, and no `port`; or leave that driver "
+            "out, and name only the port");
+    }
+    if (wishes.has_port()) {
+        return start_driver(wishes, client, tell);
+    }
+    if (client.has_inline_driver) {
+        poll_owners_driver_ = client.on_wait;
+        client.own_thread = false;
+    }
+    if (!cpu.empty()) {
+        FULMAR_TRY(core, pmd_glue::PollingCore::enter(cpu, pmd_glue::usable_of(pmd_glue::online_cpus())));
+        core_ = std::move(core);
+        if (core_->is_shared()) {
+            tell({ErrorCode::kGeneric, core_->warning()});
+        }
+    }
+    return Done{};
+}
+
+Status PollingThread::start_driver(
+    const PollingWishes& wishes, ClientOptions& client, const ErrorHandler& tell) {
+    const LinkedDriver* linked = linked_driver();
+    if (linked == nullptr) {
+        return fail(ErrorCode::kGeneric,
+            "the port '" + *wishes.port +
+                "' needs an inline driver, and this program links none: add fulmar-driver to its pkg-config "
+                "line, or fulmar::driver in CMake");
+    }
+    MediaDriverOptions options{.has_resource_thread = true,
+        .dir = client.dir,
+        .ports = {*wishes.port},
+        .settings = wishes.settings,
+        .on_error = tell,
+        .on_notice = [tell](const std::string& line) {
+            tell({ErrorCode::kGeneric, line});
+        }};
+    // The driver chooses the core, since it knows where the card is.
+    if (!wishes.cpu.value_or("").empty()) {
+        options.settings.push_back("cpus=" + *wishes.cpu);
+    }
+    FULMAR_TRY(driver, linked->start(std::move(options), wishes.drains));
+    driver_ = std::move(driver);
+    core_ = pmd_glue::PollingCore::of_this_thread();
+    for (const std::string& line : driver_->description()) {
+        if (line.starts_with("warning: ") || line.starts_with("unused setting: ")) {
+            tell({ErrorCode::kGeneric, line});
+        }
+    }
+    client.dir = driver_->dir();
+    client.own_thread = false;
+    client.has_inline_driver = true;
+    client.on_wait = [inside = driver_.get()] { (void)inside->poll(); };
+    return Done{};
+}
+
+void PollingThread::watch(Client& client, Waiter& waiter) const {
+    waiter.watch(client);
+    if (driver_ != nullptr && sleeps()) {
+        waiter.watch(*driver_);
+    }
+}
+
+}  // namespace fulmar::drivers

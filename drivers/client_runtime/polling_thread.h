@@ -1,0 +1,77 @@
+/// What a program's polling thread has beside its client: a driver inside, a core, and a way to idle. Each is
+/// optional (lib/decisions/0131).
+/// threads: the one that polls.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "drivers/client_runtime/own_flags.h"
+#include "drivers/driver_runtime/idle.h"
+#include "fulmar/client.h"
+#include "fulmar/driver.h"
+#include "pmd_glue/polling_core.h"
+
+namespace fulmar::drivers {
+
+/// The words are those of TransportOptions. An empty one stands for the default.
+struct PollingWishes {
+    std::optional<std::string> port{};
+    std::optional<std::string> cpu{};
+    std::optional<std::string> idle{};
+    std::vector<std::string> settings{};  ///< of the driver inside
+    bool drains = false;                  ///< That driver delivers before it closes.
+
+    [[nodiscard]] static PollingWishes of(const std::string& port, int cpu, const std::string& idle);
+    [[nodiscard]] std::vector<OwnFlag> flags() {
+        return {{"--fulmar-port", &port}, {"--fulmar-cpu", &cpu}, {"--fulmar-idle", &idle}};
+    }
+    [[nodiscard]] bool has_port() const { return !port.value_or("").empty(); }
+};
+
+/// Adds the counter of layout/placement.h. party: such as `member 0`.  core: null if it is not pinned.
+[[nodiscard]] Result<std::unique_ptr<Counter>> show_placement(
+    Client& client, const std::string& party, config::IdleStrategy idle, const pmd_glue::PollingCore* core);
+
+class PollingThread {
+  public:
+    /// Pins the calling thread, and starts the driver. It changes `client` to suit that driver, whose errors
+    /// and warnings go to `tell`. A `client` that has its owner's inline driver is served too.
+    [[nodiscard]] Status start(const PollingWishes& wishes, ClientOptions& client, const ErrorHandler& tell);
+
+    /// Whether this thread must poll the driver and its client.
+    [[nodiscard]] bool polls_driver() const { return driver_ != nullptr || poll_owners_driver_; }
+    /// It is null unless start() has started one.
+    [[nodiscard]] MediaDriver* driver() const { return driver_.get(); }
+    int poll(Instant now) {
+        if (poll_owners_driver_) {
+            poll_owners_driver_();
+        }
+        return driver_ != nullptr ? driver_->poll(now) : 0;
+    }
+    void flush(Instant now) { (void)(driver_ != nullptr ? driver_->flush() : poll(now)); }
+
+    [[nodiscard]] bool sleeps() const { return strategy_ == config::IdleStrategy::kWake; }
+    void watch(Client& client, Waiter& waiter) const;
+    void idle(int work, Waiter& waiter, Instant deadline) { idle_.idle(work, waiter, deadline); }
+    [[nodiscard]] Result<std::unique_ptr<Counter>> show(Client& client, const std::string& party) const {
+        return show_placement(client, party, strategy_, core_.get());
+    }
+
+  private:
+    static constexpr Duration kParkMax = microseconds(100);
+
+    [[nodiscard]] Status start_driver(
+        const PollingWishes& wishes, ClientOptions& client, const ErrorHandler& tell);
+
+    std::shared_ptr<pmd_glue::PollingCore> core_;
+    std::unique_ptr<MediaDriver> driver_;
+    std::function<void()> poll_owners_driver_;
+    config::IdleStrategy strategy_ = config::IdleStrategy::kWake;
+    Idle idle_{strategy_};
+};
+
+}  // namespace fulmar::drivers

@@ -1,0 +1,117 @@
+/// The short way to streams: one call opens it, and one poll() runs it.
+///
+///     auto transport = fulmar::Transport::open({.port = "af_xdp:eth1,ip=10.0.0.2/24", .cpu = 3}).value();
+///     transport.subscribe("aeron:udp?endpoint=0.0.0.0:40123", 1001, on_message).value();
+///     while (transport.is_open()) {
+///         transport.poll(fulmar::seconds(1));
+///     }
+///
+/// With a port, the driver runs inside the program, and a message goes from the device's queue to the handler
+/// on one thread. That needs the library fulmar-driver, or fulmar-socket-driver for `udp`.
+/// threads: the one that opens it.  (drivers/client_runtime)
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "fulmar/client.h"
+#include "fulmar/cpu.h"
+#include "fulmar/driver.h"
+#include "fulmar/fragment_assembler.h"
+
+namespace fulmar {
+
+struct TransportOptions {
+    /// As fulmard's `--port`: `udp`, `memif:server:/path`, `af_xdp:eth1,ip=10.0.0.2/24`, `pci:...`.
+    /// Without one, it attaches to a driver that is named or running, and else starts one on `udp`.
+    std::string port{};
+    /// Pins this thread, and keeps the program's other threads off its core.
+    int cpu = kAnyCpu;
+    /// How poll() waits: `wake`, `backoff`, `yield` or `spin`. By default it spins with a `cpu`, backs off on
+    /// a DPDK port, and otherwise sleeps until it is woken.
+    std::string idle{};
+    /// The directory of the driver to attach to. With a port, it is that of the driver inside.
+    std::string dir{};
+    /// For the driver inside, as in MediaDriverOptions.
+    std::vector<std::string> settings{};
+    /// Hears errors and warnings, on any thread. By default they go to stderr.
+    ErrorHandler on_error{};
+};
+
+class Transport {
+  public:
+    /// errors: kGeneric and one line: the port does not open, the core does not exist, or no driver is there.
+    [[nodiscard]] static Result<Transport> open(TransportOptions options = {});
+    /// The same, and `--fulmar-port`, `--fulmar-cpu`, `--fulmar-idle` and `--dir` replace those options.
+    /// arguments() has the rest of the command line.
+    [[nodiscard]] static Result<Transport> open(int argc, char** argv, TransportOptions options = {});
+
+    class Core;
+    explicit Transport(std::unique_ptr<Core> core);
+    Transport(Transport&& other) noexcept;
+    Transport& operator=(Transport&& other) = delete;
+    /// A driver inside first delivers what the publications have taken, as MediaDriver::close() does.
+    ~Transport();
+
+    /// From now on poll() gives each whole message of the stream to the handler, as
+    /// `handler(std::span<const std::byte> message, const Header& header)`. The transport owns the result.
+    template <class Handler>
+    [[nodiscard]] Result<Subscription*> subscribe(
+        const std::string& channel, std::int32_t stream_id, Handler handler) {
+        FULMAR_TRY(subscription, client().add_subscription(channel, stream_id));
+        return adopt(std::make_unique<ReaderFor<Handler>>(std::move(subscription), std::move(handler)));
+    }
+    /// Opens a stream for writing. The transport owns the result.
+    [[nodiscard]] Result<ExclusivePublication*> publish(const std::string& channel, std::int32_t stream_id);
+
+    /// Sends a message at once. While the stream has no subscriber or no room, it waits for up to `wait`, and
+    /// polls meanwhile. In a handler it then polls only the driver. Returns the result of the last offer.
+    OfferResult send(
+        ExclusivePublication& publication, std::span<const std::byte> message, Duration wait = seconds(10));
+
+    /// Runs the driver, calls the handlers, and sends what was offered. Without a message it goes on for up
+    /// to `wait`. Returns the number of frames that it has read. What a handler throws comes out of it.
+    int poll(Duration wait = {});
+    /// One round of that, for a loop that has read client().now() anyway.
+    int poll(Instant now);
+
+    /// It is false once the driver that it was attached to has ended.
+    [[nodiscard]] bool is_open() const { return !client().is_closed(); }
+    /// For all that the short form lacks, such as counters and archives.
+    [[nodiscard]] Client& client() const;
+    /// The words of the command line that were not for the transport, without the program's name.
+    [[nodiscard]] const std::vector<std::string>& arguments() const;
+
+  private:
+    static constexpr int kFramesPerPoll = 64;
+
+    struct Reader {
+        explicit Reader(std::unique_ptr<Subscription> stream) : subscription(std::move(stream)) {}
+        virtual ~Reader() = default;
+        Reader(const Reader&) = delete;
+        Reader& operator=(const Reader&) = delete;
+        virtual int poll() = 0;
+
+        std::unique_ptr<Subscription> subscription;
+        std::unique_ptr<Reader> next;
+    };
+    template <class Handler>
+    struct ReaderFor final : Reader {
+        ReaderFor(std::unique_ptr<Subscription> stream, Handler handler)
+            : Reader(std::move(stream)), whole(std::move(handler)) {}
+        int poll() override { return subscription->poll(whole, kFramesPerPoll); }
+
+        FragmentAssembler<Handler> whole;
+    };
+
+    Subscription* adopt(std::unique_ptr<Reader> reader);
+
+    std::unique_ptr<Core> core_;
+};
+
+}  // namespace fulmar

@@ -1,0 +1,48 @@
+/// Says how fast a party can be, and what keeps it from being faster. That is never a trouble.
+/// threads: pure functions.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "layout/placement.h"
+
+namespace fulmar::health {
+
+[[nodiscard]] inline std::string placement_text(const layout::Placement& of) {
+    using enum layout::Placement::Network;
+    const std::string network = of.network == kBypass          ? "kernel bypass"
+                                : of.network == kThroughKernel ? "DPDK through the kernel"
+                                                               : "kernel sockets";
+    const std::string core = of.cpu < 0 ? "not pinned"
+                                        : "pinned to " + std::string(of.shares_core ? "shared " : "") +
+                                              "cpu " + std::to_string(of.cpu);
+    return network + ", " + core + (of.spins ? ", spinning" : ", not spinning");
+}
+
+/// party: such as `member` or `replica`. It returns nothing for one that has all three.
+[[nodiscard]] inline std::string placement_remedy(const layout::Placement& of, std::string_view party) {
+    using enum layout::Placement::Network;
+    const std::string start = party == "gateway" || party == "program" ? "--fulmar-"
+                              : party == "replica"                     ? "--"
+                                                                       : "";
+    std::string remedy;
+    const auto add = [&remedy](const std::string& step) { remedy += (remedy.empty() ? "" : " and ") + step; };
+    if (of.network != kBypass) {
+        add(party == "replica" ? "a driver with a pci or af_xdp port"
+                               : "a pci or af_xdp `" + start + "port`");
+    }
+    if (of.cpu < 0 || of.shares_core) {
+        add("a `" + start + "cpu`" + (of.shares_core ? " of its own" : ""));
+    } else if (!of.spins) {
+        add("`" + start + "idle` at spin");
+    }
+    return remedy.empty() ? "" : "faster with " + remedy;
+}
+
+[[nodiscard]] inline std::string placement_line(const layout::Placement& of, std::string_view party) {
+    const std::string remedy = placement_remedy(of, party);
+    return placement_text(of) + (remedy.empty() ? "" : "; " + remedy);
+}
+
+}  // namespace fulmar::health

@@ -1,0 +1,145 @@
+#include "pmd_glue/polling_core.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <utility>
+
+namespace fulmar::pmd_glue {
+namespace {
+
+thread_local std::weak_ptr<PollingCore> entered_core;
+
+/// Returns nothing if no processor would be left.
+std::optional<cpu_set_t> without(cpu_set_t allowed, const cpu_set_t& core) {
+    cpu_set_t both;
+    CPU_AND(&both, &allowed, &core);
+    CPU_XOR(&allowed, &allowed, &both);
+    return CPU_COUNT(&allowed) > 0 ? std::optional(allowed) : std::nullopt;
+}
+
+/// A new thread would otherwise inherit the processor of the polling thread that starts it.
+void set_spare_cpus(const cpu_set_t& cpus) {
+    pthread_attr_t defaults;
+    if (::pthread_getattr_default_np(&defaults) == 0) {
+        (void)::pthread_attr_setaffinity_np(&defaults, sizeof cpus, &cpus);
+        (void)::pthread_setattr_default_np(&defaults);
+        (void)::pthread_attr_destroy(&defaults);
+    }
+}
+
+Result<int> choose_cpu(std::string_view wish, std::vector<CpuInfo> usable, int numa_node) {
+    FULMAR_TRY_VOID(check_cpu_wish(wish));
+    PlacementRequest request{.roles = {"polling"}, .cpus = {}, .numa_node = numa_node};
+    if (wish == kBestCpuWord) {
+        const CpuClaims others;
+        for (const CpuInfo& taken : usable) {
+            if (others.is_taken(taken.cpu)) {
+                for (CpuInfo& each : usable) {
+                    each.only_by_name = each.only_by_name || each.core == taken.core;
+                }
+            }
+        }
+    } else {
+        request.cpus = parse_cpu_list(wish).value();
+    }
+    FULMAR_TRY(plan, plan_placement(request, usable));
+    if (plan.assignments.front().cpu < 0) {
+        return fail(ErrorCode::kGeneric,
+            "cpu=auto finds no free core beside the one that the system needs: name a processor, or leave "
+            "`cpu` out");
+    }
+    return plan.assignments.front().cpu;
+}
+
+}  // namespace
+
+Status check_cpu_wish(std::string_view wish) {
+    const auto listed = parse_cpu_list(wish);
+    if (wish != kBestCpuWord && (!listed || listed->size() != 1)) {
+        return fail(ErrorCode::kGeneric,
+            "the cpu '" + std::string(wish) + "' is not one processor: write its number, or auto");
+    }
+    return Done{};
+}
+
+std::optional<cpu_set_t> spare_cpus() {
+    pthread_attr_t defaults;
+    if (::pthread_getattr_default_np(&defaults) != 0) {
+        return std::nullopt;
+    }
+    cpu_set_t cpus;
+    // Attributes without an affinity return every bit set.
+    const bool is_set =
+        ::pthread_attr_getaffinity_np(&defaults, sizeof cpus, &cpus) == 0 && CPU_COUNT(&cpus) < CPU_SETSIZE;
+    (void)::pthread_attr_destroy(&defaults);
+    return is_set ? std::optional(cpus) : std::nullopt;
+}
+
+Result<std::shared_ptr<PollingCore>> PollingCore::reserve(
+    std::string_view wish, std::vector<CpuInfo> usable, int numa_node) {
+    FULMAR_TRY(cpu, choose_cpu(wish, usable, numa_node));
+    auto reserved = std::make_shared<PollingCore>();
+    reserved->cpu_ = cpu;
+    reserved->is_shared_ = !reserved->claims_.take(cpu);
+    (void)::sched_getaffinity(0, sizeof reserved->before_, &reserved->before_);
+    const int physical = std::ranges::find(usable, cpu, &CpuInfo::cpu)->core;
+    cpu_set_t core{};
+    for (const CpuInfo& each : usable) {
+        if (each.core == physical) {
+            CPU_SET(static_cast<std::size_t>(each.cpu), &core);
+        }
+    }
+    reserved->move_threads_off(core);
+    return reserved;
+}
+
+Result<std::shared_ptr<PollingCore>> PollingCore::enter(
+    std::string_view wish, std::vector<CpuInfo> usable, int numa_node) {
+    if (auto own = of_this_thread()) {
+        if (wish == kBestCpuWord || wish == std::to_string(own->cpu_)) {
+            return own;
+        }
+        return fail(ErrorCode::kGeneric, "this thread polls on processor " + std::to_string(own->cpu_) +
+                                             " already: name that one, or use another thread");
+    }
+    FULMAR_TRY(core, reserve(wish, std::move(usable), numa_node));
+    core->entered_by_ = ::pthread_self();
+    FULMAR_TRY_VOID(pin_this_thread(core->cpu_));
+    entered_core = core;
+    return core;
+}
+
+std::shared_ptr<PollingCore> PollingCore::of_this_thread() {
+    return entered_core.lock();
+}
+
+PollingCore::~PollingCore() {
+    if (entered_by_ && ::pthread_equal(*entered_by_, ::pthread_self()) != 0) {
+        (void)::sched_setaffinity(0, sizeof before_, &before_);
+    }
+}
+
+void PollingCore::move_threads_off(const cpu_set_t& core) const {
+    if (const auto spare = without(spare_cpus().value_or(before_), core)) {
+        set_spare_cpus(*spare);
+    }
+    std::error_code unreadable;
+    for (std::filesystem::directory_iterator task("/proc/self/task", unreadable), end; task != end;
+         task.increment(unreadable)) {
+        const auto thread = static_cast<pid_t>(std::strtol(task->path().filename().c_str(), nullptr, 10));
+        cpu_set_t allowed;
+        if (::sched_getaffinity(thread, sizeof allowed, &allowed) == 0) {
+            allowed = without(allowed, core).value_or(allowed);
+            (void)::sched_setaffinity(thread, sizeof allowed, &allowed);
+        }
+    }
+}
+
+std::string PollingCore::warning() const {
+    return is_shared_ ? "warning: another thread of Fulmar polls on processor " + std::to_string(cpu_) +
+                            " too, so each delays the other: give each its own cpu"
+                      : "";
+}
+
+}  // namespace fulmar::pmd_glue
