@@ -2,7 +2,7 @@
 #include <chrono>
 #include <thread>
 
-#include "apps/examples/example.h"
+#include "example.h"
 
 using namespace fulmar;
 using namespace fulmar::examples;

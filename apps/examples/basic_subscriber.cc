@@ -1,5 +1,5 @@
 // Prints the messages of a stream. Start basic_publisher beside it.
-#include "apps/examples/example.h"
+#include "example.h"
 #include "fulmar/fragment_assembler.h"
 #include "fulmar/waiter.h"
 

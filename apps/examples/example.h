@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "apps/examples/command_line.h"
+#include "command_line.h"
 #include "fulmar/client.h"
 
 namespace fulmar::examples {

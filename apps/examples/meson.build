@@ -1,7 +1,5 @@
 # Small programs against any driver; they land beside the tools so that a README can name them.
-example_command_line = static_library('example_command_line', 'command_line.cc', include_directories: root_inc,
-    dependencies: [config_dep, secret_file_dep, flags_dep], override_options: lightly_optimized)
-example_deps = [declare_dependency(link_with: example_command_line, include_directories: root_inc), client_runtime_dep]
+example_deps = [config_dep, secret_file_dep, flags_dep, client_runtime_dep]
 foreach name : ['basic_publisher', 'basic_subscriber', 'ping', 'pong']
     executable(name, name + '.cc', dependencies: example_deps)
 endforeach
@@ -16,7 +14,12 @@ counter_client_exe = executable('counter_client', 'cluster_counter/client.cc', d
 shared_module('counter_service', 'cluster_counter/service.cc', include_directories: lib_inc)
 # `fulmar new` copies these. The tests run them, and build a copy as a user does.
 bank_exes = []
-foreach name : ['bank', 'teller']
-    bank_exes += executable(name, 'bank' / name + '.cc', dependencies: sequencer_runtime_dep, override_options: lightly_optimized)
+foreach name, driver : {'bank': [], 'teller': driver_runtime_dep}
+    bank_exes += executable(name, 'bank' / name + '.cc', dependencies: [sequencer_runtime_dep, driver],
+        override_options: lightly_optimized)
+endforeach
+stream_exes = []
+foreach name : ['publisher', 'subscriber']
+    stream_exes += executable('stream_' + name, 'stream' / name + '.cc', dependencies: driver_runtime_dep, override_options: lightly_optimized)
 endforeach
 subdir('exchange')

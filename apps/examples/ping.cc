@@ -3,7 +3,7 @@
 #include <chrono>
 #include <vector>
 
-#include "apps/examples/example.h"
+#include "example.h"
 #include "fulmar/idle.h"
 
 using namespace fulmar;

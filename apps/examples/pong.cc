@@ -1,5 +1,5 @@
 // Sends each message of one stream back on another. Start ping beside it.
-#include "apps/examples/example.h"
+#include "example.h"
 #include "fulmar/idle.h"
 
 using namespace fulmar;

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <thread>
 
-#include "apps/examples/example.h"
+#include "example.h"
 #include "fulmar/archive/recording_position.h"
 #include "fulmar/archive_client.h"
 

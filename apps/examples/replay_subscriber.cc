@@ -3,7 +3,7 @@
 #include <atomic>
 #include <memory>
 
-#include "apps/examples/example.h"
+#include "example.h"
 #include "fulmar/archive_client.h"
 #include "fulmar/fragment_assembler.h"
 #include "fulmar/waiter.h"

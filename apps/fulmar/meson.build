@@ -4,6 +4,8 @@ foreach folder, names : {
     '../examples/bank': ['bank.h', 'bank.cc', 'teller.cc', 'bank_test.cc', 'Makefile', '.gitignore'],
     '../examples/bank-java': ['Bank.java', 'Teller.java', 'BankTest.java', 'build.sh', '.gitignore'],
     '../examples/bank-python': ['bank.py', 'teller.py', 'test_bank.py', '.gitignore'],
+    '../examples/stream': ['quote.h', 'publisher.cc', 'subscriber.cc', 'stream_test.cc', 'Makefile', '.gitignore'],
+    '../examples/stream-python': ['quote.xml', 'publisher.py', 'subscriber.py', 'test_stream.py', 'Makefile', '.gitignore'],
     'site/files': ['backup.env', 'deploy', 'gateway-ports.txt', 'gateway.toml', 'install', 'member-ports.txt', 'member.toml', 'replica.service', 'roles'],
     '../../scripts/packaging': ['fulmar-backup@.service', 'fulmar-node@.service', 'fulmard@.service'],
 }

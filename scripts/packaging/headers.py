@@ -16,6 +16,10 @@ import sys
 PUBLIC = 'fulmar'
 # Public headers need a part of these; the release installed them whole.
 INNER = ['base', 'ring', 'wire', 'layout', 'port', 'observe', 'term', 'wake', 'client']
+# The examples read their command lines with these, which are no more public than the inner modules.
+FOR_EXAMPLES = ['drivers/client_runtime/own_flags.h', 'drivers/cluster_file/cluster_file.h', 'drivers/cluster_file/sealing.h',
+                'drivers/flags/flags.h', 'drivers/output/output.h', 'drivers/secret_file/credentials.h',
+                'drivers/sequencer_runtime/connection_flags.h', 'drivers/sequencer_runtime/start.h']
 INCLUDE = re.compile(r'^(#include )"([^"]+)"', re.M)
 # Each source of a project that has Fulmar as a subproject reads the stamp, and is so compiled again when a header has changed.
 STAMP = '''#if defined(__cplusplus) && __cplusplus < 202002L
@@ -29,12 +33,16 @@ def place(header: str) -> str:
     return header if header.startswith(PUBLIC + '/') else f'{PUBLIC}/detail/{header}'
 
 
+def source_of(header: str, lib: pathlib.Path) -> pathlib.Path:
+    return (lib.parent if header in FOR_EXAMPLES else lib) / header
+
+
 def installed_text(header: str, lib: pathlib.Path) -> str:
     def near(match: re.Match) -> str:
-        if match[2].split('/')[0] not in [PUBLIC, *INNER]:
-            sys.exit(f'{lib / header}: includes {match[2]}, which is not installed; see INNER in {__file__}')
+        if match[2].split('/')[0] not in [PUBLIC, *INNER] and match[2] not in FOR_EXAMPLES:
+            sys.exit(f'{header}: includes {match[2]}, which is not installed; see INNER in {__file__}')
         return f'{match[1]}"{os.path.relpath(place(match[2]), os.path.dirname(place(header)))}"'
-    return INCLUDE.sub(near, (lib / header).read_text(encoding='utf-8'))
+    return INCLUDE.sub(near, source_of(header, lib).read_text(encoding='utf-8'))
 
 
 def write(path: pathlib.Path, text: str) -> None:
@@ -46,7 +54,7 @@ def main() -> None:
     lib, out, older, stamp, depfile = map(pathlib.Path, sys.argv[1:])
     modules = [lib / module for module in [PUBLIC, *INNER]]
     folders = [*modules, *(path for module in modules for path in module.iterdir() if path.is_dir())]
-    headers = [header.relative_to(lib).as_posix() for folder in folders for header in folder.glob('*.h')]
+    headers = [header.relative_to(lib).as_posix() for folder in folders for header in folder.glob('*.h')] + FOR_EXAMPLES
     written = set()
     for header in headers:
         write(out.parent / place(header), installed_text(header, lib))
@@ -60,7 +68,7 @@ def main() -> None:
         os.utime(root)
     stamp.write_text(STAMP, encoding='utf-8')
     # A folder changes when a header is added to it.
-    inputs = [*folders, *(lib / header for header in headers), pathlib.Path(__file__)]
+    inputs = [*folders, *(source_of(header, lib) for header in headers), pathlib.Path(__file__)]
     depfile.write_text(f'{out}: ' + ' '.join(str(path).replace(' ', '\\ ') for path in inputs) + '\n', encoding='utf-8')
 
 

@@ -5,7 +5,7 @@ pkgconfig = import('pkgconfig')
 
 fulmar_lib = static_library('fulmar',
     link_whole: [archive_client_lib, cluster_client_lib, connecting_lib, session_connect_lib, client_runtime_lib, client_lib, config_lib, sbe_lib, term_lib, ring_lib, layout_lib,
-        observe_lib, port_lib, memory_map_lib, wire_lib, base_lib],
+        observe_lib, port_lib, memory_map_lib, placement_lib, wire_lib, base_lib],
     install: not is_part)
 fulmar_part = declare_dependency(link_with: fulmar_lib, sources: public_headers, include_directories: public_inc,
     compile_args: ['-include', 'fulmar_headers.h', release_paths], dependencies: [pugixml_dep, threads_dep])
@@ -35,15 +35,15 @@ if with_drivers and openssl_dep.found()
 endif
 if with_drivers
     driver_libs = [driver_runtime_lib, settings_lib, toml_keys_lib, agent_lib, secure_lib, secure_dir_lib, secret_file_lib, transport_lib, net_lib, packet_fault_lib, packet_udp_lib,
-        port_owner_lib, placement_lib, workers_lib]
+        port_owner_lib, workers_lib]
     fulmar_socket_driver_lib = static_library('fulmar_socket_driver', link_whole: [driver_libs, no_hardware_lib],
         build_by_default: not is_part, install: not is_part)
-    meson.override_dependency('fulmar-socket-driver', declare_dependency(link_with: fulmar_socket_driver_lib, link_args: openssl_links, dependencies: fulmar_part))
+    meson.override_dependency('fulmar-socket-driver', declare_dependency(link_with: fulmar_socket_driver_lib, link_args: [links_driver, openssl_links], dependencies: fulmar_part))
     pkgconfig.generate(
         name: 'fulmar-socket-driver',
         description: 'Media driver of Fulmar on kernel sockets, to run inside a program',
         requires: 'fulmar = ' + meson.project_version(),
-        libraries: ['-L${libdir}', '-lfulmar_socket_driver'] + openssl_links)
+        libraries: ['-L${libdir}', links_driver, '-lfulmar_socket_driver'] + openssl_links)
 endif
 
 # As DPDK names them to the linker. Its own flags for the compiler are left out, as no public header includes one of DPDK's.
@@ -53,12 +53,17 @@ if with_dpdk
         build_by_default: not is_part, install: not is_part)
     driver_links = run_command(find_program('pkg-config'), '--libs', 'libdpdk', 'hwloc', 'numa', 'fmt', check: true).stdout().strip().split(' ') + ['-lrte_bus_vdev']
     driver_links += openssl_links
-    meson.override_dependency('fulmar-driver', declare_dependency(link_with: fulmar_driver_lib, link_args: driver_links, dependencies: fulmar_part))
+    meson.override_dependency('fulmar-driver', declare_dependency(link_with: fulmar_driver_lib, link_args: [links_driver, driver_links], dependencies: fulmar_part))
     pkgconfig.generate(
         name: 'fulmar-driver',
         description: 'Media driver of Fulmar, to run inside a program',
         requires: 'fulmar = ' + meson.project_version(),
-        libraries: ['-L${libdir}', '-lfulmar_driver'] + driver_links)
+        libraries: ['-L${libdir}', links_driver, '-lfulmar_driver'] + driver_links)
+endif
+
+if with_apps
+    # The programs' messages name them in this place (pmd_glue/script_path.h).
+    install_data('../cpus', '../hugepages', '../machine.py', '../nic', install_dir: get_option('datadir') / 'fulmar/scripts')
 endif
 
 cmake_dir = get_option('libdir') / 'cmake/fulmar'

@@ -1,4 +1,5 @@
 """Programs outside the checkout, built with what `meson install` leaves. They have a base/bytes.h of their own, as Fulmar has."""
+import glob
 import os
 import pathlib
 import shutil
@@ -55,6 +56,12 @@ class Installed(SystemTest):
         self.assertEqual(self.output_of([os.path.join(build, 'driver')]), 'hello\n')
         self.assertEqual(self.output_of(['env', '-C', self.scratch, os.path.join(build, 'socket_driver')]), 'hello\n')
 
+    def test_the_examples_find_their_headers(self):
+        examples = shutil.copytree(os.path.join(USER, '../../../apps/examples'), os.path.join(self.scratch, 'examples'))
+        sources = glob.glob(f'{examples}/**/*.cc', recursive=True)
+        self.assertGreater(len(sources), 30)
+        self.output_of(['g++', '-M', *sources, *self.flags('fulmar-sequencer')])
+
     def libraries_of(self, file):
         return {line.split('.so')[0].strip() for line in self.output_of(['ldd', file]).splitlines() if '=>' in line}
 
@@ -77,7 +84,7 @@ class Installed(SystemTest):
         program = os.path.join(self.scratch, 'stream')
         self.output_of(['gcc', '-std=c99', '-pedantic', '-Wall', '-Wextra', '-Werror', f'{USER}/c/stream.c', '-o', program,
                         *self.flags('fulmar-c')])
-        self.assertEqual(self.output_of([program], env=self.library_path()), 'hello\n')
+        self.assertEqual(self.output_of([program]), 'hello\n')
 
     @unittest.skipUnless(shutil.which('cmake'), 'cmake is missing; run scripts/setup --checks')
     def test_c_by_cmake(self):

@@ -157,10 +157,10 @@ class CommandLine(SystemTest):
     def test_what_is_not_obeyed_is_told_and_ends_nothing(self):
         os.mkdir(self.dir)
         driver = self.driver('--dir-warn-if-exists', 'true', '--eal=--no-telemetry',
-                             env={'AERON_DPDK_IP': '10.0.0.1', 'AERON_NAME_RESOLVER_SUPPLIER': 'driver'})
+                             env={'AERON_DPDK_IP': '10.0.0.1', 'AERON_NAME_RESOLVER_SUPPLIER': 'mine'})
         for line in (f'{self.dir} exists', 'unused setting: AERON_DPDK_IP (env)',
-                     "unused setting: name-resolver='driver' (env AERON_NAME_RESOLVER_SUPPLIER): "
-                     'must be default or csv-table',
+                     "unused setting: name-resolver='mine' (env AERON_NAME_RESOLVER_SUPPLIER): "
+                     'must be default, driver or csv-table',
                      "unused setting: eal='--no-telemetry': no port is a device of DPDK"):
             self.assertEqual(driver.stdout.count(line + '\n'), 1, driver.output())
             self.assertIn('WARNING: ' + line,

@@ -3,7 +3,8 @@
 #include <iostream>
 
 int main(int argc, char** argv) {
-    auto teller = fulmar::Requester::open("teller", "bank", argc, argv);
+    auto teller =
+        fulmar::Requester::open({.name = "teller", .application = "bank", .starts_driver = true}, argc, argv);
     if (!teller) {
         std::cerr << teller.error().message << '\n';
         return 1;

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "apps/examples/example.h"
+#include "../example.h"
 #include "fulmar/cluster_client.h"
 
 using namespace fulmar;

@@ -1,9 +1,9 @@
-#include "apps/examples/exchange/engine.h"
+#include "engine.h"
 
 #include <optional>
 
-#include "apps/examples/exchange/reports.h"
 #include "fulmar/sbe/dispatch.h"
+#include "reports.h"
 
 namespace exchange {
 namespace {

@@ -11,11 +11,11 @@
 #include <span>
 #include <vector>
 
-#include "apps/examples/exchange/open_orders.h"
-#include "apps/examples/exchange/order_book.h"
 #include "fulmar/application.h"
 #include "fulmar/running_hash.h"
 #include "fulmar/sbe/decoder.h"
+#include "open_orders.h"
+#include "order_book.h"
 
 namespace exchange {
 

@@ -1,5 +1,5 @@
 // One replica of a build that acts as either version of the engine, and so switches in place.
-#include "apps/examples/exchange/engine_v2.h"
+#include "engine_v2.h"
 #include "fulmar/sequencer.h"
 
 int main(int argc, char** argv) {

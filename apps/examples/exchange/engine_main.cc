@@ -1,5 +1,5 @@
 // One replica of the matching engine. Start several: the exchange goes on as long as one of them lives.
-#include "apps/examples/exchange/engine.h"
+#include "engine.h"
 #include "fulmar/sequencer.h"
 
 int main(int argc, char** argv) {

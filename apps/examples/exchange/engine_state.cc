@@ -3,9 +3,9 @@
 #include <array>
 #include <string>
 
-#include "apps/examples/exchange/engine.h"
-#include "apps/examples/exchange/state_hash.h"
+#include "engine.h"
 #include "fulmar/sbe/encoder.h"
+#include "state_hash.h"
 
 namespace exchange {
 

@@ -6,8 +6,8 @@
 #include <memory>
 #include <optional>
 
-#include "apps/examples/exchange/engine.h"
-#include "apps/examples/exchange/risk_check.h"
+#include "engine.h"
+#include "risk_check.h"
 
 namespace exchange {
 

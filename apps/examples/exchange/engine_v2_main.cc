@@ -1,5 +1,5 @@
 // One replica of the engine's second version, which has a risk check in front of it.
-#include "apps/examples/exchange/engine_v2.h"
+#include "engine_v2.h"
 #include "fulmar/sequencer.h"
 
 int main(int argc, char** argv) {

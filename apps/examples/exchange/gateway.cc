@@ -3,13 +3,13 @@
 #include <set>
 #include <unistd.h>
 
-#include "apps/examples/exchange/input_lines.h"
-#include "apps/examples/exchange/messages.h"
-#include "apps/examples/exchange/observe.h"
-#include "apps/examples/exchange/request_line.h"
-#include "apps/examples/exchange/text.h"
 #include "fulmar/requester.h"
 #include "fulmar/sbe/decoder.h"
+#include "input_lines.h"
+#include "messages.h"
+#include "observe.h"
+#include "request_line.h"
+#include "text.h"
 
 using namespace fulmar::examples;
 // A gateway that waited for its output's reader would be declared gone, and its orders cancelled.

@@ -1,4 +1,4 @@
-#include "apps/examples/exchange/input_lines.h"
+#include "input_lines.h"
 
 #include <cerrno>
 #include <poll.h>

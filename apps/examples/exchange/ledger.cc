@@ -1,4 +1,4 @@
-#include "apps/examples/exchange/ledger.h"
+#include "ledger.h"
 
 #include "fulmar/sbe/dispatch.h"
 

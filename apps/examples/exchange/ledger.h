@@ -8,10 +8,10 @@
 #include <span>
 #include <unordered_map>
 
-#include "apps/examples/exchange/messages.h"
 #include "fulmar/application.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/time.h"
+#include "messages.h"
 
 namespace exchange {
 

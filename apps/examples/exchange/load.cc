@@ -1,4 +1,4 @@
-#include "apps/examples/exchange/load.h"
+#include "load.h"
 
 #include <algorithm>
 

@@ -10,11 +10,11 @@
 #include <span>
 #include <string>
 
-#include "apps/examples/exchange/ledger.h"
-#include "apps/examples/exchange/order_flow.h"
 #include "base/histogram.h"
 #include "fulmar/cluster/send_result.h"
 #include "fulmar/time.h"
+#include "ledger.h"
+#include "order_flow.h"
 
 namespace exchange {
 

@@ -6,9 +6,9 @@
 #include <sys/prctl.h>
 #include <system_error>
 
-#include "apps/examples/exchange/load.h"
-#include "apps/examples/exchange/observe.h"
-#include "apps/examples/exchange/text.h"
+#include "load.h"
+#include "observe.h"
+#include "text.h"
 
 using namespace fulmar::examples;
 

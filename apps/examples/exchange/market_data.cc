@@ -1,10 +1,10 @@
-#include "apps/examples/exchange/market_data.h"
+#include "market_data.h"
 
 #include <array>
 #include <string>
 
-#include "apps/examples/exchange/state_hash.h"
 #include "fulmar/sbe/encoder.h"
+#include "state_hash.h"
 
 namespace exchange {
 namespace {

@@ -11,10 +11,10 @@
 #include <map>
 #include <utility>
 
-#include "apps/examples/exchange/messages.h"
 #include "fulmar/application.h"
 #include "fulmar/running_hash.h"
 #include "fulmar/sbe/decoder.h"
+#include "messages.h"
 
 namespace exchange {
 

@@ -1,6 +1,6 @@
 // Publishes the exchange's books to a stream that any Aeron client can subscribe to.
-#include "apps/examples/exchange/market_data.h"
-#include "apps/examples/exchange/observe.h"
+#include "market_data.h"
+#include "observe.h"
 
 using namespace fulmar::examples;
 

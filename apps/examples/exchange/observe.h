@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "apps/examples/example.h"
+#include "../example.h"
 #include "drivers/output/output.h"
 #include "drivers/sequencer_runtime/connection_flags.h"
 #include "drivers/sequencer_runtime/start.h"

@@ -1,4 +1,4 @@
-#include "apps/examples/exchange/open_orders.h"
+#include "open_orders.h"
 
 #include <bit>
 #include <utility>

@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "apps/examples/exchange/messages.h"
 #include "fulmar/application.h"
+#include "messages.h"
 
 namespace exchange {
 

@@ -1,4 +1,4 @@
-#include "apps/examples/exchange/order_book.h"
+#include "order_book.h"
 
 #include <algorithm>
 

@@ -11,7 +11,7 @@
 #include <span>
 #include <vector>
 
-#include "apps/examples/exchange/open_orders.h"
+#include "open_orders.h"
 
 namespace exchange {
 

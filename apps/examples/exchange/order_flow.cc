@@ -1,4 +1,4 @@
-#include "apps/examples/exchange/order_flow.h"
+#include "order_flow.h"
 
 #include <algorithm>
 

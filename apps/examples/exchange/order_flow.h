@@ -7,9 +7,9 @@
 #include <cstdint>
 #include <span>
 
-#include "apps/examples/exchange/messages.h"
 #include "base/prng.h"
 #include "fulmar/sbe/encoder.h"
+#include "messages.h"
 
 namespace exchange {
 

@@ -1,4 +1,4 @@
-#include "apps/examples/exchange/reports.h"
+#include "reports.h"
 
 #include <array>
 

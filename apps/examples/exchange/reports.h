@@ -4,9 +4,9 @@
 
 #include <cstdint>
 
-#include "apps/examples/exchange/open_orders.h"
-#include "apps/examples/exchange/order_book.h"
 #include "fulmar/application.h"
+#include "open_orders.h"
+#include "order_book.h"
 
 namespace exchange {
 

@@ -1,12 +1,12 @@
-#include "apps/examples/exchange/request_line.h"
+#include "request_line.h"
 
 #include <algorithm>
 #include <charconv>
 #include <optional>
 #include <string>
 
-#include "apps/examples/exchange/messages.h"
 #include "fulmar/sbe/encoder.h"
+#include "messages.h"
 
 namespace exchange {
 namespace {

@@ -1,10 +1,10 @@
-#include "apps/examples/exchange/risk.h"
+#include "risk.h"
 
 #include <array>
 
-#include "apps/examples/exchange/state_hash.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/sbe/encoder.h"
+#include "state_hash.h"
 
 namespace exchange {
 

@@ -10,9 +10,9 @@
 #include <string>
 #include <utility>
 
-#include "apps/examples/exchange/messages.h"
 #include "fulmar/application.h"
 #include "fulmar/running_hash.h"
+#include "messages.h"
 
 namespace exchange {
 

@@ -1,7 +1,7 @@
-#include "apps/examples/exchange/risk_check.h"
+#include "risk_check.h"
 
-#include "apps/examples/exchange/reports.h"
 #include "fulmar/sbe/decoder.h"
+#include "reports.h"
 
 namespace exchange {
 

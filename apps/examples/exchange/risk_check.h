@@ -5,8 +5,8 @@
 
 #include <cstdint>
 
-#include "apps/examples/exchange/risk.h"
 #include "fulmar/pipeline.h"
+#include "risk.h"
 
 namespace exchange {
 

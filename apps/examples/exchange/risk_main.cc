@@ -1,6 +1,6 @@
 // Warns when an account has bought or sold more than it may.
-#include "apps/examples/exchange/observe.h"
-#include "apps/examples/exchange/risk.h"
+#include "observe.h"
+#include "risk.h"
 
 using namespace fulmar::examples;
 

@@ -1,10 +1,10 @@
-#include "apps/examples/exchange/text.h"
+#include "text.h"
 
 #include <fmt/format.h>
 
-#include "apps/examples/exchange/messages.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/sbe/dispatch.h"
+#include "messages.h"
 
 namespace exchange {
 namespace {

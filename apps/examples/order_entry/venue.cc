@@ -3,12 +3,12 @@
 #include <array>
 #include <string_view>
 
-#include "apps/examples/example.h"
-#include "apps/examples/order_entry/messages.h"
+#include "../example.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/sbe/dispatch.h"
 #include "fulmar/sbe/encoder.h"
 #include "fulmar/waiter.h"
+#include "messages.h"
 
 using namespace fulmar;
 using namespace fulmar::examples;

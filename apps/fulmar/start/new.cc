@@ -1,4 +1,5 @@
-// fulmar new: a folder with an application, a gateway, their test and a build file.
+// fulmar new: a folder with an application, a gateway, their test and a build file, or with two ends of a
+// stream.
 #include <algorithm>
 #include <array>
 #include <cctype>
@@ -7,6 +8,7 @@
 #include <fstream>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <span>
 
 #include "apps/fulmar/embedded.h"
 #include "apps/fulmar/start/verbs.h"
@@ -34,6 +36,13 @@ constexpr std::array kLanguages{
     Language{"java", "bank-java",
         "an application (Bank.java), a gateway (Teller.java) and a test (java -cp bank.jar BankTest)",
         "    sh build.sh\n    fulmar dev -- java -jar bank.jar\n"},
+};
+constexpr std::array kStreamLanguages{
+    Language{"cpp", "stream", "a publisher, a subscriber, their message (quote.h) and a test (make check)",
+        "    make\n    ./subscriber &\n    ./publisher\n"},
+    Language{"python", "stream-python",
+        "a publisher, a subscriber, their message (quote.xml) and a test (make check)",
+        "    python3 subscriber.py &\n    python3 publisher.py\n"},
 };
 /// The Makefile uses these for something else.
 constexpr std::array kMakeNames{"all", "check", "clean", "makefile", "gnumakefile"};
@@ -141,8 +150,19 @@ Status check_project_name(const std::string& name, const Language& language) {
     return Done{};
 }
 
-int run_new(const std::string& name, const Language& language, bool is_json) {
-    if (const Status valid = check_project_name(name, language); !valid) {
+int run_new(const std::string& name, std::string_view language_name, bool is_stream, bool is_json) {
+    const auto kinds = is_stream ? std::span<const Language>(kStreamLanguages) : kLanguages;
+    const auto found = std::ranges::find(kinds, language_name, &Language::name);
+    if (found == kinds.end()) {
+        return report("new",
+            {ErrorCode::kGeneric,
+                "a Java program has streams through Aeron's own client: choose cpp or python"},
+            kExitUsage);
+    }
+    const Language& language = *found;
+    if (const Status valid =
+            is_stream ? drivers::check_name("a project's name", name) : check_project_name(name, language);
+        !valid) {
         return report("new", valid.error(), kExitUsage);
     }
     const ProjectNames names = names_for(name, language);
@@ -173,10 +193,12 @@ Run add_new(CLI::App& app) {
     verb->add_option("--language", *language, "the language of its files")
         ->transform(CLI::IsMember(languages, CLI::ignore_case))
         ->capture_default_str();
+    const auto* stream = verb->add_flag("--stream")
+                             ->description("a publisher and a subscriber instead, which need no sequencer");
     const auto* json = verb->add_flag("--json")->description("one JSON object");
     verb->footer("The application keeps accounts, and is there to be changed. Nothing is overwritten.");
-    return [name, language, json] {
-        return run_new(*name, *std::ranges::find(kLanguages, *language, &Language::name), json->count() > 0);
+    return [name, language, stream, json] {
+        return run_new(*name, *language, stream->count() > 0, json->count() > 0);
     };
 }
 

@@ -1,0 +1,18 @@
+# `make` builds the publisher and the subscriber. `make check` runs the test.
+CXXFLAGS ?= -O2 -g -Wall
+# The first driver has DPDK, and the second only kernel sockets.
+DRIVER ?= $(shell pkg-config --exists fulmar-driver && echo fulmar-driver || echo fulmar-socket-driver)
+FULMAR := $(shell pkg-config --cflags --libs $(DRIVER))
+NO_FULMAR = pkg-config does not find Fulmar: install its libraries, or set PKG_CONFIG_PATH to the folder of fulmar.pc
+
+.PHONY: all check clean
+all: publisher subscriber
+
+check: stream_test
+	./stream_test
+
+clean:
+	rm -f publisher subscriber stream_test
+
+%: %.cc $(wildcard *.h)
+	$(CXX) $(CXXFLAGS) $< -o $@ $(or $(FULMAR),$(error $(NO_FULMAR)))
