@@ -25,7 +25,7 @@ subdir('dpdk')
 subdir('lab')
 subdir('system')
 foreach topic : ['cluster', 'endings', 'history', 'links', 'operators', 'own_bugs', 'monitoring', 'readers', 'roles', 'settings', 'writers',
-    'first_steps']
+    'first_steps', 'bypass']
     subdir('system' / topic)
 endforeach
 subdir('bindings')

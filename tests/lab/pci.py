@@ -2,7 +2,8 @@
 """Drivers on pairs of PCI network devices, each pair joined by a cable, in a virtual machine that emulates them: round
 trips, streams, a device that is reset, a link that is taken away and given back, datagrams of 9000 bytes, and the kernel's stack
 at the other end, with and without a VLAN. `tap` is no PCI device, and here because the machine's kernel has rules for it.
-Another machine plays scenarios: an echo between inline drivers, a sequencer that loses its leader, and bonds that lose links.
+Another machine plays scenarios: an echo between inline drivers, a sequencer that loses its leader, a sealed one whose every party
+has a card and a core, and bonds that lose links.
 A third frees processors for a driver's agents, and starts again."""
 import itertools
 import os
@@ -13,12 +14,13 @@ from vm import Machine, limit
 GUEST = os.path.join(os.path.dirname(os.path.abspath(__file__)), 'pci_guest.py')
 PROGRAMS = {'FULMARD': 'build/apps/fulmard/fulmard', 'FULMAR': 'build/apps/fulmar/fulmar',
             'FULMAR_PERF': 'build/perf/e2e/fulmar-perf', 'ASK_RESET': 'build/tests/dpdk/ask_reset.so',
-            'FULMAR_NODE': 'build/apps/fulmar-node/fulmar-node', 'SEQUENCER_PEER': 'build/tests/system/sequencer_peer'}
+            'FULMAR_NODE': 'build/apps/fulmar-node/fulmar-node', 'SEQUENCER_PEER': 'build/tests/system/sequencer_peer',
+            'FULMAR_EXAMPLES': 'build/apps/examples', 'INLINE_TELLER_LOAD': 'build/tests/system/bypass/inline_teller_load'}
 QUEUES = 4
 DEVICES = {'e1000e': 'e1000e', 'e1000': 'e1000', 'vmxnet3': 'vmxnet3', 'virtio': 'virtio-net-pci',
            'virtio-4': f'virtio-net-pci,mq=on,vectors={2 * QUEUES + 2}', 'tap': None}
 # The cards of each scenario, by cable.
-SCENARIOS = {'inline': [['virtio', 'e1000e']], 'sequencer': [['virtio'] * 4],
+SCENARIOS = {'inline': [['virtio', 'e1000e']], 'sequencer': [['virtio'] * 4], 'bypass': [['virtio'] * 4],
              'active-backup': [['virtio', 'virtio']] * 2, 'lacp': [['e1000e', 'e1000']] * 2}
 FIRST_SLOT = 4
 # Three for agents, and as many for the rest.

@@ -1,13 +1,16 @@
 """The scenarios of tests/lab/pci.py, inside its virtual machine. Each has its own cards."""
 import contextlib
 import os
+import pathlib
 import re
 import subprocess
 
+from bypass_site import BypassSite, kernel_udp
 from harness import FULMAR, PERF, Driver, Process, await_that, json_lines, run
 from pci_commands import command, nics, script
 
 NODE, PEER = os.environ['FULMAR_NODE'], os.environ['SEQUENCER_PEER']
+SNMP = pathlib.Path('/proc/net/snmp')
 # An emulated processor may stand still for seconds.
 PATIENT = ['--image-liveness-timeout', '600s', '--publication-connection-timeout', '600s']
 
@@ -106,6 +109,23 @@ class Sequencer(Scenario):
         assert figures['wrong'] == 0 and figures['answered'] == figures['sent'], figures
 
 
+class Bypass(Scenario):
+    """As tests/lab/bypass.py, with a card for each member and for the gateway."""
+    STEPS = ('elect', 'serve', 'placed', 'failover', 'finish')
+
+    def elect(self):
+        self.datagrams = kernel_udp(SNMP.read_text())
+        os.mkdir('/run/bypass')
+        self.site = BypassSite(lambda _machine, *words, **options: self.start(*words, **options), '/run/bypass', self.net,
+                               self.bind(0, 1, 2, 3), 6000)
+        self.serve, self.placed, self.failover = self.site.serve, self.site.placed, self.site.failover
+        self.site.elect()
+
+    def finish(self):
+        self.site.finish()
+        assert kernel_udp(SNMP.read_text()) == self.datagrams, 'the kernel has seen datagrams'
+
+
 class Bond(Scenario):
     """Two cables lead from a bond to the kernel, which plays the switch: a bridge, or its own bond for LACP."""
     STEPS = ('connect', 'links', 'removal')
@@ -173,7 +193,7 @@ class Bond(Scenario):
 
 
 def play_scenario(host, number, kind, ends):
-    with {'inline': Inline, 'sequencer': Sequencer}.get(kind, Bond)(host, number, kind, ends) as scenario:
+    with {'inline': Inline, 'sequencer': Sequencer, 'bypass': Bypass}.get(kind, Bond)(host, number, kind, ends) as scenario:
         for step in scenario.STEPS:
             if not host.step(kind, step, lambda: scenario.play(step)):
                 break

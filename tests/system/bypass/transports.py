@@ -1,0 +1,59 @@
+"""The same programs, written in the short form, on each kind of driver."""
+import os
+
+from bypass_rig import CPUS, PEER, PUBLISHER, SUBSCRIBER, assert_one_thread_on
+from harness import SystemTest, await_that, main, run, udp_port
+
+QUOTES = ''.join(f'quote {number}: ACME at {1000 + number}\n' for number in range(1, 6))
+
+
+class Transports(SystemTest):
+    def ends_of_memif(self):
+        return [['--fulmar-port', f'memif:{role}:{self.scratch}/link'] for role in ('server', 'client')]
+
+    def deliver(self, host, reading, writing):
+        channel = f'aeron:udp?endpoint={host}:{udp_port()}|term-length=64k'
+        subscriber = self.start([SUBSCRIBER, channel, *reading])
+        publisher = run([PUBLISHER, channel, *writing], 60)
+        self.assertEqual((publisher.returncode, publisher.stderr), (0, ''))
+        subscriber.await_line('quote 5')
+        self.assertEqual(subscriber.stdout, QUOTES)
+        return subscriber
+
+    def test_on_sockets_of_their_own(self):
+        self.assertTrue(os.path.exists(f'/dev/shm/fulmar-{self.deliver("localhost", [], []).pid}'))
+
+    def test_attached_to_a_driver_until_that_ends(self):
+        driver = self.driver()
+        subscriber = self.deliver('localhost', ['--dir', driver.dir], ['--dir', driver.dir])
+        self.assertFalse(os.path.exists(f'/dev/shm/fulmar-{subscriber.pid}'))
+        driver.stop()
+        self.assertEqual(subscriber.wait(), 1)
+
+    def test_on_memif_with_a_core(self):
+        server, client = self.ends_of_memif()
+        subscriber = self.deliver('10.77.0.2', [*server, '--fulmar-cpu', CPUS[-1]], client)
+        if len(CPUS) > 1:
+            assert_one_thread_on(subscriber, CPUS[-1])
+
+    def test_a_handler_sends_long_messages_and_waits_for_room(self):
+        server, client = self.ends_of_memif()
+        self.start([PEER, 'echo', *server])
+        asked = run([PEER, 'ask', 'hello', 'long', 'flood', *client], 120)
+        self.assertEqual(asked.stdout, 'hello came back\nlong came back\nflood came back\n', asked.stderr)
+
+    def test_a_handler_blocks_for_longer_than_every_timeout(self):
+        server, client = self.ends_of_memif()
+        echo = self.start([PEER, 'echo', *server])
+        asked = run([PEER, 'ask', 'hello', 'sleep', 'again', *client], 120)
+        self.assertEqual(asked.stdout, 'hello came back\nsleep came back\nagain came back\n', asked.stderr + echo.stderr)
+
+    def test_a_port_in_use_is_one_line(self):
+        server = self.ends_of_memif()[0]
+        self.start([SUBSCRIBER, *server])
+        await_that(lambda: os.path.exists(f'{self.scratch}/link'), 'the first one listens')
+        self.assert_refused(run([SUBSCRIBER, *server]), 1, 'link')
+
+
+if __name__ == '__main__':
+    main()
