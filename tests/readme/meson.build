@@ -10,6 +10,7 @@ if get_option('b_sanitize') == 'none'
     # This one runs ninja in the build, so it runs alone. The others have their own namespaces.
     test('readme', readme_python, args: [files('readme.py'), 'Text', 'Checkout'], is_parallel: false, kwargs: readme_options)
     test('readme programs', readme_python, args: [files('readme.py'), 'Programs'], kwargs: readme_options)
+    test('readme bypass', readme_python, args: [files('readme.py'), 'Bypass'], priority: 1, kwargs: readme_options)
     test('readme commands', readme_python, args: [files('readme.py'), 'Commands'], priority: 1, kwargs: readme_options)
     test('readme guide', readme_python, args: files('guide.py'), priority: 1, kwargs: readme_options)
     test('readme rounds', readme_python, args: files('rounds.py'),

@@ -25,6 +25,8 @@ overlay() {
     mount -t overlay overlay -o lowerdir=$1,upperdir=/dev/shm/.overlays$1/new,workdir=/dev/shm/.overlays$1/work $1
 }
 overlay /usr/local
+packages=$(python3 -c 'import site; print(site.getsitepackages()[0])')
+[[ $packages = /usr/local/* ]] || overlay $packages
 set +e
 '''
 TRAP = '''set -E
@@ -37,8 +39,9 @@ def text_of(page):
     return (ROOT / page).read_text(encoding='utf-8')
 
 
-# The guide's numbered pages, in the order of the manual's index. tests/bindings runs those of other languages.
-GUIDE = [f'apps/manual/{page}' for page in re.findall(r'\n\d+\. .*?\((guide/.*?)\)', text_of('apps/manual/README.md'))]
+# The numbered pages of the guide's two parts, in the order of the manual's index. tests/bindings runs those of other languages.
+STREAM_GUIDE, GUIDE = ([f'apps/manual/{page}' for page in re.findall(r'\n\d+\. .*?\((guide/.*?)\)', part)]
+                       for part in text_of('apps/manual/README.md').split('\n### ')[1:])
 
 
 def all_pages():

@@ -6,8 +6,8 @@ import re
 import sys
 import unittest
 
-from pages import BUILD, GUIDE, INSTALL, ROOT, PageTest, all_pages, blocks, commands, fenced, table, text_of
-from harness import main
+from pages import BUILD, GUIDE, INSTALL, ROOT, STREAM_GUIDE, TRAP, PageTest, all_pages, blocks, commands, fenced, table, text_of
+from harness import IS_ROOT, main
 
 sys.path.insert(0, str(ROOT / 'scripts/packaging'))
 
@@ -16,8 +16,10 @@ import reference  # noqa: E402
 # The pages leave the election timeout at its default, which is too short beside other tests.
 PROGRAMS = f'PATH={BUILD}/bin:$PATH\nexport FULMAR_NODE_ELECTION_TIMEOUT=1s\n'
 NOT_COMMANDS = {'c', 'cpp', 'ini', 'java', 'json', 'mermaid', 'python', 'text', 'toml'}
-# The test `demo` runs the first, and the second runs this test. The README repeats the guide's first block.
-RUN_ELSEWHERE = {'scripts/demo', 'scripts/test --all', *commands(blocks(GUIDE[0])[0])}
+# The test `demo` runs the first, and the second runs this test. The README repeats commands of the guide.
+RUN_ELSEWHERE = {'scripts/demo', 'scripts/test --all',
+                 *commands(''.join(block for page in (*STREAM_GUIDE, GUIDE[0]) for block in blocks(page)))}
+QUICK_BUILDS = f'{INSTALL}export CXXFLAGS=-O0 FULMAR_NODE_ELECTION_TIMEOUT=1s\n'
 # Its commands record how earlier releases wrote the samples, which must never be written again.
 RECORDS = {'tests/golden/README.md'}
 # What the kernel says of a server with eight processors, hugepages and a network card of its own.
@@ -108,7 +110,7 @@ class Text(unittest.TestCase):
                              f'{page}: remove the block\'s language, or put "<!-- not run: REASON -->" before it')
 
     def test_every_page_with_commands_has_a_test(self):
-        tested = {*GUIDE, *re.findall(r"run_page\('(.*?)'", text_of('tests/readme/readme.py'))}
+        tested = {*STREAM_GUIDE, *GUIDE, *re.findall(r"run_page\('(.*?)'", text_of('tests/readme/readme.py'))}
         self.assertEqual({page for page in all_pages() if blocks(page)} - RECORDS, tested)
 
 
@@ -130,6 +132,29 @@ class Programs(PageTest):
     def test_building(self):
         self.link_checkout()
         self.run_page('apps/manual/reference/building.md', {'hello\n': 1, '"message":': 1}, prepare=INSTALL)
+
+
+class Bypass(PageTest):
+    """The guide's pages on streams and on DPDK ports."""
+
+    def test_the_first_part(self):
+        printed = {'first-stream': {'quote 5:': 2}, 'one-to-many': {'quote 1:': 5, 'quote 5:': 5, 'quote 20:': 1},
+                   'recording': {'quote 5:': 1, 'late quote': 50}, 'bypass': {'quote 5:': 1 + IS_ROOT, 'p50': 2 + IS_ROOT}}
+        script = ''.join(f'echo "== {page}"\n' + ''.join(block for block in blocks(page) if IS_ROOT or 'af_xdp' not in block)
+                         for page in STREAM_GUIDE)
+        shell = self.run_script(f'{TRAP}{QUICK_BUILDS}{script}test -z "$(jobs -r)"\n', 900)
+        for part in shell.stdout.split('== apps/manual/guide/')[1:]:
+            for text, count in printed[part.partition('.md')[0]].items():
+                self.assertEqual(part.count(text), count, f'{text!r}: {part} {shell.stderr}')
+
+    @unittest.skipUnless(IS_ROOT, 'af_xdp needs root')
+    def test_the_bank(self):
+        self.run_page('apps/manual/guide/bank-bypass.md', {'alice has 100': 1, 'members 0, 1, 2: kernel bypass': 1},
+                      prepare=QUICK_BUILDS)
+
+    @unittest.skipUnless(list(pathlib.Path(BUILD).glob('drivers/bindings/python/*.whl')), 'the build has no Python module')
+    def test_one_install_brings_python(self):
+        self.run_script(f'{TRAP}{INSTALL}fulmar new feed --stream --language python\nmake -C feed check\n')
 
 
 class Commands(PageTest):
