@@ -110,9 +110,11 @@ Status check_socket_path(const std::string& path, bool server) {
     }
     const auto directory = std::filesystem::path(path).parent_path().string();
     if (::access(directory.c_str(), R_OK | W_OK | X_OK) != 0) {
-        return fail(
-            ErrorCode::kGeneric, fmt::format("cannot use the directory of memif socket {}: {}: mkdir -p {}",
-                                     path, std::generic_category().message(errno), directory));
+        const int why = errno;
+        return fail(ErrorCode::kGeneric,
+            fmt::format("cannot use the directory of memif socket {}: {}: {}", path,
+                std::generic_category().message(why),
+                why == ENOENT ? "mkdir -p " + directory : "choose one that this user may write to"));
     }
     return server ? claim_socket_path(path) : Status(Done{});
 }

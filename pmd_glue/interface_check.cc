@@ -124,8 +124,8 @@ Result<InterfaceInfo> check_tap_interface(const std::string& name) {
     }
     if (!may_use_raw_packets()) {
         return fail(ErrorCode::kGeneric,
-            fmt::format("no permission for raw packets on {}: run as root or sudo setcap cap_net_raw+ep "
-                        "on this program",
+            fmt::format("no permission for raw packets on {}: run as root; for af_packet, "
+                        "sudo setcap cap_net_raw+ep on this program is enough",
                 name));
     }
     return info;

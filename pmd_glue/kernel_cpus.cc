@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "pmd_glue/polling_core.h"
+
 namespace fulmar::pmd_glue {
 namespace {
 
@@ -22,6 +24,8 @@ std::vector<int> allowed_cpus() {
     cpu_set_t allowed;
     CPU_ZERO(&allowed);
     ::sched_getaffinity(0, sizeof allowed, &allowed);
+    const cpu_set_t reserved = withheld_cpus();
+    CPU_OR(&allowed, &allowed, &reserved);
     std::vector<int> cpus;
     for (std::size_t cpu = 0; cpu < CPU_SETSIZE; ++cpu) {
         if (CPU_ISSET(cpu, &allowed)) {

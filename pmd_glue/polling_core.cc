@@ -3,12 +3,37 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <mutex>
 #include <utility>
 
 namespace fulmar::pmd_glue {
 namespace {
 
 thread_local std::weak_ptr<PollingCore> entered_core;
+
+/// What the process's cores have taken from its other threads.
+struct Withheld {
+    std::mutex mutex;
+    int cores = 0;
+    cpu_set_t cpus{};
+    cpu_set_t polled{};  ///< the processors of its polling threads
+};
+Withheld withheld;
+
+/// change: returns a thread's new processors for its present ones.
+template <class Change>
+void change_all_threads(Change&& change) {
+    std::error_code unreadable;
+    for (std::filesystem::directory_iterator task("/proc/self/task", unreadable), end; task != end;
+         task.increment(unreadable)) {
+        const auto thread = static_cast<pid_t>(std::strtol(task->path().filename().c_str(), nullptr, 10));
+        cpu_set_t allowed;
+        if (::sched_getaffinity(thread, sizeof allowed, &allowed) == 0) {
+            allowed = change(allowed);
+            (void)::sched_setaffinity(thread, sizeof allowed, &allowed);
+        }
+    }
+}
 
 /// Returns nothing if no processor would be left.
 std::optional<cpu_set_t> without(cpu_set_t allowed, const cpu_set_t& core) {
@@ -118,22 +143,40 @@ PollingCore::~PollingCore() {
     if (entered_by_ && ::pthread_equal(*entered_by_, ::pthread_self()) != 0) {
         (void)::sched_setaffinity(0, sizeof before_, &before_);
     }
+    const std::scoped_lock lock(withheld.mutex);
+    if (cpu_ < 0 || --withheld.cores > 0) {
+        return;
+    }
+    if (const auto spare = spare_cpus()) {
+        cpu_set_t all;
+        CPU_OR(&all, &*spare, &withheld.cpus);
+        set_spare_cpus(all);
+        change_all_threads([&](const cpu_set_t& own) { return CPU_EQUAL(&own, &*spare) ? all : own; });
+    }
+    withheld.cpus = withheld.polled = {};
 }
 
 void PollingCore::move_threads_off(const cpu_set_t& core) const {
-    if (const auto spare = without(spare_cpus().value_or(before_), core)) {
+    const std::scoped_lock lock(withheld.mutex);
+    ++withheld.cores;
+    const cpu_set_t usual = spare_cpus().value_or(before_);
+    if (const auto spare = without(usual, core)) {
         set_spare_cpus(*spare);
+        cpu_set_t taken;
+        CPU_AND(&taken, &usual, &core);
+        CPU_OR(&withheld.cpus, &withheld.cpus, &taken);
     }
-    std::error_code unreadable;
-    for (std::filesystem::directory_iterator task("/proc/self/task", unreadable), end; task != end;
-         task.increment(unreadable)) {
-        const auto thread = static_cast<pid_t>(std::strtol(task->path().filename().c_str(), nullptr, 10));
-        cpu_set_t allowed;
-        if (::sched_getaffinity(thread, sizeof allowed, &allowed) == 0) {
-            allowed = without(allowed, core).value_or(allowed);
-            (void)::sched_setaffinity(thread, sizeof allowed, &allowed);
-        }
-    }
+    // A thread that has only this core moves too, as DPDK's own do on a small machine, unless it polls.
+    change_all_threads([&](const cpu_set_t& own) {
+        const bool polls = !without(own, withheld.polled);
+        return without(own, core).value_or(polls ? own : without(usual, core).value_or(own));
+    });
+    CPU_SET(static_cast<std::size_t>(cpu_), &withheld.polled);
+}
+
+cpu_set_t withheld_cpus() {
+    const std::scoped_lock lock(withheld.mutex);
+    return withheld.cpus;
 }
 
 std::string PollingCore::warning() const {

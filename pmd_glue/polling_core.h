@@ -36,7 +36,8 @@ class PollingCore {
     [[nodiscard]] static std::shared_ptr<PollingCore> of_this_thread();
 
     PollingCore() = default;
-    /// The thread that has entered it gets its former processors back, if it is the calling one.
+    /// The thread that has entered it gets its former processors back, if it is the calling one. The other
+    /// threads get theirs when the process has no core left.
     ~PollingCore();
     PollingCore(const PollingCore&) = delete;
     PollingCore& operator=(const PollingCore&) = delete;
@@ -59,5 +60,7 @@ class PollingCore {
 
 /// Returns the processors for the threads and processes that a program starts, if it has reserved a core.
 [[nodiscard]] std::optional<cpu_set_t> spare_cpus();
+/// Returns those that the program's threads would have if it had reserved none. It may still name them.
+[[nodiscard]] cpu_set_t withheld_cpus();
 
 }  // namespace fulmar::pmd_glue

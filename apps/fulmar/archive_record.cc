@@ -135,15 +135,27 @@ Status watch_until_stopped(
 Status record(const RecordOptions& options) {
     FULMAR_TRY(session, ArchiveSession::open(options, "archive-record"));
     const auto source = options.is_remote ? SourceLocation::kRemote : SourceLocation::kLocal;
-    FULMAR_TRY(subscription_id, options.extend ? session->extend_recording(*options.extend, options.channel,
-                                                     options.stream, source, options.auto_stop)
-                                               : session->start_recording(options.channel, options.stream,
-                                                     source, options.auto_stop));
+    auto subscribed =
+        options.extend ? session->extend_recording(
+                             *options.extend, options.channel, options.stream, source, options.auto_stop)
+                       : session->start_recording(options.channel, options.stream, source, options.auto_stop);
+    if (!subscribed && subscribed.error().archive_code == ArchiveErrorCode::kActiveSubscription) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format(
+                "{}: the archive listens for it already; end that with `fulmar archive stop --channel {} "
+                "--stream {}`",
+                subscribed.error().message, config::shell_word(options.channel), options.stream));
+    }
+    FULMAR_TRY(subscription_id, std::move(subscribed));
     if (options.common.json) {
         print_json({{"event", "subscribed"}, {"subscription_id", subscription_id}, {"pass", true}});
     } else {
         fmt::print("{} stream {} is recorded by subscription {}{}\n", options.channel, options.stream,
-            subscription_id, options.detach ? "" : "; interrupt to stop it");
+            subscription_id, options.detach ? " until the archive ends" : "; interrupt to stop it");
+        if (!options.is_remote && !options.channel.starts_with("aeron:ipc")) {
+            fmt::print(
+                "only publishers on the archive's driver count; --remote records those on other drivers\n");
+        }
     }
     std::fflush(stdout);
     return options.detach ? Status(Done{}) : watch_until_stopped(session, options, subscription_id);
@@ -190,7 +202,7 @@ Run add_archive_record(CLI::App& archive) {
         ->check(drivers::non_negative());
     verb->add_flag("--remote", options->is_remote, "subscribe over the network, not to the archive's driver");
     verb->add_flag("--auto-stop", options->auto_stop, "stop when the first recording ends");
-    verb->add_flag("--detach", options->detach, "exit at once; the archive keeps recording");
+    verb->add_flag("--detach", options->detach, "exit at once; the archive keeps recording until it ends");
     add_server_options(*verb, *options);
     return [options] {
         watch_signals();

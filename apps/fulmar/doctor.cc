@@ -15,7 +15,7 @@
 #include "apps/watch/monitor.h"
 #include "base/printable.h"
 #include "base/units.h"
-#include "drivers/cluster_file/sealing.h"
+#include "drivers/client_runtime/sealing.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/secure_dir/secure_folder.h"

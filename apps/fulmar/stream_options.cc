@@ -8,7 +8,7 @@
 #include "apps/watch/driver_view.h"
 #include "config/advice.h"
 #include "connecting/links.h"
-#include "drivers/cluster_file/private_driver.h"
+#include "drivers/client_runtime/private_driver.h"
 #include "drivers/flags/number_flags.h"
 
 namespace fulmar::cli {

@@ -11,7 +11,7 @@
 #include "base/printable.h"
 #include "base/units.h"
 #include "client/link_state.h"
-#include "drivers/cluster_file/sealing.h"
+#include "drivers/client_runtime/sealing.h"
 #include "drivers/output/output.h"
 #include "metrics/exposition.h"
 #include "metrics/member_reading.h"

@@ -584,6 +584,7 @@ void RunningArchive::close() {
     sleep_.reset();
     server_.reset();
     reload_alarm_.reset();
+    placement_.reset();
     client_.reset();
     if (driver_ != nullptr) {
         driver_->close();

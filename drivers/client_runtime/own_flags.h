@@ -34,10 +34,6 @@ struct OwnFlag {
         if (word == "--help" && argc == 2) {
             return fail(ErrorCode::kGeneric, std::string(help));
         }
-        if (flag == flags.end() && name.starts_with("--fulmar-")) {
-            return fail(ErrorCode::kGeneric,
-                std::string(name) + " is unknown: there are --fulmar-port, --fulmar-cpu and --fulmar-idle");
-        }
         if (flag == flags.end()) {
             others.emplace_back(word);
         } else if (name != word) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
+#include <thread>
 #include <utility>
 
 #include "drivers/client_runtime/linked_driver.h"
@@ -71,6 +73,20 @@ Result<std::unique_ptr<Counter>> show_placement(
     return counter;
 }
 
+std::string why_no_link(const Client& client) {
+    std::string why;
+    client.counters().for_each([&why](const auto& counter) {
+        if (counter.type_id == layout::counter_type::kPortLink && counter.value == 0) {
+            const std::string_view label = counter.label;
+            why = std::string(label.substr(0, label.rfind(' '))) + " has no link: " +
+                  (label.starts_with("port memif:")
+                          ? "check that its other end runs, and that this user may write to its socket"
+                          : "check its cable, and that both ends are up");
+        }
+    });
+    return why;
+}
+
 Status PollingThread::start(const PollingWishes& wishes, ClientOptions& client, const ErrorHandler& tell) {
     const std::string cpu = wishes.cpu.value_or("");
     // Neither a DPDK port nor a driver that is hidden in a function can wake a thread.
@@ -138,7 +154,12 @@ Status PollingThread::start_driver(
     client.dir = driver_->dir();
     client.own_thread = false;
     client.has_inline_driver = true;
-    client.on_wait = [inside = driver_.get()] { (void)inside->poll(); };
+    // The driver's resource thread may need this processor for what is awaited.
+    client.on_wait = [inside = driver_.get()] {
+        if (inside->poll() == 0) {
+            std::this_thread::sleep_for(std::chrono::microseconds(10));
+        }
+    };
     return Done{};
 }
 

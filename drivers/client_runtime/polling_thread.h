@@ -36,6 +36,9 @@ struct PollingWishes {
 [[nodiscard]] Result<std::unique_ptr<Counter>> show_placement(
     Client& client, const std::string& party, config::IdleStrategy idle, const pmd_glue::PollingCore* core);
 
+/// Returns one line if a port of the client's driver has no link, and else nothing.
+[[nodiscard]] std::string why_no_link(const Client& client);
+
 class PollingThread {
   public:
     /// Pins the calling thread, and starts the driver. It changes `client` to suit that driver, whose errors

@@ -1,14 +1,34 @@
 #include "fulmar/transport.h"
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
+#include <csignal>
 #include <cstdio>
 
-#include "drivers/client_runtime/linked_driver.h"
 #include "drivers/client_runtime/polling_thread.h"
+#include "drivers/client_runtime/private_driver.h"
 #include "fulmar/waiter.h"
 
 namespace fulmar {
+namespace {
+
+std::atomic<bool> has_signal{false};
+
+/// A signal that the program handles or ignores is left alone. A second one ends the process.
+void catch_signals() {
+    for (const int signal : {SIGINT, SIGTERM}) {
+        struct sigaction action {};
+        if (::sigaction(signal, nullptr, &action) == 0 && action.sa_handler == SIG_DFL) {
+            // relaxed: a flag alone
+            action.sa_handler = [](int) { has_signal.store(true, std::memory_order_relaxed); };
+            action.sa_flags = static_cast<int>(SA_RESETHAND | SA_RESTART);
+            (void)::sigaction(signal, &action, nullptr);
+        }
+    }
+}
+
+}  // namespace
 
 class Transport::Core {
   public:
@@ -17,8 +37,8 @@ class Transport::Core {
         const ErrorHandler tell = options.on_error ? std::move(options.on_error) : [](const Error& error) {
             (void)std::fprintf(stderr, "fulmar: %s\n", error.message.c_str());
         };
-        if (!wishes.has_port() && !drivers::is_driver_named(options.dir) &&
-            drivers::linked_driver() != nullptr && !drivers::probe_driver({})) {
+        const auto sealing = drivers::Sealing::of("", "");
+        if (!wishes.has_port() && drivers::lacks_driver(options.dir, sealing)) {
             wishes.port = "udp";
         }
         if (!wishes.has_port() && !options.settings.empty()) {
@@ -34,7 +54,13 @@ class Transport::Core {
             .on_error = tell,
             .quiet_destruction = true};
         client.name.resize(std::min(client.name.size(), kNameMax));
-        FULMAR_TRY_VOID(core->connect(wishes, std::move(client), tell));
+        core->tell_ = tell;
+        FULMAR_TRY_VOID(core->connect(wishes, std::move(client)));
+        FULMAR_TRY_VOID(sealing.check(*core->client_));
+        if (options.ends_at_signal) {
+            core->ends_at_signal_ = true;
+            catch_signals();
+        }
         return Transport(std::move(core));
     }
 
@@ -68,11 +94,16 @@ class Transport::Core {
             // A sleeper must have looked at everything.
             client_due_ = thread_.sleeps() ? now : client_due_;
             const int frames = is_in_handler_ ? poll_beneath_handler(now) : poll(now);
-            if (is_done(frames) || now >= deadline || client_->is_closed()) {
+            if (is_done(frames) || now >= deadline || !is_open()) {
                 return thread_.idle(1, waiter_, deadline);
             }
             thread_.idle(frames + work_, waiter_, deadline);
         }
+    }
+
+    [[nodiscard]] bool is_open() const {
+        // relaxed: a flag alone
+        return !client_->is_closed() && !(ends_at_signal_ && has_signal.load(std::memory_order_relaxed));
     }
 
     void flush() {
@@ -88,6 +119,8 @@ class Transport::Core {
     /// New images and the client's timers can wait so long.
     static constexpr Duration kClientInterval = microseconds(50);
 
+    static constexpr Duration kLinkPatience = seconds(3);
+
     struct InHandler {
         explicit InHandler(bool& flag) : is_set(flag) { is_set = true; }
         ~InHandler() { is_set = false; }
@@ -96,8 +129,8 @@ class Transport::Core {
         bool& is_set;
     };
 
-    Status connect(const drivers::PollingWishes& wishes, ClientOptions options, const ErrorHandler& tell) {
-        FULMAR_TRY_VOID(thread_.start(wishes, options, tell));
+    Status connect(const drivers::PollingWishes& wishes, ClientOptions options) {
+        FULMAR_TRY_VOID(thread_.start(wishes, options, tell_));
         driver_ = thread_.driver();
         client_due_ = driver_ != nullptr ? Instant{} : Instant::never();
         const std::string party = "program " + options.name;
@@ -106,11 +139,37 @@ class Transport::Core {
         thread_.watch(*client_, waiter_);
         FULMAR_TRY(counter, thread_.show(*client_, party));
         placement_ = std::move(counter);
+        // A memif server has no link until its client comes.
+        if (wishes.has_port() && !wishes.port->starts_with("memif:server")) {
+            link_due_ = client_->now() + kLinkPatience;
+        }
         return Done{};
     }
     [[gnu::noinline]] void poll_client(Instant now) {
         client_due_ = driver_ != nullptr ? now + kClientInterval : Instant::never();
         work_ += driver_ != nullptr ? client_->poll(now) : 0;
+        if (now >= link_due_) {
+            link_due_ = Instant::never();
+            if (std::string why = drivers::why_no_link(*client_); !why.empty()) {
+                tell_({ErrorCode::kGeneric, std::move(why)});
+            }
+        }
+    }
+    /// An OfferResult has room for only a word. Each kind is explained once.
+    void explain(const ExclusivePublication& publication, std::size_t length, OfferResult result) {
+        const auto stream = [&publication] {
+            return "stream " + std::to_string(publication.stream_id()) + " of " + publication.channel();
+        };
+        if (result.is_bad_length() && !std::exchange(has_told_length_, true)) {
+            tell_({ErrorCode::kGeneric, "a message of " + std::to_string(length) + " bytes is too long for " +
+                                            stream() + ", which takes " +
+                                            std::to_string(publication.max_message_length()) +
+                                            ": give the channel a term-length of at least eight messages"});
+        } else if (result.is_not_connected() && !std::exchange(has_told_absence_, true)) {
+            tell_({ErrorCode::kGeneric,
+                stream() +
+                    " has no subscriber, or too few: start one, and check that its address is reached"});
+        }
     }
     int poll_beneath_handler(Instant now) {
         work_ = thread_.poll(now);
@@ -118,6 +177,7 @@ class Transport::Core {
         return 0;
     }
 
+    ErrorHandler tell_;
     drivers::PollingThread thread_;  // Its driver ends last.
     std::unique_ptr<Client> client_;
     std::unique_ptr<Reader> readers_;
@@ -127,8 +187,12 @@ class Transport::Core {
     Waiter waiter_;
     MediaDriver* driver_ = nullptr;
     Instant client_due_;
+    Instant link_due_ = Instant::never();
     int work_ = 0;  // of the last round, without its frames
     bool is_in_handler_ = false;
+    bool ends_at_signal_ = false;
+    bool has_told_length_ = false;
+    bool has_told_absence_ = false;
 };
 
 Result<Transport> Transport::open(TransportOptions options) {
@@ -153,6 +217,19 @@ Transport::Transport(std::unique_ptr<Core> core) : core_(std::move(core)) {}
 Transport::Transport(Transport&& other) noexcept = default;
 Transport::~Transport() = default;
 
+Result<std::unique_ptr<Subscription>> Transport::add_subscription(
+    const std::string& channel, std::int32_t stream_id) {
+    const auto on_end = [tell = core_->tell_, stream_id](Image& image) {
+        if (!image.is_end_of_stream() && !image.is_publication_revoked()) {
+            tell({ErrorCode::kGeneric,
+                "stream " + std::to_string(stream_id) + " from " + image.source_identity() +
+                    " broke off before its end, so messages may be missing: check that both programs run and poll"});
+        }
+    };
+    return client().add_subscription(channel, stream_id,
+        {.on_available_image = {}, .on_unavailable_image = on_end, .quiet_destruction = true});
+}
+
 Subscription* Transport::adopt(std::unique_ptr<Reader> reader) {
     reader->next = std::move(core_->readers_);
     core_->readers_ = std::move(reader);
@@ -164,9 +241,8 @@ Result<ExclusivePublication*> Transport::publish(const std::string& channel, std
     return core_->publications_.emplace_back(std::move(publication)).get();
 }
 
-OfferResult Transport::send(
-    ExclusivePublication& publication, std::span<const std::byte> message, Duration wait) {
-    OfferResult result = publication.offer(message);
+OfferResult Transport::finish_send(ExclusivePublication& publication, std::span<const std::byte> message,
+    Duration wait, OfferResult result) {
     const auto is_final = [&result] { return !result.is_worth_retrying() && !result.is_not_connected(); };
     if (!is_final()) [[unlikely]] {
         core_->wait(wait, [&](int /*frames*/) {
@@ -174,10 +250,17 @@ OfferResult Transport::send(
             return is_final();
         });
     }
+    if (!result && (result.is_bad_length() || wait > Duration{})) [[unlikely]] {
+        core_->explain(publication, message.size(), result);
+    }
     if (!core_->is_in_handler_) {
         core_->flush();
     }
     return result;
+}
+
+bool Transport::is_open() const {
+    return core_->is_open();
 }
 
 int Transport::poll(Duration wait) {

@@ -14,7 +14,7 @@
 #include "cluster_client/endpoints.h"
 #include "config/text.h"
 #include "config/toml_keys.h"
-#include "drivers/cluster_file/sealing.h"
+#include "drivers/client_runtime/sealing.h"
 #include "drivers/memory_map/user_path.h"
 #include "drivers/secret_file/secret_file.h"
 
@@ -261,6 +261,10 @@ Status check_name(std::string_view what, std::string_view name) {
                                          ", since files are named after it: use up to " +
                                          std::to_string(kNameMax) +
                                          " letters, digits, - and _, and begin with a letter");
+}
+
+Sealing Sealing::of(const ClusterFile* file) {
+    return file != nullptr ? of(file->secure_dir, file->secure) : of("", "");
 }
 
 }  // namespace fulmar::drivers

@@ -1,5 +1,5 @@
-cluster_file_deps = [cluster_client_dep, secret_file_dep, toml_keys_dep]
-cluster_file_lib = static_library('fulmar_cluster_file', 'cluster_file.cc', 'sealing.cc',
+cluster_file_deps = [bare_client_dep, cluster_client_dep, secret_file_dep, toml_keys_dep]
+cluster_file_lib = static_library('fulmar_cluster_file', 'cluster_file.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: cluster_file_deps,
     override_options: lightly_optimized,

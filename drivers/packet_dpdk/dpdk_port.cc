@@ -153,6 +153,9 @@ void DpdkPort::make_two_queues(const DpdkPortOptions& options, const net::IpStac
     }
     auto silent = stack;
     silent.speaks_igmp = false;  // the receiver's does, for both
+    if (silent.claim == net::AddressClaim::Start::kAfterProbes) {
+        silent.claim = net::AddressClaim::Start::kWhenAllowed;
+    }
     queues_.push_back(std::make_unique<DpdkQueue>(sender, silent));
     queues_.push_back(std::make_unique<DpdkQueue>(receiver, stack));
     sender_ = queues_.front().get();

@@ -131,7 +131,11 @@ void DpdkQueue::check_link(Instant now) {
         stack_.announce();
     }
     if (up) {
-        stack_.tend_address(now, may_announce_addresses());
+        // Only the receiver reads the answers to probes in time, so the sender follows it.
+        stack_.tend_address(now, speaks_for_port() ? may_announce_addresses() : from_other_->has_claimed());
+        if (to_other_ != nullptr && stack_.has_claimed_address()) {
+            to_other_->tell_claim();
+        }
     } else {
         drop_waiting();
     }

@@ -59,9 +59,14 @@ class PacketRelay {
     }
     /// Says whether the giver's own device has a link, by which the taker could send.
     void tell_link(bool up) { link_up_.store(up, std::memory_order_relaxed); }  // relaxed: a flag alone
+    /// Says that the giver has claimed the port's address.
+    void tell_claim() { has_claimed_.store(true, std::memory_order_relaxed); }  // relaxed: a flag alone
 
     // The taker's side.
 
+    [[nodiscard]] bool has_claimed() const {
+        return has_claimed_.load(std::memory_order_relaxed);  // relaxed: a flag alone
+    }
     /// A cheap hint for an idle poll. Its loads are relaxed, and a take then acquires the packets.
     [[nodiscard]] bool has_packets() const { return (received_.size_approx() | to_send_.size_approx()) != 0; }
     std::size_t take(std::span<HandedPacket> out) { return received_.pop_burst(out); }
@@ -76,7 +81,7 @@ class PacketRelay {
     [[nodiscard]] std::uint64_t dropped() const { return base::read_count(dropped_); }
 
   private:
-    // The rings order what they carry; nothing else is shared but statistics and a flag.
+    // The rings order what they carry; nothing else is shared but statistics and flags.
     ring::SpscPointerRing<HandedPacket> received_{kCapacity};
     ring::SpscPointerRing<rte_mbuf*> to_send_{kCapacity};
     std::array<HandedPacket, kBurst> burst_{};
@@ -84,6 +89,7 @@ class PacketRelay {
     std::uint64_t handed_ = 0;
     std::uint64_t dropped_ = 0;
     std::atomic<bool> link_up_{false};
+    std::atomic<bool> has_claimed_{false};
 };
 
 }  // namespace fulmar::drivers

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "drivers/client_runtime/own_flags.h"
+#include "drivers/client_runtime/sealing.h"
 #include "drivers/cluster_file/cluster_file.h"
-#include "drivers/cluster_file/sealing.h"
 #include "drivers/flags/flags.h"
 #include "fulmar/sequencer.h"
 

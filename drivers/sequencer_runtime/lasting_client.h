@@ -8,7 +8,7 @@
 
 #include "drivers/client_runtime/linked_driver.h"
 #include "drivers/client_runtime/polling_thread.h"
-#include "drivers/cluster_file/sealing.h"
+#include "drivers/client_runtime/sealing.h"
 #include "fulmar/client.h"
 #include "fulmar/result.h"
 #include "fulmar/sequencer.h"

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "client/inherited.h"
-#include "drivers/cluster_file/private_driver.h"
+#include "drivers/client_runtime/private_driver.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/output/output.h"
 #include "drivers/sequencer_runtime/connection_flags.h"
@@ -35,12 +35,6 @@ void print_error(const Error& error) {
     drivers::print_error_line(error.message);
 }
 
-bool lacks_driver(const ClientOptions& options, const drivers::Sealing& sealing) {
-    return drivers::linked_driver() != nullptr && !drivers::is_driver_named(options.dir) &&
-           !options.has_inline_driver &&
-           !(drivers::probe_driver({}) && drivers::is_suitable_driver({}, sealing));
-}
-
 }  // namespace
 
 class Requester::Core {
@@ -61,7 +55,8 @@ class Requester::Core {
         const std::string party = "gateway " + options.name;
         const ErrorHandler tell = options.sequencer.on_error ? options.sequencer.on_error : print_error;
         std::unique_ptr<MediaDriver> own_driver;
-        if (options.starts_driver && !wishes.has_port() && lacks_driver(options.driver, sealing)) {
+        if (options.starts_driver && !wishes.has_port() && !options.driver.has_inline_driver &&
+            drivers::lacks_driver(options.driver.dir, sealing)) {
             FULMAR_TRY(started, drivers::linked_driver()->start(drivers::own_driver_options(sealing), false));
             own_driver = std::move(started);
             options.driver.dir = own_driver->dir();
@@ -90,7 +85,8 @@ class Requester::Core {
                 return fail(ErrorCode::kGeneric, "interrupted before the gateway had opened");
             }
             if (!gateway_.has_opened() && now() >= deadline) {
-                return fail(ErrorCode::kGeneric, gateway_.why_closed());
+                const std::string no_link = has_client() ? drivers::why_no_link(client()) : "";
+                return fail(ErrorCode::kGeneric, no_link.empty() ? gateway_.why_closed() : no_link);
             }
         }
         return Done{};
@@ -230,9 +226,13 @@ Result<Requester> Requester::open(RequesterOptions options, int argc, char** arg
         flags.members = options.sequencer.members;
     }
     FULMAR_TRY_VOID(flags.find());
+    if (flags.dir && wishes.has_port()) {
+        return fail(
+            ErrorCode::kGeneric, "--dir names a running driver, and --fulmar-port starts one: remove either");
+    }
     const drivers::ClusterFile file = flags.file.value_or(drivers::ClusterFile{});
     const auto usual = drivers::PollingWishes::of(options.port, options.cpu, options.idle);
-    wishes.port = wishes.port ? wishes.port : file.port.empty() ? usual.port : file.port;
+    wishes.port = wishes.port ? wishes.port : file.port.empty() || flags.dir ? usual.port : file.port;
     wishes.cpu = wishes.cpu ? wishes.cpu : file.cpu.empty() ? usual.cpu : file.cpu;
     wishes.idle = wishes.idle ? wishes.idle : usual.idle;
     if (flags.file && wishes.has_port()) {

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "drivers/cluster_file/sealing.h"
+#include "drivers/client_runtime/sealing.h"
 #include "fulmar/sequencer.h"
 
 namespace fulmar::drivers {

@@ -122,9 +122,9 @@ void Conductor::on_late_poll(Instant now) {
         ipc_publications_.on_conductor_stall();
         context_.stalls.increment_relaxed();
         if (context_.on_notice) {
-            context_.on_notice("this machine stood still for " +
-                               std::to_string((now - last_poll_).ns / milliseconds(1).ns) +
-                               " ms: that time does not count towards timeouts");
+            context_.on_notice(
+                "this machine stood still for " + std::to_string((now - last_poll_).ns / milliseconds(1).ns) +
+                " ms, or the program did not poll its driver: that time does not count towards timeouts");
         }
     }
     ring_progress_ = now;  // A client may be writing a command.

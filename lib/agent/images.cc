@@ -78,9 +78,9 @@ Status Images::check(const ImageRequest& request, std::int32_t& window) const {
         // It names only the host, so that a sender that tries again does not fill the error log.
         return fail(ErrorCode::kGeneric,
             "a sender at " + port::to_string(request.source.ip) + " was refused, because stream " +
-                std::to_string(setup.stream_id) + " has reached the stream-session-limit of " +
+                std::to_string(setup.stream_id) + " has reached the session limit of " +
                 std::to_string(services_.options.stream_session_limit) +
-                "; raise that setting, or close another sender: channel=" + subscription->channel);
+                "; raise stream-session-limit, or close another sender: channel=" + subscription->channel);
     }
     const auto& asked = subscription->params.receiver_window_length;
     const std::int32_t buffer = request.transport->binding->rcvbuf_length();

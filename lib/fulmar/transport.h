@@ -39,8 +39,12 @@ struct TransportOptions {
     std::string dir{};
     /// For the driver inside, as in MediaDriverOptions.
     std::vector<std::string> settings{};
-    /// Hears errors and warnings, on any thread. By default they go to stderr.
+    /// Hears errors and warnings, such as a possible gap in a stream, on any thread. By default they go to
+    /// stderr.
     ErrorHandler on_error{};
+    /// SIGINT and SIGTERM make is_open() false, so that the program can end in good order. A second one kills
+    /// it.
+    bool ends_at_signal = false;
 };
 
 class Transport {
@@ -63,7 +67,7 @@ class Transport {
     template <class Handler>
     [[nodiscard]] Result<Subscription*> subscribe(
         const std::string& channel, std::int32_t stream_id, Handler handler) {
-        FULMAR_TRY(subscription, client().add_subscription(channel, stream_id));
+        FULMAR_TRY(subscription, add_subscription(channel, stream_id));
         return adopt(std::make_unique<ReaderFor<Handler>>(std::move(subscription), std::move(handler)));
     }
     /// Opens a stream for writing. The transport owns the result.
@@ -72,16 +76,20 @@ class Transport {
     /// Sends a message at once. While the stream has no subscriber or no room, it waits for up to `wait`, and
     /// polls meanwhile. In a handler it then polls only the driver. Returns the result of the last offer.
     OfferResult send(
-        ExclusivePublication& publication, std::span<const std::byte> message, Duration wait = seconds(10));
+        ExclusivePublication& publication, std::span<const std::byte> message, Duration wait = seconds(10)) {
+        return finish_send(publication, message, wait, publication.offer(message));
+    }
 
     /// Runs the driver, calls the handlers, and sends what was offered. Without a message it goes on for up
-    /// to `wait`. Returns the number of frames that it has read. What a handler throws comes out of it.
+    /// to `wait`. Returns the number of frames that it has read. What a handler throws comes out of it, and
+    /// the handler gets that message again.
     int poll(Duration wait = {});
     /// One round of that, for a loop that has read client().now() anyway.
     int poll(Instant now);
 
-    /// It is false once the driver that it was attached to has ended.
-    [[nodiscard]] bool is_open() const { return !client().is_closed(); }
+    /// It is false once the driver that it was attached to has ended, or after a signal with
+    /// `ends_at_signal`.
+    [[nodiscard]] bool is_open() const;
     /// For all that the short form lacks, such as counters and archives.
     [[nodiscard]] Client& client() const;
     /// The words of the command line that were not for the transport, without the program's name.
@@ -109,7 +117,11 @@ class Transport {
         FragmentAssembler<Handler> whole;
     };
 
+    Result<std::unique_ptr<Subscription>> add_subscription(
+        const std::string& channel, std::int32_t stream_id);
     Subscription* adopt(std::unique_ptr<Reader> reader);
+    OfferResult finish_send(ExclusivePublication& publication, std::span<const std::byte> message,
+        Duration wait, OfferResult result);
 
     std::unique_ptr<Core> core_;
 };

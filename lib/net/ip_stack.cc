@@ -214,7 +214,7 @@ Verdict IpStack::on_icmp(
     if (!icmp || !wire::icmp_checksum_ok(message)) {
         return drop(stats_.rx_icmp_malformed);
     }
-    if (icmp->type != wire::kIcmpEchoRequest || icmp->code != 0) {
+    if (icmp->type != wire::kIcmpEchoRequest || icmp->code != 0 || !claim_.is_claimed()) {
         return drop(stats_.rx_icmp_other);
     }
     base::count(stats_.rx_icmp);

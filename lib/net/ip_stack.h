@@ -180,6 +180,7 @@ class IpStack {
     void announce();
     /// See AddressClaim::next_round().
     void tend_address(Instant now, bool may_claim);
+    [[nodiscard]] bool has_claimed_address() const { return claim_.is_claimed(); }
     /// The device has another address now.
     void set_mac(const wire::MacAddress& mac);
 

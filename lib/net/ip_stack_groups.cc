@@ -56,7 +56,7 @@ Verdict IpStack::on_igmp(Instant now, std::span<const std::byte> message, const 
 void IpStack::send_igmp(Instant now) {
     constexpr std::uint8_t kInternetworkControl = 0xC0;
     constexpr std::size_t kMessageOffset = wire::kEthernetHeaderLength + wire::kIpv4AlertHeaderLength;
-    while (output_.room() != 0) {
+    while (output_.room() != 0 && claim_.is_claimed()) {
         const IgmpMessage message = igmp_.next(now);
         if (message.bytes.empty()) {
             return;

@@ -51,10 +51,16 @@ void NameExchange::poll(Instant now, const std::set<port::Endpoint>& bootstrap, 
     }
 }
 
-void NameExchange::tell_others(Instant now, const Send& send) const {
+void NameExchange::tell_others(Instant now, const Send& send) {
     // One more entry of any length keeps a frame within Aeron's default MTU.
     constexpr std::size_t kFull = 1408 - wire::kResolutionNameMax - 32;
-    const std::set<port::Endpoint> all = neighbours();
+    // This only introduces drivers to each other, so a few are told in each round.
+    constexpr std::size_t kToldMax = 8;
+    const std::set<port::Endpoint> known = neighbours();
+    std::vector<port::Endpoint> all(known.upper_bound(told_last_), known.end());
+    all.insert(all.end(), known.begin(), known.upper_bound(told_last_));
+    all.resize(std::min(all.size(), kToldMax));
+    told_last_ = all.empty() ? told_last_ : all.back();
     std::vector<std::byte> frame;
     std::size_t left = heard_.size();
     for (const auto& [name, heard] : heard_) {
@@ -71,10 +77,11 @@ void NameExchange::tell_others(Instant now, const Send& send) const {
 }
 
 std::optional<port::IpAddress> NameExchange::find(const std::string& name) const {
-    if (const auto known = heard_.find(name); known != heard_.end()) {
-        return known->second.endpoint.ip;
+    if (name == options_.name) {
+        return options_.own.ip;
     }
-    return name == options_.name ? std::optional(options_.own.ip) : std::nullopt;
+    const auto known = heard_.find(name);
+    return known != heard_.end() ? std::optional(known->second.endpoint.ip) : std::nullopt;
 }
 
 std::set<port::Endpoint> NameExchange::neighbours() const {

@@ -49,12 +49,13 @@ class NameExchange {
         Instant at;
     };
 
-    void tell_others(Instant now, const Send& send) const;
+    void tell_others(Instant now, const Send& send);
 
     const Options options_;
     std::map<std::string, Heard> heard_;
     Instant tell_own_at_;
     Instant tell_others_at_;
+    port::Endpoint told_last_;
 };
 
 }  // namespace fulmar::net

@@ -147,8 +147,10 @@ Backlog NetworkPublication::backlog() const {
     const bool has_receivers = has_required_receivers() && !log_.is_unreachable();
     // A receiver that is not told of the end reports a possible loss. relaxed: it tells of nothing else.
     const bool is_untold = options_.signal_eos && has_untold_receivers_.load(std::memory_order_relaxed);
+    // Data is awaited also while the link is down, or a group has become too small.
+    const bool is_unconfirmed = confirmed < end && !receivers_.empty();
     return {.bytes = end - spies_.slowest(std::min(confirmed, end)),
-        .is_awaited = ((confirmed < end || is_untold) && has_receivers) || !spies_.all_reached(end)};
+        .is_awaited = is_unconfirmed || (is_untold && has_receivers) || !spies_.all_reached(end)};
 }
 
 void NetworkPublication::close(Instant now) {

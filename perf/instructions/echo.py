@@ -47,7 +47,8 @@ def main() -> int:
     print('instructions of an echo of 32 B over memif, and their limits')
     above = []
     values = {what: instructions(options.echo_calls, what, options.settings) for what in (*LIMITS, 'short')}
-    for what, (name, limit) in {**LIMITS, 'short': ('arrival to departure, short', int(values['answer'] * SHORT_FORM_MAX))}.items():
+    short = ('arrival to departure, short', int(values['answer'] * SHORT_FORM_MAX))
+    for what, (name, limit) in {**LIMITS, 'short': short}.items():
         value = values[what]
         print(f'  {name:<28} {value:>7.1f} {limit:>6}')
         if value > limit:

@@ -119,6 +119,13 @@ struct End : Streams {
             16);
     }
     void flush() const { driver->flush(); }
+    /// Returns a turn for the times when no message is expected.
+    [[nodiscard]] auto idle_turn() const {
+        return [&inside = *driver, &stream = *subscription](Instant now) {
+            inside.poll(now);
+            return stream.poll([](std::span<const std::byte>, const Header&) {}, 16);
+        };
+    }
 
     std::unique_ptr<MediaDriver> driver;
     std::unique_ptr<Client> own_client;
@@ -145,6 +152,9 @@ struct ShortEnd : Streams {
         return transport.poll(now);
     }
     static void flush() {}
+    [[nodiscard]] auto idle_turn() {
+        return [this](Instant now) { return poll(now, false); };
+    }
 
     Transport transport;
     bool counts = false;
@@ -198,10 +208,11 @@ class Echo {
 
     [[gnu::noinline]] void idle(int turns, bool is_counted) {
         const Instant end = now_ + kTurn * turns;
+        const auto turn = pong_.idle_turn();
         int messages = 0;
         toggle(is_counted);
         for (Instant now = now_ + kTurn; now <= end; now = now + kTurn) {
-            messages += pong_.poll(now, false);
+            messages += turn(now);
         }
         toggle(is_counted);
         now_ = end;

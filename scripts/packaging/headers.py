@@ -17,7 +17,7 @@ PUBLIC = 'fulmar'
 # Public headers need a part of these; the release installed them whole.
 INNER = ['base', 'ring', 'wire', 'layout', 'port', 'observe', 'term', 'wake', 'client']
 # The examples read their command lines with these, which are no more public than the inner modules.
-FOR_EXAMPLES = ['drivers/client_runtime/own_flags.h', 'drivers/cluster_file/cluster_file.h', 'drivers/cluster_file/sealing.h',
+FOR_EXAMPLES = ['drivers/client_runtime/own_flags.h', 'drivers/cluster_file/cluster_file.h', 'drivers/client_runtime/sealing.h',
                 'drivers/flags/flags.h', 'drivers/output/output.h', 'drivers/secret_file/credentials.h',
                 'drivers/sequencer_runtime/connection_flags.h', 'drivers/sequencer_runtime/start.h']
 INCLUDE = re.compile(r'^(#include )"([^"]+)"', re.M)

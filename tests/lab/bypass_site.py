@@ -48,7 +48,8 @@ class BypassSite:
         for host in HOSTS:
             settings = self.edited(f'host{host}/etc/fulmar-node-prod.toml', host, self.placement(host) + 'idle = "backoff"\n')
             self.members.append(self.start(host, NODE, '--config', settings, '--election-timeout', f'{limit(0.5):.1f}s',
-                                           '--session-timeout', f'{limit(10):.0f}s', '--log-term-length', '1m', '--segment-length', '1m'))
+                                           '--session-timeout', f'{limit(10):.0f}s', '--log-term-length', '1m',
+                                           '--segment-length', '1m'))
         await_that(self.leader, 'a leader', 30)
 
     def serve(self):
@@ -85,7 +86,8 @@ class BypassSite:
             assert_one_thread_on(self.load, self.cpu_of(GATEWAY))
         parties = await_that(lambda: len(found := self.parties()) == 7 and found, 'all parties are in the status')
         bypasses = not self.devices[0].startswith('af_packet')
-        assert all(party['dpdk'] and party['bypasses_kernel'] == bypasses and party['cpu'] is not None for party in parties), parties
+        for party in parties:
+            assert party['dpdk'] and party['bypasses_kernel'] == bypasses and party['cpu'] is not None, parties
 
     def failover(self):
         """The leader dies with requests in flight, and its replica with it."""

@@ -1,6 +1,6 @@
-"""Prints quotes until Ctrl-C: python3 subscriber.py [CHANNEL]. FULMAR_DIR may name a driver, such as one on a DPDK port."""
+"""Prints quotes until Ctrl-C. For a DPDK port, start `fulmard --port PORT` first: this program attaches to a driver that runs."""
+import argparse
 import contextlib
-import sys
 
 import fulmar
 from publisher import QUOTE_STREAM, SCHEMA
@@ -12,7 +12,8 @@ def text_of(message: fulmar.Message) -> str:
 
 
 if __name__ == '__main__':
-    channel = sys.argv[1] if len(sys.argv) > 1 else 'aeron:udp?endpoint=0.0.0.0:40123'
-    with fulmar.Subscription(channel, QUOTE_STREAM) as quotes, contextlib.suppress(KeyboardInterrupt):
+    words = argparse.ArgumentParser(description=__doc__)
+    words.add_argument('channel', nargs='?', default='aeron:udp?endpoint=0.0.0.0:40123')
+    with fulmar.Subscription(words.parse_args().channel, QUOTE_STREAM) as quotes, contextlib.suppress(KeyboardInterrupt):
         for message in quotes:
             print(text_of(message), flush=True)

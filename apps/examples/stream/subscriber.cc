@@ -12,7 +12,7 @@ void print_quote(std::span<const std::byte> message, const fulmar::Header& /*hea
 }
 
 int main(int argc, char** argv) {
-    auto transport = fulmar::Transport::open(argc, argv);
+    auto transport = fulmar::Transport::open(argc, argv, {.ends_at_signal = true});
     if (!transport) {
         std::cerr << transport.error().message << '\n';
         return 1;
@@ -23,6 +23,6 @@ int main(int argc, char** argv) {
     while (quotes && transport->is_open()) {
         transport->poll(fulmar::seconds(1));
     }
-    std::cerr << (quotes ? "the driver has ended" : quotes.error().message) << '\n';
-    return 1;
+    std::cerr << (quotes ? "" : quotes.error().message + '\n');
+    return quotes && !transport->client().is_closed() ? 0 : 1;
 }

@@ -11,7 +11,7 @@
 #include "apps/fulmar/cluster_option.h"
 #include "apps/fulmar/stream_options.h"
 #include "apps/watch/driver_view.h"
-#include "drivers/cluster_file/private_driver.h"
+#include "drivers/client_runtime/private_driver.h"
 #include "drivers/driver_runtime/media_driver.h"
 #include "layout/history.h"
 

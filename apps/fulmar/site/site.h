@@ -11,8 +11,8 @@
 #include "apps/fulmar/site/folder.h"
 #include "apps/fulmar/site/hosts.h"
 #include "apps/fulmar/site/keyring.h"
+#include "drivers/client_runtime/sealing.h"
 #include "drivers/cluster_file/cluster_file.h"
-#include "drivers/cluster_file/sealing.h"
 
 namespace fulmar::site {
 

@@ -8,7 +8,9 @@
 #include "apps/fulmar/cluster/tool_client.h"
 #include "apps/fulmar/cluster_option.h"
 #include "apps/fulmar/sequencer/order_troubles.h"
+#include "apps/watch/monitor.h"
 #include "fulmar/client.h"
+#include "health/path_troubles.h"
 #include "health/trouble_list.h"
 
 namespace fulmar::cli {
@@ -32,6 +34,19 @@ health::Cause silence_as_cause(const std::string& text) {
 
 bool is_out_of_room(const health::Trouble& trouble) {
     return trouble.kind == health::Kind::kLogFull || trouble.figures.contains("holds");
+}
+
+/// The leader does not know of it.
+std::optional<health::Trouble> address_conflict_in(const std::string& dir) {
+    if (const auto driver = watch::DriverView::open(dir)) {
+        const metrics::Look look = watch::look_at(*driver);
+        for (const observe::CounterView& counter : look.counters()) {
+            if (counter.type_id == layout::counter_type::kPortAddressConflict && counter.value > 0) {
+                return health::path_trouble(counter.type_id, counter.value);
+            }
+        }
+    }
+    return std::nullopt;
 }
 
 /// Returns nothing if the member refuses the question, since it is no sequencer.
@@ -88,7 +103,8 @@ Result<ServiceView> ServiceWatch::ask() {
     }
     FULMAR_TRY(order, order_if_any(*line_));
     FULMAR_TRY(member, line_->status());
-    FULMAR_TRY(parties, ask_for_parties(*line_, member, order.has_value()));
+    // They are only shown, so the verdict does without them.
+    auto parties = ask_for_parties(*line_, member, order.has_value());
     health::Troubles troubles = troubles_in(member);
     if (order) {
         mark_parked(*order, troubles);
@@ -98,10 +114,18 @@ Result<ServiceView> ServiceWatch::ask() {
             std::erase_if(troubles, [](const auto& each) { return each.kind == health::Kind::kInputsHeld; });
         }
     }
+    const auto conflict = options_.is_remote() ? std::nullopt : address_conflict_in(local_dir_);
+    if (conflict && std::ranges::count(troubles, conflict->kind, &health::Trouble::kind) == 0) {
+        troubles.push_back(*conflict);
+    }
     const auto told = health::decode_cause(member->data<"troubles">());
     ServiceView view{verdict_of(std::move(troubles), told),
         options_.is_remote() ? reader_of(options_, member) : health::Reader{.dir = local_dir_}, member,
-        std::move(order), std::move(parties)};
+        std::move(order), parties ? *std::move(parties) : std::vector<Party>{}};
+    // A member whose port is silent knows nothing of the others, so its advice would mislead.
+    if (conflict && conflict->figures.contains("silent")) {
+        view.verdict = {health::Cause{*conflict, true}};
+    }
     if (options_.is_remote() && is_led_by_another(member)) {
         const std::string refusal = line_->link_refusal();
         view.verdict = {silence_as_cause("member " + std::to_string(member->get<"leaderId">()) +

@@ -8,7 +8,7 @@
 #include <unistd.h>
 #include <utility>
 
-#include "drivers/cluster_file/private_driver.h"
+#include "drivers/client_runtime/private_driver.h"
 #include "drivers/driver_runtime/media_driver.h"
 
 namespace fulmar::c {

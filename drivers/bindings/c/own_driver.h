@@ -6,7 +6,7 @@
 #include <mutex>
 #include <string>
 
-#include "drivers/cluster_file/sealing.h"
+#include "drivers/client_runtime/sealing.h"
 #include "fulmar/driver.h"
 
 namespace fulmar::c {

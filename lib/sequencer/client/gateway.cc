@@ -119,7 +119,8 @@ int Gateway::Core::poll(Instant now, const Handler& handler) {
     FULMAR_SIM_ASSERT(outbox_.size() <= kOpenMessagesMax, "send() bounds the outbox");
     outbox_.release(std::max(feed_->inbox().sequenced(), writer_.sequenced()));
     counters_->set_waiting(outbox_.size());
-    if (now >= show_at_) [[unlikely]] {
+    // A complaint is withdrawn at once, since the program may be about to end.
+    if (now >= show_at_ || (read > 0 && has_complained_)) [[unlikely]] {
         show(now);
     }
     return work + flush();

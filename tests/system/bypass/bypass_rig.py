@@ -6,7 +6,8 @@ import pathlib
 from harness import FULMAR, SLOW, SystemTest, run, udp_ports
 
 EXAMPLES = os.environ.get('FULMAR_EXAMPLES', 'build/apps/examples')
-BANK, TELLER, PUBLISHER, SUBSCRIBER = (f'{EXAMPLES}/{name}' for name in ('bank', 'teller', 'stream_publisher', 'stream_subscriber'))
+BANK, TELLER, PUBLISHER, SUBSCRIBER = (
+    f'{EXAMPLES}/{name}' for name in ('bank', 'teller', 'stream_publisher', 'stream_subscriber'))
 NODE = os.environ.get('FULMAR_NODE', 'build/bin/fulmar-node')
 ARCHIVE = os.environ.get('FULMAR_ARCHIVE', 'build/bin/fulmar-archive')
 LOAD = os.environ.get('INLINE_TELLER_LOAD', 'build/tests/system/bypass/inline_teller_load')

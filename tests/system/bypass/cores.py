@@ -45,8 +45,8 @@ class Cores(BankTest):
         self.assert_refused(run([*archive, '--cpu', CPU, '--threading', 'dedicated']), 2, 'pins one thread')
 
     def test_an_archive_owns_a_core_with_its_driver_or_beside_one(self):
-        beside = self.driver(directory=f'{self.scratch}/driver')
-        for number, (flag, directory) in enumerate((('--dir', self.dir), ('--attach', beside.dir))):
+        beside = self.driver()
+        for number, (flag, directory) in enumerate((('--dir', f'{self.dir}-inside'), ('--attach', beside.dir))):
             archive = self.start([ARCHIVE, '--archive-dir', f'{self.scratch}/{number}', flag, directory, '--cpu', CPU])
             archive.await_line('ready in', 60)
             assert_one_thread_on(archive, CPU)
@@ -57,7 +57,8 @@ class Cores(BankTest):
     def test_a_driver_setting_without_effect_is_reported(self):
         unused = ['shared-idle-strategy=spin', 'sender-cpu-affinity=0', 'secure-peer=member', 'dpdk-mtu=1500', 'name-table=a,b,c',
                   'termination-validator=allow', f'dir={self.scratch}/other', 'print-config=true', 'resolver-name=a', 'cpus=4095']
-        member = self.member('--cpu', CPU, '--idle', 'wake', *(f'--driver-settings={each}' for each in (*unused, 'mtu-length=1k')))
+        flags = [f'--driver-settings={each}' for each in (*unused, 'mtu-length=1k')]
+        member = self.member('--cpu', CPU, '--idle', 'wake', *flags)
         reported = [line.split('unused setting: ')[1] for line in member.stdout.splitlines() if 'unused setting: ' in line]
         self.assertCountEqual([line.replace('=', ' ').split()[0] for line in reported], [each.split('=')[0] for each in unused])
 

@@ -20,9 +20,9 @@ class DriverNames(SystemTest):
         self.await_counter(left, f'Bootstrap neighbor: name=localhost:{first} resolved=127.0.0.1:{first}', 1)
         self.assertIn("'no-port' is not told this driver's name: write HOST:PORT", left.stdout)
         self.assertNotIn('unused', left.stdout)
-        port = udp_port()
-        subscriber = self.start([FULMAR, 'sub', '--dir', right.dir, '--channel', f'aeron:udp?endpoint=right:{port}', '--count', 1])
-        sent = left.fulmar('pub', '--channel', f'aeron:udp?endpoint=right:{port}', '--message', 'hello')
+        channel = f'aeron:udp?endpoint=right:{udp_port()}'
+        subscriber = self.start([FULMAR, 'sub', '--dir', right.dir, '--channel', channel, '--count', 1])
+        sent = left.fulmar('pub', '--channel', channel, '--message', 'hello')
         self.assertEqual((sent.returncode, subscriber.wait(), subscriber.stdout), (0, 0, 'hello\n'), sent.output())
         right.stop()
         self.await_counter(hub, f'Resolver neighbors: bound 0.0.0.0:{first}', 1)

@@ -47,8 +47,11 @@ class Gateways(BankTest):
 
     def test_mistakes_are_one_line(self):
         for flag, value, words in (('--fulmar-cpu', 4095, 'does not exist'), ('--fulmar-idle', 'nap', 'write wake'),
-                                   ('--fulmar-port', 'af_xdp', 'af_xdp'), ('--fulmar-prot', 'udp', 'is unknown')):
+                                   ('--fulmar-port', 'af_xdp', 'af_xdp')):
             self.assert_refused(run([TELLER, *self.members, flag, value]), 1, words)
+        self.assert_refused(run([TELLER, *self.members, '--dir', self.dir, '--fulmar-port', 'udp']), 1, 'remove either')
+        no_server = f'memif:client:{self.scratch}/link'
+        self.assert_refused(run([TELLER, '--members', '0=10.77.0.2:20000', '--fulmar-port', no_server], 60), 1, 'has no link')
 
 
 if __name__ == '__main__':

@@ -9,5 +9,5 @@ foreach name : ['addresses', 'cores', 'driver_names', 'gateways', 'transports']
     test('system bypass ' + name.replace('_', ' '), system_python, args: files(name + '.py'), env: system_env,
         depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, fulmar_archive_exe, bank_exes, stream_exes, teller_load,
             inline_teller_load, transport_peer],
-        timeout: 300, kwargs: patient)
+        timeout: 300, kwargs: name == 'cores' ? alone : patient)  # Claims of cores hold for the whole machine.
 endforeach

@@ -1,8 +1,8 @@
 // Uses of a Transport and of an inline driver that the examples lack.
 // usage: transport_peer echo|ask|own-driver [FLAGS]
 //   echo        sends each message back from within its handler, and sleeps for 15 s at "sleep"
-//   ask WORD... sends each word and prints its echo; `long` stands for a message of many frames, `flood` for
-//   many own-driver  asks the bank through a Requester that polls the program's own MediaDriver
+//   ask WORD... sends each word and prints its echo; `long` is one long message, and `flood` many
+//   own-driver  asks the bank through a Requester that polls the program's own MediaDriver
 #include <cstdio>
 #include <string>
 #include <unistd.h>
@@ -55,7 +55,7 @@ int ask(Transport& transport) {
                 return 1;
             }
         }
-        while (echoes < wanted && transport.poll(seconds(60)) > 0) {
+        while (echoes < wanted && transport.poll(seconds(word == "sleep" ? 20 : 60)) > 0) {
         }
         std::printf("%s %s\n", word.c_str(), echoes == wanted && last == message ? "came back" : "is lost");
     }

@@ -46,7 +46,22 @@ class Transports(SystemTest):
         server, client = self.ends_of_memif()
         echo = self.start([PEER, 'echo', *server])
         asked = run([PEER, 'ask', 'hello', 'sleep', 'again', *client], 120)
-        self.assertEqual(asked.stdout, 'hello came back\nsleep came back\nagain came back\n', asked.stderr + echo.stderr)
+        self.assertRegex(asked.stdout, 'hello came back\nsleep .*\nagain came back\n', asked.stderr + echo.stderr)
+        self.assertIn('broke off before its end, so messages may be missing', asked.stderr)
+        self.assertIn('did not poll its driver', echo.stderr)
+
+    def test_a_signal_ends_it_in_good_order(self):
+        subscriber = self.deliver('localhost', [], [])
+        self.assertEqual((subscriber.stop(), subscriber.stderr), (0, ''))
+        self.assertFalse(os.path.exists(f'/dev/shm/fulmar-{subscriber.pid}'))
+
+    def test_it_says_why_nothing_is_sent(self):
+        refused = run([PUBLISHER, 'aeron:udp?endpoint=10.77.0.2:40123|term-length=64k', *self.ends_of_memif()[1]], 60)
+        self.assertRegex(refused.stderr, 'memif:client.* has no link.*\n.* has no subscriber')
+
+    def test_it_refuses_a_plain_driver_if_it_is_to_seal(self):
+        refused = run([PUBLISHER, '--dir', self.driver().dir], env={'FULMAR_SECURE_DIR': self.scratch})
+        self.assert_refused(refused, 1, 'is to use sealed links')
 
     def test_a_port_in_use_is_one_line(self):
         server = self.ends_of_memif()[0]

@@ -62,7 +62,7 @@ TEST_CASE("agent: senders beyond the stream-session-limit are logged once, and c
     world.run({sending.get(), receiving.get()}, seconds(1));
     CHECK(subscriber.count(layout::EventType::kAvailableImage) == 0);
     CHECK(entries_with(*receiving,
-              "10.77.0.1 was refused, because stream 1001 has reached the stream-session-limit of 1") == 1);
+              "10.77.0.1 was refused, because stream 1001 has reached the session limit of 1") == 1);
     publisher.remove_publication(by_session.at(first.session_id));
     (void)subscriber.await(layout::EventType::kAvailableImage, {sending.get()});
 }

@@ -587,6 +587,14 @@ TEST_CASE("image: a rejected image tells the tag of its group") {
     CHECK(error.group_tag == -5);
 }
 
+TEST_CASE("publication: its backlog is awaited while the link is down") {
+    StreamPair pair;
+    connect(pair);
+    REQUIRE(pair.offer(message(1, 100)) > 0);
+    pair.publication->on_unreachable();
+    CHECK(pair.publication->backlog().is_awaited);
+}
+
 TEST_CASE("image: end of stream drains and says so") {
     StreamPair pair;
     connect(pair);

@@ -9,7 +9,7 @@
 
 #include "client/link_state.h"
 #include "drivers/client_runtime/linked_driver.h"
-#include "drivers/cluster_file/sealing.h"
+#include "drivers/client_runtime/sealing.h"
 #include "fulmar/driver.h"
 
 namespace fulmar::drivers {
@@ -42,6 +42,12 @@ namespace fulmar::drivers {
     const auto client = Client::connect({.dir = dir, .own_thread = false});
     return !name.empty() && client && sealing.check(**client) &&
            client::own_link_name((*client)->counters()) == name;
+}
+
+/// Whether the program can start a driver, and nobody has named one, and no suitable one runs.
+[[nodiscard]] inline bool lacks_driver(const std::string& dir, const Sealing& sealing) {
+    return linked_driver() != nullptr && !is_driver_named(dir) &&
+           !(probe_driver({}) && is_suitable_driver({}, sealing));
 }
 
 }  // namespace fulmar::drivers

@@ -24,7 +24,9 @@ struct Sealing {
 
     auto operator<=>(const Sealing&) const = default;
 
-    /// The file's keys come before FULMAR_SECURE_DIR and FULMAR_SECURE. The file may be null.
+    /// Without a `dir`, FULMAR_SECURE_DIR and FULMAR_SECURE decide.
+    [[nodiscard]] static Sealing of(const std::string& dir, const std::string& round);
+    /// The same with a file's keys. The file may be null.  (drivers/cluster_file)
     [[nodiscard]] static Sealing of(const ClusterFile* file = nullptr);
 
     /// Adds the settings of a driver that seals so.

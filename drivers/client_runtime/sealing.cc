@@ -1,11 +1,10 @@
-#include "drivers/cluster_file/sealing.h"
+#include "drivers/client_runtime/sealing.h"
 
 #include <cstdlib>
 
 #include "base/printable.h"
 #include "client/link_state.h"
 #include "config/advice.h"
-#include "drivers/cluster_file/cluster_file.h"
 
 namespace fulmar::drivers {
 
@@ -20,15 +19,14 @@ std::optional<LinkMode> find_link_mode(std::string_view name) {
     return std::nullopt;
 }
 
-Sealing Sealing::of(const ClusterFile* file) {
+Sealing Sealing::of(const std::string& dir, const std::string& round) {
     const auto from_environment = [](const char* name) -> std::string {
         const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nothing sets the environment
         return value == nullptr ? "" : value;
     };
     const Sealing told =
-        file != nullptr && !file->secure_dir.empty()
-            ? Sealing{file->secure_dir, file->secure}
-            : Sealing{from_environment("FULMAR_SECURE_DIR"), from_environment("FULMAR_SECURE")};
+        !dir.empty() ? Sealing{dir, round}
+                     : Sealing{from_environment("FULMAR_SECURE_DIR"), from_environment("FULMAR_SECURE")};
     return told.dir.empty() ? Sealing{} : Sealing{told.dir, told.round.empty() ? "require" : told.round};
 }
 
