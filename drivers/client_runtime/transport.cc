@@ -30,8 +30,13 @@ void catch_signals() {
 
 }  // namespace
 
-class Transport::Core {
+class Transport::Core : Round {
   public:
+    Core() = default;
+    ~Core() { readers.reset(); }  // They need the client.
+    Core(const Core&) = delete;
+    Core& operator=(const Core&) = delete;
+
     static Result<Transport> open(
         TransportOptions options, drivers::PollingWishes wishes, std::vector<std::string> arguments) {
         const ErrorHandler tell = options.on_error ? std::move(options.on_error) : [](const Error& error) {
@@ -64,27 +69,6 @@ class Transport::Core {
         return Transport(std::move(core));
     }
 
-    [[gnu::always_inline]] int poll(Instant now) {
-        if (is_in_handler_) [[unlikely]] {
-            return 0;
-        }
-        work_ = driver_ != nullptr ? driver_->poll(now) : 0;
-        int frames = 0;
-        {
-            const InHandler scope(is_in_handler_);
-            for (Reader* reader = readers_.get(); reader != nullptr; reader = reader->next.get()) {
-                frames += reader->poll();
-            }
-        }
-        if (frames > 0) {
-            flush();
-        }
-        if (now >= client_due_) [[unlikely]] {
-            poll_client(now);
-        }
-        return frames;
-    }
-
     /// Polls until is_done(frames), the deadline, or the client's end.
     template <class IsDone>
     void wait(Duration length, IsDone&& is_done) {
@@ -92,12 +76,13 @@ class Transport::Core {
         const Instant deadline = now + std::clamp(length, Duration{}, seconds(INT32_MAX));
         for (;; now = client_->now()) {
             // A sleeper must have looked at everything.
-            client_due_ = thread_.sleeps() ? now : client_due_;
-            const int frames = is_in_handler_ ? poll_beneath_handler(now) : poll(now);
+            client_due = thread_.sleeps() ? now : client_due;
+            const auto [frames, other] =
+                is_in_handler ? Work{0, thread_.poll(now) + poll_client(now)} : run(now);
             if (is_done(frames) || now >= deadline || !is_open()) {
                 return thread_.idle(1, waiter_, deadline);
             }
-            thread_.idle(frames + work_, waiter_, deadline);
+            thread_.idle(frames + other, waiter_, deadline);
         }
     }
 
@@ -107,13 +92,14 @@ class Transport::Core {
     }
 
     void flush() {
-        if (driver_ != nullptr) {
-            (void)driver_->flush();
+        if (driver != nullptr) {
+            (void)driver->flush();
         }
     }
 
   private:
     friend class Transport;
+    friend struct Round;
 
     static constexpr std::size_t kNameMax = 100;
     /// New images and the client's timers can wait so long.
@@ -121,18 +107,10 @@ class Transport::Core {
 
     static constexpr Duration kLinkPatience = seconds(3);
 
-    struct InHandler {
-        explicit InHandler(bool& flag) : is_set(flag) { is_set = true; }
-        ~InHandler() { is_set = false; }
-        InHandler(const InHandler&) = delete;
-        InHandler& operator=(const InHandler&) = delete;
-        bool& is_set;
-    };
-
     Status connect(const drivers::PollingWishes& wishes, ClientOptions options) {
         FULMAR_TRY_VOID(thread_.start(wishes, options, tell_));
-        driver_ = thread_.driver();
-        client_due_ = driver_ != nullptr ? Instant{} : Instant::never();
+        driver = thread_.driver();
+        client_due = driver != nullptr ? Instant{} : Instant::never();
         const std::string party = "program " + options.name;
         FULMAR_TRY(connected, Client::connect(std::move(options)));
         client_ = std::move(connected);
@@ -145,15 +123,15 @@ class Transport::Core {
         }
         return Done{};
     }
-    [[gnu::noinline]] void poll_client(Instant now) {
-        client_due_ = driver_ != nullptr ? now + kClientInterval : Instant::never();
-        work_ += driver_ != nullptr ? client_->poll(now) : 0;
+    int poll_client(Instant now) {
+        client_due = driver != nullptr ? now + kClientInterval : Instant::never();
         if (now >= link_due_) {
             link_due_ = Instant::never();
             if (std::string why = drivers::why_no_link(*client_); !why.empty()) {
                 tell_({ErrorCode::kGeneric, std::move(why)});
             }
         }
+        return driver != nullptr ? client_->poll(now) : 0;
     }
     /// An OfferResult has room for only a word. Each kind is explained once.
     void explain(const ExclusivePublication& publication, std::size_t length, OfferResult result) {
@@ -171,29 +149,40 @@ class Transport::Core {
                     " has no subscriber, or too few: start one, and check that its address is reached"});
         }
     }
-    int poll_beneath_handler(Instant now) {
-        work_ = thread_.poll(now);
-        poll_client(now);
-        return 0;
-    }
 
     ErrorHandler tell_;
     drivers::PollingThread thread_;  // Its driver ends last.
     std::unique_ptr<Client> client_;
-    std::unique_ptr<Reader> readers_;
     std::vector<std::unique_ptr<ExclusivePublication>> publications_;
     std::vector<std::string> arguments_;
     std::unique_ptr<Counter> placement_;
     Waiter waiter_;
-    MediaDriver* driver_ = nullptr;
-    Instant client_due_;
     Instant link_due_ = Instant::never();
-    int work_ = 0;  // of the last round, without its frames
-    bool is_in_handler_ = false;
     bool ends_at_signal_ = false;
     bool has_told_length_ = false;
     bool has_told_absence_ = false;
 };
+
+Transport::Reader::Reader(std::unique_ptr<Subscription> stream)
+    : subscription(std::move(stream)),
+      assembler([this](std::span<const std::byte> message, const Header& header) {
+          whole = message;
+          whole_header = header;
+      }) {}
+
+bool Transport::Reader::assemble(std::span<const std::byte> fragment, const Header& header) {
+    whole_header.reset();
+    assembler(fragment, header);
+    return whole_header.has_value();
+}
+
+int Transport::Round::finish(Instant now, int frames) {
+    auto& core = static_cast<Core&>(*this);
+    if (frames > 0) {
+        core.flush();
+    }
+    return now >= client_due ? core.poll_client(now) : 0;
+}
 
 Result<Transport> Transport::open(TransportOptions options) {
     auto wishes = drivers::PollingWishes::of(options.port, options.cpu, options.idle);
@@ -213,7 +202,7 @@ Result<Transport> Transport::open(int argc, char** argv, TransportOptions option
     return Core::open(std::move(options), std::move(wishes), std::move(arguments));
 }
 
-Transport::Transport(std::unique_ptr<Core> core) : core_(std::move(core)) {}
+Transport::Transport(std::unique_ptr<Core> core) : core_(std::move(core)), round_(core_.get()) {}
 Transport::Transport(Transport&& other) noexcept = default;
 Transport::~Transport() = default;
 
@@ -231,9 +220,9 @@ Result<std::unique_ptr<Subscription>> Transport::add_subscription(
 }
 
 Subscription* Transport::adopt(std::unique_ptr<Reader> reader) {
-    reader->next = std::move(core_->readers_);
-    core_->readers_ = std::move(reader);
-    return core_->readers_->subscription.get();
+    reader->next = std::move(core_->readers);
+    core_->readers = std::move(reader);
+    return core_->readers->subscription.get();
 }
 
 Result<ExclusivePublication*> Transport::publish(const std::string& channel, std::int32_t stream_id) {
@@ -253,7 +242,7 @@ OfferResult Transport::finish_send(ExclusivePublication& publication, std::span<
     if (!result && (result.is_bad_length() || wait > Duration{})) [[unlikely]] {
         core_->explain(publication, message.size(), result);
     }
-    if (!core_->is_in_handler_) {
+    if (!core_->is_in_handler) {
         core_->flush();
     }
     return result;
@@ -270,10 +259,6 @@ int Transport::poll(Duration wait) {
     int read = 0;
     core_->wait(wait, [&read](int frames) { return (read = frames) > 0; });
     return read;
-}
-
-int Transport::poll(Instant now) {
-    return core_->poll(now);
 }
 
 Client& Transport::client() const {

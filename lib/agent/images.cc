@@ -6,7 +6,6 @@
 #include "agent/endpoint_table.h"
 #include "base/plant.h"
 #include "base/position.h"
-#include "base/printable.h"
 #include "layout/counter_keys.h"
 #include "layout/log_buffer.h"
 #include "layout/stream_counters.h"
@@ -379,9 +378,6 @@ void Images::reject(ImageState& image, std::string_view reason) {
     if (image.phase == ImageState::Phase::kActive && !image.is_rejected) {
         image.is_rejected = true;
         image.reject_reason = reason;
-        services_.log_refusal(ErrorCode::kImageRejected,
-            "a subscriber has rejected an image of stream " + std::to_string(image.stream_id) + ": " +
-                base::printable(reason) + ": channel=" + image.channel);
         ReceiverCommand rejection;
         rejection.kind = ReceiverCommand::Kind::kRejectImage;
         rejection.endpoint = image.endpoint;

@@ -13,7 +13,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -75,7 +77,7 @@ class Transport {
 
     /// Sends a message at once. While the stream has no subscriber or no room, it waits for up to `wait`, and
     /// polls meanwhile. In a handler it then polls only the driver. Returns the result of the last offer.
-    OfferResult send(
+    [[gnu::always_inline]] OfferResult send(
         ExclusivePublication& publication, std::span<const std::byte> message, Duration wait = seconds(10)) {
         return finish_send(publication, message, wait, publication.offer(message));
     }
@@ -85,7 +87,7 @@ class Transport {
     /// the handler gets that message again.
     int poll(Duration wait = {});
     /// One round of that, for a loop that has read client().now() anyway.
-    int poll(Instant now);
+    int poll(Instant now) { return round_->run(now).frames; }
 
     /// It is false once the driver that it was attached to has ended, or after a signal with
     /// `ends_at_signal`.
@@ -99,22 +101,75 @@ class Transport {
     static constexpr int kFramesPerPoll = 64;
 
     struct Reader {
-        explicit Reader(std::unique_ptr<Subscription> stream) : subscription(std::move(stream)) {}
+        explicit Reader(std::unique_ptr<Subscription> stream);
         virtual ~Reader() = default;
         Reader(const Reader&) = delete;
         Reader& operator=(const Reader&) = delete;
         virtual int poll() = 0;
+        /// Returns whether the fragment ends a message. `whole` and `whole_header` then have that.
+        bool assemble(std::span<const std::byte> fragment, const Header& header);
 
         std::unique_ptr<Subscription> subscription;
         std::unique_ptr<Reader> next;
+        FragmentAssembler<std::function<void(std::span<const std::byte>, const Header&)>> assembler;
+        std::span<const std::byte> whole;
+        std::optional<Header> whole_header;
     };
     template <class Handler>
     struct ReaderFor final : Reader {
-        ReaderFor(std::unique_ptr<Subscription> stream, Handler handler)
-            : Reader(std::move(stream)), whole(std::move(handler)) {}
-        int poll() override { return subscription->poll(whole, kFramesPerPoll); }
+        ReaderFor(std::unique_ptr<Subscription> stream, Handler given)
+            : Reader(std::move(stream)), handler(std::move(given)) {}
+        int poll() override {
+            // The handler is called in one place, so that the compiler inlines it.
+            const auto on_frame = [this](std::span<const std::byte> bytes, const Header& header) {
+                const bool is_whole = header.is_unfragmented();
+                if (is_whole || assemble(bytes, header)) [[likely]] {
+                    handler(is_whole ? bytes : whole, is_whole ? header : *whole_header);
+                }
+            };
+            return subscription->poll(on_frame, kFramesPerPoll);
+        }
 
-        FragmentAssembler<Handler> whole;
+        Handler handler;
+    };
+
+    struct InHandler {
+        explicit InHandler(bool& flag) : is_set(flag) { is_set = true; }
+        ~InHandler() { is_set = false; }
+        InHandler(const InHandler&) = delete;
+        InHandler& operator=(const InHandler&) = delete;
+        bool& is_set;
+    };
+    /// What each poll needs. The rest of Core is out of line.
+    struct Round {
+        struct Work {
+            int frames = 0;
+            int other = 0;
+        };
+
+        [[gnu::always_inline]] Work run(Instant now) {
+            if (is_in_handler) [[unlikely]] {
+                return {};
+            }
+            int other = driver != nullptr ? driver->poll(now) : 0;
+            int frames = 0;
+            {
+                const InHandler scope(is_in_handler);
+                for (Reader* reader = readers.get(); reader != nullptr; reader = reader->next.get()) {
+                    frames += reader->poll();
+                }
+            }
+            if (frames > 0 || now >= client_due) {
+                other += finish(now, frames);
+            }
+            return {frames, other};
+        }
+        int finish(Instant now, int frames);
+
+        std::unique_ptr<Reader> readers;
+        MediaDriver* driver = nullptr;
+        Instant client_due;
+        bool is_in_handler = false;
     };
 
     Result<std::unique_ptr<Subscription>> add_subscription(
@@ -124,6 +179,7 @@ class Transport {
         Duration wait, OfferResult result);
 
     std::unique_ptr<Core> core_;
+    Round* round_;
 };
 
 }  // namespace fulmar

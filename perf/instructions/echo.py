@@ -10,6 +10,7 @@ usage: echo.py ECHO_CALLS [--show-only] [DRIVER_SETTING=VALUE...]
 exit status: 0 within the limits, 1 above one, 77 not judged
 """
 import argparse
+import math
 import pathlib
 import re
 import shutil
@@ -47,7 +48,7 @@ def main() -> int:
     print('instructions of an echo of 32 B over memif, and their limits')
     above = []
     values = {what: instructions(options.echo_calls, what, options.settings) for what in (*LIMITS, 'short')}
-    short = ('arrival to departure, short', int(values['answer'] * SHORT_FORM_MAX))
+    short = ('arrival to departure, short', math.ceil(values['answer'] * SHORT_FORM_MAX))
     for what, (name, limit) in {**LIMITS, 'short': short}.items():
         value = values[what]
         print(f'  {name:<28} {value:>7.1f} {limit:>6}')

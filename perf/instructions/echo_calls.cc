@@ -83,6 +83,7 @@ struct Streams {
     Subscription* subscription = nullptr;
     ExclusivePublication* publication = nullptr;
     int fast_answers = 0;
+    bool counts = false;  ///< the next answer
 };
 
 void check(bool condition, const char* otherwise) {
@@ -147,17 +148,13 @@ struct ShortEnd : Streams {
         publication = needed(transport.publish("aeron:udp?endpoint=" + to, 1001));
     }
     void poll_all() { transport.poll(); }
-    [[gnu::always_inline]] int poll(Instant now, bool is_counted) {
-        counts = is_counted;
-        return transport.poll(now);
-    }
+    [[gnu::always_inline]] int poll(Instant now, bool /*is_counted*/) { return transport.poll(now); }
     static void flush() {}
     [[nodiscard]] auto idle_turn() {
         return [this](Instant now) { return poll(now, false); };
     }
 
     Transport transport;
-    bool counts = false;
 };
 
 template <class Answering>
@@ -230,6 +227,7 @@ class Echo {
     Instant step() { return now_ = now_ + kTurn; }
 
     [[gnu::noinline]] void answer(bool is_counted) {
+        pong_.counts = is_counted;
         toggle(is_counted);
         for (int turns = 0; turns < kTurnsMax && pong_.poll(step(), is_counted) == 0; ++turns) {
         }

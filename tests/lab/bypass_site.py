@@ -22,7 +22,8 @@ class BypassSite:
         self.start, self.folder, self.network, self.devices = start, pathlib.Path(folder), network, devices
         self.requests = requests
         self.members, self.replicas, self.load = [], [], None
-        made = run([FULMAR, 'init', self.folder / 'prod', *(f'{network}.{10 + host}' for host in HOSTS),
+        made = run(['env', '-C', folder, os.path.abspath(FULMAR), 'init', 'prod',
+                    *(f'{network}.{10 + host}' for host in HOSTS),
                     '--application', os.path.abspath(BANK), '--gateway', 'teller'])
         assert made.returncode == 0, made.output()
 
@@ -47,7 +48,7 @@ class BypassSite:
     def elect(self):
         for host in HOSTS:
             settings = self.edited(f'host{host}/etc/fulmar-node-prod.toml', host, self.placement(host) + 'idle = "backoff"\n')
-            self.members.append(self.start(host, NODE, '--config', settings, '--election-timeout', f'{limit(0.5):.1f}s',
+            self.members.append(self.start(host, NODE, '--config', settings, '--election-timeout', f'{limit(500):.0f}ms',
                                            '--session-timeout', f'{limit(10):.0f}s', '--log-term-length', '1m',
                                            '--segment-length', '1m'))
         await_that(self.leader, 'a leader', 30)
