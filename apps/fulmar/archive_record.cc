@@ -158,7 +158,13 @@ Status record(const RecordOptions& options) {
         }
     }
     std::fflush(stdout);
-    return options.detach ? Status(Done{}) : watch_until_stopped(session, options, subscription_id);
+    Status watched = options.detach ? Status(Done{}) : watch_until_stopped(session, options, subscription_id);
+    if (!watched && session.client().is_closed()) {
+        return fail(
+            watched.error().code, "the recording has stopped, so start the archive and this command again: " +
+                                      watched.error().message);
+    }
+    return watched;
 }
 
 struct StopOptions : ArchiveServer {

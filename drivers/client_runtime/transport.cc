@@ -145,8 +145,7 @@ class Transport::Core : Round {
                                             ": give the channel a term-length of at least eight messages"});
         } else if (result.is_not_connected() && !std::exchange(has_told_absence_, true)) {
             tell_({ErrorCode::kGeneric,
-                stream() +
-                    " has no subscriber, or too few: start one, and check that its address is reached"});
+                stream() + " has no subscriber, or too few: check that one runs, polls, and can be reached"});
         }
     }
 
@@ -239,7 +238,7 @@ OfferResult Transport::finish_send(ExclusivePublication& publication, std::span<
             return is_final();
         });
     }
-    if (!result && (result.is_bad_length() || wait > Duration{})) [[unlikely]] {
+    if (!result && is_open() && (result.is_bad_length() || wait > Duration{})) [[unlikely]] {
         core_->explain(publication, message.size(), result);
     }
     if (!core_->is_in_handler) {

@@ -5,7 +5,7 @@
 #include "quote.h"
 
 int main(int argc, char** argv) {
-    auto transport = fulmar::Transport::open(argc, argv);
+    auto transport = fulmar::Transport::open(argc, argv, {.ends_at_signal = true});
     if (!transport) {
         std::cerr << transport.error().message << '\n';
         return 1;
@@ -17,7 +17,8 @@ int main(int argc, char** argv) {
         std::cerr << quotes.error().message << '\n';
         return 1;
     }
-    for (int number = 1; number <= (words.size() > 1 ? std::stoi(words[1]) : 5); ++number) {
+    const int count = words.size() > 1 ? std::stoi(words[1]) : 5;
+    for (int number = 1; number <= count && transport->is_open(); ++number) {
         // It waits for up to 10 s while there is no subscriber, or no room.
         if (const auto sent = transport->send(**quotes, encode_quote(number, "ACME", 1000 + number)); !sent) {
             std::cerr << "quote " << number << " was not sent: " << sent.to_string() << '\n';
