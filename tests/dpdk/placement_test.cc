@@ -7,6 +7,9 @@
 
 #include <doctest/doctest.h>
 
+#include "pmd_glue/kernel_cpus.h"
+#include "pmd_glue/polling_core.h"
+
 using namespace fulmar;
 using pmd_glue::CpuInfo;
 using pmd_glue::PlacementRequest;
@@ -143,4 +146,26 @@ TEST_CASE("dpdk placement: a thread's workers inherit its NUMA node, and the use
         (void)pmd_glue::PreferredMemory(0);
         CHECK(memory_policy() == MPOL_BIND);
     }).join();
+}
+
+TEST_CASE("polling core: another thread may name it too, and all threads get it back") {
+    const auto usable = [] { return pmd_glue::usable_of(pmd_glue::online_cpus()); };
+    const auto own_cpus = [] {
+        cpu_set_t cpus{};
+        (void)::sched_getaffinity(0, sizeof cpus, &cpus);
+        return CPU_COUNT(&cpus);
+    };
+    const int before = own_cpus();
+    const std::string cpu = std::to_string(::sched_getcpu());
+    const auto enter = [&] { return pmd_glue::PollingCore::enter(cpu, usable()); };
+    std::thread([&] {
+        const auto first = enter();
+        CHECK((first && own_cpus() == 1));
+        std::thread([&] {
+            const auto second = enter();
+            CHECK((second && (*second)->is_shared()));
+        }).join();
+    }).join();
+    CHECK(own_cpus() == before);
+    std::thread([&] { CHECK(own_cpus() == before); }).join();
 }

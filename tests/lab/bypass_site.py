@@ -17,10 +17,12 @@ GATEWAY = 3
 
 
 class BypassSite:
-    def __init__(self, start, folder, network, devices, requests):
+    def __init__(self, start, folder, network, devices, requests, is_emulated=False):
         """start(machine, *words, **options) runs a program. devices: of the three hosts, and of the gateway's machine."""
         self.start, self.folder, self.network, self.devices = start, pathlib.Path(folder), network, devices
         self.requests = requests
+        # Parties that back off would take all of an emulated processor.
+        self.members_idle, self.replicas_idle = ('sleep', 'wake') if is_emulated else ('backoff', 'backoff')
         self.members, self.replicas, self.load = [], [], None
         made = run(['env', '-C', folder, os.path.abspath(FULMAR), 'init', 'prod',
                     *(f'{network}.{10 + host}' for host in HOSTS),
@@ -47,7 +49,8 @@ class BypassSite:
 
     def elect(self):
         for host in HOSTS:
-            settings = self.edited(f'host{host}/etc/fulmar-node-prod.toml', host, self.placement(host) + 'idle = "backoff"\n')
+            settings = self.edited(f'host{host}/etc/fulmar-node-prod.toml', host,
+                                   f'{self.placement(host)}idle = "{self.members_idle}"\n')
             self.members.append(self.start(host, NODE, '--config', settings, '--election-timeout', f'{limit(500):.0f}ms',
                                            '--session-timeout', f'{limit(10):.0f}s', '--log-term-length', '1m',
                                            '--segment-length', '1m'))
@@ -56,9 +59,9 @@ class BypassSite:
     def serve(self):
         for host in HOSTS:
             file = self.edited(f'host{host}/etc/prod/bank.toml', host, f'cpu = {self.cpu_of(host + 1)}\n')
-            self.replicas.append(self.start(host, BANK, '--cluster', file, '--replica', f'host{host}', '--idle', 'backoff'))
-        for replica in self.replicas:
-            replica.await_line('live', 60)
+            self.replicas.append(self.start(host, BANK, '--cluster', file, '--replica', f'host{host}',
+                                            '--idle', self.replicas_idle))
+            self.replicas[-1].await_line('live', 20)
         file = self.edited('teller/etc/prod/teller.toml', GATEWAY, self.placement(GATEWAY) + 'secure-dir = "teller.secure"\n')
         self.load = self.start(GATEWAY, LOAD, '--cluster', file, '--fulmar-idle', 'backoff', 'alice', self.requests,
                                stdin=subprocess.PIPE)

@@ -30,7 +30,7 @@ class Scenario(contextlib.ExitStack):
             getattr(self, step)()
         except AssertionError as error:
             last_words = [each.stdout[-150:] + each.stderr[-150:] for each in self.processes]
-            raise AssertionError(f'{last_words}: {error}') from error
+            raise AssertionError(f'{str(error)[-600:]}: {last_words}') from error
 
     def driver(self, name, port):
         return self.enter_context(Driver(f'/dev/shm/{self.kind}-{name}', '--port', port, *PATIENT))
@@ -117,7 +117,7 @@ class Bypass(Scenario):
         self.datagrams = kernel_udp(SNMP.read_text())
         os.mkdir('/run/bypass')
         self.site = BypassSite(lambda _machine, *words, **options: self.start(*words, **options), '/run/bypass', self.net,
-                               self.bind(0, 1, 2, 3), 6000)
+                               self.bind(0, 1, 2, 3), 6000, is_emulated=True)
         self.serve, self.placed, self.failover = self.site.serve, self.site.placed, self.site.failover
         self.site.elect()
 

@@ -43,7 +43,7 @@ const TABLES = {
         SNAPSHOT_AGE,
         ...[count('Canaries', 'canaries'), count('Compared', 'canary_outputs'), count('Differences', 'canary_differences')].map(ofCanaries),
         MATTER]},
-    gateways: {title: 'Gateways', rows: sourcesWith('gateway'), limit: 5, columns: [column('Name', 'name', 'name'), STATE]},
+    gateways: {title: 'Gateways', rows: sourcesWith('gateway'), limit: 5, columns: [column('Name', 'name', 'name'), STATE, MATTER]},
     applications: {title: 'Replicas and gateways on this driver', limit: 10, columns: [
         column('Name', 'name', 'name'),
         column('Index', 'index', 'number', countText),

@@ -241,8 +241,8 @@ void Replica::on_kept(const KeptSnapshot& snapshot, const OrderState& order) {
     trust_.last_kept = is_own ? snapshot.place.index : trust_.last_kept;
     // Restarts would let a wrong snapshot replace the others' state, which is worse than a pause. An
     // application that has chosen a longer interval prefers fewer pauses.
-    const bool has_peers = order.find(source_)->writers.size() > 1;
-    const bool is_owed = has_peers && !tells_running() && interval_ <= usual_interval_;
+    const std::size_t writers = order.find(source_)->writers.size();
+    const bool is_owed = writers > 1 && !tells_running() && interval_ <= usual_interval_;
     const StateAt* state = record_cheaply(is_owed ? HashSeries::kAtAnyCost : 0, order.index());
     if (state == nullptr || is_yielding()) {
         return;
@@ -255,8 +255,9 @@ void Replica::on_kept(const KeptSnapshot& snapshot, const OrderState& order) {
         trust_.on_equal(order.index());
     }
     // The first hash in the log counts. So the snapshot's writer, whose state would spread, lets the others
-    // speak.
-    if (timed_.periods_live && !trust_.is_overruled && (has_peers ? !is_own : !is_equal)) {
+    // speak. A majority must not leave the word to the one that differs either.
+    const bool speaks = (writers == 1 || !is_own) && (writers > 2 || !is_equal);
+    if (timed_.periods_live && !trust_.is_overruled && speaks) {
         told_state_ = *state;
     }
 }

@@ -185,11 +185,17 @@ std::vector<KeptSnapshot> uncompared_starts(
         application.rules.hand_over() != nullptr || std::ranges::any_of(replicas, has_fault)) {
         return {};
     }
+    // A writer that has ended stays present for a while.
+    const auto is_running = [&, source = at.source_of(application)](const Attendee& each) {
+        return each.is_sound(at.now) && source != nullptr &&
+               (each.said.role != ReplicaRole::kWriter ||
+                   std::ranges::count(source->writers, each.said.replica, &Writer::replica) > 0);
+    };
     std::vector<KeptSnapshot> found;
     for (const Attendee& replica : replicas) {
         // One that has never agreed with another may be the application's first, and its snapshot the usual
         // way to add more.
-        if (!replica.is_sound(at.now) || replica.said.build.doubted_from <= 1 ||
+        if (!is_running(replica) || replica.said.build.doubted_from <= 1 ||
             replica.said.replica == starting.replica) {
             continue;
         }

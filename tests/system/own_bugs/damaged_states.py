@@ -112,6 +112,7 @@ class DamagedStates(BookTest):
         self.desk.ask(1)
         for replica in replicas:
             replica.finish()
+        self.await_trouble('away')
         for index in reversed(self.kept()):
             corrected = self.live('a')
             self.await_advice(f'snapshot book --drop {index}')
