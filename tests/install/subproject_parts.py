@@ -10,7 +10,8 @@ from harness import SystemTest, main, run  # noqa: E402
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CLIENT = {'drivers/client_runtime', 'drivers/memory_map', 'lib/archive_client', 'lib/base', 'lib/client', 'lib/cluster_client',
-          'lib/config', 'lib/connecting', 'lib/layout', 'lib/observe', 'lib/port', 'lib/ring', 'lib/sbe', 'lib/term', 'lib/wire'}
+          'lib/config', 'lib/connecting', 'lib/layout', 'lib/observe', 'lib/port', 'lib/ring', 'lib/sbe', 'lib/term', 'lib/wire',
+          'pmd_glue'}
 PROJECT = """project('user', 'cpp', default_options: 'cpp_std=c++20')
 subproject('fulmar')
 executable('client', 'main.cc', dependencies: dependency('fulmar'))
@@ -44,7 +45,7 @@ class SubprojectParts(SystemTest):
         self.assertEqual(by_default, self.compiled('client'))
         self.assertIn('pmd_glue/eal.cc', self.compiled('driver'))
         self.assertEqual({source for source in self.compiled('socket-driver') if re.search('pmd_glue|dpdk', source)},
-                         {'pmd_glue/cpu_claims.cc', 'pmd_glue/kernel_cpus.cc', 'pmd_glue/placement.cc'})
+                         {'pmd_glue/cpu_claims.cc', 'pmd_glue/kernel_cpus.cc', 'pmd_glue/placement.cc', 'pmd_glue/polling_core.cc'})
         self.assertIn('drivers/bindings/c/gateway.cc', self.compiled('c'))
         self.assertIn('lib/sequencer/client/gateway.cc', self.compiled('sequencer'))
 

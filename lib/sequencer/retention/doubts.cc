@@ -191,6 +191,14 @@ std::vector<KeptSnapshot> uncompared_starts(
                (each.said.role != ReplicaRole::kWriter ||
                    std::ranges::count(source->writers, each.said.replica, &Writer::replica) > 0);
     };
+    // Another running replica has agreed since, or is comparing the snapshot just now.
+    const auto is_compared = [&](const Attendee& taker, const Place& place) {
+        const bool is_new = at.order.time_ns() - place.time_ns < seconds(5).ns;
+        return std::ranges::any_of(replicas, [&](const Attendee& other) {
+            return &other != &taker && is_running(other) &&
+                   (is_new || other.said.build.doubted_from > place.index);
+        });
+    };
     std::vector<KeptSnapshot> found;
     for (const Attendee& replica : replicas) {
         // One that has never agreed with another may be the application's first, and its snapshot the usual
@@ -201,7 +209,8 @@ std::vector<KeptSnapshot> uncompared_starts(
         }
         for (const Doubt& each : replica.said.build.unagreed) {
             const KeptSnapshot* kept = application.find_snapshot(starting.version, each.index);
-            if (kept != nullptr && each.covers(*kept) && each.index > starting.build.begun_at) {
+            if (kept != nullptr && each.covers(*kept) && each.index > starting.build.begun_at &&
+                !is_compared(replica, kept->place)) {
                 found.push_back(*kept);
             }
         }
