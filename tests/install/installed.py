@@ -61,7 +61,8 @@ class Installed(SystemTest):
         sources = glob.glob(f'{examples}/**/*.cc', recursive=True)
         self.assertGreater(len(sources), 30)
         self.output_of(['g++', '-M', *sources, *self.flags('fulmar-sequencer')])
-        self.output_of(['g++', f'{examples}/basic_subscriber.cc', '-o', f'{examples}/subscriber', *self.flags('fulmar-sequencer')])
+        self.output_of(['g++', f'{examples}/basic_subscriber.cc', '-o', f'{examples}/subscriber',
+                        *self.flags('fulmar-sequencer')])
 
     def libraries_of(self, file):
         return {line.split('.so')[0].strip() for line in self.output_of(['ldd', file]).splitlines() if '=>' in line}

@@ -45,7 +45,8 @@ class SubprojectParts(SystemTest):
         self.assertEqual(by_default, self.compiled('client'))
         self.assertIn('pmd_glue/eal.cc', self.compiled('driver'))
         self.assertEqual({source for source in self.compiled('socket-driver') if re.search('pmd_glue|dpdk', source)},
-                         {'pmd_glue/cpu_claims.cc', 'pmd_glue/kernel_cpus.cc', 'pmd_glue/placement.cc', 'pmd_glue/polling_core.cc'})
+                         {'pmd_glue/cpu_claims.cc', 'pmd_glue/kernel_cpus.cc', 'pmd_glue/placement.cc',
+                          'pmd_glue/polling_core.cc'})
         self.assertIn('drivers/bindings/c/gateway.cc', self.compiled('c'))
         self.assertIn('lib/sequencer/client/gateway.cc', self.compiled('sequencer'))
 

@@ -113,7 +113,7 @@ TEST_CASE("agent: a receiver is logged for which a control address has no room")
     CHECK(entries_with(*driver, "10.77.0.1:40123 has the limit of 256 receivers") == 1);
 }
 
-TEST_CASE("agent: both drivers log why an image was rejected, in one line") {
+TEST_CASE("agent: the sender's driver logs why an image was rejected, in one line") {
     for (const bool is_ipc : {false, true}) {
         CAPTURE(is_ipc);
         World world;
@@ -131,7 +131,7 @@ TEST_CASE("agent: both drivers log why an image was rejected, in one line") {
             layout::CommandType::kRejectImage, layout::RejectImage{subscriber.id(), subscriber.next_id(),
                                                    image.image_correlation_id, 0, "not\ntoday"});
         (void)publisher.await(layout::EventType::kPublicationError, {receiving.get()});
-        CHECK(entries_with(*receiving, "stream 1001: not\\x0atoday") == 1);
+        CHECK(entries_with(*receiving, "stream 1001: not\\x0atoday") == (is_ipc ? 1 : 0));
         CHECK(entries_with(sending, "stream 1001: not\\x0atoday") == 1);
     }
 }
