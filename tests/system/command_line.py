@@ -160,7 +160,7 @@ class CommandLine(SystemTest):
                              env={'AERON_DPDK_IP': '10.0.0.1', 'AERON_NAME_RESOLVER_SUPPLIER': 'mine'})
         for line in (f'{self.dir} exists', 'unused setting: AERON_DPDK_IP (env)',
                      "unused setting: name-resolver='mine' (env AERON_NAME_RESOLVER_SUPPLIER): "
-                     'must be default, driver or csv-table',
+                     'must be default or csv-table',
                      "unused setting: eal='--no-telemetry': no port is a device of DPDK"):
             self.assertEqual(driver.stdout.count(line + '\n'), 1, driver.output())
             self.assertIn('WARNING: ' + line,
