@@ -17,6 +17,12 @@ namespace {
 /// Of a receiver that nobody configured. source: Aeron.
 constexpr std::int32_t kReceiverWindowUsual = 128 * 1024;
 
+/// What an ended publication has left unconfirmed. With linger=0 its publisher has said that this does not
+/// matter.
+std::int64_t abandoned_by(const NetworkPublicationState& publication) {
+    return publication.params.linger == Duration{} ? 0 : publication.core->backlog().bytes;
+}
+
 }  // namespace
 
 NetworkPublicationState* NetworkPublications::find(std::int64_t registration_id) const {
@@ -257,8 +263,6 @@ int NetworkPublications::reap(Instant now) {
             ++work;
         }
         if (state == NetworkPublication::State::kDone && !publication.removing && !is_draining_) {
-            // With linger=0 the publisher has said that the rest does not matter.
-            abandoned_ += publication.params.linger == Duration{} ? 0 : publication.core->backlog().bytes;
             tell_sender(publication, SenderCommand::Kind::kRemovePublication);
             ++work;
         }
@@ -266,6 +270,7 @@ int NetworkPublications::reap(Instant now) {
         if (!publication.removing || !publication.core->released_by_sender.load(std::memory_order_acquire)) {
             return;
         }
+        abandoned_ += abandoned_by(publication);  // It reads the sender's state, so not before the release.
         services_.free_counters(publication.counter_ids);
         services_.logs.remove(publication.log);
         limits_.remove(publication);
@@ -283,7 +288,9 @@ transport::Backlog NetworkPublications::drain(Instant now) {
     is_draining_ = true;
     transport::Backlog backlog{.bytes = abandoned_};
     for (const auto& publication : publications_) {
-        if (!publication->removing) {
+        if (publication->removing) {
+            backlog.bytes += abandoned_by(*publication);
+        } else {
             publication->core->close(now);
             advance(*publication, now);
             backlog += publication->core->backlog();
