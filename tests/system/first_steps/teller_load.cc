@@ -14,7 +14,9 @@
 
 int main(int argc, char** argv) {
     constexpr std::size_t kInFlight = 100;
-    auto teller = fulmar::Requester::open("teller", "bank", argc, argv).value();
+    fulmar::RequesterOptions options{.name = "teller", .application = "bank"};
+    options.sequencer.connect_timeout = fulmar::seconds(120);  // for an emulated machine
+    auto teller = fulmar::Requester::open(options, argc, argv).value();
     const std::string account = teller.arguments().at(0);
     const std::uint64_t count = std::stoull(teller.arguments().at(1));
     if (teller.arguments().size() > 2) {
