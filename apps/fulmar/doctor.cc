@@ -18,6 +18,7 @@
 #include "drivers/client_runtime/sealing.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
+#include "drivers/secure_dir/crypto_choice.h"
 #include "drivers/secure_dir/secure_folder.h"
 #include "health/path_troubles.h"
 #include "health/placement_words.h"
@@ -281,6 +282,9 @@ int examine(
     if (!secure_dir.empty()) {
         check_secure_dir(findings, secure_dir);
     }
+    const drivers::CryptoChoice cipher = drivers::choose_crypto(drivers::CipherWish::kAuto);
+    findings.add(cipher.is_fallback ? Health::kNote : Health::kOk, "cipher",
+        "by default, links are sealed by " + cipher.text);
     return findings.status();
 }
 

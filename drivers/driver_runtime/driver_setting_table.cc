@@ -161,6 +161,11 @@ void add_links(SettingTable& table, DriverSettings& s) {
         "With secure-dir: let channels with ats=false, such as multicast, go in the clear.");
     table.add({"secure-key-lifetime"}, s.key_lifetime, Time{milliseconds(10), seconds(24 * 3600)},
         "With secure-dir: a link gets new keys after this time.");
+    static constexpr std::array kCipherWords{
+        Word<CipherWish>{"auto", CipherWish::kAuto}, Word<CipherWish>{"openssl", CipherWish::kOpenssl}};
+    table.add({"secure-cipher"}, s.cipher, Words<CipherWish>{kCipherWords},
+        "With secure-dir: auto seals with intel-ipsec-mb where that is installed, and openssl never does. Both "
+        "write the same bytes.");
 }
 
 /// Settings of Aeron's DPDK driver, whose launchers start ours as well.

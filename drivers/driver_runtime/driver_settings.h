@@ -15,6 +15,7 @@
 #include "drivers/driver_runtime/bypass_port.h"
 #include "drivers/driver_runtime/loss_interceptors.h"
 #include "drivers/driver_runtime/privileges.h"
+#include "drivers/secure_dir/crypto_choice.h"
 #include "fulmar/result.h"
 #include "layout/link_counters.h"
 #include "pmd_glue/eal.h"
@@ -47,6 +48,7 @@ struct DriverSettings : agent::DriverOptions {
     std::string secure_dir;                     ///< empty: no sealed links
     std::optional<layout::LinkMode> link_mode;  ///< see link_mode_of
     Duration key_lifetime = seconds(3600);
+    CipherWish cipher = CipherWish::kAuto;
 
     config::ThreadingMode threading_mode = config::ThreadingMode::kAuto;
     bool fast_path = true;  ///< of an inline driver, see agent/fast_path.h

@@ -8,8 +8,9 @@ Result<std::unique_ptr<SealedLinks>> SealedLinks::create(
     const DriverSettings& settings, port::Clock& clock, OpenPorts& ports) {
     FULMAR_TRY(folder, read_secure_folder(settings.secure_dir));
     const layout::LinkMode mode = link_mode_of(settings);
+    const CryptoChoice chosen = choose_crypto(settings.cipher);
     FULMAR_TRY(links, secure::Links::create({.mode = mode, .key_lifetime = settings.key_lifetime},
-                          openssl_crypto(), folder.credentials, folder.roles));
+                          *chosen.crypto, folder.credentials, folder.roles));
     links->journal().change([&](secure::LinkReport& report) { report.folder = settings.secure_dir; });
     for (port::PacketPort*& port : ports.ports) {
         port = ports.owned.emplace_back(links->seal(*port)).get();
@@ -21,6 +22,7 @@ Result<std::unique_ptr<SealedLinks>> SealedLinks::create(
             ? "links: sealed, as " + who
             : "links: not protected yet, since secure=" + std::string(link_mode_name(mode)) +
                   " also takes plain packets; as " + who);
+    ports.description.push_back("cipher: " + chosen.text);
     return std::make_unique<SealedLinks>(std::move(links), std::move(folder), clock);
 }
 

@@ -32,7 +32,8 @@ void note_unused_settings(const config::SettingsLoader& loader, DriverSettings& 
     note_if(!is_inline || !has_devices, {"fast-path"}, "only an inline driver on a DPDK port has one");
     note_if(true, {"print-config"}, "only fulmard prints its settings");
     note_if(!has_sockets, {"so-rcvbuf", "so-sndbuf", "driver-connect"}, "no port has kernel sockets");
-    note_if(settings.secure_dir.empty(), {"secure-peer", "secure-plain-channels", "secure-key-lifetime"},
+    note_if(settings.secure_dir.empty(),
+        {"secure-cipher", "secure-peer", "secure-plain-channels", "secure-key-lifetime"},
         "the driver has no secure-dir");
     note_if(settings.bypass.address.empty(), {"dpdk-gateway", "dpdk-port-id", "dpdk-mtu"},
         "the driver has no dpdk-address");

@@ -1,12 +1,13 @@
-// openssl.h for a build without OpenSSL. A driver then refuses every secure-dir.
+// openssl.h and crypto_choice.h for a build without OpenSSL. A driver then refuses every secure-dir.
 #include <cstdlib>
 
+#include "drivers/secure_dir/crypto_choice.h"
 #include "drivers/secure_dir/openssl.h"
 
 namespace fulmar::drivers {
 
 // Nobody has a use for it without credentials.
-secure::Crypto& openssl_crypto() {
+CryptoChoice choose_crypto(CipherWish /*wish*/) {
     std::abort();
 }
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/bytes.h"
+#include "drivers/secure_dir/nonce.h"
 #include "drivers/secure_dir/openssl.h"
 #include "drivers/secure_dir/openssl_handles.h"
 
@@ -20,13 +20,6 @@ using secure::kTagBytes;
 
 /// A driver's threads may run while the process exits, so OpenSSL must not clean up then.
 [[maybe_unused]] const int kept_at_exit = OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
-
-const unsigned char* as_input(const std::byte* bytes) {
-    return reinterpret_cast<const unsigned char*>(bytes);
-}
-unsigned char* as_output(std::byte* bytes) {
-    return reinterpret_cast<unsigned char*>(bytes);
-}
 
 class GcmCipher final : public secure::Cipher {
   public:
@@ -78,10 +71,7 @@ class GcmCipher final : public secure::Cipher {
         if (std::exchange(begun_, std::nullopt) == std::pair(seals, counter)) {
             return true;
         }
-        constexpr std::size_t kCounterAt = secure::kIvBytes - sizeof counter;
-        std::array<std::byte, secure::kIvBytes> nonce = iv_;
-        base::store_le(nonce.data(), kCounterAt,
-            base::load_le<std::uint64_t>(iv_.data(), kCounterAt) ^ __builtin_bswap64(counter));
+        const Iv nonce = nonce_of(iv_, counter);
         return EVP_CipherInit_ex2(
                    context_.get(), nullptr, nullptr, as_input(nonce.data()), seals ? 1 : 0, nullptr) == 1;
     }
@@ -98,7 +88,7 @@ class GcmCipher final : public secure::Cipher {
 
     std::optional<std::pair<bool, std::uint64_t>> begun_;
     std::unique_ptr<EVP_CIPHER_CTX, openssl::Free<EVP_CIPHER_CTX_free>> context_{EVP_CIPHER_CTX_new()};
-    std::array<std::byte, secure::kIvBytes> iv_{};
+    Iv iv_{};
 };
 
 class OpensslCrypto final : public secure::Crypto {

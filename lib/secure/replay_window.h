@@ -22,14 +22,13 @@ class ReplayWindow {
 
     /// Call this only for a fresh counter whose tag was right.
     void add(std::uint32_t counter) {
-        if (counter > highest_) {
-            const std::uint32_t last = highest_ / kBits;
+        if (const std::uint32_t last = highest_ / kBits; counter / kBits > last) {
             const std::uint32_t steps = std::min(counter / kBits - last, kWords);
             for (std::uint32_t step = 1; step <= steps; ++step) {
                 words_[(last + step) % kWords] = 0;
             }
-            highest_ = counter;
         }
+        highest_ = std::max(highest_, counter);
         words_[counter / kBits % kWords] |= bit_of(counter);
     }
 

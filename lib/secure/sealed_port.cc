@@ -46,6 +46,7 @@ void SealedQueue::add(port::Binding& binding) {
 
 void SealedQueue::remove(port::Binding& binding) {
     Station& station = Station::of(binding);
+    release_below();
     station.sealer.remove(station);
     inner_.remove(binding);
 }
@@ -58,6 +59,7 @@ bool SealedQueue::is_costly_to_poll() const {
 std::size_t SealedQueue::receive(Instant now, std::span<port::RxPacket> out) {
     const auto room = std::span(received_).first(std::min(out.size(), received_.size()));
     may_have_more_ = false;
+    release_below();
     for (int i = 0; i < kEmptyBurstsMax; ++i) {
         const std::size_t count = inner_.receive(now, room);
         for (Sealer* sealer : sealers_) {
@@ -67,11 +69,11 @@ std::size_t SealedQueue::receive(Instant now, std::span<port::RxPacket> out) {
             std::ranges::for_each(sealers_, &Sealer::prepare);
             return 0;
         }
-        const std::size_t opened = open_all(now, count, out);
-        inner_.release(room.first(count));
-        if (opened > 0) [[likely]] {
+        unreleased_ = count;
+        if (const std::size_t opened = open_all(now, count, out); opened > 0) [[likely]] {
             return opened;
         }
+        release_below();
     }
     may_have_more_ = true;
     return 0;
@@ -101,6 +103,7 @@ void SealedQueue::release(std::span<const port::RxPacket> packets) {
     for (const port::RxPacket& packet : packets) {
         --static_cast<Burst::Note*>(packet.handle)->burst->lent;
     }
+    release_below();
 }
 
 std::int64_t SealedQueue::received_at(const port::RxPacket& packet) const {

@@ -5,7 +5,9 @@
 #include <array>
 #include <cstddef>
 #include <memory>
+#include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/raw_bytes.h"
@@ -35,7 +37,7 @@ class SealedQueue final : public port::PacketQueue {
     [[nodiscard]] const port::QueueStats& stats() const override { return inner_.stats(); }
 
   private:
-    /// The opened packets of one burst. The port below has its buffers back at once.
+    /// The opened packets of one burst.
     struct Burst {
         struct Note {
             Burst* burst = nullptr;
@@ -48,12 +50,19 @@ class SealedQueue final : public port::PacketQueue {
     };
 
     [[nodiscard]] std::size_t open_all(Instant now, std::size_t count, std::span<port::RxPacket> out);
+    /// The port below gets its buffers back after the agent's answer has left, and before its next burst.
+    void release_below() {
+        if (unreleased_ != 0) {
+            inner_.release(std::span(received_).first(std::exchange(unreleased_, 0)));
+        }
+    }
 
     port::PacketQueue& inner_;
     const std::vector<Sealer*> sealers_;
     const std::size_t payload_max_;  ///< of the port below
 
     std::array<port::RxPacket, port::kBurstMax> received_;
+    std::size_t unreleased_ = 0;   ///< of those
     std::array<Burst, 2> bursts_;  ///< The second is used while a handler still reads the first.
     bool may_have_more_ = false;
 

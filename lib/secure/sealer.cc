@@ -41,7 +41,8 @@ void Sealer::remove(Station& station) {
     station.paths.clear();
 }
 
-port::TxPacket Sealer::seal(Instant now, Station& station, const port::TxPacket& packet, std::byte* out) {
+[[gnu::flatten]] port::TxPacket Sealer::seal(
+    Instant now, Station& station, const port::TxPacket& packet, std::byte* out) {
     Path* path = station.find(packet.destination);
     Keys* keys = path != nullptr ? path->keys() : nullptr;
     if (keys == nullptr) [[unlikely]] {
@@ -201,8 +202,8 @@ inline Keys* Sealer::find_keys(std::uint32_t number) {
     return recent_keys_;
 }
 
-void Sealer::refuse(Instant now, LinkRefusal reason, const port::Endpoint& address, const LinkPeer* peer,
-    std::string_view detail) {
+[[gnu::noinline]] void Sealer::refuse(Instant now, LinkRefusal reason, const port::Endpoint& address,
+    const LinkPeer* peer, std::string_view detail) {
     journal_.count(reason);
     Instant& next = next_telling_[static_cast<std::size_t>(reason)];
     if (now >= next && !layout::words_of(reason).remedy.empty()) {

@@ -58,7 +58,8 @@ void Sealer::signal(Instant now, Station& station, const port::Endpoint& address
 // ---- dialling --------------------------------------------------------------------------------------
 
 /// A packet that cannot be sealed counts as sent, so that it holds up no other destination.
-port::TxPacket Sealer::send_without_keys(Instant now, Station& station, const port::TxPacket& packet) {
+[[gnu::noinline]] port::TxPacket Sealer::send_without_keys(
+    Instant now, Station& station, const port::TxPacket& packet) {
     if (station.request.is_plain) {
         return packet;
     }
@@ -88,7 +89,7 @@ port::TxPacket Sealer::send_without_keys(Instant now, Station& station, const po
     return {};
 }
 
-void Sealer::ask(Instant now, Station& station, const port::Endpoint& address, Path& path) {
+[[gnu::noinline]] void Sealer::ask(Instant now, Station& station, const port::Endpoint& address, Path& path) {
     if (now < path.next_question) {
         return;
     }

@@ -53,13 +53,14 @@ struct Station final : port::Binding::Attachment {
     }
 
     [[nodiscard]] Path* find(const port::Endpoint& address) {
-        if (recent == nullptr || recent->first != address) {
-            const auto found = paths.find(address);
-            if (found == paths.end()) {
-                return nullptr;
-            }
-            recent = &*found;
+        return recent != nullptr && recent->first == address ? &recent->second : find_another(address);
+    }
+    [[nodiscard, gnu::noinline]] Path* find_another(const port::Endpoint& address) {
+        const auto found = paths.find(address);
+        if (found == paths.end()) {
+            return nullptr;
         }
+        recent = &*found;
         return &recent->second;
     }
 

@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
-"""Checks an echo over memif whose links OpenSSL seals: it takes the fast path, allocates nothing, and makes no system call.
+"""Checks an echo over memif whose links are sealed: it takes the fast path, allocates nothing, and makes no system call.
 It also compares the instructions from a request's arrival to its reply's departure with their limit.
 
 callgrind sees each call of the C library's allocator, whoever makes it. The thread for handshakes is not counted.
 echo_calls.cc says where each count begins and ends.
 
-usage: sealed_echo.py ECHO_CALLS [--keep FILE] [DRIVER_SETTING=VALUE...]
+usage: sealed_echo.py ECHO_CALLS [--cipher auto|openssl] [--keep FILE] [DRIVER_SETTING=VALUE...]
   ECHO_CALLS    the program: perf/instructions/echo_calls of a build
+  --cipher      the drivers' `secure-cipher`; with auto, intel-ipsec-mb must seal
   --keep        keeps the profile of the answers, for callgrind_annotate
 exit status: 0 passed, 1 failed, 77 not judged
 """
@@ -21,8 +22,8 @@ import tempfile
 
 from count import output_under_callgrind
 
-# With OpenSSL 3.0, which takes most of them.
-ANSWER_MAX = 6400
+# By `secure-cipher`: the most instructions, and the function that is called once for each sealed packet. OpenSSL is 3.0.
+CIPHERS = {'auto': (2800, re.compile(r'.*IpsecMbCipher::seal\(.*')), 'openssl': (6400, re.compile('EVP_EncryptFinal_ex'))}
 # A reply at a term's end takes the general path.
 FAST_SHARE_MIN = 0.99
 ALLOCATOR = re.compile(r'(malloc|calloc|realloc|memalign|aligned_alloc|posix_memalign|valloc|pvalloc|rte_[mzc]alloc\w*)(\'\d+)?')
@@ -67,6 +68,7 @@ def profile(echo_calls: str, what: str, folder: pathlib.Path, settings: list[str
 def main() -> int:
     arguments = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     arguments.add_argument('echo_calls')
+    arguments.add_argument('--cipher', choices=CIPHERS, default='auto')
     arguments.add_argument('--keep')
     arguments.add_argument('settings', nargs='*')
     options = arguments.parse_intermixed_args()
@@ -76,20 +78,22 @@ def main() -> int:
     with tempfile.TemporaryDirectory() as scratch:
         folder = pathlib.Path(scratch)
         write_secure_dir(folder)
-        answer, whole = (profile(options.echo_calls, what, folder, options.settings) for what in ('answer', 'whole'))
+        settings = [f'secure-cipher={options.cipher}', *options.settings]
+        answer, whole = (profile(options.echo_calls, what, folder, settings) for what in ('answer', 'whole'))
         if options.keep:
             shutil.copy(folder / 'answer.out', options.keep)
     instructions, allocations = answer.instructions / answer.counted, whole.calls_of(ALLOCATOR)
-    sealings = whole.calls_of(re.compile(r'EVP_EncryptFinal_ex'))
+    answer_max, sealing = CIPHERS[options.cipher]
+    sealings = whole.calls_of(sealing)
     begin, end = [at for at, name in enumerate(whole.trace) if name == 'sys_getppid'][-2:]
     system_calls = whole.trace[begin + 1:end]
     checks = {
-        f'{instructions:.1f} instructions from arrival to departure, of at most {ANSWER_MAX}': instructions <= ANSWER_MAX,
+        f'{instructions:.1f} instructions from arrival to departure, of at most {answer_max}': instructions <= answer_max,
         f'{sealings} packets sealed in {whole.counted} round trips': sealings >= 2 * whole.counted,
         f'{answer.fast} of {answer.counted} replies took the fast path': answer.fast >= FAST_SHARE_MIN * answer.counted,
         f'{allocations} allocations, of which the program makes one on purpose': allocations == 1,
         ' '.join([f'{len(system_calls)} system calls', *sorted(set(system_calls))]): not system_calls}
-    print('a sealed echo over memif')
+    print(f'a sealed echo over memif, with secure-cipher={options.cipher}')
     for claim, holds in checks.items():
         print(f'  {"ok" if holds else "FAILED":<6} {claim}')
     return 0 if all(checks.values()) else 1

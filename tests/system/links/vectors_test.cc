@@ -1,4 +1,4 @@
-// The test vectors of apps/manual/reference/link-format.md, with OpenSSL's cipher.
+// The test vectors of apps/manual/reference/link-format.md, with both ciphers.
 #include <algorithm>
 #include <sstream>
 #include <string>
@@ -6,6 +6,7 @@
 
 #include <doctest/doctest.h>
 
+#include "drivers/secure_dir/crypto_choice.h"
 #include "drivers/secure_dir/openssl.h"
 #include "secure/format.h"
 #include "tests/unit/golden.h"
@@ -48,12 +49,13 @@ Bytes vector_hello() {
     return std::as_bytes(std::span(std::string_view("hello!")));
 }
 
-void check_sealed_vector(const std::string& name, std::size_t secret, std::uint32_t flags, Bytes content) {
+void check_sealed_vector(
+    Crypto& crypto, const std::string& name, std::size_t secret, std::uint32_t flags, Bytes content) {
     std::array<std::byte, kSecretBytes> exported{};
     for (std::size_t i = 0; i < exported.size(); ++i) {
         exported[i] = static_cast<std::byte>(secret * kSecretBytes + i);
     }
-    const auto cipher = drivers::openssl_crypto().cipher(exported);
+    const auto cipher = crypto.cipher(exported);
     const Covered covered =
         covered_bytes(word::kMark | flags | kVectorKeyNumber, kVectorCounter, kVectorPort);
     std::vector<std::byte> sealed(covered.begin(), covered.begin() + kSealedHeaderBytes);
@@ -81,10 +83,38 @@ TEST_CASE("link packets and greetings are the page's vectors") {
 }
 
 TEST_CASE("sealed datagrams are the page's vectors") {
-    check_sealed_vector("datagram", secret_index(false, Side::kSender, Side::kReceiver), 0, vector_hello());
-    check_sealed_vector("signal", secret_index(true, Side::kReceiver, Side::kSender),
-        word::kAnswers | word::kFromReceiver | word::kSignal,
-        Signal{Signal::Type::kChallenge, vector_cookie()}.write());
+    for (const auto wish : {drivers::CipherWish::kAuto, drivers::CipherWish::kOpenssl}) {
+        const drivers::CryptoChoice chosen = drivers::choose_crypto(wish);
+        CAPTURE(chosen.text);
+        check_sealed_vector(*chosen.crypto, "datagram", secret_index(false, Side::kSender, Side::kReceiver),
+            0, vector_hello());
+        check_sealed_vector(*chosen.crypto, "signal", secret_index(true, Side::kReceiver, Side::kSender),
+            word::kAnswers | word::kFromReceiver | word::kSignal,
+            Signal{Signal::Type::kChallenge, vector_cookie()}.write());
+    }
+}
+
+TEST_CASE(
+    "the default cipher opens OpenSSL's datagrams of each length, and refuses any changed bit of a tag") {
+    std::array<std::byte, kSecretBytes> secret{};
+    std::vector<std::byte> bytes(1500);
+    std::ranges::generate(bytes, [next = 0]() mutable { return static_cast<std::byte>(next += 37); });
+    std::copy_n(bytes.begin(), secret.size(), secret.begin());
+    const auto cipher = drivers::choose_crypto(drivers::CipherWish::kAuto).crypto->cipher(secret);
+    const auto reference = drivers::openssl_crypto().cipher(secret);
+    for (std::uint32_t length = 0; length < bytes.size(); ++length) {
+        CAPTURE(length);
+        const Covered covered = covered_bytes(word::kMark, length, kVectorPort);
+        std::vector<std::byte> sealed(length + kTagBytes);
+        std::vector<std::byte> opened(sealed.size());
+        REQUIRE(reference->seal(length, covered, Bytes(bytes).first(length), sealed.data()));
+        REQUIRE(cipher->open(length, covered, sealed, opened.data()));
+        REQUIRE(std::equal(bytes.begin(), bytes.begin() + length, opened.begin()));
+        REQUIRE_FALSE(cipher->open(length + 1, covered, sealed, opened.data()));
+        REQUIRE_FALSE(cipher->open(length, covered, Bytes(sealed).last(kTagBytes - 1), opened.data()));
+        sealed[length + length / 8 % kTagBytes] ^= std::byte{1} << length % 8;
+        REQUIRE_FALSE(cipher->open(length, covered, sealed, opened.data()));
+    }
 }
 
 }  // namespace
