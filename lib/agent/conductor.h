@@ -58,6 +58,8 @@ class Conductor {
 
     /// For DriverWatch.
     void plan_sleep(bool has_silent_client, wake::Nap& nap);
+    /// A command has come, or a stream has changed, a moment ago.
+    [[nodiscard]] bool is_lively(Instant now) const { return now < lively_until_; }
 
     /// A client asked for it and the validator agreed.
     [[nodiscard]] bool terminate_requested() const { return terminate_requested_; }

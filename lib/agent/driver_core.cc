@@ -25,6 +25,10 @@ constexpr Duration kConductorIntervalBusy = microseconds(10);
 /// Fewer packets than this use up no publisher's window, so the conductor can wait longer between them.
 constexpr int kPacketsFew = 16;
 constexpr Duration kConductorIntervalFew = microseconds(50);
+/// It waits longer still if it has no command in hand, and the packets have less than half of the smallest
+/// window.
+constexpr std::int64_t kBytesFew = 16 * 1024;
+constexpr Duration kConductorIntervalQuiet = microseconds(250);
 /// A round trip over a kernel-bypass device takes less than this.
 constexpr Duration kAnswerWithin = microseconds(10);
 
@@ -301,12 +305,26 @@ int DriverCore::poll_active_streams(Instant now) {
                                           : kConductorIntervalBusy;
     // A program that sees its publication connected expects room for an offer, and the conductor grants that.
     const bool is_connecting = now - sender_->last_connection() < kConductorIntervalFew;
-    if (is_connecting || (!expects_answer && now - conductor_polled_ >= interval)) {
+    if (is_connecting ||
+        (!expects_answer && now - conductor_polled_ >= interval && !may_skip_conductor(now))) {
         conductor_polled_ = now;
+        bytes_at_conductor_ = bytes_moved();
         network_work_ = 0;
         work += poll_conductor(now) + (with_resource ? poll_resource(now) : 0);
     }
     return work;
+}
+
+std::int64_t DriverCore::bytes_moved() const {
+    return system_[SystemCounter::kBytesSent].get_relaxed() +
+           system_[SystemCounter::kBytesReceived].get_relaxed();
+}
+
+/// A cycle of the conductor touches every log, and so costs lone messages the caches.
+bool DriverCore::may_skip_conductor(Instant now) const {
+    return now - network_worked_ < kConductorIntervalFew &&
+           now - conductor_polled_ < kConductorIntervalQuiet && !conductor_->is_lively(now) &&
+           bytes_moved() - bytes_at_conductor_ < kBytesFew;
 }
 
 void DriverCore::close(Instant now) {

@@ -129,6 +129,8 @@ class DriverCore {
     bool take_back() { return fast_path_ != nullptr && fast_path_->take_back() > 0; }
     int poll_active_streams(Instant now);
     int poll_agents(Instant now, bool with_resource);
+    [[nodiscard]] std::int64_t bytes_moved() const;
+    [[nodiscard]] bool may_skip_conductor(Instant now) const;
 
     DriverParts parts_;
     port::DirectoryHold hold_;
@@ -153,7 +155,8 @@ class DriverCore {
     Instant answer_expected_until_;
     Instant conductor_polled_;
     Instant network_worked_;
-    std::int64_t network_work_ = 0;  ///< since the conductor ran
+    std::int64_t network_work_ = 0;        ///< since the conductor ran
+    std::int64_t bytes_at_conductor_ = 0;  ///< bytes_moved(), when it ran
 
     SenderQueue to_sender_{kAgentQueueCapacity};
     ReceiverQueue to_receiver_{kAgentQueueCapacity};

@@ -28,7 +28,7 @@ class ChoreSchedule {
     [[nodiscard]] Instant next_look() const { return is_postponed_ ? Instant{} : looks_.next(); }
 
   private:
-    static constexpr Duration kInterval = microseconds(100);
+    static constexpr Duration kInterval = microseconds(250);
     /// The chores are also due after this many turns, in case the clock stands still.
     static constexpr int kTurnsMax = 256;
 
