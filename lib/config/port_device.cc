@@ -192,8 +192,13 @@ Status parse_device(std::string_view text, PortSpec& out) {
     for (const std::string_view known : kDeviceNames) {
         list += (list.empty() ? "" : " ") + std::string(known);
     }
+    // `xdp:` has more letters of `udp` than of `af_xdp:`.
+    const std::string with_family = "af_" + std::string(name);
+    const bool lacks_family = std::ranges::count(kDeviceNames, with_family) > 0;
     return bad_device(
-        "device " + quoted(text) + " is unknown" + suggestion(name, kDeviceNames) + " (known: " + list + ")");
+        "device " + quoted(text) + " is unknown" +
+        (lacks_family ? ", did you mean " + quoted(with_family) + "?" : suggestion(name, kDeviceNames)) +
+        " (known: " + list + ")");
 }
 
 }  // namespace fulmar::config

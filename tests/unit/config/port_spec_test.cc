@@ -86,6 +86,7 @@ TEST_CASE("config: a port that cannot be is refused with what to write instead")
         {"", "1 to 4096 characters"},
         {",", "ends in a comma"},
         {"udp,", "ends in a comma"},
+        {"xdp:eth1", "did you mean 'af_xdp:'?"},
         {"upd", "did you mean 'udp'?"},
         {"afpacket:veth0", "did you mean 'af_packet:'?"},
         {"af_xpd:eth1,ip=10.0.0.1/24", "did you mean 'af_xdp:'?"},
