@@ -18,10 +18,10 @@ from install_site import play_site
 # As the services' user, who has no rights, in an empty folder.
 AS_USER = 'cd "$(mktemp -d)"'
 PKG_CONFIG = 'g++ -I/user /user/%s.cc -o /tmp/%s $(pkg-config --cflags --libs %s)\n'
-# Of Meson's unity builds some sizes are wrong: scripts/checks/unity.py sees to this one.
+# Of Meson's unity builds some sizes are wrong: scripts/checks/unity.py sees to that of scripts/build.
 MESON = '''
 cd /user
-meson setup /tmp/meson -Dunity=on -Dunity_size=12 -Dfulmar:optimization=0
+meson setup /tmp/meson -Dunity=on %s -Dfulmar:optimization=0
 ninja -C /tmp/meson client driver sequencer
 '''
 TARBALL = AS_USER + '''
@@ -109,7 +109,9 @@ def try_sources(debian, step):
     os.mkdir(f'{debian.root}/user/subprojects')
     with open(f'{debian.root}/user/subprojects/fulmar.wrap', 'w', encoding='utf-8') as file:
         file.write(re.sub('^revision = .*$', 'revision = HEAD', wrap, flags=re.M).replace('/path/to/fulmar', '/fulmar.git'))
-    step('all by Meson', lambda: debian.do(MESON))
+    with open(f'{ROOT}/scripts/build', encoding='utf-8') as script:
+        unity_size = re.search(r'-Dunity_size=\d+', script.read())[0]
+    step('all by Meson', lambda: debian.do(MESON % unity_size))
     step('its driver', lambda: debian.do('/tmp/meson/driver', 'fulmar'), 'hello')
 
 
