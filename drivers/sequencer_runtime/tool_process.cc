@@ -72,4 +72,12 @@ std::span<const std::byte> ToolProcess::read() {
     return std::span(buffer_).first(count < 0 ? 0 : static_cast<std::size_t>(count));
 }
 
+bool ToolProcess::has_succeeded() {
+    int status = -1;
+    while (::waitpid(process_, &status, 0) < 0 && errno == EINTR) {
+    }
+    process_ = 0;
+    return status == 0;
+}
+
 }  // namespace fulmar::drivers

@@ -27,6 +27,8 @@ class ToolProcess {
 
     /// Waits for the next bytes, which last until the next call. They are empty at the end.
     [[nodiscard]] std::span<const std::byte> read();
+    /// Waits for the tool's end, and returns whether its status is 0. Call it once, after the last read().
+    [[nodiscard]] bool has_succeeded();
 
   private:
     static constexpr std::size_t kReadLength = std::size_t{256} * 1024;

@@ -1,6 +1,6 @@
 #include "perf/e2e/cluster.h"
 
-#include <algorithm>
+#include <cmath>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -14,10 +14,6 @@ namespace fulmar::perf {
 
 namespace {
 
-/// The search ends when a rate that held and one that did not are this close.
-constexpr double kSearchRatio = 1.1;
-constexpr double kFirstRate = 10'000;
-
 class ClusterPing final : public RoundTrips {
   public:
     explicit ClusterPing(ClusterStage& stage)
@@ -26,7 +22,6 @@ class ClusterPing final : public RoundTrips {
           inside_(stage.members.get()) {}
 
     Status connect();
-    int find_rate();
 
   private:
     int poll() override;
@@ -85,29 +80,6 @@ void ClusterPing::describe(nlohmann::ordered_json& extra) {
     }
 }
 
-/// Doubles, then halves the distance.
-int ClusterPing::find_rate() {
-    double good = 0;
-    double bad = 0;
-    for (double rate = kFirstRate;
-         !stop_requested() && (bad == 0 || bad / std::max(good, 1.0) > kSearchRatio);) {
-        if (!measure(rate)) {
-            return 1;
-        }
-        const bool holds = static_cast<double>(found().p99_ns) < cluster_options_.p99_max_us * 1e3 &&
-                           found().rate > 0.95 * rate;
-        (holds ? good : bad) = rate;
-        rate = bad == 0 ? rate * 2 : good == 0 ? bad / 2 : (good + bad) / 2;
-        if (rate < 100) {
-            break;
-        }
-    }
-    const nlohmann::ordered_json best{{"test", "cluster"}, {"durability", cluster_options_.durability},
-        {"p99_max_us", cluster_options_.p99_max_us}, {"highest_rate", good}, {"pass", true}};
-    fmt::print("{}\n", best.dump());
-    return 0;
-}
-
 }  // namespace
 
 Result<RoundTrips::Found> measure_commands(const Options& options, const ClusterOptions& cluster) {
@@ -134,7 +106,13 @@ int run_cluster(const Options& options, const ClusterOptions& cluster) {
         is_well = ping.measure(rate) && is_well;
     }
     if (is_well && cluster.p99_max_us > 0) {
-        return ping.find_rate();
+        const auto highest = ping.find_rate(99, nanoseconds(std::llround(cluster.p99_max_us * 1e3)));
+        if (!highest) {
+            return stop_requested() ? 0 : 1;
+        }
+        const nlohmann::ordered_json best{{"test", "cluster"}, {"durability", cluster.durability},
+            {"p99_max_us", cluster.p99_max_us}, {"highest_rate", *highest}, {"pass", true}};
+        fmt::print("{}\n", best.dump());
     }
     return is_well ? 0 : 1;
 }

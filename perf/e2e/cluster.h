@@ -14,6 +14,7 @@ namespace fulmar::perf {
 struct ClusterOptions {
     int members = 0;                    ///< that many in this process, instead of ones that run elsewhere
     bool has_memif = false;             ///< between those, and from us to each
+    bool is_apart = false;              ///< those members have a thread and a core of their own
     std::int32_t mtu = 0;               ///< of their log, and of our streams to them; 0: the default
     std::string ingress;                ///< `0=host:port,1=host:port,...`
     std::string egress = "localhost";   ///< our address, as members see it
@@ -28,6 +29,8 @@ struct ClusterOptions {
     bool is_eager = false;      ///< they also answer before the commit
     std::int64_t replay = 0;    ///< messages in the order before a follower joins; 0: that is not measured
     bool has_commands = false;  ///< a cluster's commands are measured before, for comparison
+    double limit_us = 0;        ///< then looks for the highest rate whose p99.9 is below; 0: does not
+    bool has_trace = false;     ///< lone requests are traced after each measurement
     bool has_flood = false;     ///< what one gateway's flood does to another's messages is measured instead
 };
 

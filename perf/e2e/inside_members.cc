@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
+#include <sched.h>
 #include <unistd.h>
 #include <utility>
 
 #include "perf/e2e/node.h"
+#include "pmd_glue/placement.h"
 
 namespace fulmar::perf {
 
@@ -43,6 +45,19 @@ std::string link_address(int id, int other) {
     return fmt::format("10.{}.{}.{}", 100 + std::min(id, other), std::max(id, other), id < other ? 1 : 2);
 }
 
+/// Returns the last core that this process may use, other than `taken`.
+Result<int> free_core(int taken) {
+    cpu_set_t allowed;
+    CPU_ZERO(&allowed);
+    (void)::sched_getaffinity(0, sizeof allowed, &allowed);
+    for (int cpu = CPU_SETSIZE - 1; cpu >= 0; --cpu) {
+        if (cpu != taken && CPU_ISSET(cpu, &allowed)) {
+            return cpu;
+        }
+    }
+    return fail(ErrorCode::kGeneric, "--apart needs two cores, and this process may use one: leave it out");
+}
+
 }  // namespace
 
 InsideMembers::InsideMembers(const Options& options)
@@ -52,6 +67,10 @@ InsideMembers::InsideMembers(const Options& options)
       spent_ns_(static_cast<std::size_t>(options.members)) {}
 
 InsideMembers::~InsideMembers() {
+    if (thread_.joinable()) {
+        is_stopping_.store(true, std::memory_order_relaxed);
+        thread_.join();
+    }
     nodes_.clear();
     std::error_code ignored;
     std::filesystem::remove_all(dir_, ignored);
@@ -64,8 +83,35 @@ Result<std::unique_ptr<InsideMembers>> InsideMembers::start(const Options& optio
     if (failed) {
         return fail(ErrorCode::kGeneric, "cannot make " + inside->dir_ + ": " + failed.message());
     }
-    FULMAR_TRY_VOID(inside->start_members());
+    if (options.cpu < 0) {
+        FULMAR_TRY_VOID(inside->start_members());
+        return inside;
+    }
+    std::promise<Status> started;
+    std::future<Status> outcome = started.get_future();
+    inside->thread_ = std::thread(
+        [members = inside.get(), told = std::move(started)]() mutable { members->run_apart(told); });
+    FULMAR_TRY_VOID(outcome.get());
     return inside;
+}
+
+void InsideMembers::run_apart(std::promise<Status>& started) {
+    // The storage's threads begin first, so that they may use any core.
+    Status status = start_members();
+    status = status ? pmd_glue::pin_this_thread(options_.cpu) : status;
+    started.set_value(status);
+    std::int64_t busy_ns = 0;
+    for (Instant begin = Node::clock_now(); status && !is_stopping_.load(std::memory_order_relaxed);) {
+        int work = 0;
+        for (const auto& node : nodes_) {
+            work += node->poll();
+        }
+        const Instant end = Node::clock_now();
+        busy_ns += work > 0 ? (end - begin).ns : 0;
+        busy_ns_.store(busy_ns, std::memory_order_relaxed);
+        begin = end;
+    }
+    nodes_.clear();
 }
 
 Result<std::unique_ptr<ClusterStage>> ClusterStage::open(
@@ -87,6 +133,12 @@ Result<std::unique_ptr<ClusterStage>> ClusterStage::open(
             .hugepages = options.hugepages,
             .logs = stage->cluster.logs};
         inside.snapshot_interval = cluster.replay > 0 ? 0 : inside.snapshot_interval;
+        if (cluster.is_apart) {
+            FULMAR_TRY(theirs, free_core(options.cpu));
+            FULMAR_TRY(ours, free_core(theirs));
+            inside.cpu = theirs;
+            stage->options.cpu = options.cpu >= 0 ? options.cpu : ours;
+        }
         FULMAR_TRY(members, InsideMembers::start(inside));
         stage->members = std::move(members);
         stage->options.inline_driver = true;
@@ -97,7 +149,9 @@ Result<std::unique_ptr<ClusterStage>> ClusterStage::open(
         }
         stage->cluster.ingress = stage->members->ingress();
         stage->cluster.egress = stage->members->egress();
-        beside = [polled = stage->members.get()] { polled->poll(); };
+        if (!cluster.is_apart) {
+            beside = [polled = stage->members.get()] { polled->poll(); };
+        }
     }
     FULMAR_TRY(node, Node::open(stage->options, std::move(beside)));
     stage->node = std::move(node);
@@ -183,7 +237,7 @@ std::string InsideMembers::feed_of(int id) const {
 }
 
 void InsideMembers::poll() {
-    if (++polls_ % kRoundsPerSample != 0) {
+    if (++polls_ % kRoundsPerSample != 0 && !on_turn) {
         for (const auto& node : nodes_) {
             (void)node->poll();
         }
@@ -194,6 +248,10 @@ void InsideMembers::poll() {
         (void)nodes_[i]->poll();
         const Instant end = Node::clock_now();
         spent_ns_[i] += (end - begin).ns;
+        if (on_turn) {
+            const raft::Node& consensus = nodes_[i]->member().consensus();
+            on_turn({i, begin, end, consensus.log_end(), consensus.commit()});
+        }
         begin = end;
     }
     ++rounds_;
@@ -209,15 +267,19 @@ std::vector<std::string> InsideMembers::client_ports() const {
 }
 
 std::string InsideMembers::ingress() const {
-    if (options_.has_memif) {
-        // By its own link: the others could not answer.
-        return fmt::format("{}={}", leader_, ingress_of(leader_));
+    if (options_.has_memif && !options_.is_sequencer) {
+        // By its own link: the others could not answer. A sequencer's feeds answer whoever asks.
+        return leader_ingress();
     }
     std::string all;
     for (int id = 0; id < options_.members; ++id) {
         all += fmt::format("{}{}={}", id == 0 ? "" : ",", id, ingress_of(id));
     }
     return all;
+}
+
+std::string InsideMembers::leader_ingress() const {
+    return fmt::format("{}={}", leader_, ingress_of(leader_));
 }
 
 std::string InsideMembers::egress() const {

@@ -1,11 +1,15 @@
 /// The members of a cluster in the measuring process, polled by its thread in turn: what the software costs
 /// without the scheduling of as many processes as a machine may not have cores for.
-/// threads: the measuring thread; each member's storage has one of its own.
+/// threads: the measuring thread, or with `cpu` one that they share; each member's storage has one of its own.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
+#include <functional>
+#include <future>
 #include <memory>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "drivers/node_runtime/node.h"
@@ -28,6 +32,15 @@ class InsideMembers {
         std::string logs = ".";  ///< folder in which theirs is made
         /// After so much log it is cut off behind a snapshot; 0: never.  units: bytes
         std::int64_t snapshot_interval = std::int64_t{1} << 30;
+        int cpu = -1;  ///< They get a thread on this core, and nobody may call poll().
+    };
+    /// A member's turn, and where its log stands afterwards. The leader's `member` is 0.
+    struct Turn {
+        std::size_t member = 0;
+        Instant begin;
+        Instant end;
+        std::int64_t log_end = 0;
+        std::int64_t commit = 0;
     };
 
     /// Returns when one of them leads. Their logs are in a directory that goes with this object.  errors: as
@@ -38,10 +51,13 @@ class InsideMembers {
     InsideMembers& operator=(const InsideMembers&) = delete;
 
     void poll();
+    /// While it is set, it hears of each turn.
+    std::function<void(const Turn&)> on_turn;
 
     /// For the client's driver, which is to be made after this.
     [[nodiscard]] std::vector<std::string> client_ports() const;
     [[nodiscard]] std::string ingress() const;
+    [[nodiscard]] std::string leader_ingress() const;
     /// The client's address, as the leader reaches it.
     [[nodiscard]] std::string egress() const;
 
@@ -50,10 +66,13 @@ class InsideMembers {
 
     /// What a round of all of them has taken since the last call.  units: ns, by member, the leader first
     [[nodiscard]] std::vector<double> take_round_times();
+    /// How long their own thread has had work so far.
+    [[nodiscard]] Duration busy_time() const { return Duration{busy_ns_.load(std::memory_order_relaxed)}; }
 
   private:
     explicit InsideMembers(const Options& options);
     [[nodiscard]] Status start_members();
+    void run_apart(std::promise<Status>& started);
     [[nodiscard]] drivers::NodeOptions options_of(int id) const;
     [[nodiscard]] std::string ingress_of(int id) const;
     [[nodiscard]] std::string feed_of(int id) const;
@@ -69,6 +88,10 @@ class InsideMembers {
     std::int64_t rounds_ = 0;  ///< that were timed
     std::uint32_t polls_ = 0;
     int leader_ = 0;
+    // relaxed: neither tells of anything else.
+    std::atomic<bool> is_stopping_{false};
+    std::atomic<std::int64_t> busy_ns_{0};
+    std::thread thread_;
 };
 
 /// What a measurement of a cluster stands on: members, where they are to be in this process, and a client's

@@ -7,6 +7,7 @@
 #include "perf/e2e/channels.h"
 #include "perf/e2e/cluster.h"
 #include "perf/e2e/crowd.h"
+#include "perf/e2e/deployed.h"
 #include "perf/e2e/ipc.h"
 #include "perf/e2e/node.h"
 #include "perf/e2e/options.h"
@@ -34,6 +35,9 @@ void add_members(
         ->excludes({"--ingress"});
     app.add_flag("--memif", options.has_memif, "connect those members through shared memory")
         ->needs("--members");
+    app.add_flag("--apart", options.is_apart,
+           "poll those members on a thread of their own, and give each thread a core")
+        ->needs("--members");
     app.add_size("--mtu", options.mtu,
            "longest frame of those members and of us, a multiple of 32 bytes; 8192 needs jumbo frames on a real network [1408]")
         ->in_range(1024, 8960)
@@ -49,6 +53,43 @@ void add_members(
     app.add_option("--durability", options.durability,
            "quorum, all or memory; for external members this only labels the figures")
         ->one_of({"quorum", "all", "memory"});
+}
+
+void add_deployed(fulmar::drivers::Flags& sequencer, fulmar::perf::DeployedOptions& options) {
+    sequencer.group("A deployed cluster");
+    sequencer
+        .add_option("--cluster", options.cluster,
+            "measure the cluster of this file, or of this folder of `fulmar init`; the messages stay in its log and backups")
+        ->type_name("FILE")
+        ->excludes(
+            {"--ingress", "--members", "--durability", "--commands", "--replay", "--flood", "--followers"});
+    sequencer
+        .add_option(
+            "--role", options.role, "run only one end here; start the application first, on its own machine")
+        ->one_of({"both", "gateway", "application"})
+        ->capture_default_str()
+        ->needs("--cluster");
+    sequencer
+        .add_option("--admin", options.admin,
+            "an operator's cluster file, with which the names are retired; by default --cluster")
+        ->type_name("FILE")
+        ->needs("--cluster");
+    sequencer
+        .add_flag(
+            "--beside-others", options.allows_others, "measure although the cluster has other applications")
+        ->needs("--cluster");
+    sequencer.add_option("--out", options.out, "folder for the page and the JSON")
+        ->type_name("DIR")
+        ->capture_default_str()
+        ->needs("--cluster");
+    sequencer
+        .add_option("--machines", options.machines,
+            "where ssh runs `fulmar doctor`, or none; by default the members' hosts")
+        ->delimiter(',')
+        ->needs("--cluster");
+    sequencer.footer(
+        "With --cluster, the rates are 1000, 10000 and 100000 unless --rates or --limit is given. The driver is that of\n"
+        "the file if it runs, and else an inline one. With --cpu the thread spins.");
 }
 
 fulmar::drivers::Flags* add_scale(fulmar::drivers::Flags& app, fulmar::perf::ScaleOptions& options) {
@@ -158,6 +199,19 @@ int main(int argc, char** argv) {
     sequencer->add_flag("--flood", cluster_options.has_flood,
         "instead: how long messages of one gateway take, sent at the first of --rates [5000], while another "
         "one sends as fast as it can, and while the application is slow");
+    sequencer
+        ->add_time("--limit", cluster_options.limit_us,
+            "then find the highest rate whose p99.9 stays under this time, such as 100us",
+            fulmar::microseconds(1))
+        ->in_range(0.001, 5e6);
+    sequencer
+        ->add_flag("--trace", cluster_options.has_trace,
+            "also trace lone requests: their hops, and the time of the turns on their path")
+        ->needs("--members")
+        ->excludes({"--apart", "--beside", "--eager"});
+    fulmar::perf::DeployedOptions deployed;
+    deployed.program = argv[0];
+    add_deployed(*sequencer, deployed);
     fulmar::perf::ScaleOptions scale_options;
     const auto* scale = add_scale(app, scale_options);
     if (const auto status = app.parse(argc, argv)) {
@@ -183,8 +237,9 @@ int main(int argc, char** argv) {
         return usage(why);
     }
     if (*cluster || *sequencer) {
-        if (cluster_options.members == 0 && cluster_options.ingress.empty()) {
-            return usage("a cluster needs --ingress, or --members 3 to run them in this process");
+        if (cluster_options.members == 0 && cluster_options.ingress.empty() && !deployed.cluster) {
+            return usage(std::string("a cluster needs ") + (*sequencer ? "--cluster, " : "") +
+                         "--ingress, or --members 3 to run them in this process");
         }
         cluster_options.is_beside = cluster_options.is_beside || cluster_options.is_eager;
         for (const std::string& rate : cluster_rates) {
@@ -193,8 +248,14 @@ int main(int argc, char** argv) {
                 return usage("rate '" + rate + "' is neither a number nor max");
             }
         }
-        if (cluster_options.rates.empty() && cluster_options.p99_max_us == 0) {
-            cluster_options.rates = {0};
+        if (cluster_options.rates.empty() && cluster_options.p99_max_us == 0 &&
+            cluster_options.limit_us == 0) {
+            const bool has_usual_rates = deployed.cluster && options.rate == 0;
+            cluster_options.rates = has_usual_rates ? std::vector{1e3, 1e4, 1e5} : std::vector{options.rate};
+        }
+        if (deployed.cluster) {
+            fulmar::perf::watch_signals();
+            return run_deployed(options, cluster_options, deployed);
         }
         options.inline_driver = options.inline_driver || options.dir.empty();
         if (options.ports.empty()) {

@@ -22,9 +22,10 @@ perf_core_lib = static_library('perf_core',
 perf_core_dep = declare_dependency(link_with: perf_core_lib, dependencies: perf_core_deps)
 executable('link_probe', 'link_probe.cc', dependencies: perf_core_dep)
 fulmar_perf_exe = executable('fulmar-perf',
-    'archive.cc', 'cluster.cc', 'crowd.cc', 'inside_members.cc', 'ipc.cc', 'plain_writer.cc', 'raw.cc', 'round_trips.cc',
+    'archive.cc', 'cluster.cc', 'crowd.cc', 'deployed.cc', 'deployed_page.cc', 'inside_members.cc', 'ipc.cc', 'operator_tool.cc',
+    'path_trace.cc', 'plain_writer.cc', 'raw.cc', 'round_trips.cc',
     'scale.cc', 'scale_archive.cc', 'scale_cluster.cc', 'scale_driver.cc', 'scale_subject.cc',
-    'sequencer.cc', 'sequencer_flood.cc', 'sequencer_replay.cc', 'stream_reader.cc', 'main.cc',
+    'sequencer.cc', 'sequencer_flood.cc', 'sequencer_ping.cc', 'sequencer_replay.cc', 'stream_reader.cc', 'main.cc',
     cpp_args: ['-DFULMAR_DPDK_VERSION="' + dpdk_dep.version() + '"'],
     dependencies: [perf_core_dep, raw_engine_dep, archive_runtime_dep, sequencer_runtime_dep, node_runtime_dep],
     install: true)

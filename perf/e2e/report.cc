@@ -27,14 +27,6 @@ std::string first_match(const char* path, const std::string& key) {
     return "";
 }
 
-std::string time_text(std::int64_t ns) {
-    const auto value = static_cast<double>(ns);
-    if (ns < 10'000) {
-        return fmt::format("{} ns", ns);
-    }
-    return ns < 10'000'000 ? fmt::format("{:.1f} us", value / 1e3) : fmt::format("{:.1f} ms", value / 1e6);
-}
-
 /// One line per percentile; the bar is logarithmic, as latencies are.
 void plot(const base::Histogram& histogram) {
     const double low = std::log(std::max<double>(1, static_cast<double>(histogram.min())) * 0.8);
@@ -51,6 +43,14 @@ void plot(const base::Histogram& histogram) {
 }
 
 }  // namespace
+
+std::string time_text(std::int64_t ns) {
+    const auto value = static_cast<double>(ns);
+    if (ns < 10'000) {
+        return fmt::format("{} ns", ns);
+    }
+    return ns < 10'000'000 ? fmt::format("{:.1f} us", value / 1e3) : fmt::format("{:.1f} ms", value / 1e6);
+}
 
 Json percentiles(const base::Histogram& histogram) {
     return {{"min", histogram.min()}, {"p50", histogram.value_at_percentile(50)},

@@ -22,6 +22,8 @@ struct Figures {
     const char* latency = "rtt_ns";        ///< JSON key of the histogram
 };
 
+/// Such as `12.3 us`.
+[[nodiscard]] std::string time_text(std::int64_t ns);
 /// The keys every result has; callers add their own.
 [[nodiscard]] nlohmann::ordered_json to_json(const Figures& figures, const Options& options);
 [[nodiscard]] nlohmann::ordered_json environment();

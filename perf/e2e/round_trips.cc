@@ -1,6 +1,7 @@
 #include "perf/e2e/round_trips.h"
 
 #include <algorithm>
+#include <cmath>
 #include <ctime>
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -16,6 +17,11 @@ namespace {
 constexpr Duration kSilenceMax = seconds(5);
 constexpr int kWarmUpInFlight = 2'000;
 constexpr Duration kWarmUpMax = seconds(5);
+/// A search ends when a rate that held and one that did not are this close.
+constexpr double kSearchRatio = 1.1;
+constexpr double kFirstRate = 10'000;
+constexpr double kLeastRate = 100;
+constexpr double kRateReached = 0.95;
 
 std::int64_t thread_cpu_ns() {
     timespec t{};
@@ -124,7 +130,6 @@ bool RoundTrips::measure(double rate) {
     const double length_s = options_.duration_s > 0 ? options_.duration_s : 3;
     run_measured(rate, nanoseconds(static_cast<std::int64_t>(length_s * 1e9)));
     found_.p50_ns = rtt_.value_at_percentile(50);
-    found_.p99_ns = rtt_.value_at_percentile(99);
     Figures figures;
     figures.test = test_;
     figures.device = node_.device();
@@ -133,13 +138,47 @@ bool RoundTrips::measure(double rate) {
     figures.counts.messages -= before.messages;
     figures.counts.bytes -= before.bytes;
     figures.elapsed_s = static_cast<double>(figures.counts.messages) / std::max(found_.rate, 1.0);
+    figures.counts.lost += static_cast<std::int64_t>(sent_ - reader_.next_sequence());
     figures.pass = figures.counts.clean() && figures.counts.messages > 0 && is_open();
-    figures.rtt = &rtt_;
     Options shown = options_;
     shown.rate = rate;
+    const base::Histogram measured = rtt_;  // describe() may send further bodies.
+    figures.rtt = &measured;
     nlohmann::ordered_json extra{{"in_flight", options_.in_flight}, {"cpu_share", found_.cpu_share}};
     describe(extra);
+    if (on_measured) {
+        nlohmann::ordered_json all = to_json(figures, shown);
+        all.update(extra);
+        on_measured(all);
+    }
     return report(figures, shown, extra) == 0;
+}
+
+/// Doubles, then halves the distance.
+std::optional<double> RoundTrips::find_rate(double percentile, Duration limit) {
+    double good = 0;
+    double bad = 0;
+    for (double rate = kFirstRate; rate >= kLeastRate && (bad == 0 || bad > good * kSearchRatio);) {
+        if (!measure(rate) || stop_requested()) {
+            return std::nullopt;
+        }
+        const bool holds =
+            rtt_.value_at_percentile(percentile) < limit.ns && found_.rate > kRateReached * rate;
+        (holds ? good : bad) = rate;
+        rate = std::round(bad == 0 ? rate * 2 : (good + bad) / 2);
+    }
+    return good;
+}
+
+bool RoundTrips::pass_one() {
+    const Instant begin = Node::clock_now();
+    if (!send(writer_.write(sent_, begin.ns, options_.size_min))) {
+        return false;
+    }
+    for (++sent_; reader_.next_sequence() < sent_ && node_.now() - begin < kSilenceMax;) {
+        (void)poll_timed();
+    }
+    return reader_.next_sequence() == sent_;
 }
 
 }  // namespace fulmar::perf

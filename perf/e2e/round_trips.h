@@ -4,7 +4,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -23,7 +25,6 @@ class RoundTrips {
         double rate = 0;       ///< bodies that came back, by the second
         double cpu_share = 0;  ///< of that time in which this thread ran: others may have had the core
         std::int64_t p50_ns = 0;
-        std::int64_t p99_ns = 0;
     };
 
     RoundTrips(std::string test, const Options& options, Node& node);
@@ -35,6 +36,12 @@ class RoundTrips {
     bool measure(double rate);
     /// Of the last measurement.
     [[nodiscard]] const Found& found() const { return found_; }
+    /// Measures at several rates, and returns the highest one at which this percentile stays below the limit.
+    /// That is 0 if none does, and nothing if a measurement has failed or was interrupted.
+    [[nodiscard]] std::optional<double> find_rate(double percentile, Duration limit);
+
+    /// It gets the figures of each measurement, if it is set.
+    std::function<void(const nlohmann::ordered_json&)> on_measured;
 
   protected:
     /// A round of everything in this process. Returns how much it did.
@@ -49,6 +56,8 @@ class RoundTrips {
 
     /// A body has come back.
     void hear(std::span<const std::byte> body);
+    /// Sends one body, and polls until it is back. Returns false if it does not come.
+    [[nodiscard]] bool pass_one();
 
     const Options& options_;
     Node& node_;

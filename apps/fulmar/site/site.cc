@@ -107,6 +107,12 @@ std::vector<std::string> Site::applications() const {
             names.push_back(file.substr(0, file.rfind('.')));
         }
     }
+    // An empty list admits every application, and a gateway's must not shut the others out.
+    for (const std::string& machine : names.empty() ? names : folder_->names_in("")) {
+        if (role_of(machine) == LinkRole::kGateway && folder_->has(machine + kApplicationMark)) {
+            names.push_back(machine);
+        }
+    }
     return names;
 }
 
@@ -216,6 +222,13 @@ Status Site::add_gateway(const std::string& gateway) {
     return Done{};
 }
 
+Status Site::admit_application(const std::string& gateway) {
+    folder_->write(
+        gateway + kApplicationMark, "This gateway's login may run the application of the same name.\n");
+    FULMAR_TRY_VOID(name_logins());
+    return list_applications();
+}
+
 Result<std::vector<std::string>> Site::admins(const std::string& host) const {
     FULMAR_TRY(text, folder_->read(settings_of(host)));
     return SettingsText(text).list("admins");
@@ -246,6 +259,10 @@ Status Site::add_user(const std::string& user, LinkRole role) {
 }
 
 Status Site::remove_driver(const std::string& machine) {
+    if (folder_->has(machine + kApplicationMark)) {
+        folder_->remove(machine + kApplicationMark);
+        FULMAR_TRY_VOID(list_applications());
+    }
     FULMAR_TRY_VOID(name_logins(machine));
     // Its certificate would let it read the feed until it expires.
     Keyring ring = keyring();

@@ -36,6 +36,8 @@ class Site {
     [[nodiscard]] Result<std::string> put_build(const Build& build);
     [[nodiscard]] std::vector<std::string> builds_of(const std::string& application) const;
     [[nodiscard]] Status add_gateway(const std::string& gateway);
+    /// Lets a gateway's login run the application of the same name, on the gateway's machines.
+    [[nodiscard]] Status admit_application(const std::string& gateway);
     /// A user is an operator or a reader, whose folder is handed out and not installed.
     [[nodiscard]] Status add_user(const std::string& user, LinkRole role);
     /// Removes a gateway, a user, a build, or all builds of an application. An application's login goes with
@@ -62,6 +64,8 @@ class Site {
 
   private:
     static constexpr std::size_t kKeyBytes = 32;
+    /// A gateway's folder has this file after admit_application().
+    static constexpr const char* kApplicationMark = "/application";
 
     [[nodiscard]] std::vector<std::string> hosts() const;
     /// Returns the path of a file that a machine gets in /etc/fulmar/NAME.

@@ -13,6 +13,7 @@ namespace {
 struct SiteOptions : FolderOptions {
     std::string name;
     site::Build build;
+    bool has_application = false;  // of a gateway
     // Only `init` has these.
     std::vector<std::string> hosts;
     std::vector<std::string> programs;
@@ -102,7 +103,9 @@ Result<SiteOutcome> put_application(site::Site& site, const SiteOptions& options
 }
 
 Result<SiteOutcome> add_gateway(site::Site& site, const SiteOptions& options) {
-    FULMAR_TRY_VOID(site.add_gateway(options.name));
+    const bool is_known = options.has_application && site.role_of(options.name) == LinkRole::kGateway;
+    FULMAR_TRY_VOID(is_known ? Done{} : site.add_gateway(options.name));
+    FULMAR_TRY_VOID(options.has_application ? site.admit_application(options.name) : Done{});
     return SiteOutcome{fmt::format("'{}' has a login and a folder", options.name),
         {fmt::format("{} {} MACHINE", deploy_command(options), options.name)}};
 }
@@ -198,9 +201,10 @@ Run add_site(CLI::App& app) {
     application->footer(
         "The program is run to learn its name and version. It replaces the build of that version, or runs beside the\n"
         "other versions as NAME.vVERSION.");
-    add("gateway", "add a gateway's login, and a folder for its machines", add_gateway)
-        ->add_option("NAME", options->name, "the name of the login")
-        ->required();
+    auto* gateway = add("gateway", "add a gateway's login, and a folder for its machines", add_gateway);
+    gateway->add_option("NAME", options->name, "the name of the login")->required();
+    gateway->add_flag("--application", options->has_application,
+        "the login may also run an application of that name on those machines, as fulmar-perf does");
     add("remove", "remove an application's build, or remove and deny a gateway, operator or reader",
         remove_from_site)
         ->footer(

@@ -8,3 +8,5 @@ foreach name : ['lost_disks', 'lost_ingress', 'member_commands', 'reloading', 'r
 endforeach
 test('system operators securing', system_python, args: [files('../../lab/securing.py'), '--json'], env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer], suite: ['system', 'long'], timeout: 900, is_parallel: false)
+test('system operators measuring', system_python, args: files('measuring.py'), env: system_env,
+    depends: [fulmar_exe, fulmar_node_exe, fulmar_perf_exe, bank_exes], timeout: 300, kwargs: side_by_side)
