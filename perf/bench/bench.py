@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Measures Fulmar on this machine: round trips, streams, recordings, a cluster and a sequencer, each alternating with the bare
-device or with a stock Aeron driver under the same client. Leaves results.json and a page, index.html.
+device or with a stock Aeron driver under the same client. Clusters also alternate with Aeron Cluster, given --java, and with
+NATS JetStream, if nats-server and libnats-dev are installed. Leaves results.json and a page, index.html.
 
 With --hosts it measures between two machines, which need the same build and ssh without a password. Rows that need
 one machine run on the first. For example:
@@ -21,6 +22,7 @@ import time
 from typing import Any
 
 sys.dont_write_bytecode = True
+import peers  # noqa: E402
 import rows as catalogue  # noqa: E402
 import sealed  # noqa: E402
 import wires  # noqa: E402
@@ -42,6 +44,8 @@ def median_of(runs: list[Figures]) -> Figures:
         middle['rtt_ns'] = {name: statistics.median(run['rtt_ns'][name] for run in runs) for name in PERCENTILES}
     if 'longest_pause_ns' in runs[0]:
         middle['longest_pause_ns'] = max(run['longest_pause_ns'] for run in runs)
+    if 'path' in runs[0]:
+        middle['path'] = {name: statistics.median(run['path'][name] for run in runs) for name in runs[0]['path']}
     wanted = runs[0]['rate_target']
     middle['is_late'] = wanted != 'max' and middle['rate_msgs_per_s'] < RATE_REACHED * wanted
     middle['runs'] = runs
@@ -54,6 +58,14 @@ def median_ratio(ratio: Ratio, found: dict[str, list[Figures]]) -> float:
     return statistics.median(of(run) / of(other) for run, other in zip(found[ratio.side], found[ratio.other]))
 
 
+def ratios_of(row: Row) -> list[Ratio]:
+    """Without ratios of its own, a row compares Fulmar with its floor or its peer."""
+    other = list(row.sides)[-1]
+    if row.ratios or catalogue.FULMAR not in row.sides or other == catalogue.FULMAR:
+        return list(row.ratios)
+    return [Ratio(f'Fulmar to {other.split(",")[0]}', catalogue.FULMAR, other, 'p50' if row.is_latency else 'rate')]
+
+
 def measure(row: Row, runs: int, host: Host) -> dict[str, Any]:
     found: dict[str, list[Figures]] = {name: [] for name in row.sides}
     before = host.ticks()
@@ -63,7 +75,7 @@ def measure(row: Row, runs: int, host: Host) -> dict[str, Any]:
     stolen, worked = (now - then for now, then in zip(host.ticks(), before))
     return {'subject': row.subject, 'name': row.name, 'command': row.command, 'is_latency': row.is_latency,
             'picture': row.picture, 'sides': {name: median_of(figures) for name, figures in found.items()},
-            'ratios': [{**dataclasses.asdict(ratio), 'value': median_ratio(ratio, found)} for ratio in row.ratios],
+            'ratios': [{**dataclasses.asdict(ratio), 'value': median_ratio(ratio, found)} for ratio in ratios_of(row)],
             'runs': runs, 'stolen_percent': 100 * stolen / max(worked, 1)}
 
 
@@ -96,6 +108,7 @@ def parse() -> argparse.Namespace:
                                         formatter_class=argparse.RawDescriptionHelpFormatter)
     arguments.add_argument('--quick', action='store_true', help='fewer rows and shorter runs, within 10 minutes')
     arguments.add_argument('--peer', type=pathlib.Path, metavar='DIR', help='where a stock Aeron was built: its aeronmd')
+    arguments.add_argument('--java', metavar='CLASSPATH', help='the jars of a stock Aeron and of HdrHistogram, as absolute paths')
     arguments.add_argument('--runs', type=int, help='runs of each side; default: 3 with --quick, and else 5 for most rows')
     arguments.add_argument('--seconds', type=float, help='of one run; default: 3, or 1 with --quick')
     arguments.add_argument('--only', action='append', default=[], type=pattern, metavar='REGEX',
@@ -201,6 +214,7 @@ def main() -> int:
     except (Failed, OSError) as why:
         print(f'scripts/bench: {why}', file=sys.stderr)
         return 2
+    rows += peers.rows(programs, options.java)
     subjects = list(dict.fromkeys(row.subject for row in rows))
     rows = sorted((row for row in rows if row.is_quick or not options.quick), key=lambda row: subjects.index(row.subject))
     for only in options.only:

@@ -47,10 +47,16 @@ def ratio_name(ratio: dict[str, Any]) -> str:
     return f'{ratio["name"]}{limit}'
 
 
+def path_name(path: dict[str, float]) -> str:
+    return f'the turns on its path of {path["hops"]:g} hops, worked out from a trace'
+
+
 def remarks(row: dict[str, Any]) -> list[str]:
     """What a row has besides its sides' rates and percentiles."""
     return [*(f'longest pause {duration(figures["longest_pause_ns"])}' for figures in row['sides'].values()
               if 'longest_pause_ns' in figures),
+            *(f'{path_name(figures["path"])}: {duration(figures["path"]["worked_out_ns"])}' for figures in row['sides'].values()
+              if 'path' in figures),
             *(f'{ratio_name(ratio)}: {ratio["value"]:.2f}' for ratio in row['ratios']), f'stolen time {stolen(row)}']
 
 

@@ -53,6 +53,10 @@ class Programs:
         """Runs another program, whose last line is JSON. It may take `more_seconds` longer than others."""
         return self._figures(self.here.start(command), more_seconds)
 
+    def run_series(self, command: Sequence[str]) -> list[Figures]:
+        """Runs a program that prints a line of JSON for each of its measurements."""
+        return self._series(self.here.start(command))
+
     @contextlib.contextmanager
     def driver(self, host: Host, is_peer: bool) -> Iterator[str]:
         """A driver on kernel sockets, in a process of its own. Gives its directory."""
@@ -82,10 +86,12 @@ class Programs:
         raise Failed(f'{self.peer} has no program aeronmd; name the directory where a stock Aeron was built')
 
     def _figures(self, program: Program, more_seconds: float = 0) -> Figures:
+        return self._series(program, more_seconds)[-1]
+
+    def _series(self, program: Program, more_seconds: float = 0) -> list[Figures]:
         said, errors = program.output(self.seconds * 10 + 120 + more_seconds)
         lines = [json.loads(line) for line in said.splitlines() if line.startswith('{')]
-        if not lines or not lines[-1].get('pass', True):
+        if not lines or not all(line.get('pass', True) for line in lines):
             why = (lines and lines[-1].get('why') or errors).strip().splitlines()
             raise Failed(why[-1] if why else 'it has lost or mixed up messages')
-        figures: Figures = lines[-1]
-        return figures
+        return lines

@@ -9,7 +9,7 @@ import string
 from collections.abc import Callable
 from typing import Any
 
-from page import duration, machine, picture, rate, ratio_name, stolen
+from page import duration, machine, path_name, picture, rate, ratio_name, stolen
 
 TIMES = {'p50': 'p50', 'p99': 'p99', 'p999': 'p99.9', 'p9999': 'p99.99'}
 COLUMNS = ('row', 'side', 'figure', *TIMES.values(), 'messages', 'longest pause', 'stolen', 'runs')
@@ -29,9 +29,13 @@ SUMMARY = {
     'the same, synced to one disk': (ONE_ANSWER, 'quorum, memif', ROUND_TRIP),
     'the same, synced, with an eager replica': (ONE_ANSWER, 'quorum, memif, eager', ROUND_TRIP),
     'requests through that sequencer, synced, 4,000 at a time': ('sequencer: 4,000 at a time', 'quorum, memif', '{rate}'),
+    'the same without syncs, with a core for the members and one for the clients':
+        ('sequencer: the rate of one order for 32 B', 'two threads', '{rate}'),
     'an order to the exchange as six processes, synced': ('separate processes: 200 orders/s, quorum', 'Fulmar', ROUND_TRIP),
     'the exchange at full load with a million open orders, snapshots and a backup':
         ('full books: ten million orders', 'Fulmar', '{rate}, {p999} at p99.9, and a longest pause of {pause}'),
+    'the same at half that rate':
+        ('full books: five million at half that rate', 'Fulmar', '{p50}, {p999} at p99.9, and a longest pause of {pause}'),
 }
 
 Line = dict[str, str]  # its cells, by column
@@ -75,6 +79,8 @@ def _lines(row: dict[str, Any], runs: str) -> list[Line]:
                       **{column: texts[name] for name, column in TIMES.items() if row['is_latency']},
                       'messages': texts['rate'] if 'pause' in texts or not row['is_latency'] else '',
                       'longest pause': texts.get('pause', '')})
+        if 'path' in figures:
+            lines.append({'side': f'*{path_name(figures["path"])}*', 'p50': f'*{duration(figures["path"]["worked_out_ns"])}*'})
     lines += [{'side': f'*{ratio_name(ratio)}*', TIMES.get(ratio['figure'], 'messages'): f'*{ratio["value"]:.2f}*'}
               for ratio in row['ratios']]
     lines[0].update({'row': row['name'], 'stolen': stolen(row), 'runs': runs})

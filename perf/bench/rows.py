@@ -5,6 +5,7 @@ import contextlib
 import dataclasses
 import functools
 import json
+import statistics
 from collections.abc import Callable, Mapping, Sequence
 
 from hosts import Failed
@@ -182,8 +183,7 @@ def ipc_rows(programs: Programs) -> list[Row]:
         return Row('streams', f'{size} B over IPC{name}', perf('ipc', *arguments, *offers), False,
                    _with_peer(programs, functools.partial(run, STREAM, arguments, offers)))
     # Single runs differ by more than the two drivers do.
-    small = stream(32) if programs.peer is None else \
-        dataclasses.replace(stream(32), runs=15, ratios=[Ratio("Fulmar's rate to the stock driver's", FULMAR, PEER, 'rate')])
+    small = stream(32) if programs.peer is None else dataclasses.replace(stream(32), runs=15)
     return [Row('round trips', '32 B over IPC', perf('ipc --size 32'), True,
                 _with_peer(programs, functools.partial(run, None, ['--size', '32'], []))),
             small, stream(32, ', 32 in one offer', '--batch', '32'), stream(1024)]
@@ -237,6 +237,23 @@ def cluster_rows(programs: Programs) -> list[Row]:
                      'quorum, memif': command(3, 'memif', 'quorum', *many)}, False)]
 
 
+def _lone_request(programs: Programs) -> Row:
+    sides = {'a request': members(programs, 'sequencer', 3, 'memif', 'memory', '--trace'),
+             'with an eager replica': members(programs, 'sequencer', 3, 'memif', 'memory', '--eager'),
+             "a cluster's command": members(programs, 'cluster', 3, 'memif', 'memory')}
+    *requests, command = sides
+    return _of_members(programs, 'sequencer', 'a lone request in memory over memif', sides, True,
+                       ratios=[Ratio(f'{side}, in commands', side, command, 'p50') for side in requests])
+
+
+def _one_order(programs: Programs, size: int) -> Row:
+    """With two threads, the members have one core and the clients the other."""
+    command = members(programs, 'sequencer', 3, 'memif', 'memory', '--size', str(size), '--in-flight', '4000')
+    sides = {'two threads': [*command, '--apart'], 'one thread': command}
+    return _of_members(programs, 'sequencer', f'the rate of one order for {size} B', sides, False,
+                       ratios=[Ratio('two threads to one', 'two threads', 'one thread', 'rate')])
+
+
 def sequencer_rows(programs: Programs) -> list[Row]:
     def commands(*more: str) -> dict[str, list[str]]:
         return {f'{durability}, {medium}': members(programs, 'sequencer', 3, medium, durability, *more)
@@ -248,6 +265,7 @@ def sequencer_rows(programs: Programs) -> list[Row]:
     single = {**commands(), beside: commands('--beside')[plain], eager: commands('--eager')[plain]}
     return [_of_members(programs, 'sequencer', 'one message and its answer at a time', single, True, picture='sequencer',
                         ratios=[Ratio(f'eager to "{other}" at p50', eager, other, 'p50') for other in (plain, beside)]),
+            _lone_request(programs), _one_order(programs, 32), _one_order(programs, 288),
             _of_members(programs, 'sequencer', '4,000 at a time', commands(*many), False),
             _of_members(programs, 'sequencer', '4,000 at a time, with an MTU of 8,192', jumbo, False)]
 
@@ -297,7 +315,18 @@ def language_rows(programs: Programs) -> list[Row]:
 
 
 def full_book_rows(programs: Programs) -> list[Row]:
-    def run() -> Figures:
+    """At the highest rate a round trip is mostly a queue, so a second row has half that rate."""
+    rates: list[float] = []
+
+    def highest() -> Figures:
         found = _lab(programs, 'full_books.py', more_seconds=1800)
+        rates.append(found['rate'])
         return {**found, 'rate_msgs_per_s': found['rate'], 'rate_target': 'max'}
-    return [Row('full books', 'ten million orders', 'scripts/lab full-books', True, {FULMAR: run}, is_quick=False, runs=1)]
+
+    def paced() -> Figures:
+        rate = round((statistics.median(rates) if rates else highest()['rate']) / 2)
+        found = _lab(programs, 'full_books.py', '--orders', '5000000', '--rate', str(rate), more_seconds=1800)
+        return {**found, 'rate_msgs_per_s': found['rate'], 'rate_target': rate}
+    return [Row('full books', 'ten million orders', 'scripts/lab full-books', True, {FULMAR: highest}, is_quick=False, runs=1),
+            Row('full books', 'five million at half that rate', 'scripts/lab full-books --orders 5000000 --rate HALF', True,
+                {FULMAR: paced}, is_quick=False, runs=1)]

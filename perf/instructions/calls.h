@@ -16,7 +16,10 @@ namespace fulmar::instructions {
 /// Messages of a gateway into a sequencer's order, and an application's answers, which count as well. The
 /// first of the followers runs the application, and the others only follow.
 [[nodiscard]] std::int64_t sequence(int followers, bool has_backup, std::int32_t mtu = 1408);
-/// The same, until a backup has written all of them.
+/// One request at a time from a requester, with every turn of everybody until its answer, also the empty
+/// ones. is_eager: the application is an eager replica on the leader's driver.
+[[nodiscard]] std::int64_t request_alone(bool is_eager);
+/// The same as sequence(), until a backup has written all of them.
 [[nodiscard]] std::int64_t back_up();
 /// Single messages from a gateway to an application and back, in a cluster of this level. It prints the hops
 /// of each, and callgrind dumps each turn (series.py).

@@ -37,6 +37,11 @@ STREAMS = {
     'sequencer-backup': {'leader': 'sequenced message, leader, with a backup'},
     'backup': {'backup': 'sequenced message, backup, without SHA-256'},
     'sequencer-jumbo': {'leader': 'sequenced message, leader, MTU 8192'},
+    'lone': {'total': 'lone request', 'leader': 'lone request, leader', 'other_member': 'lone request, follower',
+             'application': 'lone request, replica', 'requester': 'lone request, requester'},
+    'lone-eager': {'total': 'lone request, eager', 'leader': 'lone request, eager, leader',
+                   'other_member': 'lone request, eager, follower', 'beside': 'lone request, eager, replica',
+                   'requester': 'lone request, eager, requester'},
 }
 # These functions are the turns of so many processes, and a figure is their mean.
 PROCESSES = {'other_member': 2, 'observer': 15}

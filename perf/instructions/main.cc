@@ -28,6 +28,8 @@ int main(int argc, char** argv) {
         messages = sequence(what == "sequencer-16" ? 16 : 1, what == "sequencer-backup");
     } else if (what == "sequencer-jumbo") {
         messages = sequence(1, false, 8192);
+    } else if (what == "lone" || what == "lone-eager") {
+        messages = request_alone(what == "lone-eager");
     } else if (what == "backup") {
         messages = back_up();
     } else if (what == "series-2" || what == "series-3") {
@@ -36,7 +38,7 @@ int main(int argc, char** argv) {
     } else {
         std::fputs(
             "usage: hot_paths build|exclusive|shared|idle-0|idle-100|idle-1000|rings|cluster|sequencer|sequencer-16|"
-            "sequencer-backup|sequencer-jumbo|backup|series-2|series-3\n",
+            "sequencer-backup|sequencer-jumbo|lone|lone-eager|backup|series-2|series-3\n",
             stderr);
         return 2;
     }

@@ -1,7 +1,7 @@
 counted_build_args = ['-DFULMAR_COMPILER="' + cxx.get_id() + ' ' + cxx.version() + '"',
     '-DFULMAR_OPTIONS="-O' + get_option('optimization') + ' unity ' + get_option('unity') + '"']
 # How many instructions a message takes on each hot path, by callgrind, against baseline.json.
-hot_paths_exe = executable('hot_paths', 'cluster_calls.cc', 'idle_calls.cc', 'main.cc', 'ring_calls.cc', 'sequencer_calls.cc', 'series_calls.cc', 'stream_calls.cc',
+hot_paths_exe = executable('hot_paths', 'cluster_calls.cc', 'idle_calls.cc', 'lone_calls.cc', 'main.cc', 'ring_calls.cc', 'sequencer_calls.cc', 'series_calls.cc', 'stream_calls.cc',
     cpp_args: counted_build_args,
     include_directories: [lib_inc, root_inc],
     dependencies: [agent_dep, backup_dep, client_dep, sequencer_leader_dep, cluster_client_dep, cluster_services_dep, sequencer_runtime_dep, memory_map_dep, packet_loop_dep, storage_memory_dep])
@@ -27,6 +27,8 @@ endif
 if cxx.has_header('valgrind/callgrind.h') and get_option('b_sanitize') == 'none'
     echo_calls_exe = executable('echo_calls', 'echo_calls.cc', dependencies: [driver_runtime_dep, dpdk_dep])
     test('instructions echo', find_program('python3'), args: [files('echo.py'), echo_calls_exe], suite: 'perf', timeout: 300)
-    test('instructions sealed echo', find_program('python3'), args: ['-B', files('sealed_echo.py'), echo_calls_exe],
-        suite: 'perf', timeout: 300)
+    foreach cipher : cxx.has_header('intel-ipsec-mb.h') ? ['auto', 'openssl'] : ['openssl']
+        test('instructions sealed echo' + (cipher == 'auto' ? '' : ' openssl'), find_program('python3'),
+            args: ['-B', files('sealed_echo.py'), echo_calls_exe, '--cipher', cipher], suite: 'perf', timeout: 300)
+    endforeach
 endif

@@ -16,11 +16,10 @@ INGRESS = ','.join(f'{member}={endpoint}' for member, endpoint in ENDPOINTS.item
 class OurMember(Process):
     LEADS = 'leads in term'
 
-    def __init__(self, bench, member, logs=None, durability='quorum'):
+    def __init__(self, bench, member):
         config = os.path.join(bench.scratch, f'member-{member}.toml')
         with open(config, 'w', encoding='ascii') as file:
-            file.write(f'id = {member}\ndir = "{logs or bench.scratch}/member-{member}"\nservices = ["echo"]\n'
-                       f'durability = "{durability}"\n'
+            file.write(f'id = {member}\ndir = "{bench.scratch}/member-{member}"\nservices = ["echo"]\n'
                        f'driver-dir = "{bench.scratch}/driver-{member}"\n[members]\n')
             file.writelines(f'{other} = "{endpoint}"\n' for other, endpoint in ENDPOINTS.items())
         super().__init__([our_program('fulmar-node', 'apps/fulmar-node'), '--config', config])
@@ -29,15 +28,14 @@ class OurMember(Process):
 class StockMember(Process):
     LEADS = 'LEADER'
 
-    def __init__(self, bench, member, logs=None, settings=None):
+    def __init__(self, bench, member):
         self.dir = os.path.join(bench.scratch, f'driver-{member}')
-        program = java_program(bench, 'ClusterEchoNode',
-                               settings or {**SETTINGS, 'aeron.cluster.leader.heartbeat.timeout': '2s'})
-        super().__init__(program(self, member, INGRESS, logs or bench.scratch))
+        program = java_program(bench, 'ClusterEchoNode', {**SETTINGS, 'aeron.cluster.leader.heartbeat.timeout': '2s'})
+        super().__init__(program(self, member, INGRESS, bench.scratch))
 
 
-def start_members(bench, kind, *options):
-    members = [bench.started(kind(bench, member, *options)) for member in ENDPOINTS]
+def start_members(bench, kind):
+    members = [bench.started(kind(bench, member)) for member in ENDPOINTS]
     for member in members:
         member.await_line('ready', 60)
     return members

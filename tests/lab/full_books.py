@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The exchange as it would be deployed: three members at `quorum`, two engines with full books, whose snapshots the members
-keep, and a backup. One gateway sends as fast as it is answered. Measures the rate, the round trips and the longest pause."""
+keep, and a backup. One gateway sends as fast as it is answered, or at a fixed rate.
+Measures the rate, the round trips and the longest pause."""
 import json
 import os
 import time
@@ -41,7 +42,7 @@ def play(run_):
         term = max(exchange.terms())
         run_.say('three members, two engines and a backup are at work')
 
-        with exchange.start('load', '--rate', 0, '--open', options.open, '--count', options.orders) as load:
+        with exchange.start('load', '--rate', options.rate, '--open', options.open, '--count', options.orders) as load:
             assert load.wait(60 + (options.open + options.orders) / 2000) == 0, load.output()
         ended, end = time.monotonic(), cluster.leader().counter(COMMIT)
         found = json.loads(load.stdout)
@@ -63,5 +64,6 @@ if __name__ == '__main__':
     arguments = lab.parser(__doc__)
     arguments.add_argument('--open', type=int, default=OPEN, help='orders that stay open (default: %(default)s)')
     arguments.add_argument('--orders', type=int, default=10_000_000, help='orders and cancels after those (default: %(default)s)')
+    arguments.add_argument('--rate', type=int, default=0, help='orders a second (default: as many as are answered)')
     arguments.add_argument('--log-max', help='such as 64m, so that fewer orders bring a snapshot (default: not set)')
     lab.main(arguments, play)

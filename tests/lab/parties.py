@@ -3,7 +3,8 @@
 
 A gateway floods three members with messages, a replica answers each with the same bytes, and a backup follows. Then a new
 replica replays the log. Each party is a process with its driver inside, and all its threads count. Where each has a core, the
-lowest figure bounds the rate. The figures are worked out from processor time, and are no measured rate of the whole.
+lowest figure bounds the rate. Where each thread has one, the figure of the busiest thread does.
+The figures are worked out from processor time, and are no measured rate of the whole.
 
 On loopback a sender also pays for the kernel's receiving. A party that waits for the others pays for each wake-up, so a busy
 machine or a slow disk lowers the figures."""
@@ -28,6 +29,20 @@ IDLE_LOG_MAX = 1 << 16
 def seconds_of(process):
     """The processor time of all its threads, also of those that have ended. This is clock_getcpuclockid()."""
     return time.clock_gettime(~process.pid << 3 | 2)
+
+
+def threads_of(process):
+    """The processor time of each thread, by its id and name."""
+    times = {}
+    for folder in glob.glob(f'/proc/{process.pid}/task/*'):
+        with contextlib.suppress(OSError), open(f'{folder}/comm') as name, open(f'{folder}/schedstat') as facts:
+            times[folder, name.read().strip()] = int(facts.read().split()[0]) / 1e9
+    return times
+
+
+def busiest_thread(before, after, inputs):
+    (_, name), seconds = max(((key, spent - before.get(key, 0)) for key, spent in after.items()), key=lambda each: each[1])
+    return {'name': name, 'inputs_per_processor_s': round(inputs / seconds)}
 
 
 class Parties(contextlib.ExitStack):
@@ -102,18 +117,25 @@ def play(run):
     with Parties(options, run.out) as parties:
         _, begin = parties.flood(options.warm_up)
         before = parties.spent()
+        threads = {party: threads_of(process) for party, process in parties.processes.items()}
         took, end = parties.flood(options.inputs)
+        busiest = {party: busiest_thread(threads[party], threads_of(process), options.inputs)
+                   for party, process in parties.processes.items()}
         seconds = {party: after - before[party] for party, after in parties.spent().items()}
         rates = {party: round(options.inputs / spent) for party, spent in seconds.items()}
         rates['replay'] = round(parties.answered / parties.replay())
         assert parties.leader.counter(TERM) == parties.term, 'the members have held an election: run it on a quieter machine'
     backup_pace = round((end - begin) / seconds['backup'] / 1e6)
     for party, rate in sorted(rates.items(), key=lambda each: each[1]):
-        run.say(f'{party:<11} {rate / 1e6:5.2f} M inputs in a second of its processor time')
+        thread = busiest.get(party)
+        run.say(f'{party:<11} {rate / 1e6:5.2f} M inputs in a second of its processor time' +
+                (f', and {thread["inputs_per_processor_s"] / 1e6:5.2f} M for its busiest thread, {thread["name"]}'
+                 if thread else ''))
     run.say(f'the backup copies {backup_pace} MB in such a second; an input takes {(end - begin) / options.inputs:.0f} B of log')
     run.say(f'all together on {len(os.sched_getaffinity(0))} cores: {options.inputs / took / 1e6:.2f} M inputs a second')
     return {'test': 'parties', 'pass': True, 'device': 'memif' if options.memif else 'udp', 'durability': options.durability,
             'size': options.length, 'inputs': options.inputs, 'log_bytes': end - begin, 'inputs_per_processor_s': rates,
+            'busiest_threads': busiest,
             'backup_mb_per_processor_s': backup_pace, 'inputs_per_s': round(options.inputs / took)}
 
 

@@ -1,0 +1,137 @@
+"""Rows beside what a user would pick instead. Each system has three members as processes on loopback, with their logs on one
+disk, and is loaded by its own client."""
+from __future__ import annotations
+
+import collections
+import contextlib
+import functools
+import os
+from collections.abc import Callable, Iterator, Sequence
+
+from hosts import Failed, Host
+from programs import PERF, Figures, Programs
+from rows import Ratio, Row, perf
+
+SIZE, IN_FLIGHT = 288, 4096
+RATES = (1000, 10_000, 50_000, 0)  # 0 is the highest.
+CLUSTER, SEQUENCER, AERON, NATS = 'our cluster', 'our sequencer', 'Aeron Cluster', 'NATS JetStream'
+JETSTREAM_LOAD = 'perf/peers/jetstream_load'
+ADDRESSES = [f'127.{os.getpid() % 250 + 1}.78.{number + 1}' for number in range(3)]
+INGRESS = ','.join(f'{number}={address}:20000' for number, address in enumerate(ADDRESSES))
+
+JAVA = ['java', '-XX:+UseParallelGC', '-XX:-UsePerfData',
+        *(f'--add-opens=java.base/{package}=ALL-UNNAMED' for package in ('jdk.internal.misc', 'java.util.zip', 'sun.nio.ch'))]
+# Aeron's manual advises these for speed, and shared threads where cores are few.
+AERON_SETTINGS = {'aeron.threading.mode': 'SHARED', 'aeron.archive.threading.mode': 'SHARED',
+                  'agrona.disable.bounds.checks': 'true', 'aeron.term.buffer.sparse.file': 'false',
+                  'aeron.pre.touch.mapped.memory': 'true', 'aeron.socket.so_sndbuf': '2m', 'aeron.socket.so_rcvbuf': '2m',
+                  'aeron.rcv.initial.window.length': '2m'}
+SYNC_LEVELS = ('aeron.archive.file.sync.level', 'aeron.archive.catalog.file.sync.level', 'aeron.cluster.file.sync.level')
+
+
+class Series:
+    """One start of a system measures all rates. Each row then takes its own figures."""
+
+    def __init__(self, run: Callable[[], list[Figures]]) -> None:
+        self._run = run
+        self._found: dict[int, collections.deque[Figures]] = {rate: collections.deque() for rate in RATES}
+
+    def take(self, rate: int) -> Figures:
+        if not self._found[rate]:
+            for each, figures in zip(RATES, self._run(), strict=True):
+                self._found[each].append(figures)
+        return self._found[rate].popleft()
+
+
+@contextlib.contextmanager
+def _place(host: Host) -> Iterator[tuple[str, str, Callable[[Sequence[str]], None]]]:
+    """Gives a folder on the disk, one in memory, and a function that starts a server. All are gone afterwards."""
+    with contextlib.ExitStack() as stack:
+        folders = [host.ask('realpath', host.ask('mktemp', '-d', f'{parent}/fulmar-bench-XXXXXX'))
+                   for parent in ('.', '/dev/shm')]
+        stack.callback(host.ask, 'rm', '-rf', '--', *folders)
+
+        def start(command: Sequence[str]) -> None:
+            stack.callback(host.start(command).end)
+        yield folders[0], folders[1], start
+
+
+def _write(host: Host, path: str, *lines: str) -> str:
+    host.ask('sh', '-c', r'printf "%s\n" "$@" >"$0"', path, *lines)
+    return path
+
+
+def _arguments(programs: Programs, test: str) -> list[str]:
+    return [test, '--ingress', INGRESS, '--size', str(SIZE), '--in-flight', str(IN_FLIGHT), '--duration', str(programs.seconds),
+            '--warmup', '500000', '--rates', ','.join(str(rate or 'max') for rate in RATES)]
+
+
+def _ours(programs: Programs, test: str, is_synced: bool) -> list[Figures]:
+    host = programs.here
+    with _place(host) as (disk, memory, start):
+        for number in range(3):
+            # Aeron waits ten seconds for a leader, and NATS four.
+            start([host.program('apps/fulmar-node/fulmar-node'), '--config', _write(
+                host, f'{disk}/{number}.toml', f'id = {number}', f'dir = "{disk}/{number}"', f'driver-dir = "{memory}/{number}"',
+                f'durability = "{"quorum" if is_synced else "memory"}"', 'election-timeout = "1s"', 'services = ["echo"]',
+                '[members]', *(f'{other} = "{address}:20000"' for other, address in enumerate(ADDRESSES)),
+                '[sequencer]', f'enabled = {"true" if test == "sequencer" else "false"}')])
+        figures = programs.run_series([host.program(PERF), *_arguments(programs, test), '--json'])
+    return figures
+
+
+def _load_words(programs: Programs) -> list[str]:
+    return [str(SIZE), str(programs.seconds), str(IN_FLIGHT), *map(str, RATES)]
+
+
+def _aeron(programs: Programs, jars: str, is_synced: bool) -> list[Figures]:
+    host = programs.here
+    with _place(host) as (disk, memory, start):
+        sources = [str(host.top / f'tests/interop/programs/{name}.java') for name in ('ClusterEchoNode', 'ClusterLoad')]
+        host.ask('javac', '-nowarn', '-cp', jars, '-d', disk, *sources)
+        settings = {**AERON_SETTINGS, **dict.fromkeys(SYNC_LEVELS, int(is_synced))}
+        java = [*JAVA, *(f'-D{key}={value}' for key, value in settings.items()), '-cp', f'{jars}:{disk}']
+        for number in range(3):
+            start([*java, f'-Daeron.dir={memory}/{number}', 'ClusterEchoNode', str(number), INGRESS, disk])
+        figures = programs.run_series([*java, f'-Daeron.dir={memory}/client', 'ClusterLoad', INGRESS, *_load_words(programs)])
+    return figures
+
+
+def _nats(programs: Programs) -> list[Figures]:
+    host = programs.here
+    with _place(host) as (disk, _, start):
+        routes = ','.join(f'nats://{address}:6222' for address in ADDRESSES)
+        for number, address in enumerate(ADDRESSES):
+            start(['nats-server', '--name', f'n{number}', '--addr', address, '--jetstream', '--store_dir', f'{disk}/{number}',
+                   '--cluster_name', 'bench', '--cluster', f'nats://{address}:6222', '--routes', routes,
+                   '--log', f'{disk}/{number}.log'])
+        urls = ','.join(f'nats://{address}:4222' for address in ADDRESSES)
+        figures = programs.run_series([host.program(JETSTREAM_LOAD), urls, *_load_words(programs)])
+    return figures
+
+
+def _has_nats(host: Host) -> bool:
+    with contextlib.suppress(Failed):
+        host.ask('test', '-x', host.program(JETSTREAM_LOAD))
+        return bool(host.ask('nats-server', '--version'))
+    return False
+
+
+def _rows(programs: Programs, jars: str | None, is_synced: bool) -> list[Row]:
+    peers = {AERON: Series(functools.partial(_aeron, programs, jars, is_synced))} if jars else {}
+    if not is_synced and _has_nats(programs.here):  # Its version 2.9 cannot sync before it acknowledges.
+        peers[NATS] = Series(functools.partial(_nats, programs))
+    ours = {name: Series(functools.partial(_ours, programs, test, is_synced))
+            for name, test in ((CLUSTER, 'cluster'), (SEQUENCER, 'sequencer'))}
+
+    def row(rate: int) -> Row:
+        name = f'{f"{rate:,}/s" if rate else "the highest rate"}, {"with" if is_synced else "without"} syncs'
+        sides = {side: functools.partial(series.take, rate) for side, series in {**ours, **peers}.items()}
+        ratios = [Ratio(f'{own} to {peer}', own, peer, 'p99' if rate else 'rate') for peer in peers for own in ours]
+        return Row('peers', name, perf(*_arguments(programs, 'cluster')), rate > 0, sides, is_quick=False, ratios=ratios, runs=3)
+    return [row(rate) for rate in RATES] if peers else []
+
+
+def rows(programs: Programs, jars: str | None) -> list[Row]:
+    """`jars` is the class path of stock Aeron and HdrHistogram. NATS is measured if it is installed."""
+    return _rows(programs, jars, False) + _rows(programs, jars, True)
