@@ -42,8 +42,8 @@ constexpr std::uint32_t kPoolCacheBuffers = 256;
 constexpr std::uint32_t kBuffersInHand = 512;  ///< bursts received and not released, sent and not taken
 // A memif server aborts when a client hangs up before it was greeted, so an attempt under way is left alone
 // for long; a connection that was up and is lost only needs its cleaning up done; an absent server costs a
-// look. A server refuses a client between its probe and its start, and the driver does not tell the client
-// so.
+// look. A client that comes between a server's probe and its start is refused unnoticed, and also waits
+// kConnectTime.
 constexpr Duration kConnectTime = seconds(2);
 constexpr Duration kConnectTimeMax = seconds(60);
 constexpr Duration kCleanUpTime = milliseconds(100);

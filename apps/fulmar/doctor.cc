@@ -1,4 +1,5 @@
 // fulmar doctor: what this machine offers a driver, what is missing, and the command that mends it.
+#include <cstdlib>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <memory>
@@ -218,6 +219,16 @@ void check_secure_dir(Findings& findings, const std::string& dir) {
     }
 }
 
+void check_cipher(Findings& findings) {
+    const char* wish = std::getenv(
+        "FULMAR_SECURE_CIPHER");  // NOLINT(concurrency-mt-unsafe): nothing changes the environment
+    const bool forces_openssl = wish != nullptr && std::string_view(wish) == "openssl";
+    const drivers::CryptoChoice cipher =
+        drivers::choose_crypto(forces_openssl ? drivers::CipherWish::kOpenssl : drivers::CipherWish::kAuto);
+    findings.add(cipher.is_fallback ? Health::kNote : Health::kOk, "cipher",
+        "a driver that starts here with these variables seals with " + cipher.text);
+}
+
 /// Returns the process of a driver that runs.
 std::optional<std::int64_t> check_driver(Findings& findings, const std::string& dir) {
     auto driver = watch::DriverView::open(dir);
@@ -282,9 +293,7 @@ int examine(
     if (!secure_dir.empty()) {
         check_secure_dir(findings, secure_dir);
     }
-    const drivers::CryptoChoice cipher = drivers::choose_crypto(drivers::CipherWish::kAuto);
-    findings.add(cipher.is_fallback ? Health::kNote : Health::kOk, "cipher",
-        "by default, links are sealed by " + cipher.text);
+    check_cipher(findings);
     return findings.status();
 }
 

@@ -22,7 +22,7 @@ Result<std::unique_ptr<SealedLinks>> SealedLinks::create(
             ? "links: sealed, as " + who
             : "links: not protected yet, since secure=" + std::string(link_mode_name(mode)) +
                   " also takes plain packets; as " + who);
-    ports.description.push_back("cipher: " + chosen.text);
+    ports.description.push_back((chosen.has_failed_check ? "warning: cipher: " : "cipher: ") + chosen.text);
     return std::make_unique<SealedLinks>(std::move(links), std::move(folder), clock);
 }
 

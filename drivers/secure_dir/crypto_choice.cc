@@ -41,29 +41,32 @@ bool seals_alike(secure::Crypto& tried, secure::Crypto& trusted) {
            });
 }
 
-CryptoChoice with_openssl(bool is_fallback, const std::string& why) {
-    return {&openssl_crypto(), is_fallback,
-        std::string("OpenSSL ") + OpenSSL_version(OPENSSL_VERSION_STRING) + why};
+std::string openssl_text() {
+    return std::string("OpenSSL ") + OpenSSL_version(OPENSSL_VERSION_STRING);
 }
 
 CryptoChoice fastest() {
+    secure::Crypto& openssl = openssl_crypto();
     if (EVP_default_properties_is_fips_enabled(nullptr) == 1) {
-        return with_openssl(false, ", because it is configured for FIPS");
+        return {.crypto = &openssl, .text = openssl_text() + ", because it is configured for FIPS"};
     }
-    const Result<IpsecMb> loaded = load_ipsec_mb(openssl_crypto());
-    if (loaded && seals_alike(*loaded->crypto, openssl_crypto())) {
-        return {loaded->crypto, false, "intel-ipsec-mb " + loaded->version};
+    const Result<IpsecMb> loaded = load_ipsec_mb(openssl);
+    if (loaded && seals_alike(*loaded->crypto, openssl)) {
+        return {.crypto = loaded->crypto, .text = "intel-ipsec-mb " + loaded->version};
     }
-    return with_openssl(true,
-        ", which is slower, because " +
-            (loaded ? "intel-ipsec-mb has failed its check: install it again" : loaded.error().message));
+    const std::string why =
+        loaded ? "intel-ipsec-mb has failed its check: install it again" : loaded.error().message;
+    return {.crypto = &openssl,
+        .is_fallback = true,
+        .has_failed_check = loaded.has_value(),
+        .text = openssl_text() + ", which is slower, because " + why};
 }
 
 }  // namespace
 
 CryptoChoice choose_crypto(CipherWish wish) {
     if (wish == CipherWish::kOpenssl) {
-        return with_openssl(false, ", as secure-cipher asks");
+        return {.crypto = &openssl_crypto(), .text = openssl_text() + ", as secure-cipher asks"};
     }
     static const CryptoChoice chosen = fastest();
     return chosen;

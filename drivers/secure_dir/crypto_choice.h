@@ -14,6 +14,7 @@ enum class CipherWish : std::uint8_t { kAuto, kOpenssl };
 struct CryptoChoice {
     secure::Crypto* crypto = nullptr;  ///< It lives as long as the process.
     bool is_fallback = false;          ///< It is OpenSSL, although nobody has asked for that.
+    bool has_failed_check = false;     ///< intel-ipsec-mb is there, and computes something else.
     std::string text;                  ///< the library, and why it was chosen
 };
 

@@ -1,7 +1,7 @@
 // source: intel-ipsec-mb.h, "Direct GCM API", and the library's README, "Self-Test".
 #include "drivers/secure_dir/ipsec_mb.h"
 
-#if defined(__x86_64__) && __has_include(<intel-ipsec-mb.h>)
+#if FULMAR_HAS_IPSEC_MB
 
 #include <algorithm>
 #include <array>
@@ -126,7 +126,8 @@ Result<IpsecMb> load_ipsec_mb(secure::Crypto& others) {
 namespace fulmar::drivers {
 
 Result<IpsecMb> load_ipsec_mb(secure::Crypto& /*others*/) {
-    return fail(ErrorCode::kGeneric, "this build lacks intel-ipsec-mb, which needs x86 and libipsec-mb-dev");
+    return fail(ErrorCode::kGeneric,
+        "this build lacks intel-ipsec-mb: on x86, install libipsec-mb-dev and configure the build again");
 }
 
 }  // namespace fulmar::drivers

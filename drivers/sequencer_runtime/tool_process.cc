@@ -15,7 +15,7 @@
 namespace fulmar::drivers {
 
 Result<std::unique_ptr<ToolProcess>> ToolProcess::start(
-    std::vector<std::string> words, std::string_view input) {
+    std::vector<std::string> words, std::string_view input, bool is_detached) {
     auto tool = std::make_unique<ToolProcess>();
     // The input is a file, so that neither process waits for the other to read.
     tool->input_ = ::memfd_create("fulmar-tool-input", MFD_CLOEXEC);
@@ -36,9 +36,13 @@ Result<std::unique_ptr<ToolProcess>> ToolProcess::start(
     ::posix_spawn_file_actions_init(&actions);
     ::posix_spawn_file_actions_adddup2(&actions, tool->input_, STDIN_FILENO);
     ::posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
+    posix_spawnattr_t attributes;
+    ::posix_spawnattr_init(&attributes);
+    ::posix_spawnattr_setflags(&attributes, is_detached ? POSIX_SPAWN_SETSID : 0);
     pid_t process = 0;
     const int failure =
-        ::posix_spawnp(&process, arguments.front(), &actions, nullptr, arguments.data(), environ);
+        ::posix_spawnp(&process, arguments.front(), &actions, &attributes, arguments.data(), environ);
+    ::posix_spawnattr_destroy(&attributes);
     ::posix_spawn_file_actions_destroy(&actions);
     ::close(ends[1]);
     if (failure != 0) {
@@ -52,7 +56,7 @@ Result<std::unique_ptr<ToolProcess>> ToolProcess::start(
 
 ToolProcess::~ToolProcess() {
     if (process_ > 0 && !has_ended_ && ::waitpid(process_, nullptr, WNOHANG) == 0) {
-        ::kill(process_, SIGKILL);  // It only reads, so it leaves nothing behind.
+        ::kill(process_, SIGKILL);  // It writes no file, so it leaves nothing behind.
     }
     for (const int descriptor : {input_, output_}) {
         if (descriptor >= 0) {

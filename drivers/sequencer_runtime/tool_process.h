@@ -16,9 +16,10 @@ namespace fulmar::drivers {
 
 class ToolProcess {
   public:
-    /// The first word is the tool, which is searched in PATH. No shell sees the words.
+    /// The first word is the tool, which is searched in PATH. No shell sees the words. A detached tool gets
+    /// none of the terminal's signals.
     [[nodiscard]] static Result<std::unique_ptr<ToolProcess>> start(
-        std::vector<std::string> words, std::string_view input = {});
+        std::vector<std::string> words, std::string_view input = {}, bool is_detached = false);
     ToolProcess() = default;
     /// Ends the tool if it still runs.
     ~ToolProcess();

@@ -62,7 +62,9 @@ int Conductor::poll(Instant now) {
         work += poll_agent_events();
         work += poll_commands(now);
     }
-    work += network_publications_.update_limits() + ipc_publications_.update_limits();
+    work += network_publications_.update_limits();
+    ipc_limits_moved_ = ipc_publications_.update_limits();
+    work += ipc_limits_moved_;
     if (now >= next_life_cycle_) {
         work += poll_life_cycles(now);
     }

@@ -58,8 +58,9 @@ class Conductor {
 
     /// For DriverWatch.
     void plan_sleep(bool has_silent_client, wake::Nap& nap);
-    /// A command has come, or a stream has changed, a moment ago.
-    [[nodiscard]] bool is_lively(Instant now) const { return now < lively_until_; }
+    /// Whether its next cycle can wait for the network: no command has come lately, and no IPC stream has
+    /// moved.
+    [[nodiscard]] bool can_wait(Instant now) const { return now >= lively_until_ && ipc_limits_moved_ == 0; }
 
     /// A client asked for it and the validator agreed.
     [[nodiscard]] bool terminate_requested() const { return terminate_requested_; }
@@ -174,6 +175,7 @@ class Conductor {
     Instant last_poll_;
     Instant next_life_cycle_;
     Instant next_timer_;
+    int ipc_limits_moved_ = 0;       ///< in the last cycle
     Instant lively_until_;           ///< life cycles take their next steps soon after any change
     bool has_told_clients_ = false;  ///< since the last sleep
     bool started_ = false;

@@ -25,8 +25,8 @@ constexpr Duration kConductorIntervalBusy = microseconds(10);
 /// Fewer packets than this use up no publisher's window, so the conductor can wait longer between them.
 constexpr int kPacketsFew = 16;
 constexpr Duration kConductorIntervalFew = microseconds(50);
-/// It waits longer still if it has no command in hand, and the packets have less than half of the smallest
-/// window.
+/// It waits longer still while the packets have fewer bytes than this. That is half the window of the
+/// shortest term.
 constexpr std::int64_t kBytesFew = 16 * 1024;
 constexpr Duration kConductorIntervalQuiet = microseconds(250);
 /// A round trip over a kernel-bypass device takes less than this.
@@ -320,10 +320,10 @@ std::int64_t DriverCore::bytes_moved() const {
            system_[SystemCounter::kBytesReceived].get_relaxed();
 }
 
-/// A cycle of the conductor touches every log, and so costs lone messages the caches.
+/// A cycle of the conductor touches every log, and so evicts the data that lone messages need.
 bool DriverCore::may_skip_conductor(Instant now) const {
     return now - network_worked_ < kConductorIntervalFew &&
-           now - conductor_polled_ < kConductorIntervalQuiet && !conductor_->is_lively(now) &&
+           now - conductor_polled_ < kConductorIntervalQuiet && conductor_->can_wait(now) &&
            bytes_moved() - bytes_at_conductor_ < kBytesFew;
 }
 

@@ -73,6 +73,8 @@ def measure(row: Row, runs: int, host: Host) -> dict[str, Any]:
         for name, side in row.sides.items():
             found[name].append(side())
     stolen, worked = (now - then for now, then in zip(host.ticks(), before))
+    if earlier := [run['ticks'] for side in found.values() for run in side if 'ticks' in run]:  # They ran for another row.
+        stolen, worked = map(sum, zip(*earlier))
     return {'subject': row.subject, 'name': row.name, 'command': row.command, 'is_latency': row.is_latency,
             'picture': row.picture, 'sides': {name: median_of(figures) for name, figures in found.items()},
             'ratios': [{**dataclasses.asdict(ratio), 'value': median_ratio(ratio, found)} for ratio in ratios_of(row)],

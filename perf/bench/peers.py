@@ -32,14 +32,16 @@ SYNC_LEVELS = ('aeron.archive.file.sync.level', 'aeron.archive.catalog.file.sync
 class Series:
     """One start of a system measures all rates. Each row then takes its own figures."""
 
-    def __init__(self, run: Callable[[], list[Figures]]) -> None:
-        self._run = run
+    def __init__(self, host: Host, run: Callable[[], list[Figures]]) -> None:
+        self._host, self._run = host, run
         self._found: dict[int, collections.deque[Figures]] = {rate: collections.deque() for rate in RATES}
 
     def take(self, rate: int) -> Figures:
         if not self._found[rate]:
-            for each, figures in zip(RATES, self._run(), strict=True):
-                self._found[each].append(figures)
+            before, series = self._host.ticks(), self._run()
+            ticks = [now - then for now, then in zip(self._host.ticks(), before)]
+            for each, figures in zip(RATES, series, strict=True):
+                self._found[each].append({**figures, 'ticks': ticks})
         return self._found[rate].popleft()
 
 
@@ -89,7 +91,7 @@ def _aeron(programs: Programs, jars: str, is_synced: bool) -> list[Figures]:
     with _place(host) as (disk, memory, start):
         sources = [str(host.top / f'tests/interop/programs/{name}.java') for name in ('ClusterEchoNode', 'ClusterLoad')]
         host.ask('javac', '-nowarn', '-cp', jars, '-d', disk, *sources)
-        settings = {**AERON_SETTINGS, **dict.fromkeys(SYNC_LEVELS, int(is_synced))}
+        settings = {**AERON_SETTINGS, **dict.fromkeys(SYNC_LEVELS, '1' if is_synced else '0')}
         java = [*JAVA, *(f'-D{key}={value}' for key, value in settings.items()), '-cp', f'{jars}:{disk}']
         for number in range(3):
             start([*java, f'-Daeron.dir={memory}/{number}', 'ClusterEchoNode', str(number), INGRESS, disk])
@@ -118,10 +120,10 @@ def _has_nats(host: Host) -> bool:
 
 
 def _rows(programs: Programs, jars: str | None, is_synced: bool) -> list[Row]:
-    peers = {AERON: Series(functools.partial(_aeron, programs, jars, is_synced))} if jars else {}
+    peers = {AERON: Series(programs.here, functools.partial(_aeron, programs, jars, is_synced))} if jars else {}
     if not is_synced and _has_nats(programs.here):  # Its version 2.9 cannot sync before it acknowledges.
-        peers[NATS] = Series(functools.partial(_nats, programs))
-    ours = {name: Series(functools.partial(_ours, programs, test, is_synced))
+        peers[NATS] = Series(programs.here, functools.partial(_nats, programs))
+    ours = {name: Series(programs.here, functools.partial(_ours, programs, test, is_synced))
             for name, test in ((CLUSTER, 'cluster'), (SEQUENCER, 'sequencer'))}
 
     def row(rate: int) -> Row:

@@ -76,6 +76,8 @@ void ClusterPing::describe(nlohmann::ordered_json& extra) {
     extra["durability"] = cluster_options_.durability;
     if (inside_ != nullptr) {
         extra["logs"] = cluster_options_.logs;
+    }
+    if (inside_ != nullptr && !cluster_options_.is_apart) {
         extra["member_round_ns"] = inside_->take_round_times();
     }
 }

@@ -1,5 +1,5 @@
-/// `fulmar-perf sequencer --cluster`: measures a cluster that somebody has deployed, and leaves it as it was, except for
-/// its log (lib/decisions/0135).
+/// `fulmar-perf sequencer --cluster`: measures a cluster that somebody has deployed, and leaves it as it was,
+/// except for its log (lib/decisions/0135).
 #pragma once
 
 #include <optional>

@@ -1,4 +1,5 @@
 // fulmar-perf: what the stack costs, beside the floor of the device it runs on.
+#include <algorithm>
 #include <string>
 
 #include "drivers/flags/flags.h"
@@ -61,8 +62,8 @@ void add_deployed(fulmar::drivers::Flags& sequencer, fulmar::perf::DeployedOptio
         .add_option("--cluster", options.cluster,
             "measure the cluster of this file, or of this folder of `fulmar init`; the messages stay in its log and backups")
         ->type_name("FILE")
-        ->excludes(
-            {"--ingress", "--members", "--durability", "--commands", "--replay", "--flood", "--followers"});
+        ->excludes({"--ingress", "--members", "--durability", "--commands", "--replay", "--flood",
+            "--followers", "--hdr", "--messages"});
     sequencer
         .add_option(
             "--role", options.role, "run only one end here; start the application first, on its own machine")
@@ -203,12 +204,12 @@ int main(int argc, char** argv) {
         ->add_time("--limit", cluster_options.limit_us,
             "then find the highest rate whose p99.9 stays under this time, such as 100us",
             fulmar::microseconds(1))
-        ->in_range(0.001, 5e6);
+        ->excludes({"--flood", "--replay", "--rate", "--messages"});
     sequencer
         ->add_flag("--trace", cluster_options.has_trace,
-            "also trace lone requests: their hops, and the time of the turns on their path")
+            "also trace lone requests: `path` in the figures has their hops, and the time of the turns that carry them")
         ->needs("--members")
-        ->excludes({"--apart", "--beside", "--eager"});
+        ->excludes({"--apart", "--beside", "--eager", "--flood", "--replay"});
     fulmar::perf::DeployedOptions deployed;
     deployed.program = argv[0];
     add_deployed(*sequencer, deployed);
@@ -241,10 +242,20 @@ int main(int argc, char** argv) {
             return usage(std::string("a cluster needs ") + (*sequencer ? "--cluster, " : "") +
                          "--ingress, or --members 3 to run them in this process");
         }
+        if (sequencer->count("--limit") > 0 &&
+            !(cluster_options.limit_us > 0 && cluster_options.limit_us <= 5e6)) {
+            return usage("--limit takes a time of up to 5s, such as 100us");
+        }
+        if (deployed.cluster && sequencer->count("--duration") > 0 && !(options.duration_s > 0)) {
+            return usage("--duration must be more than 0");
+        }
+        if (cluster_options.has_trace && cluster_options.durability != "memory") {
+            return usage("--trace sees only turns and no syncs, so it needs --durability memory");
+        }
         cluster_options.is_beside = cluster_options.is_beside || cluster_options.is_eager;
         for (const std::string& rate : cluster_rates) {
             cluster_options.rates.push_back(rate_of(rate).value_or(-1));
-            if (cluster_options.rates.back() < 0) {
+            if (!(cluster_options.rates.back() >= 0)) {
                 return usage("rate '" + rate + "' is neither a number nor max");
             }
         }
@@ -254,6 +265,12 @@ int main(int argc, char** argv) {
             cluster_options.rates = has_usual_rates ? std::vector{1e3, 1e4, 1e5} : std::vector{options.rate};
         }
         if (deployed.cluster) {
+            // Whoever chooses a low rate wants to spare the cluster.
+            if (const double first = cluster_options.rates.empty() ? 0 : cluster_options.rates.front();
+                first > 0 && sequencer->count("--warmup") == 0) {
+                options.warmup =
+                    static_cast<std::int64_t>(std::min(first, static_cast<double>(options.warmup)));
+            }
             fulmar::perf::watch_signals();
             return run_deployed(options, cluster_options, deployed);
         }

@@ -1,6 +1,7 @@
 #include "perf/e2e/node.h"
 
 #include <atomic>
+#include <cstdio>
 #include <ctime>
 #include <fmt/format.h>
 #include <thread>
@@ -29,6 +30,9 @@ void watch_signals() {
     action.sa_handler = [](int) { g_stop.store(true, std::memory_order_relaxed); };
     sigaction(SIGINT, &action, nullptr);
     sigaction(SIGTERM, &action, nullptr);
+    if (struct sigaction former{}; sigaction(SIGHUP, &action, &former) == 0 && former.sa_handler == SIG_IGN) {
+        sigaction(SIGHUP, &former, nullptr);  // under nohup
+    }
 }
 
 bool stop_requested() {
@@ -49,6 +53,7 @@ Result<std::unique_ptr<Node>> Node::open(const Options& options, std::function<v
     std::unique_ptr<Node> node(new Node);
     node->beside_ = std::move(beside);
     if (options.cpu >= 0) {
+        (void)::sched_getaffinity(0, sizeof(cpu_set_t), &node->former_cores_.emplace());
         FULMAR_TRY_VOID(pmd_glue::pin_this_thread(options.cpu));
     }
     ClientOptions client;
@@ -92,6 +97,9 @@ Result<std::unique_ptr<Node>> Node::open(const Options& options, std::function<v
 Node::~Node() {
     client_.reset();
     driver_.reset();
+    if (former_cores_) {
+        (void)::sched_setaffinity(0, sizeof(cpu_set_t), &*former_cores_);
+    }
 }
 
 Progress::Progress(Instant start, std::string what, bool quiet)
@@ -112,7 +120,7 @@ void Progress::show(Instant now, std::int64_t done, std::int64_t of) {
 
 Progress::~Progress() {
     if (shown_) {
-        fmt::print(stderr, "\r\033[K");
+        (void)std::fputs("\r\033[K", stderr);  // The terminal may be gone.
     }
 }
 

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <sched.h>
 #include <string>
 
 #include "drivers/driver_runtime/idle.h"
@@ -88,6 +89,7 @@ class Node {
         waiter_->idle(work, earlier(due, now_ + kSleepMax));
     }
 
+    std::optional<cpu_set_t> former_cores_;  // The thread gets them back at the end.
     std::unique_ptr<MediaDriver> driver_;
     std::unique_ptr<Client> client_;
     std::string device_;
@@ -99,7 +101,7 @@ class Node {
     drivers::SharedCoreBackoff idle_{microseconds(20)};
 };
 
-/// SIGTERM or SIGINT arrived.
+/// SIGTERM, SIGINT or SIGHUP arrived.
 [[nodiscard]] bool stop_requested();
 void watch_signals();
 /// A line a second on a terminal, for runs longer than two.

@@ -26,11 +26,12 @@ class OperatorTool {
     [[nodiscard]] Result<Names> names() const;
     /// Returns the members' durability, or `unknown`.
     [[nodiscard]] std::string durability() const;
-    /// Retires those of the names that the cluster has.  errors: one line with the commands that are still needed.
+    /// Retires those of the names that the cluster has.  errors: one line with the commands that are still
+    /// needed.
     [[nodiscard]] Status retire(const std::vector<std::string>& wanted) const;
     /// Returns the findings of `fulmar doctor` for this machine and, by ssh, for the others.
-    [[nodiscard]] nlohmann::ordered_json ask_doctors(const std::string& own_driver, const std::vector<std::string>& machines,
-        const std::string& their_driver) const;
+    [[nodiscard]] nlohmann::ordered_json ask_doctors(const std::string& own_driver,
+        const std::vector<std::string>& machines, const std::string& their_driver) const;
 
   private:
     std::string tool_;

@@ -48,7 +48,8 @@ void PathTrace::on_turn(const InsideMembers::Turn& turn) {
 }
 
 nlohmann::ordered_json PathTrace::medians() const {
-    return {{"hops", all_hops_.value_at_percentile(50)}, {"worked_out_ns", all_times_.value_at_percentile(50)}};
+    return {
+        {"hops", all_hops_.value_at_percentile(50)}, {"worked_out_ns", all_times_.value_at_percentile(50)}};
 }
 
 }  // namespace fulmar::perf

@@ -1,5 +1,5 @@
-/// Follows lone requests through members that one thread polls. It counts their hops, and adds up the turns that carry
-/// them on. With a core for each party and no wire, a round trip would take at most that time.
+/// Follows lone requests through members that one thread polls. It counts their hops, and adds up the turns
+/// that carry them on. That estimates a round trip with a core for each party, and no wire.
 /// threads: the measuring thread.
 #pragma once
 
@@ -31,7 +31,7 @@ class PathTrace {
     void pass(Duration turn, Stage next);
 
     Stage stage_ = Stage::kReader;
-    Instant clients_turn_;     // when it began
+    Instant clients_turn_;      // when it began
     std::int64_t log_end_ = 0;  // of the leader, which includes the message after Stage::kAppend
     int hops_ = 0;
     Duration time_;

@@ -81,6 +81,7 @@ void RoundTrips::run(double rate, Duration length) {
     std::uint64_t answered = reader_.next_sequence();
     const std::uint64_t first = answered;
     bool is_sending = true;
+    Progress progress(start, "messages", options_.json);
     while (is_sending || reader_.next_sequence() < sent_) {
         (void)poll_timed();
         const Instant now = node_.now();
@@ -88,6 +89,8 @@ void RoundTrips::run(double rate, Duration length) {
             answered = reader_.next_sequence();
             last_answer = now;
         }
+        progress.show(now, static_cast<std::int64_t>(answered - first),
+            std::llround(rate * static_cast<double>(length.ns) / 1e9));
         is_sending = is_sending && now - start < length && !stop_requested();
         const auto has_room = [&] { return static_cast<int>(sent_ - answered) < options_.in_flight; };
         // One reading for all that leave together, as the clock costs as much as sending one of them. It
@@ -108,6 +111,7 @@ void RoundTrips::run(double rate, Duration length) {
     }
     const auto elapsed_ns = static_cast<double>(std::max<std::int64_t>((last_answer - start).ns, 1));
     found_.rate = static_cast<double>(answered - first) / elapsed_ns * 1e9;
+    found_.sent_rate = static_cast<double>(sent_ - first) / static_cast<double>(length.ns) * 1e9;
     found_.cpu_share = static_cast<double>(thread_cpu_ns() - cpu_start) /
                        static_cast<double>((Node::clock_now() - start).ns);
 }
@@ -150,6 +154,7 @@ bool RoundTrips::measure(double rate) {
         nlohmann::ordered_json all = to_json(figures, shown);
         all.update(extra);
         on_measured(all);
+        return figures.pass;
     }
     return report(figures, shown, extra) == 0;
 }
@@ -163,7 +168,7 @@ std::optional<double> RoundTrips::find_rate(double percentile, Duration limit) {
             return std::nullopt;
         }
         const bool holds =
-            rtt_.value_at_percentile(percentile) < limit.ns && found_.rate > kRateReached * rate;
+            rtt_.value_at_percentile(percentile) < limit.ns && found_.sent_rate > kRateReached * rate;
         (holds ? good : bad) = rate;
         rate = std::round(bad == 0 ? rate * 2 : (good + bad) / 2);
     }

@@ -23,6 +23,7 @@ class RoundTrips {
     /// What a measurement found.
     struct Found {
         double rate = 0;       ///< bodies that came back, by the second
+        double sent_rate = 0;  ///< those that left, by the second of the planned time
         double cpu_share = 0;  ///< of that time in which this thread ran: others may have had the core
         std::int64_t p50_ns = 0;
     };
@@ -40,7 +41,7 @@ class RoundTrips {
     /// That is 0 if none does, and nothing if a measurement has failed or was interrupted.
     [[nodiscard]] std::optional<double> find_rate(double percentile, Duration limit);
 
-    /// It gets the figures of each measurement, if it is set.
+    /// If it is set, it gets the figures of each measurement, and they are not printed.
     std::function<void(const nlohmann::ordered_json&)> on_measured;
 
   protected:

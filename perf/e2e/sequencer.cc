@@ -62,6 +62,9 @@ int run_sequencer(const Options& options, const ClusterOptions& cluster) {
             {"highest_rate", *highest}, {"pass", true}};
         fmt::print("{}\n", options.json ? best.dump() : highest_rate_text(*highest, cluster.limit_us));
     }
+    if (cluster.limit_us > 0 && stop_requested()) {
+        return cannot_run({ErrorCode::kGeneric, "interrupted before the search had ended"});
+    }
     return is_well ? 0 : 1;
 }
 

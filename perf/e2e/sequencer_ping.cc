@@ -5,6 +5,7 @@
 #include <cstring>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
+#include <unistd.h>
 #include <utility>
 
 #include "perf/e2e/report.h"
@@ -12,14 +13,18 @@
 namespace fulmar::perf {
 namespace {
 
-/// Only one of so many messages is timed until it is in the order, because the clock costs as much as a message.
+/// Only one of so many messages is timed until it is in the order, because the clock costs as much as a
+/// message.
 constexpr std::uint64_t kSequencedSampled = 16;
 constexpr int kTracedRequests = 2'000;
 
 }  // namespace
 
 SequencerPing::SequencerPing(ClusterStage& stage, const SequencerOptions& sequencer, Names names)
-    : RoundTrips("sequencer", stage.options, *stage.node), stage_(stage), sequencer_(sequencer), names_(std::move(names)) {}
+    : RoundTrips("sequencer", stage.options, *stage.node),
+      stage_(stage),
+      sequencer_(sequencer),
+      names_(std::move(names)) {}
 
 Result<Client*> SequencerPing::open_beside() {
     if (!stage_.cluster.is_beside) {
@@ -39,16 +44,20 @@ Status SequencerPing::start_application() {
     if (stage_.cluster.is_beside) {
         options.members = stage_.members->leader_ingress();
         const std::size_t host = options.members.find('=') + 1;
-        options.channel = "aeron:udp?endpoint=" + options.members.substr(host, options.members.find(':') - host) + ":0";
+        options.channel =
+            "aeron:udp?endpoint=" + options.members.substr(host, options.members.find(':') - host) + ":0";
     }
     for (int i = 0; i < stage_.cluster.followers; ++i) {
-        FULMAR_TRY(follower, Follower::join(*client, {.sequencer = options,
-                                                         .replica = fmt::format("echo{}", i),
-                                                         .writes = i == 0,
-                                                         .snapshots = "",
-                                                         .start = names_.is_guest ? FirstIndex::kNow : FirstIndex::kOldest,
-                                                         .is_optional = names_.is_guest,
-                                                         .is_eager = stage_.cluster.is_eager}, refusal_));
+        FULMAR_TRY(follower,
+            Follower::join(*client,
+                {.sequencer = options,
+                    .replica = names_.is_guest ? fmt::format("pid{}", ::getpid()) : fmt::format("echo{}", i),
+                    .writes = i == 0,
+                    .snapshots = "",
+                    .start = names_.is_guest ? FirstIndex::kNow : FirstIndex::kOldest,
+                    .is_optional = names_.is_guest,
+                    .is_eager = stage_.cluster.is_eager},
+                refusal_));
         follower->add(names_.application, 1, echo_);
         followers_.push_back(std::move(follower));
     }
@@ -59,8 +68,9 @@ Status SequencerPing::start_application() {
             return Unexpected{*ended};
         }
         if (stop_requested() || Node::clock_now() > deadline) {
-            return fail(ErrorCode::kGeneric, stop_requested() ? "interrupted before the application was live"
-                                                              : "an application does not reach the order's end");
+            return fail(ErrorCode::kGeneric, stop_requested()
+                                                 ? "interrupted before the application was live"
+                                                 : "an application does not reach the order's end");
         }
     }
     return Done{};
@@ -68,11 +78,14 @@ Status SequencerPing::start_application() {
 
 Status SequencerPing::open_gateway() {
     FULMAR_TRY(gateway, Gateway::open(node_.client(),
-                            {.sequencer = sequencer_, .name = names_.gateway, .application = names_.is_guest ? names_.application : ""},
+                            {.sequencer = sequencer_,
+                                .name = names_.gateway,
+                                .application = names_.is_guest ? names_.application : ""},
                             refusal_));
     gateway_ = std::move(gateway);
     if (options_.size_max > gateway_->max_length()) {
-        return fail(ErrorCode::kGeneric, fmt::format("--size: a message has at most {} bytes here", gateway_->max_length()));
+        return fail(ErrorCode::kGeneric,
+            fmt::format("--size: a message has at most {} bytes here", gateway_->max_length()));
     }
     return Done{};
 }
@@ -93,12 +106,15 @@ bool SequencerPing::measure_all() {
         highest_rate_ = find_rate(99.9, limit);
         is_well = highest_rate_ || stop_requested();
     }
-    return is_well;
+    return is_well && !has_lost_trace_;
 }
 
 std::optional<Error> SequencerPing::error() const {
-    const auto ended = std::ranges::find_if(followers_, [](const auto& each) { return each->error().has_value(); });
-    return ended != followers_.end() ? (*ended)->error() : gateway_ != nullptr ? gateway_->error() : std::nullopt;
+    const auto ended =
+        std::ranges::find_if(followers_, [](const auto& each) { return each->error().has_value(); });
+    return ended != followers_.end() ? (*ended)->error()
+           : gateway_ != nullptr     ? gateway_->error()
+                                     : std::nullopt;
 }
 
 EndReason SequencerPing::end_reason() const {
@@ -156,12 +172,13 @@ nlohmann::ordered_json SequencerPing::trace_path() {
     stage_.members->on_turn = [&trace](const InsideMembers::Turn& turn) { trace.on_turn(turn); };
     (void)poll();
     bool is_back = true;
-    for (int i = 0; i < kTracedRequests && is_back; ++i) {
+    for (int i = 0; i < kTracedRequests && is_back && !stop_requested(); ++i) {
         trace.on_sent(Node::clock_now());
         is_back = pass_one();
     }
     stage_.members->on_turn = {};
     echo_.trace = nullptr;
+    has_lost_trace_ = has_lost_trace_ || !is_back;
     return trace.medians();
 }
 

@@ -41,8 +41,8 @@ class SequencerPing final : public RoundTrips {
     struct Names {
         std::string application = "echo";
         std::string gateway = "fulmar-perf";
-        /// The cluster has other uses. So the application is optional and begins at the order's end, and the gateway
-        /// writes only to it.
+        /// The cluster has other uses. So the application is optional and begins at the order's end, and the
+        /// gateway writes only to it.
         bool is_guest = false;
     };
 
@@ -53,8 +53,8 @@ class SequencerPing final : public RoundTrips {
     [[nodiscard]] Status open_gateway();
     /// Runs the application until it ends, or until a signal.
     void serve();
-    /// Measures at each of the stage's rates, and then looks for the highest one within its limit. Returns whether all
-    /// messages came back.
+    /// Measures at each of the stage's rates, and then looks for the highest one within its limit. Returns
+    /// whether all messages came back.
     [[nodiscard]] bool measure_all();
     /// What that search has found.
     [[nodiscard]] std::optional<double> highest_rate() const { return highest_rate_; }
@@ -71,7 +71,8 @@ class SequencerPing final : public RoundTrips {
     int poll() override;
     bool send(std::span<const std::byte> body) override { return gateway_->send(body).is_ok(); }
     [[nodiscard]] bool is_open() const override {
-        return (gateway_ == nullptr || !gateway_->error()) && (followers_.empty() || !followers_.front()->error());
+        return (gateway_ == nullptr || !gateway_->error()) &&
+               (followers_.empty() || !followers_.front()->error());
     }
     void reset() override;
     void describe(nlohmann::ordered_json& extra) override;
@@ -92,6 +93,7 @@ class SequencerPing final : public RoundTrips {
     Instant reset_at_;
     Duration members_busy_;  // until then
     std::optional<double> highest_rate_;
+    bool has_lost_trace_ = false;
 };
 
 }  // namespace fulmar::perf

@@ -39,8 +39,12 @@ class LoneRequests {
         const int driver = is_eager ? leader : kApplication;
         Client& client = machine_.connect(driver);
         application_ = std::make_unique<Reader>(client, std::make_unique<Follower::Core>(client,
-            FollowerOptions{.sequencer = options_at(driver), .replica = "a", .snapshots = "", .from_start = true, .is_eager = is_eager},
-            nullptr));
+                                                            FollowerOptions{.sequencer = options_at(driver),
+                                                                .replica = "a",
+                                                                .snapshots = "",
+                                                                .from_start = true,
+                                                                .is_eager = is_eager},
+                                                            nullptr));
         application_->follower.add("echo", 1, echo_);
         while (!application_->follower.is_live()) {
             await();
@@ -56,12 +60,13 @@ class LoneRequests {
     void pass() {
         static constexpr std::array<std::byte, 64> kMessage{};
         bool has_ended = false;
-        value_of(requester_.request(kMessage, machine_.clock.now() + seconds(1), [&has_ended](const Answer& answer) {
-            if (!answer) {
-                throw std::runtime_error(std::string(answer.text()));
-            }
-            has_ended = true;
-        }));
+        value_of(requester_.request(
+            kMessage, machine_.clock.now() + seconds(1), [&has_ended](const Answer& answer) {
+                if (!answer) {
+                    throw std::runtime_error(std::string(answer.text()));
+                }
+                has_ended = true;
+            }));
         while (!has_ended) {
             take_round();
         }

@@ -27,7 +27,7 @@ endif
 if cxx.has_header('valgrind/callgrind.h') and get_option('b_sanitize') == 'none'
     echo_calls_exe = executable('echo_calls', 'echo_calls.cc', dependencies: [driver_runtime_dep, dpdk_dep])
     test('instructions echo', find_program('python3'), args: [files('echo.py'), echo_calls_exe], suite: 'perf', timeout: 300)
-    foreach cipher : cxx.has_header('intel-ipsec-mb.h') ? ['auto', 'openssl'] : ['openssl']
+    foreach cipher : has_ipsec_mb ? ['auto', 'openssl'] : ['openssl']
         test('instructions sealed echo' + (cipher == 'auto' ? '' : ' openssl'), find_program('python3'),
             args: ['-B', files('sealed_echo.py'), echo_calls_exe, '--cipher', cipher], suite: 'perf', timeout: 300)
     endforeach

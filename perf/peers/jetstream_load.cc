@@ -1,8 +1,8 @@
-// Publishes to a JetStream stream with three replicas in files, and times each acknowledgement from the moment at which its
-// message was due. It prints a line of JSON for each rate, as fulmar-perf does.
-// usage: jetstream_load URL,URL,URL SIZE SECONDS IN_FLIGHT RATE...
-// The servers are named n0, n1 and n2. The rate 0 keeps IN_FLIGHT messages unacknowledged.
-// source: the C client's nats.h, js_PublishAsync and natsOptions_SetSendAsap.
+// Publishes to a JetStream stream with three replicas in files, and times each acknowledgement from the
+// moment at which its message was due. It prints a line of JSON for each rate, as fulmar-perf does. usage:
+// jetstream_load URL,URL,URL SIZE SECONDS IN_FLIGHT RATE... The servers are named n0, n1 and n2. The rate 0
+// keeps IN_FLIGHT messages unacknowledged. source: the C client's nats.h, js_PublishAsync and
+// natsOptions_SetSendAsap.
 #include <atomic>
 #include <chrono>
 #include <cstring>
@@ -49,7 +49,8 @@ class Publisher {
         stream.PublishAsync.MaxPending = in_flight;
         stream.PublishAsync.StallWait = 10'000;
         stream.PublishAsync.AckHandlerClosure = this;
-        stream.PublishAsync.AckHandler = [](jsCtx*, natsMsg* message, jsPubAck* ack, jsPubAckErr*, void* self) {
+        stream.PublishAsync.AckHandler = [](jsCtx*, natsMsg* message, jsPubAck* ack, jsPubAckErr*,
+                                             void* self) {
             static_cast<Publisher*>(self)->on_end(message, ack != nullptr);
         };
         must(natsConnection_JetStream(&context_, connection_, &stream));
@@ -68,10 +69,14 @@ class Publisher {
         config.Name = kStream;
         config.Storage = js_FileStorage;
         config.Replicas = 3;
-        for (const Instant deadline = Node::clock_now() + seconds(60); Node::clock_now() < deadline; nats_Sleep(200)) {
+        for (const Instant deadline = Node::clock_now() + seconds(60); Node::clock_now() < deadline;
+             nats_Sleep(200)) {
             jsStreamInfo* info = nullptr;
             const bool is_added = js_AddStream(&info, context_, &config, nullptr, nullptr) == NATS_OK;
-            const std::string leader = is_added && info->Cluster != nullptr && info->Cluster->Leader != nullptr ? info->Cluster->Leader : "";
+            const std::string leader =
+                is_added && info->Cluster != nullptr && info->Cluster->Leader != nullptr
+                    ? info->Cluster->Leader
+                    : "";
             jsStreamInfo_Destroy(info);
             if (!leader.empty()) {
                 return std::stoul(leader.substr(1));
@@ -96,6 +101,11 @@ class Publisher {
             pacing.sent();
             ++sent;
         }
+        jsPubOptions patience;
+        must(jsPubOptions_Init(&patience));
+        patience.MaxWait = 60'000;
+        must(js_PublishAsyncComplete(context_, &patience));
+        // The last handler may still run.
         for (std::int64_t ended = 0; (ended = ended_.load()) < sent;) {
             ended_.wait(ended);
         }
@@ -140,7 +150,8 @@ void load(const std::vector<std::string>& words) {
     (void)Publisher(leader, false, in_flight).measure(0, size, seconds(2));  // It warms the servers up.
     for (std::size_t at = 4; at < words.size(); ++at) {
         const double rate = std::stod(words[at]);
-        fmt::print("{}\n", Publisher(leader, rate > 0 && rate <= 10'000, in_flight).measure(rate, size, length).dump());
+        fmt::print("{}\n",
+            Publisher(leader, rate > 0 && rate <= 10'000, in_flight).measure(rate, size, length).dump());
     }
 }
 

@@ -49,15 +49,20 @@ Result<SourceId> Leader::find_recipient(std::string_view name) const {
         return named->id;
     }
     std::vector<SourceId> all;
+    std::vector<SourceId> required;
     std::string names;
     for (const SourceState& each : applied_.sources()) {
         if (is_application(each)) {
             all.push_back(each.id);
             names += (names.empty() ? "" : ", ") + each.name;
+            const ClaimedApplication* claimed = claims_ != nullptr ? claims_->find(each.name) : nullptr;
+            required.insert(
+                required.end(), claimed != nullptr && claimed->rules.is_optional() ? 0 : 1, each.id);
         }
     }
-    if (name.empty() && all.size() == 1) {
-        return all.front();
+    // An optional application that joins must not shut out the gateways that have needed no name so far.
+    if (name.empty() && (all.size() == 1 || required.size() == 1)) {
+        return (required.empty() ? all : required).front();
     }
     const std::string which = name.empty() ? "" : " '" + std::string(name.substr(0, kNameMax)) + "'";
     const std::string choice = names.substr(0, kNameMax) + (names.size() > kNameMax ? " ..." : "");

@@ -5,7 +5,7 @@ foreach name : ['bad_datagrams', 'by_the_page', 'core_files', 'files', 'lifetime
         timeout: 300, kwargs: side_by_side)
 endforeach
 test('secure vectors', executable('link_vectors_test', 'vectors_test.cc', dependencies: [unit_dep, secure_dir_dep]), suite: 'unit')
-if cxx.has_header('intel-ipsec-mb.h')
+if has_ipsec_mb
     wrong_cipher = shared_module('wrong_cipher', 'wrong_cipher.cc', name_prefix: '', gnu_symbol_visibility: 'default')
     ciphers_env = system_env
     ciphers_env.set('WRONG_CIPHER', wrong_cipher.full_path())

@@ -1,4 +1,6 @@
-"""`fulmar-perf sequencer --cluster` measures a sealed site, and leaves no name behind. `scripts/lab deployed` checks its figures."""
+"""`fulmar-perf sequencer --cluster` measures a sealed site, and leaves no name behind.
+`scripts/lab deployed` checks its figures."""
+import json
 import os
 import pathlib
 import signal
@@ -41,8 +43,8 @@ class Measuring(SystemTest):
         self.assert_gone(site)
 
         # No round trip is that short.
-        again = run(site.command('--duration', 0.05, '--machines', 'none', '--limit', '1us'), 90)
-        self.assertEqual((again.returncode, site.results()['highest_rate']), (0, 0), again.output())
+        again = run(site.command('--duration', 0.05, '--machines', 'none', '--limit', '1us', '--json'), 90)
+        self.assertEqual((again.returncode, json.loads(again.stdout)['highest_rate']), (0, 0), again.output())
         self.assert_gone(site)
         site.tool('site', 'remove', site.folder, 'fulmar-perf')
         settings = tomllib.loads((site.folder / 'host1/etc/fulmar-node-prod.toml').read_text())['sequencer']
@@ -70,8 +72,9 @@ class Measuring(SystemTest):
         self.assertEqual({each['name']: each['sequence'] for each in status['applications']}['bank'], 0)
         second = run(site.command(*words))
         self.assertEqual((second.returncode, 'another measurement' in second.stderr), (2, True), second.output())
+        self.assertEqual(site.tool('send', '--cluster', site.folder, 'alice 1'), 'alice has 1\n')
         measuring.child.send_signal(signal.SIGINT)
-        self.assertEqual((measuring.wait(60), site.results()['is_complete']), (0, False), measuring.output())
+        self.assertEqual((measuring.wait(60), site.results()['why']), (1, 'it was interrupted'), measuring.output())
         self.assert_gone(site, 'bank')
 
     def test_each_end_on_its_own_machine(self):
