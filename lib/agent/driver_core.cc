@@ -299,16 +299,19 @@ int DriverCore::poll_active_streams(Instant now) {
         network_work_ += work;
         network_worked_ = now;
     }
-    const bool is_trickle = network_work_ < kPacketsFew && now - network_worked_ < kConductorIntervalFew;
+    const bool has_traffic = now - network_worked_ < kConductorIntervalFew;
+    const bool is_trickle = has_traffic && network_work_ < kPacketsFew;
     const Duration interval = is_trickle  ? kConductorIntervalFew
                               : work == 0 ? kConductorInterval
                                           : kConductorIntervalBusy;
     // A program that sees its publication connected expects room for an offer, and the conductor grants that.
     const bool is_connecting = now - sender_->last_connection() < kConductorIntervalFew;
-    if (is_connecting ||
-        (!expects_answer && now - conductor_polled_ >= interval && !may_skip_conductor(now))) {
+    if (is_connecting || (!expects_answer && now - conductor_polled_ >= interval &&
+                             !(has_traffic && may_skip_conductor(now)))) {
         conductor_polled_ = now;
-        bytes_at_conductor_ = bytes_moved();
+        if (has_traffic) {
+            bytes_at_conductor_ = bytes_moved();
+        }
         network_work_ = 0;
         work += poll_conductor(now) + (with_resource ? poll_resource(now) : 0);
     }
@@ -322,8 +325,7 @@ std::int64_t DriverCore::bytes_moved() const {
 
 /// A cycle of the conductor touches every log, and so evicts the data that lone messages need.
 bool DriverCore::may_skip_conductor(Instant now) const {
-    return now - network_worked_ < kConductorIntervalFew &&
-           now - conductor_polled_ < kConductorIntervalQuiet && conductor_->can_wait(now) &&
+    return now - conductor_polled_ < kConductorIntervalQuiet && conductor_->can_wait(now) &&
            bytes_moved() - bytes_at_conductor_ < kBytesFew;
 }
 

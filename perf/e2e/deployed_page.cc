@@ -150,7 +150,7 @@ std::string deployed_page(const Json& results) {
     }
     if (results.contains("why")) {
         html += R"(<p class="bad"><strong>The measurement has failed: )" + html_of(results["why"]) +
-                ". The figures leave out the messages that were lost.</strong></p>\n";
+                ".</strong> The round trips are those of the answered messages.</p>\n";
     }
     html += rows.empty() ? "" : curves(rows) + figures_table(rows);
     for (const Json& doctor : results["doctors"]) {

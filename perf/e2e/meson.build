@@ -39,5 +39,6 @@ foreach kind : ['streams', 'clients', 'recordings', 'sessions']
         args: ['scale', kind, '--count', '100', '--duration', '0.01', '--json'],
         suite: 'system', timeout: 120)
 endforeach
+# It counts turns and asserts no time, so it may run beside others.
 test('system sequencer path', find_program('python3'), args: ['-B', files('path_test.py'), fulmar_perf_exe],
-    suite: 'system', timeout: 120, is_parallel: false)
+    suite: ['system', 'patient'], timeout: 120)

@@ -91,7 +91,7 @@ void RoundTrips::run(double rate, Duration length) {
         }
         progress.show(now, static_cast<std::int64_t>(answered - first),
             std::llround(rate * static_cast<double>(length.ns) / 1e9));
-        is_sending = is_sending && now - start < length && !stop_requested();
+        is_sending = is_sending && (now - start < length || sent_ == first) && !stop_requested();
         const auto has_room = [&] { return static_cast<int>(sent_ - answered) < options_.in_flight; };
         // One reading for all that leave together, as the clock costs as much as sending one of them. It
         // makes their latencies longer, not shorter.

@@ -26,7 +26,7 @@ std::int64_t sequence(int followers, bool has_backup, std::int32_t mtu) {
     SequencerRig rig(followers, has_backup, {.mtu = mtu});
     CALLGRIND_START_INSTRUMENTATION;
     // A backup reads what members have written, and they write only every half millisecond.
-    const std::uint64_t inputs = has_backup ? 3 * kInputs : kInputs;
+    const std::uint64_t inputs = has_backup ? 6 * kInputs : kInputs;
     flood(rig, inputs);
     if (has_backup && rig.backed_up() == 0) {
         throw std::runtime_error("the backup has copied nothing while the messages were counted");
@@ -46,7 +46,7 @@ std::int64_t back_up() {
             throw std::runtime_error("the backup does not catch up");
         }
         // Longer turns keep the wait for the last piece out of the count.
-        rig.machine().clock.advance(microseconds(200));
+        rig.machine().clock.advance(microseconds(250));
         (void)rig.turn(0);
     }
     return kMessages;

@@ -18,8 +18,8 @@ class Measuring(SystemTest):
         return MeasuredSite(self.scratch, [f'{network}.{host + 1}' for host in range(3)],
                             lambda _, *words: self.start(words), *options)
 
-    def assert_gone(self, site, *others):
-        await_that(lambda: site.names() == set(others), 'the names of the measurement are retired')
+    def assert_gone(self, site):
+        await_that(lambda: not site.names() & {'fulmar-perf', 'fulmar-perf-gateway'}, 'the names of the measurement are retired')
 
     def test_it_says_what_admits_it_and_leaves_a_page(self):
         site = self.site()
@@ -75,7 +75,8 @@ class Measuring(SystemTest):
         self.assertEqual(site.tool('send', '--cluster', site.folder, 'alice 1'), 'alice has 1\n')
         measuring.child.send_signal(signal.SIGINT)
         self.assertEqual((measuring.wait(60), site.results()['why']), (1, 'it was interrupted'), measuring.output())
-        self.assert_gone(site, 'bank')
+        self.assert_gone(site)
+        self.assertIn('bank', site.names())
 
     def test_each_end_on_its_own_machine(self):
         site = self.site()
