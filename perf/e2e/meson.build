@@ -29,9 +29,7 @@ fulmar_perf_exe = executable('fulmar-perf',
     cpp_args: ['-DFULMAR_DPDK_VERSION="' + dpdk_dep.version() + '"'],
     dependencies: [perf_core_dep, raw_engine_dep, archive_runtime_dep, sequencer_runtime_dep, node_runtime_dep],
     install: true)
-# It fails when a message is lost or refused, or when a gateway's messages wait behind another one's flood.
-test('system sequencer flood', fulmar_perf_exe,
-    args: ['sequencer', '--members', '1', '--durability', 'memory', '--flood', '--duration', '0.3', '--json'],
+test('system sequencer measurements', find_program('python3'), args: ['-B', files('sequencer_test.py'), fulmar_perf_exe],
     suite: 'system', timeout: 120, is_parallel: false)
 # Each fails when a piece cannot be added, used or removed, or when its logs stay behind.
 foreach kind : ['streams', 'clients', 'recordings', 'sessions']
@@ -39,6 +37,3 @@ foreach kind : ['streams', 'clients', 'recordings', 'sessions']
         args: ['scale', kind, '--count', '100', '--duration', '0.01', '--json'],
         suite: 'system', timeout: 120)
 endforeach
-# It counts turns and asserts no time, so it may run beside others.
-test('system sequencer path', find_program('python3'), args: ['-B', files('path_test.py'), fulmar_perf_exe],
-    suite: ['system', 'patient'], timeout: 120)

@@ -7,6 +7,7 @@ import io.aeron.Aeron;
 import io.aeron.cluster.client.AeronCluster;
 import io.aeron.cluster.client.EgressListener;
 import io.aeron.driver.MediaDriver;
+import io.aeron.exceptions.AeronException;
 import io.aeron.logbuffer.Header;
 import java.nio.ByteBuffer;
 import java.util.Locale;
@@ -75,14 +76,33 @@ public class ClusterLoad implements EgressListener
             roundTrips.getValueAtPercentile(99.9), roundTrips.getValueAtPercentile(99.99));
     }
 
+    /** An attempt may fail while the members start and elect. */
+    private AeronCluster connect(final Aeron aeron, final String endpoints)
+    {
+        for (int attemptsLeft = 12; ; attemptsLeft--)
+        {
+            try
+            {
+                return AeronCluster.connect(new AeronCluster.Context()
+                    .aeron(aeron).egressListener(this)
+                    .ingressChannel("aeron:udp").ingressEndpoints(endpoints).egressChannel("aeron:udp?endpoint=localhost:0"));
+            }
+            catch (final AeronException error)
+            {
+                if (attemptsLeft == 0)
+                {
+                    throw error;
+                }
+            }
+        }
+    }
+
     public static void main(final String[] args)
     {
         final ClusterLoad load = new ClusterLoad(Integer.parseInt(args[1]), Integer.parseInt(args[3]));
         try (MediaDriver driver = MediaDriver.launch(new MediaDriver.Context().dirDeleteOnStart(true));
             Aeron aeron = Aeron.connect(new Aeron.Context().aeronDirectoryName(driver.aeronDirectoryName()));
-            AeronCluster cluster = AeronCluster.connect(new AeronCluster.Context()
-                .aeron(aeron).egressListener(load).messageTimeoutNs(60_000_000_000L)
-                .ingressChannel("aeron:udp").ingressEndpoints(args[0]).egressChannel("aeron:udp?endpoint=localhost:0")))
+            AeronCluster cluster = load.connect(aeron, args[0]))
         {
             load.measure(cluster, 0, WARM_UP_S);
             for (int at = 4; at < args.length; at++)
