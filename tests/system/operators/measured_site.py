@@ -13,7 +13,8 @@ NODE = os.environ.get('FULMAR_NODE', 'build/apps/fulmar-node/fulmar-node')
 
 class MeasuredSite:
     def __init__(self, top, addresses, start, *options):
-        """start(host, *words) runs a member on its machine."""
+        """start(host, *words) runs a program on a member's machine."""
+        self.start = start
         self.top = pathlib.Path(top)
         self.folder = self.top / 'prod'
         self.gateways_file = self.folder / 'fulmar-perf/etc/prod/fulmar-perf.toml'
@@ -58,7 +59,9 @@ class MeasuredSite:
         return json.loads((self.top / 'report/results.json').read_text())
 
     def status(self):
-        return json.loads(self.tool('sequencer', 'status', '--json', '--cluster', self.folder))
+        asking = self.start(0, FULMAR, 'sequencer', 'status', '--json', '--cluster', self.folder)
+        assert asking.wait() == 0, asking.output()
+        return json.loads(asking.stdout)
 
     def names(self):
         """All that the cluster knows, and has not retired."""
