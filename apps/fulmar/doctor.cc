@@ -220,8 +220,8 @@ void check_secure_dir(Findings& findings, const std::string& dir) {
 }
 
 void check_cipher(Findings& findings) {
-    const char* wish = std::getenv(
-        "FULMAR_SECURE_CIPHER");  // NOLINT(concurrency-mt-unsafe): nothing changes the environment
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes the environment
+    const char* wish = std::getenv("FULMAR_SECURE_CIPHER");
     const bool forces_openssl = wish != nullptr && std::string_view(wish) == "openssl";
     const drivers::CryptoChoice cipher =
         drivers::choose_crypto(forces_openssl ? drivers::CipherWish::kOpenssl : drivers::CipherWish::kAuto);

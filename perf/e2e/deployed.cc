@@ -71,8 +71,8 @@ Result<drivers::ClusterFile> writers_file(const drivers::ClusterFile& named) {
         file.secure_dir.empty() && is_there(secure)) {
         file.secure_dir = secure;
         file.secure = named.secure;
-        // The tool needs it too, if no driver runs.  NOLINTNEXTLINE(concurrency-mt-unsafe): there is one
-        // thread so far
+        // The tool needs it too, if no driver runs.
+        // NOLINTNEXTLINE(concurrency-mt-unsafe): there is one thread so far
         (void)::setenv("FULMAR_SECURE_DIR", secure.c_str(), 0);
     }
     return file;
