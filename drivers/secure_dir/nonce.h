@@ -1,4 +1,4 @@
-/// What both ciphers share.
+/// The nonce and the pointer casts that both ciphers use.
 /// threads: pure functions.
 #pragma once
 

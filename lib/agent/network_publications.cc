@@ -17,8 +17,7 @@ namespace {
 /// Of a receiver that nobody configured. source: Aeron.
 constexpr std::int32_t kReceiverWindowUsual = 128 * 1024;
 
-/// What an ended publication has left unconfirmed. With linger=0 its publisher has said that this does not
-/// matter.
+/// Returns the bytes of an ended publication that no receiver has confirmed. With linger=0 they do not count.
 std::int64_t abandoned_by(const NetworkPublicationState& publication) {
     return publication.params.linger == Duration{} ? 0 : publication.core->backlog().bytes;
 }

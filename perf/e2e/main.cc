@@ -265,7 +265,7 @@ int main(int argc, char** argv) {
             cluster_options.rates = has_usual_rates ? std::vector{1e3, 1e4, 1e5} : std::vector{options.rate};
         }
         if (deployed.cluster) {
-            // Whoever chooses a low rate wants to spare the cluster.
+            // The warm-up sends at most as many messages as one second of the first rate.
             if (const double first = cluster_options.rates.empty() ? 0 : cluster_options.rates.front();
                 first > 0 && sequencer->count("--warmup") == 0) {
                 options.warmup =

@@ -1,4 +1,4 @@
-/// What a measurement asks of the `fulmar` tool, which runs as a child.
+/// Runs the `fulmar` tool to read the status, retire names, and check machines.
 /// threads: one; each call blocks.
 #pragma once
 

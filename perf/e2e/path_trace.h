@@ -25,7 +25,7 @@ class PathTrace {
     [[nodiscard]] nlohmann::ordered_json medians() const;
 
   private:
-    /// What the message waits for.
+    /// The next step on the message's path.
     enum class Stage : std::uint8_t { kClientsTurn, kAppend, kFollower, kLeadersCommit, kReader };
 
     void pass(Duration turn, Stage next);

@@ -56,13 +56,13 @@ class SequencerPing final : public RoundTrips {
     /// Measures at each of the stage's rates, and then looks for the highest one within its limit. Returns
     /// whether all messages came back.
     [[nodiscard]] bool measure_all();
-    /// What that search has found.
+    /// Returns the highest rate within the limit, if measure_all() has searched for one.
     [[nodiscard]] std::optional<double> highest_rate() const { return highest_rate_; }
 
     /// Why the gateway or the application has ended, or did not start.
     [[nodiscard]] EndReason end_reason() const;
     [[nodiscard]] std::optional<Error> error() const;
-    /// What the figures are compared with.
+    /// The figures are compared with these of a cluster's commands.
     void set_commands(const Found& commands) { commands_ = commands; }
 
   private:
