@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "sequencer/client/snapshot_store.h"
+#include "sequencer/client/replica/snapshot_store.h"
 
 namespace fulmar::drivers {
 

@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "sequencer/client/follower_services.h"
+#include "sequencer/client/replica/follower_services.h"
 
 namespace fulmar::drivers {
 

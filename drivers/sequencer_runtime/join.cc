@@ -5,8 +5,8 @@
 #include "drivers/sequencer_runtime/process_checker.h"
 #include "drivers/sequencer_runtime/snapshot_folder.h"
 #include "fulmar/route.h"
-#include "sequencer/client/follower_core.h"
-#include "sequencer/client/gateway_core.h"
+#include "sequencer/client/gateway/gateway_core.h"
+#include "sequencer/client/replica/follower_core.h"
 
 namespace fulmar {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "sequencer/application/snapshot_reader.h"
 #include "sequencer/application/tape_player.h"
-#include "sequencer/client/snapshot_checker.h"
+#include "sequencer/client/replica/snapshot_checker.h"
 
 namespace fulmar::drivers {
 

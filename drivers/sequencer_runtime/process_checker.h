@@ -4,7 +4,7 @@
 
 #include "drivers/sequencer_runtime/program_copy.h"
 #include "fulmar/sequencer.h"
-#include "sequencer/client/snapshot_checker.h"
+#include "sequencer/client/replica/snapshot_checker.h"
 
 namespace fulmar::drivers {
 

@@ -12,7 +12,7 @@
 #include "drivers/output/output.h"
 #include "drivers/sequencer_runtime/connection_flags.h"
 #include "drivers/sequencer_runtime/lasting_client.h"
-#include "sequencer/client/lasting_gateway.h"
+#include "sequencer/client/gateway/lasting_gateway.h"
 
 namespace fulmar {
 

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "drivers/sequencer_runtime/disk_file.h"
-#include "sequencer/client/snapshot_store.h"
+#include "sequencer/client/replica/snapshot_store.h"
 
 namespace fulmar::drivers {
 

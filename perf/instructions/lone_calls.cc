@@ -4,7 +4,7 @@
 
 #include "perf/instructions/calls.h"
 #include "perf/instructions/sequencer_rig.h"
-#include "sequencer/client/lasting_gateway.h"
+#include "sequencer/client/gateway/lasting_gateway.h"
 
 namespace fulmar::instructions {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "backup/backup_run.h"
 #include "perf/instructions/members.h"
-#include "sequencer/client/follower_core.h"
+#include "sequencer/client/replica/follower_core.h"
 
 // The program builds without valgrind, though it is of no use then.
 #if __has_include(<valgrind/callgrind.h>)

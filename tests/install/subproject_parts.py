@@ -48,7 +48,7 @@ class SubprojectParts(SystemTest):
                          {'pmd_glue/cpu_claims.cc', 'pmd_glue/kernel_cpus.cc', 'pmd_glue/placement.cc',
                           'pmd_glue/polling_core.cc'})
         self.assertIn('drivers/bindings/c/gateway.cc', self.compiled('c'))
-        self.assertIn('lib/sequencer/client/gateway.cc', self.compiled('sequencer'))
+        self.assertIn('lib/sequencer/client/gateway/gateway.cc', self.compiled('sequencer'))
 
     def test_the_libraries_are_configured_without_dpdk(self):
         """pkg-config knows only the libraries that the manual names for this."""

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <stdexcept>
 
-#include "sequencer/client/follower_core.h"
-#include "sequencer/client/gateway_core.h"
+#include "sequencer/client/gateway/gateway_core.h"
+#include "sequencer/client/replica/follower_core.h"
 #include "sequencer/leader/eager_replicas.h"
 #include "tests/scenario/sequencer_stage.h"
 #include "tests/sim/snapshot_shelf.h"

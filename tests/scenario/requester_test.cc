@@ -1,6 +1,6 @@
 // A requester's protocol on a whole sequencer, in virtual time.
-#include "sequencer/client/follower_core.h"
-#include "sequencer/client/lasting_gateway.h"
+#include "sequencer/client/gateway/lasting_gateway.h"
+#include "sequencer/client/replica/follower_core.h"
 #include "tests/scenario/sequencer_stage.h"
 #include "tests/sim/snapshot_shelf.h"
 

@@ -1,5 +1,5 @@
 // Visitors ask members that lead, lag, restart, die, want a login, or are of an older version.
-#include "sequencer/client/attendant.h"
+#include "sequencer/client/replica/attendant.h"
 #include "tests/scenario/visit_stage.h"
 
 using namespace fulmar;

@@ -3,8 +3,8 @@
 #include <deque>
 #include <optional>
 
-#include "sequencer/client/follower_core.h"
-#include "sequencer/client/gateway_core.h"
+#include "sequencer/client/gateway/gateway_core.h"
+#include "sequencer/client/replica/follower_core.h"
 #include "sequencer/leader/operator_schema.h"
 #include "tests/scenario/sequencer_stage.h"
 #include "tests/sim/snapshot_shelf.h"

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "base/prng.h"
-#include "sequencer/client/follower_core.h"
+#include "sequencer/client/replica/follower_core.h"
 #include "tests/sim/bugs_engine.h"
 #include "tests/sim/history_lives.h"
 #include "tests/sim/sim_process.h"

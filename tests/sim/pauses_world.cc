@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "base/units.h"
-#include "sequencer/client/follower_core.h"
-#include "sequencer/client/gateway_core.h"
+#include "sequencer/client/gateway/gateway_core.h"
+#include "sequencer/client/replica/follower_core.h"
 #include "sequencer/leader/options.h"
 #include "sequencer/order/feed.h"
 #include "tests/sim/cluster_host.h"

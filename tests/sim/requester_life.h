@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "base/prng.h"
-#include "sequencer/client/lasting_gateway.h"
+#include "sequencer/client/gateway/lasting_gateway.h"
 #include "tests/sim/request_ledger.h"
 #include "tests/sim/sim_process.h"
 

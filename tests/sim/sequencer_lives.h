@@ -12,8 +12,8 @@
 
 #include "base/prng.h"
 #include "sequencer/client/feed_reader.h"
-#include "sequencer/client/follower_core.h"
-#include "sequencer/client/gateway_core.h"
+#include "sequencer/client/gateway/gateway_core.h"
+#include "sequencer/client/replica/follower_core.h"
 #include "tests/sim/sequencer_engine.h"
 #include "tests/sim/sequencer_oracle.h"
 #include "tests/sim/sim_process.h"

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "sequencer/client/snapshot_store.h"
+#include "sequencer/client/replica/snapshot_store.h"
 
 namespace fulmar::sim {
 

@@ -6,7 +6,7 @@
 #include "drivers/bindings/c/batch.h"
 #include "drivers/bindings/c/client.h"
 #include "drivers/bindings/c/options.h"
-#include "sequencer/client/lasting_gateway.h"
+#include "sequencer/client/gateway/lasting_gateway.h"
 
 namespace fulmar::c {
 namespace {

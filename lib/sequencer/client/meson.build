@@ -1,10 +1,12 @@
 sequencer_client_sources = files(
-    'attendant.cc', 'batch_sender.cc', 'end_check.cc', 'feed_live.cc', 'feed_reader.cc', 'feed_replay.cc', 'feed_spy.cc', 'follower.cc',
-    'hosted_replica.cc', 'replica_snapshots.cc', 'replica_switches.cc', 'snapshot_taker.cc', 'gateway.cc', 'gateway_feed.cc',
-    'gateway_guard.cc', 'gateway_signs.cc', 'gateway_start.cc', 'history_check.cc', 'history_guard.cc',
-    'inbox.cc', 'locator.cc', 'member_news.cc', 'process_counters.cc', 'replica_start.cc', 'replica_writer.cc', 'snapshot_choice.cc',
-    'snapshot_checker.cc', 'snapshot_download.cc', 'snapshot_upload.cc', 'source_writer.cc', 'standby_beacon.cc',
-    'event_page.cc', 'hang_watch.cc', 'replica_parking.cc', 'tail_reader.cc', 'lasting_gateway.cc', 'open_requests.cc')
+    'replica/attendant.cc', 'batch_sender.cc', 'end_check.cc', 'feed_live.cc', 'feed_reader.cc', 'feed_replay.cc', 'feed_spy.cc',
+    'replica/follower.cc', 'replica/hosted_replica.cc', 'replica/replica_snapshots.cc', 'replica/replica_switches.cc',
+    'replica/snapshot_taker.cc', 'gateway/gateway.cc', 'gateway/gateway_feed.cc', 'gateway/gateway_guard.cc',
+    'gateway/gateway_signs.cc', 'gateway/gateway_start.cc', 'history_check.cc', 'history_guard.cc', 'gateway/inbox.cc', 'locator.cc',
+    'member_news.cc', 'process_counters.cc', 'replica/replica_start.cc', 'replica/replica_writer.cc', 'replica/snapshot_choice.cc',
+    'replica/snapshot_checker.cc', 'replica/snapshot_download.cc', 'replica/snapshot_upload.cc', 'source_writer.cc',
+    'replica/standby_beacon.cc', 'replica/event_page.cc', 'replica/hang_watch.cc', 'replica/replica_parking.cc',
+    'replica/tail_reader.cc', 'gateway/lasting_gateway.cc', 'gateway/open_requests.cc')
 sequencer_client_deps = [sequencer_application_dep, cluster_client_dep, client_dep, config_dep]
 sequencer_client_lib = static_library('fulmar_sequencer_client', sequencer_client_sources,
     include_directories: lib_inc,

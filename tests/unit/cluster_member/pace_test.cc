@@ -1,6 +1,6 @@
 // A sequencer with its default settings on sockets: what a slow disk and a sparse log cost its messages.
 #include "cluster_scene.h"
-#include "sequencer/client/gateway_core.h"
+#include "sequencer/client/gateway/gateway_core.h"
 #include "sequencer/leader/options.h"
 
 namespace fulmar::cluster::test {

@@ -1,4 +1,4 @@
-#include "sequencer/client/event_page.h"
+#include "sequencer/client/replica/event_page.h"
 
 #include <doctest/doctest.h>
 

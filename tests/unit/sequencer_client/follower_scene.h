@@ -2,7 +2,7 @@
 #pragma once
 
 #include "scripted_sequencer.h"
-#include "sequencer/client/snapshot_taker.h"
+#include "sequencer/client/replica/snapshot_taker.h"
 #include "tests/sim/snapshot_shelf.h"
 #include "tests/unit/sequencer/order_log.h"
 

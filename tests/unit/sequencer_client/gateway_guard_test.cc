@@ -1,5 +1,5 @@
 // A gateway reads only a log that has its opening, and stops at a cut after that.
-#include "sequencer/client/gateway_guard.h"
+#include "sequencer/client/gateway/gateway_guard.h"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // A gateway gathers short messages until it is polled or flushed.
 #include "scripted_sequencer.h"
-#include "sequencer/client/gateway_core.h"
+#include "sequencer/client/gateway/gateway_core.h"
 
 TEST_CASE("gateway: a flush sends gathered messages without a poll, and nothing twice") {
     fulmar::sequencer::test::Stage stage;

@@ -1,4 +1,4 @@
-#include "sequencer/client/hosted_replica.h"
+#include "sequencer/client/replica/hosted_replica.h"
 
 #include "follower_scene.h"
 

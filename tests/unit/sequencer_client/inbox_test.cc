@@ -1,4 +1,4 @@
-#include "sequencer/client/inbox.h"
+#include "sequencer/client/gateway/inbox.h"
 
 #include <stdexcept>
 #include <string>

@@ -1,4 +1,4 @@
-#include "sequencer/client/open_requests.h"
+#include "sequencer/client/gateway/open_requests.h"
 
 #include <stdexcept>
 #include <string>

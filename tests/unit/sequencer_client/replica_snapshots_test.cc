@@ -1,4 +1,4 @@
-#include "sequencer/client/replica_snapshots.h"
+#include "sequencer/client/replica/replica_snapshots.h"
 
 #include "follower_scene.h"
 

@@ -1,5 +1,5 @@
 // Rules that change between the choice of a snapshot and its load, and snapshots that are not listed yet.
-#include "sequencer/client/replica_start.h"
+#include "sequencer/client/replica/replica_start.h"
 
 #include "scripted_sequencer.h"
 #include "sequencer/application/host_snapshot.h"

@@ -1,4 +1,4 @@
-#include "sequencer/client/replica_switches.h"
+#include "sequencer/client/replica/replica_switches.h"
 
 #include "follower_scene.h"
 

@@ -1,4 +1,4 @@
-#include "sequencer/client/snapshot_choice.h"
+#include "sequencer/client/replica/snapshot_choice.h"
 
 #include <doctest/doctest.h>
 

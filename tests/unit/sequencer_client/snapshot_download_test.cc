@@ -1,4 +1,4 @@
-#include "sequencer/client/snapshot_download.h"
+#include "sequencer/client/replica/snapshot_download.h"
 
 #include <set>
 

@@ -3,7 +3,7 @@
 #include "cluster/used_log.h"
 #include "scripted_sequencer.h"
 #include "sequencer/application/application_host.h"
-#include "sequencer/client/replica_writer.h"
+#include "sequencer/client/replica/replica_writer.h"
 #include "tests/unit/sequencer/scripted_application.h"
 
 using namespace fulmar;

@@ -1,0 +1,102 @@
+/// The implementation of a gateway: a writer into the order and a reader of the feed. Code that must not
+/// block, such as the simulator, polls this class directly.
+/// threads: one.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "fulmar/sequencer.h"
+#include "sequencer/application/ending.h"
+#include "sequencer/client/gateway/gateway_feed.h"
+#include "sequencer/client/gateway/gateway_signs.h"
+#include "sequencer/client/gateway/gateway_start.h"
+#include "sequencer/client/process_counters.h"
+#include "sequencer/client/source_writer.h"
+#include "sequencer/order/outbox.h"
+
+namespace fulmar {
+
+class Gateway::Core {
+  public:
+    /// What a gateway shares with the requester that has opened it.
+    struct Owner {
+        sequencer::SourceWriter::Terms terms;
+        /// Hears of the leader's answer. If it returns false, nothing is replayed, whatever the options say.
+        std::function<bool(const sequencer::SourceWriter::Opening&)> on_opening;
+        sequencer::Inbox::OnLongAnswer on_long_answer;
+        std::shared_ptr<cluster_client::KnownMembers> known;
+    };
+
+    Core(Client& client, GatewayOptions options, Owner owner = {});
+    [[nodiscard]] Client& client() const { return client_; }
+
+    /// Waits until begin() succeeds, for at most connect_timeout.
+    [[nodiscard]] Result<Done, sequencer::Ending> await_opening();
+    /// Waits until the order has all messages, for as long as it takes some. It reports those that are left.
+    void await_delivery();
+    /// Makes progress with the opening. Returns true once the source is open and the feed has arrived. Do not
+    /// call send(), flush(), poll(), survived() or bookmark() before that.
+    [[nodiscard]] bool begin(Instant now);
+    /// Describes what begin() is waiting for.
+    [[nodiscard]] std::string step() const;
+
+    SendResult send(std::span<const std::byte> message);
+    /// Returns the number of batches sent.
+    int flush();
+    int poll(Instant now, const Handler& handler);
+    [[nodiscard]] Instant next_due(Instant now) const;
+
+    void end(const sequencer::Ending& ending) { writer_.end(ending); }
+
+    /// In the handler: whether a timer has written its message.
+    [[nodiscard]] bool is_of_timer() const { return feed_->inbox().is_of_timer(); }
+    [[nodiscard]] const Previous& previous() const { return previous_; }
+    [[nodiscard]] const std::optional<Survived>& survived() const { return start_->survived(); }
+    [[nodiscard]] Bookmark bookmark() const { return feed_->bookmark(); }
+    [[nodiscard]] const sequencer::SourceWriter& writer() const { return writer_; }
+    [[nodiscard]] std::uint64_t open_messages() const { return outbox_.size(); }
+    [[nodiscard]] const std::optional<Error>& error() const { return writer_.error(); }
+
+  private:
+    static constexpr int kMessagesPerPoll = 64;
+    /// About one frame. Checking for a full batch after every message would cost more than writing the
+    /// message.
+    static constexpr std::size_t kUnsentMax = 1'300;
+    static constexpr Duration kShowInterval = milliseconds(250);
+    /// The feed has a tick every second. A publication that hears nothing takes messages for 5 s, so the
+    /// complaint must leave sooner. A pause of this process counts as one interval.
+    static constexpr std::int64_t kSilentIntervalsMax = seconds(3).ns / kShowInterval.ns;
+    static constexpr Duration kDeliveryPatience = seconds(5);
+
+    /// One round of a wait.
+    void pause(Waiter& waiter);
+    /// Tells the driver what becomes of the messages, and calls tell_leader().
+    [[gnu::noinline]] void show(Instant now);
+    /// Says whom the messages are for, and whether the feed has fallen silent.
+    void tell_leader(Instant now);
+
+    Client& client_;
+    GatewayOptions options_;
+    sequencer::Outbox outbox_;
+    std::size_t unsent_bytes_ = 0;  ///< added since the writer last sent
+    std::uint64_t first_unflushed_ = 1;
+    sequencer::SourceWriter writer_;
+    cluster_client::Visitor visitor_;
+    std::optional<sequencer::GatewayStart> start_;
+    std::optional<sequencer::GatewayFeed> feed_;
+    std::optional<sequencer::ProcessCounters> counters_;
+    Instant read_at_{};  ///< when the feed last had a message
+    Previous previous_;
+    sequencer::GatewaySigns signs_{client_, options_.name};
+    Instant show_at_{};
+    std::int64_t silent_intervals_ = 0;
+    bool has_complained_ = false;
+    Owner owner_;
+};
+
+}  // namespace fulmar

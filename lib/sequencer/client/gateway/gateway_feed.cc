@@ -1,0 +1,136 @@
+#include "sequencer/client/gateway/gateway_feed.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace fulmar::sequencer {
+namespace {
+
+/// The feed goes back at most this far from its first place, and only until it is this far past the opening.
+/// An application that starts from the oldest index thus cannot make every gateway read the log again.
+constexpr std::int64_t kCauseDistanceMax = std::int64_t{256} << 20;
+
+}  // namespace
+
+GatewayFeed::GatewayFeed(Client& client, cluster_client::Visitor& visitor, const GatewayOptions& options,
+    const SourceWriter& writer, const GatewayStart& start, Inbox::OnLongAnswer on_long_answer)
+    : client_(client),
+      visitor_(visitor),
+      options_(options),
+      opening_(*writer.opening()),
+      seed_(writer.open_id()),
+      first_position_(start.trace().position),
+      guard_(writer.open_id(), opening_.index, opening_.term),
+      inbox_({options.name, opening_.id, opening_.epoch, writer.open_id(), opening_.index,
+                 std::move(on_long_answer)},
+          start.from()) {
+    read_from(start.trace(), start.index());
+}
+
+void GatewayFeed::read_from(const Trace& trace, std::uint64_t index) {
+    causes_until_ = opening_.epoch > 1 ? std::min(index, opening_.previous_index) : 0;
+    reader_.emplace(client_,
+        FeedReader::Options{.members = options_.sequencer.members,
+            .channel = options_.sequencer.channel,
+            .position = trace.position,
+            .prefers_leader = true,
+            .history = trace.history,
+            .term = trace.term,
+            .is_checked = true,
+            .visitor = &visitor_},
+        seed_++);
+}
+
+bool GatewayFeed::await(Instant now) {
+    bool has_message = false;
+    (void)reader_->poll(
+        now,
+        [&has_message](auto, std::int64_t) {
+            has_message = true;
+            return false;
+        },
+        1);
+    return has_message;
+}
+
+int GatewayFeed::poll_for_causes(Instant now, const Gateway::Handler& handler, int messages_max) {
+    if (locator_) {
+        if (locator_->poll(now)) {
+            is_overtaken() ? evade_purge() : go_back();
+        }
+        return 0;
+    }
+    if (is_overtaken()) {
+        locate_oldest();
+        return 0;
+    }
+    std::uint64_t cause = 0;
+    const int read = reader_->poll(
+        now,
+        [&](std::span<const std::byte> message, std::int64_t) {
+            cause = inbox_.first_cause(message, causes_until_);
+            return cause == 0 && take(message, handler);
+        },
+        messages_max);
+    turned_at_ = reader_->position() < turned_at_ ? turned_at_ : 0;
+    if (cause != 0) {
+        locator_.emplace(visitor_, Locator::Wanted{.by = LocateBy::kIndex,
+                                       .value = static_cast<std::int64_t>(cause),
+                                       .needs_details = false,
+                                       .needs_sources = false});
+    } else if (reader_->position() - opening_.position > kCauseDistanceMax) {
+        causes_until_ = 0;
+    }
+    return read;
+}
+
+void GatewayFeed::locate_oldest() {
+    is_locating_oldest_ = true;
+    locator_.emplace(
+        visitor_, Locator::Wanted{.by = LocateBy::kOldest, .needs_details = false, .needs_sources = false});
+}
+
+void GatewayFeed::go_back() {
+    const std::optional<Ending>& error = locator_->error();
+    if (error && error->reason == EndReason::kLogPurged && !is_locating_oldest_) {
+        locate_oldest();  // Later answers may have causes that are still there.
+        return;
+    }
+    const Located& found = locator_->result();
+    const bool is_useful = !error && !found.is_fallback && found.place.index < causes_until_ &&
+                           first_position_ - found.place.position <= kCauseDistanceMax;
+    if (is_useful) {
+        turned_at_ = std::max(turned_at_, reader_->position());
+        inbox_.rewind();
+        read_from(found.trace, found.place.index);
+    }
+    causes_until_ = is_useful && !is_locating_oldest_ ? causes_until_ : 0;
+    locator_.reset();
+}
+
+void GatewayFeed::evade_purge() {
+    const Located& found = locator_->result();
+    if (!locator_->error() && found.trace.position > reader_->position() &&
+        found.trace.position <= turned_at_) {
+        inbox_.rewind();
+        read_from(found.trace, found.place.index);
+    } else {
+        turned_at_ = 0;  // The purge has taken what the handler needs, so the reader's error holds.
+    }
+    causes_until_ = 0;
+    locator_.reset();
+}
+
+Bookmark GatewayFeed::bookmark() const {
+    // The epoch belongs to the history of the opening, even while older ones are replayed.
+    const Trace trace = reader_->trace();
+    const cluster::HistoryId history =
+        trace.position > opening_.position && trace.history.is_set() ? trace.history : opening_.history;
+    return {.history_high = history.high,
+        .history_low = history.low,
+        .index = inbox_.handled(),
+        .epoch = opening_.epoch,
+        .term = guard_.term()};
+}
+
+}  // namespace fulmar::sequencer

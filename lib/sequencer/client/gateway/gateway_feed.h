@@ -1,0 +1,90 @@
+/// Reads the order into a gateway's inbox.
+///
+/// An answer is delivered with the number of the message that it answers, which the inbox learns by reading
+/// that message. A replay begins shortly before its first index, so it may meet an answer to a message before
+/// that. The feed then goes back to that message, and delivers nothing twice. If a purge overtakes it there,
+/// it goes on from the oldest place that is left.
+/// threads: one.  errors: error() is permanent.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "fulmar/sequencer.h"
+#include "sequencer/client/feed_reader.h"
+#include "sequencer/client/gateway/gateway_guard.h"
+#include "sequencer/client/gateway/gateway_start.h"
+#include "sequencer/client/gateway/inbox.h"
+#include "sequencer/client/locator.h"
+
+namespace fulmar::sequencer {
+
+class GatewayFeed {
+  public:
+    /// The client, the visitor and the options outlive it. The writer has opened, and `start` is finished.
+    GatewayFeed(Client& client, cluster_client::Visitor& visitor, const GatewayOptions& options,
+        const SourceWriter& writer, const GatewayStart& start, Inbox::OnLongAnswer on_long_answer = {});
+
+    /// Returns true once the first message is there. It stays in the feed.
+    [[nodiscard]] bool await(Instant now);
+    /// Reads up to `messages_max` messages of the log, and returns how many.
+    int poll(Instant now, const Gateway::Handler& handler, int messages_max) {
+        if (causes_until_ != 0 || turned_at_ != 0) [[unlikely]] {
+            return poll_for_causes(now, handler, messages_max);
+        }
+        return reader_->poll(
+            now,
+            [this, &handler](
+                std::span<const std::byte> message, std::int64_t) { return take(message, handler); },
+            messages_max);
+    }
+
+    [[nodiscard]] const Inbox& inbox() const { return inbox_; }
+    [[nodiscard]] const FeedReader& reader() const { return *reader_; }
+    [[nodiscard]] Bookmark bookmark() const;
+    [[nodiscard]] const std::optional<Ending>& error() const {
+        if (inbox_.error() || is_overtaken()) {
+            return inbox_.error();
+        }
+        return guard_.error() ? guard_.error() : reader_->error();
+    }
+
+  private:
+    /// Returns false if the message is of another history than the gateway's run.
+    [[nodiscard]] bool take(std::span<const std::byte> message, const Gateway::Handler& handler) {
+        if (!guard_.admits(message)) [[unlikely]] {
+            return false;
+        }
+        (void)inbox_.take(message, handler);
+        return true;
+    }
+    /// The log is gone at the reader's place, but the handler needs nothing from there.
+    [[nodiscard]] bool is_overtaken() const {
+        return reader_->error() && reader_->error()->reason == EndReason::kLogPurged &&
+               reader_->position() < turned_at_;
+    }
+    void read_from(const Trace& trace, std::uint64_t index);
+    int poll_for_causes(Instant now, const Gateway::Handler& handler, int messages_max);
+    void locate_oldest();
+    void go_back();
+    void evade_purge();
+
+    Client& client_;
+    cluster_client::Visitor& visitor_;
+    const GatewayOptions& options_;
+    const SourceWriter::Opening opening_;
+    std::uint64_t seed_;
+    const std::int64_t first_position_;
+    GatewayGuard guard_;
+    Inbox inbox_;
+    std::optional<FeedReader> reader_;
+    /// The gateway's earlier runs may have messages up to this index that the inbox has not read. It is 0 if
+    /// they have none, or if the feed does not go back any more.
+    std::uint64_t causes_until_ = 0;
+    /// The feed had read up to this position when it went back. It is 0 once the feed is there again.
+    std::int64_t turned_at_ = 0;
+    std::optional<Locator> locator_;
+    bool is_locating_oldest_ = false;
+};
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,252 @@
+#include "sequencer/client/gateway/lasting_gateway.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/looks.h"
+#include "connecting/links.h"
+#include "sequencer/client/ends.h"
+#include "sequencer/order/everybody.h"
+
+namespace fulmar::sequencer {
+
+LastingGateway::LastingGateway(RequesterOptions options, std::uint64_t seed, const Resumption& resumption)
+    : options_(std::move(options)),
+      random_(seed),
+      name_(options_.name + (options_.shares_name ? "-0" : "")),
+      resumption_(resumption) {}
+
+LastingGateway::~LastingGateway() {
+    if (is_open_ && gateway_->writer().is_open()) {
+        send_waiting();
+        (void)gateway_->flush();
+    }
+}
+
+void LastingGateway::redirect(const Requester::Callback& callback) {
+    requests_.redirect(callback);
+    options_.on_message = nullptr;
+}
+
+void LastingGateway::use(Client& client, std::string channel) {
+    client_ = &client;
+    options_.sequencer.channel = std::move(channel);
+}
+
+Status LastingGateway::request(
+    std::span<const std::byte> bytes, Instant deadline, Requester::Callback callback, Awaits awaits) {
+    if (error_) {
+        return Unexpected{*error_};
+    }
+    if (bytes.size() > max_length_) {
+        return fail(ErrorCode::kGeneric, "the request has " + std::to_string(bytes.size()) +
+                                             " bytes, and the log takes " + std::to_string(max_length_) +
+                                             ": send it in parts");
+    }
+    if (awaits == Awaits::kAnswer && options_.application == kEveryApplication) {
+        return fail(ErrorCode::kNotSupported,
+            "a gateway that writes to everybody cannot tell which reply is the answer: name one application");
+    }
+    return requests_.add(bytes, deadline, std::move(callback), awaits);
+}
+
+int LastingGateway::poll(Instant now) {
+    int work = 0;
+    if (client_ != nullptr && !error_ && now >= retry_at_) {
+        if (!gateway_) {
+            open();
+        }
+        work = serve(now);
+        if (gateway_->error()) {
+            on_gateway_end(now);
+            ++work;
+        }
+    }
+    work += expire(now);
+    requests_.rethrow();
+    return work;
+}
+
+int LastingGateway::expire(Instant now) {
+    const bool has_paused = now - std::exchange(polled_at_, now) > kPause;
+    if (has_paused && !caught_up_at_ && now >= requests_.next_due()) {
+        caught_up_at_ = now + kCatchUp;
+    }
+    if (caught_up_at_ && now < *caught_up_at_ && requests_.size() > 0) {
+        return 0;
+    }
+    caught_up_at_.reset();
+    return requests_.expire(now, [this] { return link_refusal(); });
+}
+
+Instant LastingGateway::next_due(Instant now) const {
+    if (error_) {
+        return Instant::never();
+    }
+    const Instant due = !is_open_                                                ? now + base::kUnsteadyLook
+                        : requests_.has_unsent() && gateway_->writer().is_open() ? now
+                                                                                 : gateway_->next_due(now);
+    return earlier(due, caught_up_at_.value_or(requests_.next_due()));
+}
+
+std::string LastingGateway::link_refusal() const {
+    return client_ != nullptr ? connecting::refusal_during(*client_, connecting::kRefusalAge) : "";
+}
+
+std::string LastingGateway::why_closed() const {
+    if (!last_failure_.empty() || !gateway_) {
+        return last_failure_;
+    }
+    return "the cluster at " + members() + " does not answer, see `fulmar status`: '" + name_ +
+           "' is waiting for " + gateway_->step() + link_refusal();
+}
+
+void LastingGateway::open() {
+    const SourceWriter::Terms terms{.needs_recipient = true,
+        .needs_free_name = options_.shares_name && !epoch_,
+        .after = epoch_,
+        .open_id = unanswered_id_};
+    const Resumption place =
+        has_opened() ? Resumption{bookmark_ ? std::max(bookmark_->index, forgotten_) + 1 : 0, bookmark_}
+                     : resumption_;
+    // The members may have changed again since the last gateway, and may have other histories by now.
+    known_->survey = {};
+    if (const auto listed = cluster_client::parse_endpoints(options_.sequencer.members)) {
+        for (const cluster_client::MemberEndpoint& member : *listed) {
+            known_->note(member, options_.sequencer.members);
+        }
+    }
+    gateway_ = std::make_unique<Gateway::Core>(*client_,
+        GatewayOptions{.sequencer = options_.sequencer,
+            .name = name_,
+            .from = place.from,
+            .bookmark = place.bookmark,
+            .waits_for_cluster = true,
+            .application = options_.application},
+        Gateway::Core::Owner{.terms = terms,
+            .on_opening = [this](const SourceWriter::Opening& opening) { return on_epoch(opening); },
+            .on_long_answer = [this](
+                                  SourceId from, const LongAnswer& answer) { on_long_answer(from, answer); },
+            .known = known_});
+}
+
+bool LastingGateway::on_epoch(const SourceWriter::Opening& opening) {
+    // The log passes over an epoch that has neither a message nor a confirmation.
+    const bool is_previous_ours = epoch_ && opening.previous_index > epoch_->index;
+    requests_.on_reopened(is_previous_ours ? opening.previous : 0);
+    epoch_ = opening;
+    names_tried_ = 0;
+    if (!std::exchange(is_replay_lost_, false) && (options_.on_message || requests_.awaits_answer())) {
+        return true;
+    }
+    requests_.forget_sent("the members no longer have that part of the log");
+    forgotten_ = opening.index;
+    return false;
+}
+
+int LastingGateway::serve(Instant now) {
+    if (!is_open_) {
+        if (!gateway_->begin(now)) {
+            return 0;
+        }
+        const auto& survived = gateway_->survived();
+        if (!has_opened()) {
+            beginning_ = {epoch_->index, epoch_->epoch > 1 ? epoch_->previous_index : 0, survived};
+        } else if (survived && survived->is_history_changed) {
+            gateway_->end(cut_off(name_));
+            return 0;
+        }
+        is_open_ = true;
+        bookmark_ = gateway_->bookmark();
+        if (std::exchange(max_length_, gateway_->writer().max_length()) == 0) {
+            return 1;  // Its owner learns of the opening, and of its place, before any message.
+        }
+    }
+    // After a pause, this finds first that the session is over. Unsent requests then stay certain.
+    const int work = gateway_->poll(now, handler_);
+    if (gateway_->writer().is_open()) {
+        send_waiting();
+    }
+    return work + gateway_->flush();
+}
+
+void LastingGateway::send_waiting() {
+    while (const auto bytes = requests_.next_to_send()) {
+        const SendResult sent = gateway_->send(*bytes);
+        if (!sent.is_ok()) {
+            return;
+        }
+        requests_.on_sent(sent.number());
+    }
+}
+
+void LastingGateway::on_message(const Sequenced& message) {
+    if (message.from == epoch_->id && message.index > beginning_.index && !requests_.on_own(message)) {
+        return;
+    }
+    const bool is_reply =
+        message.from == epoch_->recipient && message.to == epoch_->id && !gateway_->is_of_timer();
+    if (!(is_reply && message.cause != 0 && requests_.on_answer(message)) && options_.on_message) {
+        requests_.guarded(options_.on_message, message);
+    }
+}
+
+void LastingGateway::on_long_answer(SourceId from, const LongAnswer& answer) {
+    if (from == epoch_->recipient) {
+        requests_.on_long_answer(answer, max_length_);
+    }
+}
+
+void LastingGateway::on_gateway_end(Instant now) {
+    const SourceWriter& writer = gateway_->writer();
+    const Ending ending(writer.end_reason(), *writer.error());
+    const bool was_answered = writer.opening().has_value();
+    const bool is_unknown = epoch_ && (!was_answered || writer.opening()->epoch != epoch_->epoch);
+    unanswered_id_ = is_unknown ? writer.open_id() : 0;
+    if (std::exchange(is_open_, false)) {
+        bookmark_ = gateway_->bookmark();
+    }
+    gateway_.reset();
+    const bool has_lost_name = ending.reason == EndReason::kNameTaken || ending.reason == EndReason::kFenced;
+    if (has_lost_name && options_.shares_name && ++names_tried_ < 2 * kSharedNamesMax) {
+        return change_name(ending);
+    }
+    if (ending.reason == EndReason::kLogPurged && !options_.on_message) {
+        is_replay_lost_ = true;
+        bookmark_.reset();
+    }
+    const bool can_pass = ending.reason == EndReason::kDriverGone || ending.reason == EndReason::kTimedOut ||
+                          (ending.reason == EndReason::kDeclaredGone && was_answered) ||
+                          (ending.reason == EndReason::kLogPurged && is_replay_lost_);
+    if (!can_pass || (epoch_ && !epoch_->may_reopen)) {
+        if (ending.reason != EndReason::kOtherHistory) {
+            return end(ending);
+        }
+        return end(has_opened()
+                       ? cut_off(name_)
+                       : Ending(ending.reason,
+                             ending.message + "; a bookmark also fits only the name that it came from"));
+    }
+    last_failure_ = ending.message;
+    retry_at_ = ending.reason == EndReason::kTimedOut ? now + kRetryPause : now;
+    client_ = ending.reason == EndReason::kDriverGone ? nullptr : client_;
+}
+
+void LastingGateway::change_name(const Ending& why) {
+    epoch_.reset();
+    bookmark_.reset();
+    unanswered_id_ = 0;
+    // The range grows with the number of rivals, so few names are ever used.
+    const std::uint64_t range =
+        std::min(kSharedNamesMax, std::uint64_t{2} << std::min<std::uint64_t>(names_tried_, 8));
+    name_ = options_.name + "-" + std::to_string(random_.below(range));
+    requests_.forget_sent(why.message);
+}
+
+void LastingGateway::end(const Ending& ending) {
+    error_ = static_cast<const Error&>(ending);
+    end_reason_ = ending.reason;
+    requests_.abandon(ending.message, ending.reason == EndReason::kOtherHistory);
+}
+
+}  // namespace fulmar::sequencer

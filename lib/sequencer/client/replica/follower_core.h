@@ -1,0 +1,124 @@
+/// The implementation of a follower: it reads the feed into the applications, and sets the order of all other
+/// work in a poll. Each application is a HostedReplica.
+/// threads: one.
+#pragma once
+
+#include <list>
+
+#include "sequencer/client/end_check.h"
+#include "sequencer/client/feed_reader.h"
+#include "sequencer/client/replica/hosted_replica.h"
+#include "sequencer/client/replica/tail_reader.h"
+
+namespace fulmar {
+
+class Follower::Core {
+  public:
+    /// `snapshots` may be null if the options say `from_start`.
+    Core(Client& client, FollowerOptions options, std::unique_ptr<sequencer::SnapshotStore> snapshots)
+        : shared_{client, std::move(options), std::move(snapshots)} {
+        FULMAR_ASSERT(shared_.store != nullptr || shared_.options.from_start, "snapshots need files");
+        FULMAR_ASSERT(!shared_.options.canary || (!shared_.options.writes && !shared_.has_folder()),
+            "a canary writes and stores nothing");
+    }
+    [[nodiscard]] Client& client() const { return shared_.client; }
+
+    /// Call it before the first poll.
+    void remember_in(std::unique_ptr<sequencer::EventMemory> memory) { shared_.memory = std::move(memory); }
+    void add(std::string_view group, std::uint32_t version, Application& application);
+    /// Call it before the first poll.
+    void check_snapshots_with(std::unique_ptr<sequencer::SnapshotChecker> checker) {
+        shared_.checker = std::move(checker);
+    }
+    int poll(Instant now);
+    [[nodiscard]] Instant next_due(Instant now) const;
+    /// Stores a snapshot in the folder, for the next run to start from.
+    void close();
+
+    [[nodiscard]] std::uint64_t index() const { return shared_.host.index(); }
+    [[nodiscard]] const sequencer::FollowerServices& services() const { return shared_; }
+    [[nodiscard]] bool is_live() const {
+        return !shared_.error && shared_.host.is_live() && is_current_ && !wait_.is_long() &&
+               unopened() == nullptr;
+    }
+    [[nodiscard]] bool awaits_release() const;
+    [[nodiscard]] const std::optional<Error>& error() const { return shared_.error; }
+    [[nodiscard]] EndReason end_reason() const { return shared_.end_reason; }
+    [[nodiscard]] std::size_t max_length() const { return shared_.max_length; }
+    [[nodiscard]] std::string_view origin(std::string_view group) const;
+    [[nodiscard]] const Findings* findings(std::string_view group) const;
+
+  private:
+    using Hosted = sequencer::HostedReplica;
+
+    /// Kept small, because the applications' output is sent only after the poll. One log message can be a
+    /// batch of many.
+    static constexpr int kMessagesPerPoll = 32;
+    /// How often a follower attends and looks for due snapshots, while it has none under way.
+    static constexpr Duration kChoresInterval = milliseconds(2);
+    static constexpr Duration kProgressInterval = seconds(2);
+
+    /// Polls until each application has its state, and the feed is opened.
+    int start(Instant now);
+    void prepare(Instant now);
+    /// Gives the next application its state.
+    int load_next(Instant now);
+    void open_feed(Instant now);
+
+    void attach_memory(const cluster_client::Visitor::Options& visits);
+    /// Returns whether the follower is parked before this entry, or before on_live if there is none.
+    [[gnu::cold, gnu::noinline]] bool parks_before(std::optional<std::span<const std::byte>> entry);
+    /// Ends the parking when no application has an obstacle left.
+    void review_parking();
+
+    int read(Instant now);
+    /// Follows read() in an eager follower.
+    [[gnu::noinline]] int read_ahead(Instant now);
+    /// Asks the leader where the order ends now.
+    [[gnu::cold]] void ask_for_end();
+    [[gnu::cold, gnu::noinline]] void check_end(Instant now, bool is_idle);
+    /// Precedes the first message, and the next one after a change of rules. Returns false if that must wait.
+    [[gnu::cold, gnu::noinline]] bool prepare_message();
+    /// Handles timeouts and reminders after an idle poll, or while a writer has not opened.
+    void watch_cluster();
+    void report_wait(Duration waited, const std::string& why) const;
+    /// A writer that the order does not know yet, or null.
+    [[nodiscard]] const sequencer::ReplicaWriter* unopened() const;
+    /// Describes what the follower is waiting for, and what the operator should check.
+    [[nodiscard]] std::string describe_wait() const;
+    int write(Instant now);
+    /// Carries out an operator's instruction, if it is addressed to this replica.
+    void on_instruction(std::span<const std::byte> instruction);
+    void on_unindexed(std::span<const std::byte> entry);
+    [[gnu::cold]] void end_with_applications();
+    /// Says whether a restart gets past an error of the feed.
+    [[nodiscard]] sequencer::Ending explain(const sequencer::Ending& of_feed) const;
+    int do_chores(Instant now);
+    [[nodiscard]] Hosted::Progress progress() const;
+    [[nodiscard]] const Hosted* find(std::string_view group) const;
+
+    sequencer::FollowerServices shared_;
+    std::list<Hosted> hosted_;
+    std::optional<sequencer::FeedReader> feed_;
+    std::optional<sequencer::TailReader> tail_;  ///< only if it is eager
+    std::optional<sequencer::ProcessCounters> counters_;
+    std::optional<sequencer::SnapshotTaker> taker_;
+    bool has_connected_ = false;  ///< the feed has arrived, and all writers have opened once
+    sequencer::ClusterWait wait_;
+    bool is_prepared_ = false;  ///< see prepare_message()
+    bool is_wary_ = false;      ///< An application may have to park.
+    bool is_at_end_ = false;    ///< the last poll read everything that the feed had
+    Instant chores_at_{};
+
+    std::optional<sequencer::EndCheck> end_check_;  ///< until the feed has reached that end
+    sequencer::ClusterWait end_wait_;
+    std::uint64_t members_changes_ = 0;  ///< of which the event memory has heard
+    bool is_current_ = false;  ///< It has reached the order's end since its start and its last long wait.
+    bool has_told_unconfirmed_ = false;
+
+    std::list<Hosted>::iterator loading_;  ///< the first application that has no state yet
+    sequencer::Trace first_trace_;         ///< the earliest among the started applications
+    Instant progress_at_{};
+};
+
+}  // namespace fulmar

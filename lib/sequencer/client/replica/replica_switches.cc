@@ -1,0 +1,141 @@
+#include "sequencer/client/replica/replica_switches.h"
+
+#include "sequencer/client/replica/advice.h"
+
+namespace fulmar::sequencer {
+
+void ReplicaSwitches::check_rules(bool has_feed, const UnseenLog& unseen) {
+    review_unlisted();
+    const Rules& rules = registration_.rules;
+    if (!registration_.active && shared_.options.awaits_switch) {
+        shared_.end({EndReason::kRefused,
+            "'" + replica_.group() +
+                "' cannot await a switch, because the cluster is below level 3: raise it with " +
+                advise({"cluster upgrade"}) + ", or use --no-await-switch"});
+    } else if (!registration_.active && shared_.options.is_optional &&
+               !std::exchange(has_told_level_, true)) {
+        shared_.report({ErrorCode::kGeneric,
+            "'" + replica_.group() +
+                "' is not optional yet, because the cluster is below level 3: raise it with " +
+                advise({"cluster upgrade"})});
+    } else if (has_feed && !shared_.options.canary && !replica_.hand_over() &&
+               rules.hands_over_to(replica_.versions()) &&
+               replica_.rules_read() <= rules.hand_over()->logged_at + 1) {
+        // One that has read a later change has a stale answer, and may just have taken over.
+        shared_.end({EndReason::kMustRestart,
+            "'" + replica_.group() +
+                "' is handed over to this version, which must begin empty for that; start this replica again at once"});
+    } else if (unseen.has_switch_of(rules)) {
+        shared_.end({EndReason::kMustRestart,
+            "'" + replica_.group() +
+                "' has had a switch that the leader did not know at this replica's start; start it again"});
+    }
+}
+
+void ReplicaSwitches::on_loaded(const std::optional<KeptSnapshot>& unlisted) {
+    unlisted_ = unlisted;
+    review_unlisted();
+}
+
+void ReplicaSwitches::review_unlisted() {
+    if (unlisted_ && registration_.lists(*unlisted_)) {
+        unlisted_.reset();
+    } else if (unlisted_ && !registration_.may_list(*unlisted_)) {
+        shared_.end({EndReason::kMustRestart,
+            "this replica of '" + replica_.group() +
+                "' has loaded a hand-over's snapshot that the members have not kept; start it again at once"});
+    }
+}
+
+void ReplicaSwitches::describe(BuildReport& to) const {
+    to.failed_hand_over = failed_in_;
+    to.failure = failure_;
+    to.votes = true;
+    to.tied_at = replica_.trust().equal_at < tied_at_ ? tied_at_ : 0;
+    to.vote = voted_ ? std::optional(StateVote{taken_for_, voted_->hash}) : std::nullopt;
+}
+
+bool ReplicaSwitches::owes_snapshot() const {
+    const std::optional<RuleChange>& open = replica_.hand_over();
+    return open && open->logged_at != taken_for_ && registration_.application != 0 && replica_.may_write() &&
+           open->hands_over_at({shared_.host.position(), shared_.host.index(), 0}) && !is_served(*open) &&
+           !shared_.ahead_of;
+}
+
+bool ReplicaSwitches::approaches_hand_over() const {
+    const std::optional<RuleChange>& open = replica_.hand_over();
+    return open && open->is_parked && shared_.host.position() <= open->position;
+}
+
+bool ReplicaSwitches::is_served(const RuleChange& open) const {
+    const auto ends_it = [&](const RuleChange& each) { return each.ends(open); };
+    const auto is_its = [&](const KeptSnapshot& each) {
+        return each.version == (replica_.is_taking_over() ? open.to : open.outgoing()) &&
+               open.hands_over_at(each.place);
+    };
+    return std::ranges::any_of(registration_.rules.changes(), ends_it) ||
+           std::ranges::any_of(registration_.kept, is_its);
+}
+
+void ReplicaSwitches::on_begun() {
+    taken_for_ = replica_.hand_over()->logged_at;
+    voted_.reset();
+    upload_.reset();
+}
+
+void ReplicaSwitches::vote(std::uint64_t state_hash) {
+    if (!replica_.is_taking_over()) {
+        voted_ = {shared_.host.index(), state_hash, replica_.version()};
+        on_news_();
+    }
+}
+
+void ReplicaSwitches::on_result(const std::optional<StateVote>& majority, std::int64_t tied_in) {
+    if (!voted_ || (majority ? majority->hand_over : tied_in) != taken_for_) {
+        return;
+    }
+    if (majority && voted_->hash != majority->state_hash) {
+        replica_.on_outvoted(*voted_, majority->state_hash);
+    }
+    tied_at_ = majority ? 0 : voted_->index;
+    voted_.reset();
+    on_news_();
+}
+
+void ReplicaSwitches::upload(
+    std::shared_ptr<SnapshotFile> file, const KeptSnapshot& described, bool stands_by_writer) {
+    upload_.emplace(*shared_.bulk_visitor, std::move(file), described, shared_.replica_name(), kOfferPause);
+    // Nothing compares a standby's last output before the hand-over ends, so a writer's snapshot goes first.
+    const bool yields = stands_by_writer && !replica_.is_taking_over() && replica_.outbox().size() > 0;
+    upload_at_ = yields ? shared_.client.now() + kOutputConfirmTimeout : Instant{};
+}
+
+int ReplicaSwitches::poll_upload(Instant now) {
+    const std::optional<RuleChange>& open = replica_.hand_over();
+    if (!upload_ || !open || open->logged_at != taken_for_ || is_served(*open) || has_dropped_out()) {
+        upload_.reset();
+        return 0;
+    }
+    upload_->hold(is_held_ || awaits_listing());
+    const int work = now < upload_at_ ? 0 : upload_->poll(now);
+    if (const auto& result = upload_->result()) {
+        if (!*result) {
+            on_failed(result->error());
+        }
+        upload_.reset();
+    }
+    return work;
+}
+
+void ReplicaSwitches::on_failed(const Error& why) {
+    if (has_dropped_out()) {
+        return;
+    }
+    // The leader's line names the place, and has little room. The cause stands at the end.
+    const std::size_t cut = why.message.size() - std::min(why.message.size(), kSnapshotReasonMax);
+    failed_in_ = (replica_.hand_over() ? *replica_.hand_over() : *registration_.rules.hand_over()).logged_at;
+    failure_ = why.message.substr(cut);
+    on_news_();
+}
+
+}  // namespace fulmar::sequencer

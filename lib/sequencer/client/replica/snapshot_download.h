@@ -1,0 +1,80 @@
+/// Fetches a kept snapshot from the members into a file, and checks all of it. It continues with another
+/// member if one fails, and tries each of them before it calls the snapshot damaged or gone. It waits for as
+/// long as no member answers.
+/// threads: the visitor's.  errors: outcome() and error().
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster_client/visit_download.h"
+#include "sequencer/application/ending.h"
+#include "sequencer/application/snapshot_reader.h"
+#include "sequencer/client/replica/snapshot_store.h"
+#include "sequencer/order/kept_snapshot.h"
+
+namespace fulmar::sequencer {
+
+class SnapshotDownload {
+  public:
+    enum class Outcome : std::uint8_t {
+        kOpen,
+        kChecked,
+        kUnusable,  ///< No member has an intact copy. Another snapshot may do.
+        kFailed,    ///< The disk or the login has failed, so no other snapshot would do.
+    };
+
+    /// The visitor is a bulk one. It and the store outlive the download. `name` is the application's.
+    SnapshotDownload(cluster_client::Visitor& visitor, SnapshotStore& store, const KeptSnapshot& snapshot,
+        std::string name);
+
+    /// It gives up after the first copy, because the leader is still receiving the snapshot and has the only
+    /// one.
+    void try_once() { untried_.clear(); }
+    /// Polls the visitor too. Returns the work done.
+    int poll(Instant now);
+
+    [[nodiscard]] Outcome outcome() const { return outcome_; }
+    /// It is set with kUnusable and kFailed.
+    [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
+    /// It is complete with kChecked.
+    [[nodiscard]] const std::shared_ptr<SnapshotFile>& file() const { return file_; }
+    /// The member that has sent the last bytes.
+    [[nodiscard]] std::int32_t member() const { return member_; }
+    [[nodiscard]] std::uint64_t received() const { return checksum_.length(); }
+    /// Says why the last request has failed. It is empty if none has.
+    [[nodiscard]] const std::string& trouble() const { return trouble_; }
+
+  private:
+    static constexpr Duration kPause = milliseconds(100);
+
+    void begin();
+    void take(std::span<const std::byte> bytes);
+    void finish();
+    void on_failure(const cluster_client::VisitResult& failure, Instant now);
+    /// Starts from the first byte at a member that has not been tried.
+    void try_next_member();
+
+    cluster_client::Visitor& visitor_;
+    SnapshotStore& store_;
+    const KeptSnapshot snapshot_;
+    const std::string name_;
+    cluster_client::VisitTarget target_ = cluster_client::VisitTarget::any();
+    std::vector<std::int32_t> untried_;
+    std::optional<cluster_client::ChunkDownload> chunks_;
+    Instant begin_at_{};
+    std::shared_ptr<SnapshotFile> file_;
+    SnapshotCheck check_;
+    FileChecksum checksum_;
+    std::int32_t member_ = -1;
+    std::string damage_;   // of the present copy
+    std::string verdict_;  // why the copies so far were of no use
+    std::string trouble_;
+    Outcome outcome_ = Outcome::kOpen;
+    std::optional<Ending> error_;
+};
+
+}  // namespace fulmar::sequencer

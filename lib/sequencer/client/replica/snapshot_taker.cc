@@ -1,0 +1,316 @@
+#include "sequencer/client/replica/snapshot_taker.h"
+
+#include <array>
+#include <charconv>
+
+#include "base/digest.h"
+#include "base/plant.h"
+#include "sequencer/application/comparison.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+/// Tells the applications of one follower apart in its folder. Their names may not fit into a file's name.
+std::string suffix_for(std::string_view group) {
+    std::array<char, 16> digits{};
+    const std::uint64_t hash = base::digest(std::as_bytes(std::span(group)));
+    return "-" + std::string(digits.data(), std::to_chars(digits.begin(), digits.end(), hash, 16).ptr);
+}
+
+}  // namespace
+
+void SnapshotTaker::schedule(Instant now) {
+    // The jitter keeps replicas that start together from pausing for their snapshots together.
+    const Duration interval = shared_.options.snapshot_interval;
+    const std::uint64_t jitter = shared_.seed % static_cast<std::uint64_t>(interval.ns);
+    due_at_ = now + interval / 2 + nanoseconds(static_cast<std::int64_t>(jitter));
+}
+
+int SnapshotTaker::poll(Instant now, const Trace& trace) {
+    poll_store();
+    int work = 0;
+    for (const Subject& subject : subjects_) {
+        if (now >= due_at_) {
+            subject.snapshots.request_for_folder();
+        }
+        work += poll_uploads(subject, now);
+    }
+    for (const Subject& subject : subjects_) {
+        if (!taking_ && subject.switches.owes_snapshot()) {
+            begin_hand_over(subject, trace);
+        }
+    }
+    poll_checks();
+    if (!taking_ && !storing_ && checking_.empty()) {
+        begin_due(trace);
+    }
+    if (taking_ || now >= due_at_) {
+        due_at_ = now + shared_.options.snapshot_interval;  // The interval counts from the end of the pause.
+    }
+    if (taking_) {
+        step();
+    }
+    return work;
+}
+
+bool SnapshotTaker::owes_hand_over() const {
+    return std::ranges::any_of(subjects_,
+        [](const Subject& each) { return each.switches.owes_snapshot() || each.switches.awaits_listing(); });
+}
+
+bool SnapshotTaker::is_uploading() const {
+    return std::ranges::any_of(
+        subjects_, [this](const Subject& each) { return sends_asked(each) || each.switches.is_uploading(); });
+}
+
+int SnapshotTaker::poll_uploads(const Subject& subject, Instant now) {
+    if (!sends_asked(subject)) {
+        return subject.switches.poll_upload(now);
+    }
+    const auto [work, result] = subject.snapshots.poll_upload(now);
+    if (result && *result) {
+        counters_.set_failed_snapshots(failures_ = 0);
+    } else if (result) {
+        on_failed({&subject, 1}, shared_.host.position(), result->error());
+    }
+    return work;
+}
+
+void SnapshotTaker::begin_hand_over(const Subject& subject, const Trace& trace) {
+    subject.switches.on_begun();
+    drop_checks();  // Two checks would need the state's memory twice.
+    poll_checks();  // An earlier hand-over's check must not release this one's upload.
+    if (const Status woken = shared_.host.wake(); !woken) {
+        return shared_.end({EndReason::kOtherHistory, woken.error()});
+    }
+    begin({{&subject, 1}, Purpose::kHandOver, snapshot_of(subject, trace)});
+}
+
+void SnapshotTaker::begin_due(const Trace& trace) {
+    for (const Subject& subject : subjects_) {
+        const ReplicaSnapshots::Due due = subject.snapshots.due();
+        if (due == ReplicaSnapshots::Due::kNone) {
+            continue;
+        }
+        if (due == ReplicaSnapshots::Due::kForRehearsal) {
+            subject.snapshots.on_begun(false);
+            return begin({{&subject, 1}, Purpose::kRehearsal, snapshot_of(subject, trace)});
+        }
+        if (subject.registration.application != 0 || trace.history.is_set()) {
+            const bool is_asked = due == ReplicaSnapshots::Due::kAsked;
+            subject.snapshots.on_begun(is_asked);
+            return begin(
+                {{&subject, 1}, is_asked ? Purpose::kAsk : Purpose::kFolder, snapshot_of(subject, trace)});
+        }
+        if (shared_.host.may_snapshot()) {
+            std::ranges::for_each(subjects_, [](const Subject& each) { each.snapshots.on_begun(false); });
+            return begin({subjects_, Purpose::kFolder, HostSnapshot(shared_.host)});
+        }
+    }
+}
+
+HostSnapshot SnapshotTaker::snapshot_of(const Subject& subject, const Trace& trace) {
+    const HostSnapshot::Origin origin{.application = subject.registration.application,
+        .history_high = trace.history.high,
+        .history_low = trace.history.low,
+        .term = trace.term,
+        .may_be_stub = !shared_.has_folder()};
+    return {shared_.host, subject.replica, origin};
+}
+
+void SnapshotTaker::begin(Taking taking) {
+    if (only_votes(taking)) {
+        taking_.emplace(std::move(taking));
+        return;
+    }
+    auto file = shared_.store->create();
+    if (!file) {
+        return abandon(taking, file.error());
+    }
+    taking_.emplace(std::move(taking)).file = *std::move(file);
+}
+
+bool SnapshotTaker::only_votes(const Taking& taking) const {
+    return taking.purpose == Purpose::kHandOver && !shared_.uses_members(taking.of.front().registration);
+}
+
+void SnapshotTaker::step() {
+    Taking& taking = *taking_;
+    const Result<bool> is_done =
+        taking.snapshot.step([&](std::span<const std::byte> bytes) { return taking.file->append(bytes); });
+    if (is_done && !*is_done) {
+        const std::optional<std::uint64_t> state_hash = taking.snapshot.state_hash();
+        if (taking.purpose == Purpose::kHandOver && state_hash && !std::exchange(taking.has_voted, true)) {
+            taking.of.front().switches.vote(*state_hash);
+        }
+        if (taking.has_voted && only_votes(taking)) {
+            taking_.reset();
+        }
+        return;
+    }
+    is_done ? on_taken(taking) : abandon(taking, is_done.error());
+    taking_.reset();
+}
+
+void SnapshotTaker::on_taken(const Taking& taken) {
+    const KeptSnapshot& described = taken.snapshot.described();
+    const Subject& subject = taken.of.front();
+    const bool is_hand_over = taken.purpose == Purpose::kHandOver;
+    if (is_hand_over) {
+        subject.switches.upload(taken.file, described, subject.snapshots.stands_by_writer());
+        subject.switches.hold_upload(true);
+    } else if (taken.purpose == Purpose::kAsk) {
+        subject.replica.on_sending(described.place.index);
+        subject.snapshots.upload(taken.file, described);
+    }
+    if (taken.purpose == Purpose::kAsk || taken.purpose == Purpose::kFolder) {
+        subject.snapshots.on_taken(described);
+    }
+    Checking checking{taken.of, taken.purpose, described.place, taken.file};
+    // An older layout may have no place for all that the hash covers.
+    if (!shared_.checker || taken.snapshot.older_reader() || FULMAR_PLANTED(kUncheckedOffered)) {
+        return on_passed(checking);
+    }
+    checking.check = shared_.checker->begin(
+        {taken.file, subject.replica.group(), subject.replica.version(), is_hand_over});
+    checking_.push_back(std::move(checking));
+}
+
+void SnapshotTaker::poll_checks() {
+    for (Checking& each : checking_) {
+        const Subject& subject = each.of.front();
+        if (each.purpose == Purpose::kHandOver && !subject.switches.is_uploading()) {
+            each.check.reset();  // The hand-over has ended, or has another replica's snapshot.
+        } else if (const std::optional<Status> result = each.check->result()) {
+            each.check.reset();
+            *result
+                ? on_passed(each)
+                : on_rejected(each, failed_check(subject.replica.group(), each.place.index, result->error()));
+        }
+    }
+    std::erase_if(checking_, [](const Checking& each) { return each.check == nullptr; });
+}
+
+void SnapshotTaker::on_passed(const Checking& checked) {
+    const Subject& subject = checked.of.front();
+    if (checked.purpose == Purpose::kRehearsal) {
+        subject.replica.comparison()->on_snapshot(checked.place.index, "");
+    } else if (checked.purpose == Purpose::kHandOver) {
+        subject.switches.hold_upload(false);
+    } else if (shared_.has_folder()) {
+        store(checked.of, checked.file, checked.place);
+    }
+}
+
+void SnapshotTaker::on_rejected(const Checking& checked, const Error& why) {
+    const Subject& subject = checked.of.front();
+    switch (checked.purpose) {
+        case Purpose::kRehearsal:
+            return subject.replica.comparison()->on_snapshot(checked.place.index, why.message);
+        case Purpose::kHandOver:
+            subject.switches.drop_upload();
+            if (subject.replica.hand_over()) {
+                subject.switches.on_failed(why);
+            }
+            subject.snapshots.suspect(why);
+            return shared_.report(why);
+        case Purpose::kAsk:
+            subject.snapshots.drop_upload();
+            subject.snapshots.finish_ask(why.message, false);
+            break;
+        case Purpose::kFolder: subject.snapshots.suspect(why); break;
+    }
+    on_failed(checked.of, checked.place.position, why);
+}
+
+void SnapshotTaker::drop_checks() {
+    for (const Checking& each : checking_) {
+        if (each.purpose == Purpose::kAsk) {
+            each.of.front().snapshots.drop_upload();
+        }
+    }
+    std::erase_if(checking_, [](const Checking& each) { return each.purpose != Purpose::kHandOver; });
+}
+
+bool SnapshotTaker::sends_asked(const Subject& subject) const {
+    return subject.snapshots.is_uploading() && std::ranges::none_of(checking_, [&](const Checking& each) {
+        return each.purpose == Purpose::kAsk && each.of.data() == &subject;
+    });
+}
+
+void SnapshotTaker::abandon(const Taking& taking, const Error& why) {
+    if (taking.purpose == Purpose::kRehearsal) {
+        if (!taking.snapshot.seems_empty()) {
+            taking.of.front().replica.comparison()->on_snapshot(shared_.host.index(), why.message);
+        }
+        return;
+    }
+    if (taking.purpose == Purpose::kHandOver) {
+        shared_.report(why);
+        return taking.of.front().switches.on_failed(why);
+    }
+    on_failed(taking.of, shared_.host.position(), why);
+    if (taking.purpose == Purpose::kAsk) {
+        taking.of.front().snapshots.finish_ask(why.message, taking.snapshot.is_stub());
+    }
+}
+
+void SnapshotTaker::store_fetched(const Replica& of, std::shared_ptr<SnapshotFile> file, const Place& place) {
+    const auto found = std::ranges::find(subjects_, &of, [](const Subject& each) { return &each.replica; });
+    store({found, 1}, std::move(file), place);
+}
+
+void SnapshotTaker::store(Subjects of, std::shared_ptr<SnapshotFile> file, const Place& place) {
+    FULMAR_ASSERT(!storing_, "one snapshot is stored at a time");
+    const bool is_of_all = of.size() == subjects_.size();
+    shared_.store->store(
+        std::move(file), place.index, is_of_all ? "" : suffix_for(of.front().replica.group()));
+    storing_ = Storing{of, place};
+}
+
+void SnapshotTaker::poll_store() {
+    if (!storing_ || shared_.store->is_busy()) {
+        return;
+    }
+    const Storing stored = *std::exchange(storing_, std::nullopt);
+    if (const auto error = shared_.store->take_error()) {
+        return on_failed(stored.of, stored.place.position, *error);
+    }
+    counters_.set_failed_snapshots(failures_ = 0);
+    for (const Subject& subject : stored.of) {
+        subject.snapshots.on_stored(stored.place);
+    }
+}
+
+void SnapshotTaker::on_failed(Subjects of, std::int64_t position, const Error& why) {
+    counters_.set_failed_snapshots(++failures_);
+    std::uint64_t restarts_from = 0;
+    for (const Subject& subject : of) {
+        restarts_from = subject.snapshots.on_failed(position, why);
+    }
+    shared_.report({why.code, why.message + "; the replica continues, and would restart from index " +
+                                  std::to_string(restarts_from)});
+}
+
+void SnapshotTaker::finish(const Trace& trace) {
+    for (const Subject& subject : subjects_) {
+        subject.snapshots.request_for_folder();
+        subject.snapshots.forget_ask();  // Nobody would wait for the upload.
+    }
+    drop_checks();
+    do {
+        while (taking_) {
+            step();
+        }
+        std::erase_if(checking_, [](const Checking& each) { return each.purpose == Purpose::kHandOver; });
+        std::ranges::for_each(checking_, [](const Checking& each) { each.check->wait(); });
+        poll_checks();
+        if (storing_) {
+            shared_.store->wait();
+            poll_store();
+        }
+        begin_due(trace);
+    } while (taking_);
+}
+
+}  // namespace fulmar::sequencer
