@@ -11,7 +11,7 @@
 #include "metrics/families.h"
 #include "metrics/member_reading.h"
 #include "metrics/trail.h"
-#include "sequencer/leader/counters.h"
+#include "sequencer/leader/status/counters.h"
 
 namespace fulmar::metrics {
 namespace {

@@ -8,7 +8,7 @@
 #include "health/member_health.h"
 #include "layout/stream_counters.h"
 #include "metrics/counter_fields.h"
-#include "sequencer/leader/counters.h"
+#include "sequencer/leader/status/counters.h"
 
 namespace fulmar::metrics {
 namespace {

@@ -6,7 +6,7 @@
 #include "cluster_member/member_counters.h"
 #include "health/member_health.h"
 #include "metrics/member_reading.h"
-#include "sequencer/leader/counters.h"
+#include "sequencer/leader/status/counters.h"
 
 namespace fulmar::metrics {
 namespace {

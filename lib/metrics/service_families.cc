@@ -3,7 +3,7 @@
 #include "cluster_member/member_counters.h"
 #include "health/member_health.h"
 #include "metrics/families.h"
-#include "sequencer/leader/counters.h"
+#include "sequencer/leader/status/counters.h"
 
 namespace fulmar::metrics {
 namespace {

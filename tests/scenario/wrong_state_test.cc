@@ -5,7 +5,7 @@
 
 #include "sequencer/client/gateway/gateway_core.h"
 #include "sequencer/client/replica/follower_core.h"
-#include "sequencer/leader/operator_schema.h"
+#include "sequencer/leader/control/operator_schema.h"
 #include "tests/scenario/sequencer_stage.h"
 #include "tests/sim/snapshot_shelf.h"
 

@@ -7,7 +7,7 @@
 
 #include "cluster/operator_schema.h"
 #include "cluster/visit_schema.h"
-#include "sequencer/leader/operator_schema.h"
+#include "sequencer/leader/control/operator_schema.h"
 
 namespace fulmar::sim {
 

@@ -6,7 +6,7 @@
 #include "backup/restore_survey.h"
 #include "cluster/visit_schema.h"
 #include "cluster_log/quorum_recovery.h"
-#include "sequencer/leader/operator_schema.h"
+#include "sequencer/leader/control/operator_schema.h"
 #include "tests/sim/history_disk.h"
 #include "tests/sim/history_world_inside.h"
 

@@ -17,7 +17,7 @@
 #include "cluster_client/endpoints.h"
 #include "cluster_member/member_counters.h"
 #include "fulmar/sbe/encoder.h"
-#include "sequencer/leader/operator_schema.h"
+#include "sequencer/leader/control/operator_schema.h"
 
 namespace fulmar::cli {
 

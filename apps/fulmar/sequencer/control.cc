@@ -20,7 +20,7 @@
 #include "config/text.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/sbe/encoder.h"
-#include "sequencer/leader/operator_schema.h"
+#include "sequencer/leader/control/operator_schema.h"
 #include "sequencer/order/schema.h"
 
 namespace fulmar::cli {

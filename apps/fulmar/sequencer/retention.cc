@@ -9,7 +9,7 @@
 
 #include "backup/utc_text.h"
 #include "base/units.h"
-#include "sequencer/leader/operator_schema.h"
+#include "sequencer/leader/control/operator_schema.h"
 
 namespace fulmar::cli {
 namespace {

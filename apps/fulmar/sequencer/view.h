@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "apps/fulmar/cluster/member_line.h"
-#include "sequencer/leader/counters.h"
-#include "sequencer/leader/operator_schema.h"
+#include "sequencer/leader/control/operator_schema.h"
+#include "sequencer/leader/status/counters.h"
 #include "sequencer/retention/retention_view.h"
 
 namespace fulmar::cli {

@@ -7,7 +7,7 @@
 
 #include "base/printable.h"
 #include "health/placement_words.h"
-#include "sequencer/leader/operator_schema.h"
+#include "sequencer/leader/control/operator_schema.h"
 
 namespace fulmar::cli {
 

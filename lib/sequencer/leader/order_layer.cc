@@ -6,8 +6,8 @@
 #include "cluster/state_machine.h"
 #include "cluster_member/client_connects.h"
 #include "cluster_member/member_counters.h"
-#include "sequencer/leader/counters.h"
 #include "sequencer/leader/options.h"
+#include "sequencer/leader/status/counters.h"
 
 namespace fulmar::sequencer {
 namespace {

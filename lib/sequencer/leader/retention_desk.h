@@ -9,9 +9,9 @@
 
 #include "cluster_member/layer.h"
 #include "cluster_member/requests/visit.h"
-#include "sequencer/leader/canary_roster.h"
+#include "sequencer/leader/control/switch_desk.h"
 #include "sequencer/leader/options.h"
-#include "sequencer/leader/switch_desk.h"
+#include "sequencer/leader/status/canary_roster.h"
 #include "sequencer/places/places.h"
 #include "sequencer/retention/retention.h"
 #include "sequencer/snapshots/application_snapshots.h"

@@ -20,7 +20,7 @@
 #include "layout/port_counters.h"
 #include "sequencer/client/gateway/gateway_signs.h"
 #include "sequencer/client/process_counters.h"
-#include "sequencer/leader/counters.h"
+#include "sequencer/leader/status/counters.h"
 
 namespace fulmar {
 namespace {

@@ -7,7 +7,7 @@ from harness import FULMAR, await_that, main, netns_pair, run
 from sequencer_rig import Cluster, Loopback, SequencerTest
 
 COUNTER_CLIENT, COUNTER_SERVICE = os.environ['COUNTER_CLIENT'], os.environ['TODAY_SERVICE']
-# From lib/sequencer/leader/counters.h.
+# From lib/sequencer/leader/status/counters.h.
 INPUTS, INPUTS_STOPPED_MS, REPLICAS_LIVE, STANDBYS, VERSION_HIGHEST, LOG_CLAIM, GATEWAY = 7261, 7262, 7272, 7274, 7276, 7278, 7280
 SUSPENDED, WHOLE_LOG, OPEN, GONE = 3, 1, 0, 1
 

@@ -5,7 +5,7 @@
 #include "cluster_member/member_counters.h"
 #include "health/member_health.h"
 #include "looks.h"
-#include "sequencer/leader/counters.h"
+#include "sequencer/leader/status/counters.h"
 
 namespace fulmar::metrics::test {
 

@@ -8,7 +8,7 @@
 #include "layout/counter_keys.h"
 #include "layout/port_counters.h"
 #include "looks.h"
-#include "sequencer/leader/counters.h"
+#include "sequencer/leader/status/counters.h"
 
 namespace fulmar::metrics::test {
 namespace {

@@ -8,7 +8,7 @@
 #include "metrics/member_reading.h"
 #include "metrics/own_streams.h"
 #include "metrics/source_rows.h"
-#include "sequencer/leader/counters.h"
+#include "sequencer/leader/status/counters.h"
 
 namespace fulmar::metrics::test {
 

@@ -9,7 +9,7 @@
 #include "metrics/own_streams.h"
 #include "metrics/port_rows.h"
 #include "metrics/source_rows.h"
-#include "sequencer/leader/counters.h"
+#include "sequencer/leader/status/counters.h"
 
 namespace fulmar::metrics::test {
 

@@ -1,5 +1,5 @@
 // How long a member shows a canary that it no longer hears.
-#include "sequencer/leader/canary_roster.h"
+#include "sequencer/leader/status/canary_roster.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "sequencer/leader/hand_over_vote.h"
+#include "sequencer/leader/control/hand_over_vote.h"
 
 #include <deque>
 

@@ -1,7 +1,7 @@
 #include "tests/unit/sequencer_leader/leader_scene.h"
 
 #include "fulmar/sbe/dispatch.h"
-#include "sequencer/leader/control_requests.h"
+#include "sequencer/leader/control/control_requests.h"
 #include "sequencer/order/refusal.h"
 
 namespace fulmar::sequencer::test {

@@ -1,4 +1,4 @@
-#include "sequencer/leader/loop_watch.h"
+#include "sequencer/leader/status/loop_watch.h"
 
 #include <string>
 

@@ -1,10 +1,10 @@
 // What a sequencer's counters show and what its leader warns of.
-#include "sequencer/leader/monitor.h"
+#include "sequencer/leader/status/monitor.h"
 
 #include "base/bytes.h"
 #include "cluster_member/member_counters.h"
 #include "health/verdict.h"
-#include "sequencer/leader/service_troubles.h"
+#include "sequencer/leader/status/service_troubles.h"
 #include "tests/unit/sequencer_leader/leader_scene.h"
 
 namespace fulmar::sequencer::test {

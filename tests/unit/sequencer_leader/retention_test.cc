@@ -1,7 +1,7 @@
 // What the leader does for the retention: it holds gateways, follows entries with a Tick, and tells
 // operators.
-#include "sequencer/leader/operator_schema.h"
-#include "sequencer/leader/retention_status.h"
+#include "sequencer/leader/control/operator_schema.h"
+#include "sequencer/leader/status/retention_status.h"
 #include "sequencer/order/keeping_entries.h"
 #include "tests/unit/sequencer_leader/leader_scene.h"
 

@@ -1,0 +1,33 @@
+/// Judges what an application's replicas have said of their own faults: what is wrong, what helps, and
+/// whether gateways wait in vain (lib/decisions/0086).
+/// threads: pure functions.
+#pragma once
+
+#include <functional>
+
+#include "health/application_signs.h"
+#include "sequencer/leader/control/switch_checks.h"
+
+namespace fulmar::sequencer {
+
+struct FaultFacts {
+    const SwitchFacts& of;
+    ThrowFacts thrown;          ///< Its index is 0 unless it stops the application.
+    std::uint64_t outputs = 0;  ///< how many the log has
+    /// The replicas that wait for an operator, and the last one that has ended outside an entry of the log.
+    std::vector<const Attendance*> faulty{};
+    std::vector<const Attendance*> hanging{};
+    bool keeps_restarting = false;
+    std::function<bool(std::uint64_t)> may_withdraw;  ///< It is given a snapshot's index.
+};
+
+struct FaultVerdict {
+    health::Troubles troubles;
+    /// Why no replica will answer, as a sentence without its subject. It is empty if one may.
+    std::string stop;
+    FaultSigns signs;
+};
+
+[[nodiscard]] FaultVerdict judge_faults(const FaultFacts& facts);
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,128 @@
+#include "sequencer/leader/control/hand_over_vote.h"
+
+#include <algorithm>
+#include <set>
+
+#include "base/plant.h"
+#include "sequencer/retention/wording.h"
+
+namespace fulmar::sequencer {
+
+HandOverVote::HandOverVote(
+    const SwitchFacts& facts, const Attendees& replicas, const RuleChange& begun, Instant now)
+    : begun_(begun), begun_at_(now) {
+    const auto consider = [this](const Attendance& each, bool is_silent) {
+        if (may_vote(each) && (each.is_live || each.build.parked) && !FULMAR_PLANTED(kQuickestHandsOver)) {
+            voters_.push_back({each.instance, each.replica, each.role == ReplicaRole::kWriter, is_silent});
+        }
+    };
+    for (const Attendance* each : facts.running) {
+        consider(*each, false);
+    }
+    for (const Writer& writer : facts.source == nullptr ? std::span<const Writer>() : facts.source->writers) {
+        const Attendee* last = replicas.find(facts.application.id, writer.replica);
+        if (last != nullptr && !last->is_present(now) && !last->said.build.fault) {
+            consider(last->said, true);
+        }
+    }
+}
+
+std::string HandOverVote::needed_but_silent() const {
+    std::string names;
+    for (const Voter& voter : voters_) {
+        names += !voter.was_silent ? "" : (names.empty() ? "" : " and ") + quote(voter.name);
+    }
+    return std::ranges::count(voters_, true, &Voter::was_silent) * 2 >= std::ssize(voters_) ? names : "";
+}
+
+bool HandOverVote::may_vote(const Attendance& replica) const {
+    const std::optional<Place>& parked = replica.build.parked;
+    return replica.build.votes && replica.version == begun_.from && replica.diverged_at == 0 &&
+           (!parked || begun_.hands_over_at(*parked));
+}
+
+void HandOverVote::take(const Attendance& replica, Instant now) {
+    const auto voter = std::ranges::find(voters_, replica.instance, &Voter::instance);
+    const std::optional<StateVote>& vote = replica.build.vote;
+    if (voter != voters_.end() && !voter->state_hash && vote && vote->hand_over == begun_.logged_at) {
+        voter->state_hash = vote->state_hash;
+        on_reached(now);
+    }
+}
+
+void HandOverVote::on_reached(Instant now) {
+    // A replica is silent while it hashes its state, and the first one shows how long that may take.
+    patient_until_ = earlier(patient_until_, now + std::max(kPatience, now - begun_at_));
+}
+
+void HandOverVote::drop_absent(const SwitchFacts& facts, const Attendees& replicas, Instant now) {
+    std::erase_if(voters_, [&](const Voter& voter) {
+        if (voter.state_hash) {
+            return false;
+        }
+        const auto running = std::ranges::find(facts.running, voter.instance, &Attendance::instance);
+        if (running != facts.running.end()) {
+            return !may_vote(**running);
+        }
+        const Attendee* last = replicas.find(facts.application.id, voter.name);
+        const bool is_silent = last == nullptr || !last->is_present(now);
+        if (is_silent && voter.writes && facts.source != nullptr) {
+            return std::ranges::count(facts.source->writers, voter.name, &Writer::replica) == 0;
+        }
+        return !is_silent || now >= patient_until_;
+    });
+}
+
+std::ptrdiff_t HandOverVote::count(std::optional<std::uint64_t> state_hash) const {
+    return std::ranges::count(voters_, state_hash, &Voter::state_hash);
+}
+
+std::optional<StateVote> HandOverVote::majority() const {
+    const std::ptrdiff_t missing = count(std::nullopt);
+    for (const Voter& voter : voters_) {
+        const std::ptrdiff_t lead = count(voter.state_hash) - missing;
+        const auto is_beaten = [&](const Voter& other) {
+            return !other.state_hash || other.state_hash == voter.state_hash ||
+                   count(other.state_hash) < lead;
+        };
+        if (voter.state_hash && lead > 0 && std::ranges::all_of(voters_, is_beaten)) {
+            return StateVote{begun_.logged_at, *voter.state_hash};
+        }
+    }
+    return std::nullopt;
+}
+
+bool HandOverVote::admits(std::uint64_t state_hash) const {
+    return voters_.empty() || majority() == StateVote{begun_.logged_at, state_hash};
+}
+
+std::string HandOverVote::names_with(std::optional<std::uint64_t> state_hash) const {
+    std::string names;
+    for (const Voter& voter : voters_) {
+        if (voter.state_hash == state_hash) {
+            names += (names.empty() ? "" : " and ") + quote(voter.name);
+        }
+    }
+    return names;
+}
+
+std::string HandOverVote::tie() const {
+    if (!is_tied()) {
+        return "";
+    }
+    std::string sides;
+    std::set<std::optional<std::uint64_t>> named;
+    for (const Voter& voter : voters_) {
+        if (named.insert(voter.state_hash).second) {
+            sides += (sides.empty() ? "" : " against ") + names_with(voter.state_hash);
+        }
+    }
+    return "the replicas have different states, and no state has a majority (" + sides +
+           "); restart them one at a time, or stop those whose state is wrong, and switch again";
+}
+
+std::string HandOverVote::awaited() const {
+    return majority() ? "" : names_with(std::nullopt);
+}
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,64 @@
+/// Finds the state that most outgoing replicas have at a hand-over's place (lib/decisions/0121).
+/// threads: the member's.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sequencer/leader/control/switch_checks.h"
+#include "sequencer/retention/attendees.h"
+
+namespace fulmar::sequencer {
+
+class HandOverVote {
+  public:
+    /// The leader waits at least this long for a silent voter that has no session.
+    static constexpr Duration kPatience = seconds(5);
+
+    /// The voters are the outgoing replicas that are live or parked at the place. A silent writer counts
+    /// until its session ends, because it may only have paused.
+    HandOverVote(const SwitchFacts& facts, const Attendees& replicas, const RuleChange& begun, Instant now);
+
+    /// Names the voters that were silent at the start, if the others cannot be a majority without them.
+    [[nodiscard]] std::string needed_but_silent() const;
+
+    void take(const Attendance& replica, Instant now);
+    /// A replica has reached the place, whether it votes or not.
+    void on_reached(Instant now);
+    /// Stops waiting for the voters that have ended or diverged. The votes that were given stay.
+    void drop_absent(const SwitchFacts& facts, const Attendees& replicas, Instant now);
+
+    [[nodiscard]] std::int64_t hand_over() const { return begun_.logged_at; }
+    /// The state that has the most votes, once the missing votes cannot change that.
+    [[nodiscard]] std::optional<StateVote> majority() const;
+    /// Whether the members may take an outgoing snapshot with this state. Without voters they take any.
+    [[nodiscard]] bool admits(std::uint64_t state_hash) const;
+    [[nodiscard]] bool is_tied() const { return !voters_.empty() && count(std::nullopt) == 0 && !majority(); }
+    /// Says why the hand-over must be cancelled. It is empty unless the votes are tied.
+    [[nodiscard]] std::string tie() const;
+    /// Names the voters that keep the result open. It is empty if there are none.
+    [[nodiscard]] std::string awaited() const;
+
+  private:
+    struct Voter {
+        std::uint64_t instance = 0;
+        std::string name;
+        bool writes = false;
+        bool was_silent = false;
+        std::optional<std::uint64_t> state_hash{};
+    };
+
+    [[nodiscard]] bool may_vote(const Attendance& replica) const;
+    /// Counts the voters with this state. An empty one counts those that have not voted.
+    [[nodiscard]] std::ptrdiff_t count(std::optional<std::uint64_t> state_hash) const;
+    [[nodiscard]] std::string names_with(std::optional<std::uint64_t> state_hash) const;
+
+    RuleChange begun_;
+    Instant begun_at_;
+    Instant patient_until_ = Instant::never();
+    std::vector<Voter> voters_;
+};
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,69 @@
+/// Carries out the commands of operators who use a member's directory
+/// (cluster_member/operators/operator_commands.h). Commands that arrive on a session are in
+/// control_requests.h, which passes some of them on to this class.
+/// threads: the member's.  bounds: kPendingMax commands wait; more are refused.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "cluster_member/layer.h"
+#include "raft/types.h"
+#include "sequencer/leader/control/replica_instructions.h"
+#include "sequencer/leader/control/switch_desk.h"
+
+namespace fulmar::sequencer {
+
+class Leader;
+class Retention;
+
+class OperatorCommands {
+  public:
+    /// All four outlive this object.
+    OperatorCommands(
+        const cluster::LayerPorts& member, Leader& leader, Retention& retention, SwitchDesk& switches)
+        : member_(member), leader_(leader), retention_(retention), switches_(switches) {}
+
+    /// Only on the leader. `done` is called when the log shows the result, or with a refusal.
+    void obey(std::span<const std::byte> command, raft::MemberId from, Instant now,
+        cluster::Layer::CommandDone done);
+    /// Does the same for a command that is no instruction to a replica.
+    void log(const ReplicaInstructions::Step& wanted, Duration timeout, Instant now,
+        cluster::Layer::CommandDone done);
+    void poll(Instant now) {
+        std::erase_if(pending_, [&](Pending& command) { return advance(command, now); });
+    }
+
+  private:
+    static constexpr std::size_t kPendingMax = 64;
+
+    struct Pending {
+        cluster::Layer::CommandDone done;
+        ReplicaInstructions::Step wanted;
+        raft::Term term = 0;
+        Instant deadline;
+        std::optional<std::int64_t> logged_until{};  ///< The command is complete when this much is applied.
+        std::optional<SwitchDesk::Command> change{};
+        cluster::CommandRecord record = wanted.record();
+    };
+
+    /// Returns whether the operator has been answered.
+    [[nodiscard]] bool advance(Pending& command, Instant now);
+    /// Takes the command's next step, after its record. Returns nothing if the caller must try again later.
+    [[nodiscard]] std::optional<Status> act(Pending& command);
+    // These three append a command's entries. They return nothing if the caller must try again later.
+    [[nodiscard]] std::optional<Status> append(const ReplicaInstructions::Step& wanted);
+    [[nodiscard]] std::optional<Status> retire(const std::string& name, bool gives_up);
+    [[nodiscard]] std::optional<Status> drop_snapshot(const std::string& name, const std::string& index);
+
+    const cluster::LayerPorts& member_;
+    Leader& leader_;
+    Retention& retention_;
+    SwitchDesk& switches_;
+    std::vector<Pending> pending_;
+};
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,140 @@
+/// Carries out operators' commands to applications: promote a standby, take snapshots, or release a held
+/// application. The leader appends an Instruction, which replicas and members read from the log. It answers
+/// the operator when the log shows the result.
+///
+/// Replicas take their snapshots one after another. A replica handles no messages during its snapshot, so the
+/// others keep the application running. A replica that takes none fails the command, but the others are still
+/// asked. Replicas that attend get no Instruction: the retention asks them, and the members keep the result.
+/// threads: the member's.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "cluster_member/client_sessions.h"
+#include "cluster_member/log_appender.h"
+#include "fulmar/result.h"
+#include "fulmar/time.h"
+#include "sequencer/leader/admission_control.h"
+#include "sequencer/leader/control/acceptances.h"
+#include "sequencer/order/kept_snapshot.h"
+#include "sequencer/order/order_state.h"
+#include "sequencer/order/schema.h"
+
+namespace fulmar::sequencer {
+
+class Retention;
+struct Attendee;
+struct ClaimedApplication;
+
+class ReplicaInstructions {
+  public:
+    struct Step {
+        ControlVerb verb = ControlVerb::kPromote;
+        std::string application;
+        std::string replica;  ///< Empty means every standby.
+        /// These two name a replica that attends. `registered` is 0 for any other.
+        ApplicationId registered = 0;
+        std::uint64_t instance = 0;
+        std::string author{};  ///< Only the step that an operator asks for has one.
+
+        [[nodiscard]] cluster::CommandRecord record() const;
+    };
+    /// Appends an instruction. Returns false if the log cannot take it now.
+    using Append = std::function<bool(const Step&)>;
+    /// Tells the operator why the command was not carried out. An empty text means that it was.
+    using Answer = std::function<void(std::string_view refusal)>;
+
+    ReplicaInstructions(cluster::ClientSessions& sessions, cluster::LogAppender& log,
+        const OrderState& applied, const AdmissionControl& admission)
+        : sessions_(sessions), log_(log), applied_(applied), admission_(admission) {}
+
+    /// Both outlive this object's use.
+    void set_acceptances(Acceptances& acceptances) { acceptances_ = &acceptances; }
+    void set_retention(Retention& retention) { retention_ = &retention; }
+    /// `continue` calls this with the application's name. It returns whether a parked replica tries again.
+    void on_continue(std::function<bool(const std::string&)> retry) { retry_ = std::move(retry); }
+
+    /// A request that cannot be carried out is answered at once, and any other by a later poll.
+    void take(const sbe::Decoder<ControlRequest>& request, Instant now);
+    /// Does the same for an operator who has no session, and waits at most for `timeout`.
+    void take(const Step& wanted, Duration timeout, Answer answer, Instant now) {
+        begin(wanted, {.answer = std::move(answer)}, timeout, now);
+    }
+    void on_failed_snapshot(const sbe::Decoder<SnapshotFailed>& failed);
+    [[nodiscard]] bool has_pending() const { return !pending_.empty(); }
+    void poll(Instant now, const Append& append);
+    /// This member does not lead any more. The operator asks the next leader.
+    void clear() { pending_.clear(); }
+
+  private:
+    static constexpr std::size_t kPendingMax = 64;
+
+    struct Requester {
+        Answer answer;
+        std::optional<cluster::SessionId> session{};  ///< The command is dropped when this session ends.
+    };
+    struct Command {
+        Requester requester;
+        cluster::CommandRecord record;
+        Instant given;
+        Instant deadline;
+        std::vector<Step> steps;             ///< in reverse order: the last one is the current step
+        std::optional<std::int64_t> logged;  ///< the log's end before the current step was appended
+        Instant logged_at;                   ///< when it was appended
+        std::vector<std::uint64_t> writers;  ///< the open ids of the replicas that wrote before the command
+        std::optional<std::uint64_t> last_ask;  ///< the retention's last ask before the current step
+        bool is_planned = true;  ///< If not, `steps` holds only what the operator has asked for.
+        std::string failures;    ///< a clause for each replica that has taken no snapshot
+        std::string successes;   ///< a clause for each replica that has stored one
+        Instant patient_until;   ///< `continue` waits so long for writers that have not attended.
+        std::optional<std::uint64_t> accepted_after;  ///< the applied index when `continue` decided
+        std::string explanation;                      ///< the answer to a `continue` that succeeds
+
+        /// Ends the current step. `failure` is empty if it has succeeded.
+        void end_step(std::string_view failure);
+    };
+
+    void begin(const Step& wanted, Requester requester, Duration timeout, Instant now);
+    /// Returns the command's steps in reverse order, or why it cannot be carried out.
+    [[nodiscard]] Result<std::vector<Step>> plan(const Step& wanted) const;
+    /// Adds the steps for an application's replicas that attend.
+    void plan_attendees(
+        const Step& wanted, const ClaimedApplication& application, std::vector<Step>& steps) const;
+    /// Adds the steps for the replicas that keep snapshots only in their folders.
+    void plan_folders(const Step& wanted, const SourceState& source, std::vector<Step>& steps) const;
+    [[nodiscard]] Result<std::vector<Step>> plan_snapshots(const Step& wanted) const;
+    /// Returns the retention if the members keep snapshots, and otherwise null.
+    [[nodiscard]] Retention* active_retention() const;
+    /// Returns the replica if it attends and sends its snapshots, and otherwise null.
+    [[nodiscard]] const Attendee* attendee(std::string_view application, std::string_view replica) const;
+    /// Lets parked replicas try again if this is `continue`. Returns whether that completes the command.
+    [[nodiscard]] bool continues_parked(const Step& wanted);
+    /// Whether `continue` has something to decide.
+    [[nodiscard]] bool is_undecided(const SourceState& application) const;
+    /// Prepares the Instruction of `continue`, or ends its step. Returns false if it must try again.
+    [[nodiscard]] bool accept(Command& command, Instant now) const;
+    /// Returns true when all steps are done.
+    [[nodiscard]] bool advance(Command& command, Instant now, const Append& append) const;
+    [[nodiscard]] bool is_done(const Command& command) const;
+    /// Says why the current step will bring no snapshot. It is empty while one may come.
+    [[nodiscard]] std::string_view why_no_snapshot(const Command& command, Instant now) const;
+    [[nodiscard]] std::string explain_delay(const Step& wanted) const;
+
+    cluster::ClientSessions& sessions_;
+    cluster::LogAppender& log_;
+    const OrderState& applied_;
+    const AdmissionControl& admission_;
+    Retention* retention_ = nullptr;
+    Acceptances* acceptances_ = nullptr;
+    std::function<bool(const std::string&)> retry_;
+    std::vector<Command> pending_;
+};
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,201 @@
+// How a SwitchDesk carries out the operators' commands.
+#include <algorithm>
+
+#include "cluster/state_machine.h"
+#include "sequencer/leader/control/switch_desk.h"
+#include "sequencer/leader/leader.h"
+#include "sequencer/leader/status/unchecked.h"
+#include "sequencer/retention/retention.h"
+#include "sequencer/retention/wording.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+std::string why_stuck(const ClaimedApplication& application, std::uint64_t index) {
+    return "version " + std::to_string(application.active_version()) + " of " + quote(application.name) +
+           " throws at index " + std::to_string(index);
+}
+
+/// A replica that hangs seems absent, but starting another one would not help.
+Error with_hang(const FaultVerdict& verdict, const Error& why) {
+    return verdict.signs.hung_process == 0 || why.code != ErrorCode::kResourceTemporarilyUnavailable
+               ? why
+               : Error{why.code,
+                     "a replica still hangs, and may yet answer: end it as `fulmar sequencer status` says, and it parks after the second time"};
+}
+
+}  // namespace
+
+std::optional<Status> SwitchDesk::advance(Command& command) {
+    if (member_.state.history().level < cluster::Level::kFast) {
+        return fail(ErrorCode::kGeneric,
+            "the cluster is below level 3, so its log can record neither switches nor skips: raise it with `fulmar cluster upgrade`");
+    }
+    if (!follow_leadership() || !is_settled()) {
+        return std::nullopt;
+    }
+    const ClaimedApplication* application = retention_.claims().find(command.application);
+    if (application == nullptr) {
+        return fail(ErrorCode::kGeneric,
+            "no application is registered as " + quote(command.application) +
+                ": see `fulmar sequencer status` for the names, and link an older program again");
+    }
+    if (command.verb == ControlVerb::kPlanChecks) {
+        return plan_checks(facts_of(*application), static_cast<std::uint32_t>(command.number));
+    }
+    if (command.verb == ControlVerb::kCancelSwitch) {
+        return advance_cancel(*application, command);
+    }
+    if (application->rules.hand_over() != nullptr && !memories_[application->id].deadline) {
+        return std::nullopt;  // A former leader's hand-over is about to be cancelled.
+    }
+    return command.verb == ControlVerb::kSkip ? advance_skip(*application, command)
+                                              : advance_switch(*application, command);
+}
+
+std::optional<Status> SwitchDesk::refuse(const Command& command, const Error& why) const {
+    const bool may_pass = why.code == ErrorCode::kResourceTemporarilyUnavailable &&
+                          now_ < earlier(command.given + kReplicasPatience, command.deadline);
+    return may_pass ? std::nullopt : std::optional<Status>(Unexpected{why});
+}
+
+std::optional<Status> SwitchDesk::advance_switch(const ClaimedApplication& application, Command& command) {
+    const bool is_plan = command.verb == ControlVerb::kPlanSwitch;
+    const auto planned = [](std::string_view way) {
+        return Status(fail(ErrorCode::kGeneric, std::string(way)));
+    };
+    const RuleChange* open = application.rules.hand_over();
+    const std::uint32_t from = application.active_version();
+    const auto to = static_cast<std::uint32_t>(command.number);
+    Memory& memory = memories_[application.id];
+    if (open != nullptr && open->logged_at == command.hand_over) {
+        return std::nullopt;
+    }
+    if (command.switched) {
+        return confirm_switch(application, command);
+    }
+    if (from == to && (open == nullptr || command.hand_over != 0)) {
+        return is_plan ? planned(switch_way::kNone) : Status(Done{});
+    }
+    if (command.hand_over != 0) {
+        return fail(ErrorCode::kGeneric, "the hand-over is cancelled, and version " + std::to_string(from) +
+                                             " stays active: " + memory.failure);
+    }
+    const Result<RuleChange> way = find_way(application, command);
+    if (!way) {
+        return refuse(command, way.error());
+    }
+    if (is_plan) {
+        return planned(way->kind == ChangeKind::kInPlace ? switch_way::kInPlace
+                       : way->kind == ChangeKind::kBegun ? switch_way::kByHandOver
+                                                         : switch_way::kByUndoing);
+    }
+    // Gateways would wait for the vote of a replica that has just died.
+    const SwitchFacts facts = facts_of(application);
+    const auto is_heard = [&](const Attendance* each) { return is_heard_since(*each, command.given); };
+    HandOverVote vote(facts, replicas_, *way, now_);
+    if (way->kind == ChangeKind::kBegun) {
+        const std::string silent = vote.needed_but_silent();
+        if ((!silent.empty() || !std::ranges::all_of(facts.running, is_heard)) &&
+            now_ < command.given + (command.deadline - command.given) / 2) {
+            return std::nullopt;
+        }
+        if (!silent.empty()) {
+            return fail(ErrorCode::kGeneric,
+                "the hand-over cannot find the majority's state without " + silent +
+                    ": switch again when they answer, or when their sessions have ended");
+        }
+    }
+    if (log(application, *way)) {
+        memory = {memory.thrown, command.deadline};
+        if (way->kind == ChangeKind::kBegun) {
+            memory.vote = std::move(vote);
+            command.hand_over = way->logged_at;
+        } else {
+            command.switched = now_;
+        }
+    }
+    return std::nullopt;
+}
+
+Result<RuleChange> SwitchDesk::find_way(const ClaimedApplication& application, const Command& command) {
+    SwitchFacts facts = facts_of(application);
+    // A waiting replica has no session whose end would show its death, so it must be heard again.
+    std::erase_if(
+        facts.waiting, [&](const Attendance* each) { return !is_heard_since(*each, command.given); });
+    if (auto way_out = try_way_out(facts, command)) {
+        return *std::move(way_out);
+    }
+    const auto to = static_cast<std::uint32_t>(command.number);
+    const Result<ChangeKind> way = choose_way(facts, to);
+    if (way) {
+        return change_now(*way, application.active_version(), to);
+    }
+    if (const std::uint64_t index = stopped_at(application); index != 0) {
+        return fail(way.error().code,
+            why_stuck(application, index) +
+                ", and only it has the state: start one of its replicas again, so that it parks there and can hand over");
+    }
+    if (memories_[application.id].failure == kLeaderChanged) {
+        return fail(way.error().code,
+            "a change of leader has cancelled the last hand-over, and " + way.error().message);
+    }
+    return Unexpected{with_hang(faults_of(application), way.error())};
+}
+
+/// The switch is committed. The operator also wants to know whether on_version has ended the replicas.
+std::optional<Status> SwitchDesk::confirm_switch(
+    const ClaimedApplication& application, const Command& command) {
+    if (memories_[application.id].has_switched) {
+        return Done{};
+    }
+    if (const std::uint64_t index = stopped_at(application); index != 0) {
+        return fail(ErrorCode::kGeneric, "the switch is logged, but " + why_stuck(application, index) +
+                                             ": `fulmar sequencer status` says what helps");
+    }
+    const bool is_late =
+        now_ >= earlier(command.switched.value_or(now_) + kReplicasPatience, command.deadline);
+    return is_late ? std::optional<Status>(Done{}) : std::nullopt;
+}
+
+std::optional<Status> SwitchDesk::advance_cancel(const ClaimedApplication& application, Command& command) {
+    const RuleChange* open = application.rules.hand_over();
+    if (command.hand_over != 0 && (open == nullptr || open->logged_at != command.hand_over)) {
+        return Done{};
+    }
+    if (open == nullptr) {
+        return fail(ErrorCode::kGeneric, quote(application.name) + " has no open hand-over, and version " +
+                                             std::to_string(application.active_version()) +
+                                             " is active: use --to for another one");
+    }
+    command.hand_over = open->logged_at;
+    memories_[application.id].failure = "an operator has ended it";
+    return std::nullopt;
+}
+
+std::optional<Status> SwitchDesk::advance_skip(const ClaimedApplication& application, Command& command) {
+    // Several timers and a message may fail at one index.
+    const auto is_its_skip = [&](const RuleChange& each) {
+        return each.is_skip() && each.index == command.number;
+    };
+    if (command.has_skipped || (stopped_at(application) != command.number &&
+                                   std::ranges::any_of(application.rules.changes(), is_its_skip))) {
+        return Done{};
+    }
+    const SwitchFacts facts = facts_of(application);
+    const std::uint64_t outputs = facts.source == nullptr ? 0 : leader_.last_taken(*facts.source);
+    if (const Status allowed = check_skip(facts, memories_[application.id].thrown, command.number, outputs);
+        !allowed) {
+        return refuse(command, with_hang(faults_of(application), allowed.error()));
+    }
+    RuleChange change = change_now(ChangeKind::kSkipped);
+    change.index = command.number;
+    if (const Fault& fault = memories_[application.id].thrown.fault; fault.callback == Callback::kTimer) {
+        change.kind = ChangeKind::kTimerSkipped;
+        change.set_number(fault.timer);
+    }
+    command.has_skipped = log(application, change);
+    return std::nullopt;
+}
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,295 @@
+#include "sequencer/leader/control/switch_desk.h"
+
+#include <algorithm>
+
+#include "cluster/state_machine.h"
+#include "cluster_log/log_store.h"
+#include "sequencer/leader/leader.h"
+#include "sequencer/retention/retention.h"
+#include "sequencer/retention/wording.h"
+
+namespace fulmar::sequencer {
+
+namespace {
+
+/// Whether an incoming replica could write at once. Otherwise `done` would leave the application away.
+bool has_heir(const SwitchFacts& facts) {
+    const bool needs_writer = facts.source != nullptr && facts.source->answers();
+    return std::ranges::any_of(facts.waiting, [&](const Attendance* each) {
+        return facts.application.rules.hands_over_to(each->build.versions) &&
+               (!needs_writer ||
+                   std::ranges::count(facts.source->writers, each->replica, &Writer::replica) > 0);
+    });
+}
+
+}  // namespace
+
+bool SwitchDesk::follow_leadership() {
+    const bool leads = member_.leadership.is_ours && leader_.is_leading() &&
+                       member_.state.history().level >= cluster::Level::kFast;
+    const auto term = leads ? std::optional<std::int64_t>(member_.leadership.term) : std::nullopt;
+    if (std::exchange(term_, term) != term) {
+        appended_until_ = 0;
+        replicas_.clear();
+        hangs_.clear();
+        leader_.clear_stops();
+        memories_.clear();
+    }
+    return leads;
+}
+
+bool SwitchDesk::is_settled() const {
+    return member_.state.position() >= appended_until_;
+}
+
+RuleChange SwitchDesk::change_now(ChangeKind kind, std::uint32_t from, std::uint32_t to) const {
+    return {kind, from, to, leader_.last_index(), member_.appender.position(), member_.appender.position()};
+}
+
+bool SwitchDesk::log(
+    const ClaimedApplication& application, const RuleChange& change, const std::string& reason) {
+    if (!retention_.log_change(application, change, reason)) {
+        return false;
+    }
+    leader_.versions().on_appended(application.name, change);
+    appended_until_ = member_.appender.position();
+    if (change.reaches_back()) {
+        memories_[application.id] = {};  // The faults and the progress were another version's.
+    }
+    return true;
+}
+
+// ---- replicas
+
+Result<AttendAnswer> SwitchDesk::answer(Attendance attendance, std::span<const std::byte> principal) {
+    const ClaimedApplication* application = retention_.claims().find(attendance.name);
+    const bool has_rules = follow_leadership();
+    // The first version that registers is the active one. It must be the one that wrote at level 1.
+    if (has_rules && application == nullptr && attendance.build.awaits_switch) {
+        if (const SourceState* source = leader_.applied().find(attendance.name);
+            source != nullptr && source->kind == SourceKind::kGroup &&
+            !retention_.claims().is_retired(attendance.name)) {
+            return fail(ErrorCode::kResourceTemporarilyUnavailable,
+                "the earlier replicas of " + quote(attendance.name) +
+                    " have not told their version yet: start one that is linked with this release, or leave out --await-switch; with a cluster file, add --no-await-switch");
+        }
+    }
+    if (!has_rules || application == nullptr) {
+        return retention_.attend(std::move(attendance), principal);
+    }
+    FULMAR_TRY(told, retention_.inform(attendance, principal));
+    if (told.standing != Standing::kRegistered) {
+        return told;
+    }
+    const BuildReport& build = attendance.build;
+    if ((!build.is_told && application->rules.binds()) ||
+        (!build.knows_repairs && application->rules.has_repairs())) {
+        return fail(ErrorCode::kGeneric, why_outdated_replica(attendance.replica));
+    }
+    drop_overtaken(*application, attendance);
+    const std::uint32_t active = application->active_version();
+    if (attendance.version == active && attendance.is_live && build.threw_at == 0 && is_settled()) {
+        memories_[application->id].has_switched = true;
+    }
+    if (build.is_told && build.versions.has(active)) {
+        attendance.version = active;
+    }
+    attendance.application = application->id;
+    replicas_.take(attendance, now_);
+    remember(*application, attendance);
+    if (waits_for_switch(*application, build)) {
+        return told;
+    }
+    // The log names the active version before it records a second one.
+    if (attendance.version != active && !application->rules.active() &&
+        application->role == ReplicaRole::kWriter) {
+        if (is_settled()) {
+            log(*application, change_now(ChangeKind::kAdopted, active, active));
+        }
+        return fail(ErrorCode::kResourceTemporarilyUnavailable, "the registration waits for the log");
+    }
+    // A backup may have pruned the start to which the application has gone back.
+    const RuleChange* last = application->rules.last_switch();
+    const VersionUse* use = application->find_version(active);
+    const bool is_back =
+        last != nullptr && last->kind == ChangeKind::kAbandoned && use != nullptr && use->unusable.empty();
+    if (build.lacks_snapshot || is_back) {
+        retention_.want_snapshot(*application);
+    }
+    return retention_.attend(std::move(attendance), principal);
+}
+
+void SwitchDesk::remember(const ClaimedApplication& application, const Attendance& attendance) {
+    Memory& memory = memories_[application.id];
+    const BuildReport& build = attendance.build;
+    const RuleChange* open = application.rules.hand_over();
+    if (open != nullptr && memory.vote) {
+        memory.vote->take(attendance, now_);
+    }
+    if (open != nullptr && build.failed_hand_over == open->logged_at && memory.failure.empty()) {
+        memory.failure =
+            "replica " + quote(attendance.replica) + " has failed: " + base::printable(build.failure);
+    }
+    if (application.rules.hands_over_to(build.versions) && build.fault && !build.fault.is_survived() &&
+        memory.failure.empty()) {
+        memory.failure = "replica " + quote(attendance.replica) + " " + build.fault.sentence();
+    }
+    // A replica that diverges and then throws in its replay is never live, so the log learns of neither.
+    if (attendance.version == application.active_version() && attendance.diverged_at != 0 && build.fault &&
+        !build.can_retry) {
+        memory.ended = Attendee{.said = attendance, .heard = now_};
+    }
+    if (attendance.version != application.active_version() || attendance.diverged_at != 0) {
+        return;
+    }
+    // An older replica does not name its history. Beyond the log's end, it has read one that was cut.
+    if (std::max(attendance.applied, build.threw_at) > leader_.last_index()) {
+        return;
+    }
+    remember_fault(application, attendance);
+}
+
+SwitchFacts SwitchDesk::facts_of(const ClaimedApplication& application) const {
+    SwitchFacts facts{.application = application,
+        .source = leader_.applied().find(application.name),
+        .log_begin = std::max(member_.log.begin_position(), retention_.claims().released().position),
+        .level = member_.state.history().level};
+    const auto writers = facts.source == nullptr ? std::span<const Writer>() : facts.source->writers;
+    for (const Attendee& replica : replicas_.of(application.id)) {
+        const Attendance& said = replica.said;
+        const bool waits = waits_for_switch(application, said.build);
+        const bool has_left = ((said.build.threw_at != 0 || said.build.fault) && !said.build.can_retry) ||
+                              (said.is_live && said.role == ReplicaRole::kWriter &&
+                                  std::ranges::count(writers, said.replica, &Writer::replica) == 0);
+        if (replica.is_present(now_) && !has_left &&
+            replicas_.find(application.id, said.replica) == &replica) {
+            (waits ? facts.waiting : facts.running).push_back(&said);
+        }
+    }
+    for (const Writer& writer : writers) {
+        const bool may_run =
+            leader_.reports().find(writer.session) != nullptr || !retention_.knows_replicas();
+        if (may_run && replicas_.find(application.id, writer.replica) == nullptr) {
+            facts.unheard = writer.replica;
+        }
+    }
+    return facts;
+}
+
+ThrowFacts SwitchDesk::thrown_by(const ClaimedApplication& application) const {
+    const auto memory = memories_.find(application.id);
+    return memory == memories_.end() ? ThrowFacts{} : memory->second.thrown;
+}
+
+std::uint64_t SwitchDesk::stopped_at(const ClaimedApplication& application) const {
+    const ThrowFacts thrown = thrown_by(application);
+    const bool is_past = thrown.passed >= thrown.index || thrown.fault.is_skipped_by(application.rules);
+    return is_past ? 0 : thrown.index;
+}
+
+bool SwitchDesk::is_heard_since(const Attendance& replica, Instant time) const {
+    return std::ranges::any_of(replicas_.of(replica.application),
+        [&](const Attendee& each) { return each.said.instance == replica.instance && each.heard >= time; });
+}
+
+Status SwitchDesk::on_offered(const KeptSnapshot& snapshot) {
+    const ClaimedApplication* application = retention_.claims().find(snapshot.application);
+    const RuleChange* open = application == nullptr ? nullptr : application->rules.hand_over();
+    if (open == nullptr || !open->hands_over_at(snapshot.place)) {
+        return Done{};
+    }
+    Memory& memory = memories_[application->id];
+    if (snapshot.version == open->outgoing() && memory.vote) {
+        memory.vote->on_reached(now_);
+        // A refusal would cancel the hand-over. The replica stops offering when another snapshot is listed.
+        return memory.vote->admits(snapshot.state_hash)
+                   ? Status(Done{})
+                   : fail(ErrorCode::kResourceTemporarilyUnavailable,
+                         "the hand-over takes only the state that most replicas have");
+    }
+    // The replica may have loaded a snapshot that the log will not list. It offers its own again.
+    if (snapshot.version != open->to || !has_handed_in(*application, open->from)) {
+        return Done{};
+    }
+    if (std::exchange(memory.incoming_hash, snapshot.state_hash).value_or(snapshot.state_hash) !=
+        snapshot.state_hash) {
+        memory.failure =
+            "the replicas of version " + std::to_string(open->to) +
+            " have different states after loading; check that they are one build, and its load_snapshot";
+    }
+    return Done{};
+}
+
+// ---- what the leader decides by itself
+
+void SwitchDesk::poll(Instant now) {
+    now_ = now;
+    if (now < watch_at_) {
+        return;
+    }
+    watch_at_ = now + kWatchInterval;
+    if (!follow_leadership()) {
+        return;
+    }
+    replicas_.forget_silent(now);
+    hangs_.forget_silent(now);
+    std::erase_if(
+        memories_, [this](const auto& each) { return retention_.claims().find(each.first) == nullptr; });
+    for (const ClaimedApplication& application : retention_.claims().applications()) {
+        watch_faults(application);
+        if (is_settled()) {
+            watch(application);
+        }
+    }
+}
+
+void SwitchDesk::watch(const ClaimedApplication& application) {
+    if (const RuleChange* open = application.rules.hand_over()) {
+        return watch_hand_over(application, *open);
+    }
+    const bool is_optional = application.rules.is_optional();
+    const auto dissents = [&](const Attendee& each) {
+        return each.said.build.is_optional != is_optional ||
+               (each.said.is_live && each.said.version != application.active_version());
+    };
+    if (std::ranges::none_of(replicas_.of(application.id), dissents)) {
+        return;
+    }
+    const SwitchFacts facts = facts_of(application);
+    const auto agrees = [is_optional](
+                            const Attendance* each) { return each->build.is_optional == is_optional; };
+    if (const auto successor = successor_of(facts)) {
+        log(application, change_now(ChangeKind::kAdopted, application.active_version(), *successor));
+    } else if (!facts.running.empty() && facts.unheard.empty() &&
+               std::ranges::none_of(facts.running, agrees)) {
+        log(application, change_now(is_optional ? ChangeKind::kRequired : ChangeKind::kOptional));
+    }
+}
+
+void SwitchDesk::watch_hand_over(const ClaimedApplication& application, RuleChange open) {
+    Memory& memory = memories_[application.id];
+    const SourceState* source = leader_.applied().find(application.name);
+    if (memory.vote && memory.failure.empty()) {
+        memory.vote->drop_absent(facts_of(application), replicas_, now_);
+        memory.failure = memory.vote->tie();
+    }
+    if (!memory.deadline) {
+        memory.failure = kLeaderChanged;
+    } else if (source != nullptr && source->is_halted) {
+        memory.failure = "an operator has halted the application";
+    } else if (memory.failure.empty() && now_ >= *memory.deadline) {
+        const std::string awaited = memory.vote ? memory.vote->awaited() : "";
+        memory.failure = "version " +
+                         std::to_string(has_handed_in(application, open.from) ? open.to : open.from) +
+                         " was not ready in time" +
+                         (awaited.empty() ? "" : ", since the leader lacks the state's hash of " + awaited) +
+                         "; see whether its replicas run, or give a longer --timeout";
+    }
+    if (!memory.failure.empty() || (has_handed_in(application, open.to) && has_heir(facts_of(application)))) {
+        open.kind = memory.failure.empty() ? ChangeKind::kDone : ChangeKind::kCancelled;
+        open.logged_at = member_.appender.position();
+        log(application, open, memory.failure);
+    }
+}
+
+}  // namespace fulmar::sequencer

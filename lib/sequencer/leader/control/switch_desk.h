@@ -1,0 +1,129 @@
+/// Logs the changes of applications' rules (order/rules.h): those that operators ask for, and those that
+/// follow from what replicas say. It decides only when its last entry is applied, and does nothing below
+/// Level::kFast.
+/// threads: the member's.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "cluster_member/layer.h"
+#include "sequencer/leader/control/fault_verdict.h"
+#include "sequencer/leader/control/hand_over_vote.h"
+#include "sequencer/leader/control/switch_checks.h"
+#include "sequencer/leader/control/ways_out.h"
+#include "sequencer/retention/attendees.h"
+
+namespace fulmar::sequencer {
+
+class Leader;
+class Retention;
+
+class SwitchDesk {
+  public:
+    /// An operator's command, from ControlVerb::kSwitch on.
+    struct Command {
+        ControlVerb verb = ControlVerb::kSwitch;
+        std::string application;
+        std::uint64_t number = 0;  ///< a version or an index
+        Instant given;
+        Instant deadline;
+        std::int64_t hand_over = 0;         ///< the entry of the one that it has begun
+        std::optional<Instant> switched{};  ///< when it has logged a switch without a hand-over
+        bool has_skipped = false;
+    };
+
+    /// All three outlive it.
+    SwitchDesk(const cluster::LayerPorts& member, Leader& leader, Retention& retention)
+        : member_(member), leader_(leader), retention_(retention) {}
+
+    void poll(Instant now);
+    /// Takes the place of Retention::attend(), which hears only of the replicas that do not wait.
+    [[nodiscard]] Result<AttendAnswer> attend(Attendance attendance, std::span<const std::byte> principal);
+    /// Call it until it returns a result, which then is committed.
+    [[nodiscard]] std::optional<Status> advance(Command& command);
+
+    [[nodiscard]] SwitchFacts facts_of(const ClaimedApplication& application) const;
+    /// The index that stops the application because its replicas throw, or 0.
+    [[nodiscard]] std::uint64_t stopped_at(const ClaimedApplication& application) const;
+    [[nodiscard]] ThrowFacts thrown_by(const ClaimedApplication& application) const;
+    /// It is empty unless this member leads.
+    [[nodiscard]] FaultVerdict faults_of(const ClaimedApplication& application) const;
+    /// Returns the troubles of faults_of(), with the way back in their remedies if there is one.
+    [[nodiscard]] health::Troubles troubles_of(const ClaimedApplication& application) const;
+    /// Lets the application's parked replicas try again. Returns whether it has any.
+    bool retry(const std::string& name);
+    /// A replica offers this snapshot. Incoming replicas with different states cancel their hand-over.
+    /// errors: kResourceTemporarilyUnavailable for an outgoing snapshot, unless it has the majority's state.
+    [[nodiscard]] Status on_offered(const KeptSnapshot& snapshot);
+    /// A replica seems present for a while after its death, so a command asks whether it was heard since.
+    [[nodiscard]] bool is_heard_since(const Attendance& replica, Instant time) const;
+
+  private:
+    static constexpr Duration kWatchInterval = milliseconds(2);
+    /// After this time the leader knows which replicas run.
+    static constexpr Duration kReplicasPatience = milliseconds(2'500);
+
+    static constexpr std::string_view kLeaderChanged = "the leader has changed";
+
+    /// What this leader knows of an application beyond the log.
+    struct Memory {
+        ThrowFacts thrown;
+        std::optional<Instant> deadline;             ///< of the hand-over that it has begun last
+        std::string failure;                         ///< why that one is cancelled
+        std::optional<std::uint64_t> incoming_hash;  ///< of the first state that it has brought
+        bool has_switched = false;        ///< A live replica has survived the last switch in place.
+        std::optional<Attendee> ended{};  ///< the last replica that has failed outside an entry of the log
+        std::vector<std::pair<std::uint64_t, Fault>>
+            retries{};           ///< the instances that are to try a call again
+        Instant explained_at{};  ///< when a replica was last live, or has said why it is not
+        std::uint64_t withdrawn_at = 0;
+        Fault hung{};                        ///< the last call in which a replica has hung
+        std::optional<HandOverVote> vote{};  ///< of the hand-over that it has begun last
+    };
+
+    /// Returns whether this member leads at a level that has rules.
+    bool follow_leadership();
+    [[nodiscard]] bool is_settled() const;
+    void remember(const ClaimedApplication& application, const Attendance& attendance);
+    [[nodiscard]] Result<AttendAnswer> answer(Attendance attendance, std::span<const std::byte> principal);
+    void remember_fault(const ClaimedApplication& application, const Attendance& attendance);
+    [[nodiscard]] bool is_retrying(ApplicationId application, const Attendance& replica) const;
+    void watch_faults(const ClaimedApplication& application);
+    void watch(const ClaimedApplication& application);
+    void watch_hand_over(const ClaimedApplication& application, RuleChange open);
+    [[nodiscard]] std::optional<Status> advance_switch(
+        const ClaimedApplication& application, Command& command);
+    [[nodiscard]] Result<RuleChange> find_way(const ClaimedApplication& application, const Command& command);
+    [[nodiscard]] WayOutFacts way_out_facts(const SwitchFacts& usual) const;
+    /// Returns nothing if only a usual switch could obey the command.
+    [[nodiscard]] std::optional<Result<RuleChange>> try_way_out(
+        const SwitchFacts& usual, const Command& command) const;
+    /// Removes what a replica says of log for which a switch has since replaced its version.
+    void drop_overtaken(const ClaimedApplication& application, Attendance& attendance);
+    [[nodiscard]] std::optional<Status> confirm_switch(
+        const ClaimedApplication& application, const Command& command);
+    [[nodiscard]] std::optional<Status> advance_skip(const ClaimedApplication& application, Command& command);
+    [[nodiscard]] std::optional<Status> advance_cancel(
+        const ClaimedApplication& application, Command& command);
+    /// Returns nothing while the obstacle may still pass.
+    [[nodiscard]] std::optional<Status> refuse(const Command& command, const Error& why) const;
+    /// A change at the log's end.
+    [[nodiscard]] RuleChange change_now(ChangeKind kind, std::uint32_t from = 0, std::uint32_t to = 0) const;
+    /// Returns false if the log has no room now.
+    bool log(const ClaimedApplication& application, const RuleChange& change, const std::string& reason = "");
+
+    const cluster::LayerPorts& member_;
+    Leader& leader_;
+    Retention& retention_;
+    Instant now_;
+    Instant watch_at_;
+    std::optional<std::int64_t> term_;
+    std::int64_t appended_until_ = 0;
+    Attendees replicas_;
+    Attendees hangs_;
+    std::map<ApplicationId, Memory> memories_;
+};
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,31 @@
+/// Decides whether an application can leave an active version that does not serve (lib/decisions/0087).
+/// threads: pure functions.  errors: as in switch_checks.h.
+#pragma once
+
+#include "sequencer/leader/control/switch_checks.h"
+#include "sequencer/order/rebuild.h"
+
+namespace fulmar::sequencer {
+
+struct WayOutFacts {
+    SwitchFacts usual;
+    std::vector<const Attendance*>
+        heard{};  ///< all replicas of the last seconds, even those that have failed
+    std::vector<const Attendance*> parked{};  ///< those that wait before an event of the active version
+    std::uint64_t outputs = 0;                ///< how many the log has, committed or not
+    std::uint64_t passed = 0;                 ///< the highest index that a replica has handled
+    Stock stock{};
+};
+
+[[nodiscard]] bool is_active_served(const SwitchFacts& facts);
+/// Returns the change that makes `to` active, but for its `logged_at`. Returns nothing if only a usual switch
+/// could.
+[[nodiscard]] std::optional<Result<RuleChange>> find_way_out(const WayOutFacts& facts, std::uint32_t to);
+/// Returns the former version if going back is possible now, and is worth an operator's try.
+[[nodiscard]] std::optional<std::uint32_t> advised_version(const WayOutFacts& facts);
+/// Whether another version is at hand, while no replica has parked yet.
+[[nodiscard]] bool could_switch_if_parked(const WayOutFacts& facts);
+/// Returns a newer version that waits, has never had its turn, and can take over from a parked replica.
+[[nodiscard]] std::optional<std::uint32_t> untried_successor(const WayOutFacts& facts);
+
+}  // namespace fulmar::sequencer

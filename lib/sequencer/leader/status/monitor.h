@@ -1,0 +1,95 @@
+/// Keeps the counters of counters.h up to date. On the leader it also warns of the problems that they show.
+/// threads: the member's.  errors: a counter that the driver refuses is left out.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "client/pending_counter.h"
+#include "cluster_member/options.h"
+#include "sequencer/leader/control/switch_desk.h"
+#include "sequencer/leader/status/application_health.h"
+#include "sequencer/leader/status/canary_roster.h"
+#include "sequencer/leader/status/service_warnings.h"
+#include "sequencer/order/claims.h"
+
+namespace fulmar::sequencer {
+
+/// Shortens and cleans a name. A writer chooses it, and labels are printed on terminals.
+[[nodiscard]] std::string name_in_counter(std::string_view name);
+
+class Monitor {
+  public:
+    /// The facts that neither the order nor the Leader has.
+    struct Facts {
+        bool leads = false;
+        bool is_suspended = false;
+        LogExtent log;
+        const Claims* claims = nullptr;  ///< It says which names are retired.
+        std::span<const CanaryRoster::Entry> canaries{};
+        const SwitchDesk* switches = nullptr;  ///< It is null below Level::kFast.
+    };
+
+    /// All four outlive it.
+    Monitor(const cluster::MemberOptions& options, Client& client, const OrderState& applied,
+        const Leader& leader)
+        : options_(options),
+          client_(client),
+          applied_(applied),
+          leader_(leader),
+          warnings_(options, applied, leader) {}
+
+    /// An update is due at each interval, and at once after a change of leadership.
+    [[nodiscard]] bool is_due(Instant now, bool leads) const { return now >= update_due_ || leads != leads_; }
+    void update(Instant now, const Facts& facts);
+    /// Returns the troubles that the last update has found.
+    [[nodiscard]] const health::Troubles& troubles() const { return troubles_; }
+
+  private:
+    static constexpr Duration kUpdateInterval = milliseconds(50);
+    /// The counters about one source, or about the whole sequencer, by their type ids.
+    struct Subject {
+        std::string name;
+        std::map<std::int32_t, client::PendingCounter> counters;
+        std::string fault;  ///< the one in its counter's label
+        ReplicaPeak peak;
+    };
+
+    void update_inputs(Instant now, const Facts& facts);
+    void update_retention(const RetentionView& view);
+    void update_canaries(std::span<const CanaryRoster::Entry> canaries);
+    void update_sources(Instant now, const LogExtent& log);
+    /// Sets the values that only a leader knows to -1, and shows the problems that the log reveals.
+    void update_as_follower();
+    /// Removes the counters of a retired source. Returns whether it is one.
+    [[nodiscard]] bool forget_if_retired(const SourceState& source);
+    [[nodiscard]] Subject& subject_of(const SourceState& source);
+    void set_state(Subject& subject, std::int64_t state, std::int64_t is_awaited);
+    void set_totals(std::int64_t gateways_open, std::int64_t gateways_gone, std::int64_t not_shown);
+    void update_application(
+        Instant now, Subject& subject, const SourceState& application, const LogExtent& log);
+    void update_faults(Subject& subject, const FaultSigns& signs);
+    /// Asks the driver for the counter when it is set for the first time.
+    void set(Subject& subject, std::int32_t type_id, std::string_view label, std::int64_t value);
+
+    const cluster::MemberOptions& options_;
+    Client& client_;
+    const OrderState& applied_;
+    const Leader& leader_;
+    ServiceWarnings warnings_;
+    const Claims* claims_ = nullptr;
+    const SwitchDesk* switches_ = nullptr;
+    health::Troubles troubles_;
+    Subject totals_;
+    std::map<SourceId, Subject> sources_;
+    std::map<std::string, Subject> holders_;
+    std::map<std::string, Subject> backups_;
+    std::map<std::string, Subject> rehearsed_;
+    Instant update_due_;
+    Instant running_at_;  ///< when the cluster was last seen not suspended
+    bool leads_ = false;
+};
+
+}  // namespace fulmar::sequencer

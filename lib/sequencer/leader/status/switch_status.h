@@ -1,0 +1,13 @@
+/// Encodes what a member reports to operators about versions and skips.
+/// threads: the member's.
+#pragma once
+
+#include "sequencer/leader/control/switch_desk.h"
+
+namespace fulmar::sequencer {
+
+/// Returns a VersionsAnswer with as many applications as fit into `buffer`.
+[[nodiscard]] Result<std::span<const std::byte>> encode_versions(const Claims& claims, const SwitchDesk& desk,
+    const cluster::OperatorQuestion& question, std::span<std::byte> buffer);
+
+}  // namespace fulmar::sequencer
