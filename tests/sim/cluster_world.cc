@@ -6,7 +6,7 @@
 #include "tests/history/linearizability.h"
 #include "tests/sim/aim.h"
 #include "tests/sim/cluster_world_inside.h"
-#include "tests/sim/sealing.h"
+#include "tests/sim/sealed/sealing.h"
 
 namespace fulmar::sim {
 namespace {

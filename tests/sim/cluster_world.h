@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "tests/sim/sealed_counts.h"
+#include "tests/sim/sealed/sealed_counts.h"
 
 namespace fulmar::sim {
 

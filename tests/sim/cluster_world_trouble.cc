@@ -5,7 +5,7 @@
 
 #include "tests/sim/closed_port.h"
 #include "tests/sim/cluster_world_inside.h"
-#include "tests/sim/sealing.h"
+#include "tests/sim/sealed/sealing.h"
 
 namespace fulmar::sim {
 

@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "tests/sim/sealed_counts.h"
+#include "tests/sim/sealed/sealed_counts.h"
 
 namespace fulmar::sim {
 

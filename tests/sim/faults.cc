@@ -3,7 +3,7 @@
 #include <array>
 
 #include "base/position.h"
-#include "tests/sim/sealing.h"
+#include "tests/sim/sealed/sealing.h"
 #include "tests/sim/world.h"
 #include "wire/frame.h"
 

@@ -15,34 +15,35 @@ foreach name : ['agent', 'archive', 'archive_streams', 'cluster', 'cluster_log',
         dependencies: sim_deps)
 endforeach
 sim_world = static_library('sim_world',
-    'client_app.cc', 'conversation.cc', 'faults.cc', 'ledger.cc', 'meddler.cc', 'node.cc', 'outsider.cc', 'plan.cc', 'plan_groups.cc', 'publisher.cc',
-    'scheduler.cc', 'sealed_process.cc', 'sealing.cc', 'sim_net.cc', 'sim_port.cc', 'subscriber.cc', 'wire_monitor.cc', 'world.cc',
+    'client_app.cc', 'conversation.cc', 'faults.cc', 'ledger.cc', 'sealed/meddler.cc', 'node.cc', 'sealed/outsider.cc', 'plan.cc',
+    'plan_groups.cc', 'publisher.cc', 'scheduler.cc', 'sealed/sealed_process.cc', 'sealed/sealing.cc', 'sim_net.cc', 'sim_port.cc',
+    'subscriber.cc', 'wire_monitor.cc', 'world.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: sim_deps)
 sim_world_dep = declare_dependency(link_with: sim_world, include_directories: [lib_inc, root_inc], dependencies: sim_deps)
 sim_profiles = static_library('sim_profiles',
-    'archive_disk_life.cc', 'archive_disk_recovery.cc', 'archive_disk_spoil.cc', 'archive_disk_world.cc',
-    'archive_host.cc', 'archive_world.cc', 'archive_world_verify.cc',
-    'raft_oracle.cc', 'raft_world.cc', 'raft_world_trouble.cc',
-    'log_world.cc', 'closed_port.cc', 'cluster_app.cc', 'cluster_host.cc', 'cluster_oracle.cc', 'cluster_world.cc',
-    'cluster_world_members.cc', 'cluster_world_trouble.cc', '../lab/kv_client.cc',
-    'careless_writer.cc', 'sequencer_lives.cc', 'sequencer_operator.cc', 'sequencer_oracle.cc', 'sequencer_votes.cc', 'sequencer_world.cc', 'sim_process.cc',
+    'archive_disk_life.cc', 'archive_disk_recovery.cc', 'archive_disk_spoil.cc', 'archive_disk_world.cc', 'archive_host.cc',
+    'archive_world.cc', 'archive_world_verify.cc', 'raft_oracle.cc', 'raft_world.cc', 'raft_world_trouble.cc', 'log/log_world.cc',
+    'closed_port.cc', 'cluster_app.cc', 'cluster_host.cc', 'cluster_oracle.cc', 'cluster_world.cc', 'cluster_world_members.cc',
+    'cluster_world_trouble.cc', '../lab/kv_client.cc', 'sequencer/careless_writer.cc', 'sequencer/sequencer_lives.cc',
+    'sequencer/sequencer_operator.cc', 'sequencer/sequencer_oracle.cc', 'sequencer/sequencer_votes.cc', 'sequencer/sequencer_world.cc',
+    'sim_process.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: sim_deps)
 sim_history = static_library('sim_history',
-    'history_lives.cc', 'history_oracle.cc', 'history_world.cc', 'history_world_events.cc',
-    'together_backup.cc', 'together_members.cc', 'together_world.cc',
-    'bugs.cc', 'bugs_drift.cc', 'bugs_life.cc', 'bugs_model.cc', 'bugs_operator.cc', 'bugs_world.cc',
+    'history/history_lives.cc', 'history/history_oracle.cc', 'history/history_world.cc', 'history/history_world_events.cc',
+    'together/together_backup.cc', 'together/together_members.cc', 'together/together_world.cc',
+    'bugs/bugs.cc', 'bugs/bugs_drift.cc', 'bugs/bugs_life.cc', 'bugs/bugs_model.cc', 'bugs/bugs_operator.cc', 'bugs/bugs_world.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: sim_deps,
     override_options: lightly_optimized)
-sim_pauses = static_library('sim_pauses', 'pauses_world.cc',
+sim_pauses = static_library('sim_pauses', 'pauses/pauses_world.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: sim_deps,
     override_options: lightly_optimized)
 # The simulated operator reads the status with the tool's own code.
 sim_status = static_library('sim_status',
-    'bugs_status.cc', '../../apps/fulmar/sequencer/order_troubles.cc', '../../apps/fulmar/sequencer/view.cc',
+    'bugs/bugs_status.cc', '../../apps/fulmar/sequencer/order_troubles.cc', '../../apps/fulmar/sequencer/view.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: [sim_deps, cli11_dep, json_dep],
     override_options: lightly_optimized)

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "layout/counters.h"
-#include "tests/sim/sealed_process.h"
+#include "tests/sim/sealed/sealed_process.h"
 #include "tests/sim/sim_port.h"
 
 namespace fulmar::sim {

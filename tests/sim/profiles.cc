@@ -7,13 +7,13 @@
 #include "tests/sim/aim.h"
 #include "tests/sim/archive_disk_world.h"
 #include "tests/sim/archive_world.h"
-#include "tests/sim/bugs_counts.h"
+#include "tests/sim/bugs/bugs_counts.h"
 #include "tests/sim/cluster_world.h"
-#include "tests/sim/history_world.h"
-#include "tests/sim/log_world.h"
-#include "tests/sim/pauses_world.h"
+#include "tests/sim/history/history_world.h"
+#include "tests/sim/log/log_world.h"
+#include "tests/sim/pauses/pauses_world.h"
 #include "tests/sim/raft_world.h"
-#include "tests/sim/sequencer_world.h"
+#include "tests/sim/sequencer/sequencer_world.h"
 #include "tests/sim/world.h"
 
 namespace fulmar::sim {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "tests/sim/sealing.h"
+#include "tests/sim/sealed/sealing.h"
 
 namespace fulmar::sim {
 
