@@ -1,5 +1,5 @@
 // Visitors ask members that lead, lag, restart, die, want a login, or are of an older version.
-#include "sequencer/client/replica/attendant.h"
+#include "sequencer/client/replica/heartbeat_sender.h"
 #include "tests/scenario/visit_stage.h"
 
 using namespace fulmar;
@@ -235,19 +235,19 @@ TEST_CASE("visits: a replica that awaits a switch waits for a leader that seems 
     stage.member(0).has_visits = false;
     VisitingProcess process(stage);
     for (const bool waits : {false, true}) {
-        sequencer::Attendant attendant(*process.visitor, waits);
+        sequencer::HeartbeatSender sender(*process.visitor, waits);
         bool is_answered = false;
         process.on_turn = [&](Instant now) {
-            if (attendant.is_due(now)) {
-                attendant.send(now, as_vector("?"));
+            if (sender.is_due(now)) {
+                sender.send(now, as_vector("?"));
             }
-            is_answered |= attendant.poll(now).has_value();
+            is_answered |= sender.poll(now).has_value();
             return 0;
         };
         stage.run_for(seconds(3));
         process.on_turn = {};
         CHECK(is_answered != waits);
-        CHECK(attendant.why_waiting().find("older version") != std::string::npos);
+        CHECK(sender.why_waiting().find("older version") != std::string::npos);
     }
 }
 

@@ -1,5 +1,5 @@
 sequencer_client_sources = files(
-    'replica/attendant.cc', 'batch_sender.cc', 'end_check.cc', 'feed_live.cc', 'feed_reader.cc', 'feed_replay.cc', 'feed_spy.cc',
+    'replica/heartbeat_sender.cc', 'batch_sender.cc', 'end_check.cc', 'feed_live.cc', 'feed_reader.cc', 'feed_replay.cc', 'feed_spy.cc',
     'replica/follower.cc', 'replica/hosted_replica.cc', 'replica/replica_snapshots.cc', 'replica/replica_switches.cc',
     'replica/snapshot_taker.cc', 'gateway/gateway.cc', 'gateway/gateway_feed.cc', 'gateway/gateway_guard.cc',
     'gateway/gateway_signs.cc', 'gateway/gateway_start.cc', 'history_check.cc', 'history_guard.cc', 'gateway/inbox.cc', 'locator.cc',

@@ -58,7 +58,7 @@ cluster::ClientSessions::Session* Leader::open_session(cluster::SessionId id) {
 bool Leader::admit(std::span<const std::byte> message, const LinkPeer& peer) {
     using cluster::Right;
     if (sbe::Decoder<Standby>::decode(message)) {
-        return cluster::has_right(&peer, Right::kReplica);  // Its attendance tells it why not.
+        return cluster::has_right(&peer, Right::kReplica);  // Its heartbeat's answer says why not.
     }
     const auto eager = sbe::Decoder<EagerBatch>::decode(message);
     const auto own = eager ? message.subspan(eager->encoded_length()) : message;

@@ -41,12 +41,12 @@ void RetentionDesk::on_visit(cluster::Visit& visit) {
     if (const auto canary = sbe::Decoder<CanaryRequest>::decode(visit.request())) {
         return visit.require(cluster::Right::kReplica) ? answer_canary(canary_of(*canary), visit) : void();
     }
-    std::optional<Attendance> attendance = decode_attendance(visit.request());
-    if (!attendance || !visit.require(cluster::Right::kReplica)) {
+    std::optional<ReplicaHeartbeat> heartbeat = decode_heartbeat(visit.request());
+    if (!heartbeat || !visit.require(cluster::Right::kReplica)) {
         return;
     }
     const Principal principal = principal_of(visit);
-    Waiting request{*std::move(attendance), {principal.begin(), principal.end()}, visit.defer(),
+    Waiting request{*std::move(heartbeat), {principal.begin(), principal.end()}, visit.defer(),
         waiting_.size() < kWaitingMax ? now_ + kRegistrationPatience : now_};
     if (!answer(request)) {
         waiting_.push_back(std::move(request));
@@ -62,7 +62,7 @@ void RetentionDesk::answer_canary(const CanaryReport& report, cluster::Visit& vi
     if (!leading_term()) {
         return refer_to_leader(visit.defer());
     }
-    const Result<AttendAnswer> told =
+    const Result<HeartbeatAnswer> told =
         retention_.inform({.name = report.name, .replica = report.replica, .application = report.application},
             principal_of(visit));
     if (!told) {
@@ -76,7 +76,7 @@ void RetentionDesk::answer_canary(const CanaryReport& report, cluster::Visit& vi
         application != nullptr && report.applied == 0) {
         retention_.want_snapshot(*application);
     }
-    visit.answer(encode_attend_answer(*told));
+    visit.answer(encode_heartbeat_answer(*told));
 }
 
 void RetentionDesk::refer_to_leader(cluster::VisitReply reply) const {
@@ -90,15 +90,15 @@ bool RetentionDesk::answer(Waiting& request) {
         refer_to_leader(std::move(request.reply));
         return true;
     }
-    if (request.attendance.application == 0 && request.attendance.role != ReplicaRole::kObserver) {
-        if (const Status listed = leader_.check_listed(request.attendance.name); !listed) {
+    if (request.heartbeat.application == 0 && request.heartbeat.role != ReplicaRole::kObserver) {
+        if (const Status listed = leader_.check_listed(request.heartbeat.name); !listed) {
             request.reply.refuse(cluster::VisitFault::kRefused, listed.error().message);
             return true;
         }
     }
-    const Result<AttendAnswer> answer = switches_.attend(request.attendance, request.principal);
+    const Result<HeartbeatAnswer> answer = switches_.on_heartbeat(request.heartbeat, request.principal);
     if (answer) {
-        request.reply.answer(encode_attend_answer(*answer));
+        request.reply.answer(encode_heartbeat_answer(*answer));
     } else if (answer.error().code != ErrorCode::kResourceTemporarilyUnavailable) {
         request.reply.refuse(cluster::VisitFault::kRefused, answer.error().message);
     } else if (now_ >= request.deadline) {

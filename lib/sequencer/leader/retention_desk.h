@@ -47,7 +47,7 @@ class RetentionDesk final : private RetentionHost, private SnapshotLedger {
 
     /// A request that is answered when its application is registered.
     struct Waiting {
-        Attendance attendance;
+        ReplicaHeartbeat heartbeat;
         std::vector<std::byte> principal;
         cluster::VisitReply reply;
         Instant deadline;

@@ -1,5 +1,5 @@
-/// What a canary tells the leader in place of an Attendance (lib/decisions/0068). The answer is an
-/// AttendAnswer that asks for nothing.
+/// What a canary tells the leader in place of a ReplicaHeartbeat (lib/decisions/0068). The answer is a
+/// HeartbeatAnswer that asks for nothing.
 /// threads: values.
 #pragma once
 
@@ -7,14 +7,14 @@
 #include <cstdint>
 #include <string>
 
-#include "sequencer/order/attend.h"
+#include "sequencer/order/heartbeat.h"
 
 namespace fulmar::sequencer {
 
 struct CanaryReport {
     std::string name;  ///< of the application
     std::string replica;
-    std::uint64_t instance = 0;  ///< This and the next four are as in Attendance.
+    std::uint64_t instance = 0;  ///< This and the next four are as in ReplicaHeartbeat.
     ApplicationId application = 0;
     std::uint32_t version = 0;
     std::uint64_t applied = 0;

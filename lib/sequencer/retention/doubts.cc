@@ -11,7 +11,7 @@ namespace fulmar::sequencer {
 namespace {
 
 /// Returns the index at which the replica's own report or the log says that it has diverged, or 0.
-std::uint64_t divergence_of(const SourceState* source, const Attendance& replica) {
+std::uint64_t divergence_of(const SourceState* source, const ReplicaHeartbeat& replica) {
     if (replica.diverged_at != 0 || source == nullptr) {
         return replica.diverged_at;
     }
@@ -24,7 +24,7 @@ std::uint64_t divergence_of(const SourceState* source, const Attendance& replica
 /// Returns the index of a hand-over whose vote the replica has tied or lost, or 0. It may end before it hears
 /// that it has lost.
 std::uint64_t dissent_of(
-    const Situation& at, const ClaimedApplication& application, const Attendance& replica) {
+    const Situation& at, const ClaimedApplication& application, const ReplicaHeartbeat& replica) {
     const std::optional<StateVote>& vote = replica.build.vote;
     const auto has_beaten_it = [&](const KeptSnapshot& each) {
         const RuleChange* hand_over = vote ? at.hand_over_of(each) : nullptr;
@@ -56,7 +56,7 @@ bool has_start(const ClaimedApplication& application, const Stock& stock, std::u
 
 }  // namespace
 
-void Doubts::on_sent(const KeptSnapshot& snapshot, const Attendance& replica) {
+void Doubts::on_sent(const KeptSnapshot& snapshot, const ReplicaHeartbeat& replica) {
     if (std::ranges::count(senders_, snapshot, &Sender::snapshot) > 0) {
         return;
     }
@@ -77,14 +77,14 @@ void Doubts::review(const Situation& at, const ClaimedApplication& application) 
                                                   : at.claims.find(each.application) == nullptr;
     });
     const SourceState* source = at.source_of(application);
-    const std::vector<const Attendee*> outvoted = outvoted_writers(at, application);
-    for (const Attendee& replica : at.attendees.of(application.id)) {
+    const std::vector<const RegisteredReplica*> outvoted = outvoted_writers(at, application);
+    for (const RegisteredReplica& replica : at.replicas.of(application.id)) {
         for (const Doubt& repeated : replica.said.build.doubts) {
             add(at, application, repeated);
         }
         const bool is_outvoted = std::ranges::count(outvoted, &replica) > 0;
         // The log knows a replica by its name, which an earlier process may have had too.
-        const bool is_latest = at.attendees.find(application.id, replica.said.replica) == &replica;
+        const bool is_latest = at.replicas.find(application.id, replica.said.replica) == &replica;
         const std::uint64_t diverged_at = is_outvoted
                                               ? source->dispute.witnesses().front().at_index
                                               : divergence_of(is_latest ? source : nullptr, replica.said);
@@ -98,7 +98,7 @@ void Doubts::review(const Situation& at, const ClaimedApplication& application) 
 }
 
 std::vector<Doubt> Doubts::unagreed(
-    const Situation& at, const ClaimedApplication& application, const Attendance& replica) const {
+    const Situation& at, const ClaimedApplication& application, const ReplicaHeartbeat& replica) const {
     std::vector<Doubt> found = replica.build.unagreed;
     // A replica of an older build lists none, and names only its last one.
     const auto note = [&](const KeptSnapshot& snapshot) {
@@ -111,10 +111,10 @@ std::vector<Doubt> Doubts::unagreed(
     }
     // It may have restarted from its own snapshot. If no replica is sound, the operator judges that one.
     // One that has just ended still seems sound, so it must have been heard since this one began.
-    const Attendee* own = at.attendees.find(application.id, replica.replica);
+    const RegisteredReplica* own = at.replicas.find(application.id, replica.replica);
     const Instant since = own != nullptr ? own->taking_since : Instant{};
-    const bool has_sound = std::ranges::any_of(at.attendees.of(application.id),
-        [&](const Attendee& each) { return each.is_sound(at.now) && each.heard >= since; });
+    const bool has_sound = std::ranges::any_of(at.replicas.of(application.id),
+        [&](const RegisteredReplica& each) { return each.is_sound(at.now) && each.heard >= since; });
     for (const Sender& sender : senders_) {
         const bool is_its_start = has_sound && sender.replica == replica.replica &&
                                   sender.snapshot.place.index == replica.build.begun_at;
@@ -175,10 +175,10 @@ std::optional<KeptSnapshot> doubted_start(
 }
 
 std::vector<KeptSnapshot> uncompared_starts(
-    const Situation& at, const ClaimedApplication& application, const Attendance& starting) {
-    const std::span<const Attendee> replicas = at.attendees.of(application.id);
+    const Situation& at, const ClaimedApplication& application, const ReplicaHeartbeat& starting) {
+    const std::span<const RegisteredReplica> replicas = at.replicas.of(application.id);
     // A replica that fails at an event may need a snapshot to get past it.
-    const auto has_fault = [](const Attendee& each) {
+    const auto has_fault = [](const RegisteredReplica& each) {
         return each.said.build.threw_at != 0 || each.said.build.parked;
     };
     if (starting.is_live || starting.version != application.active_version() ||
@@ -186,21 +186,21 @@ std::vector<KeptSnapshot> uncompared_starts(
         return {};
     }
     // A writer that has ended stays present for a while.
-    const auto is_running = [&, source = at.source_of(application)](const Attendee& each) {
+    const auto is_running = [&, source = at.source_of(application)](const RegisteredReplica& each) {
         return each.is_sound(at.now) && source != nullptr &&
                (each.said.role != ReplicaRole::kWriter ||
                    std::ranges::count(source->writers, each.said.replica, &Writer::replica) > 0);
     };
     // Another running replica has agreed since, or is comparing the snapshot just now.
-    const auto is_compared = [&](const Attendee& taker, const Place& place) {
+    const auto is_compared = [&](const RegisteredReplica& taker, const Place& place) {
         const bool is_new = at.order.time_ns() - place.time_ns < seconds(5).ns;
-        return std::ranges::any_of(replicas, [&](const Attendee& other) {
+        return std::ranges::any_of(replicas, [&](const RegisteredReplica& other) {
             return &other != &taker && is_running(other) &&
                    (is_new || other.said.build.doubted_from > place.index);
         });
     };
     std::vector<KeptSnapshot> found;
-    for (const Attendee& replica : replicas) {
+    for (const RegisteredReplica& replica : replicas) {
         // One that has never agreed with another may be the application's first, and its snapshot the usual
         // way to add more.
         if (!is_running(replica) || replica.said.build.doubted_from <= 1 ||
@@ -225,16 +225,17 @@ std::vector<KeptSnapshot> uncompared_starts(
     return found;
 }
 
-std::vector<const Attendee*> outvoted_writers(const Situation& at, const ClaimedApplication& application) {
+std::vector<const RegisteredReplica*> outvoted_writers(
+    const Situation& at, const ClaimedApplication& application) {
     const SourceState* source = at.source_of(application);
     if (source == nullptr || source->dispute.verdict() != Dispute::Verdict::kOutnumbered) {
         return {};
     }
-    std::vector<const Attendee*> agreeing;
+    std::vector<const RegisteredReplica*> agreeing;
     std::size_t against = 0;
     std::uint64_t latest_start = 0;
     for (const Writer& writer : source->writers) {
-        const Attendee* replica = at.attendees.find(application.id, writer.replica);
+        const RegisteredReplica* replica = at.replicas.find(application.id, writer.replica);
         if (replica == nullptr) {
             return {};
         }
@@ -251,21 +252,21 @@ std::vector<const Attendee*> outvoted_writers(const Situation& at, const Claimed
     }
     // Replicas that have loaded one wrong snapshot agree with each other too. So each must have begun with a
     // state that the outvoted ones have had.
-    const auto shares_start = [latest_start](const Attendee* each) {
+    const auto shares_start = [latest_start](const RegisteredReplica* each) {
         const BuildReport& build = each->said.build;
         return latest_start <= build.begun_at || latest_start < build.doubted_from;
     };
     return against > agreeing.size() && std::ranges::all_of(agreeing, shares_start)
                ? agreeing
-               : std::vector<const Attendee*>();
+               : std::vector<const RegisteredReplica*>();
 }
 
 std::string tied_replicas(const Situation& at, const ClaimedApplication& application) {
     std::string names;
-    for (const Attendee& each : at.attendees.of(application.id)) {
+    for (const RegisteredReplica& each : at.replicas.of(application.id)) {
         if (each.said.build.tied_at != 0 && each.is_sound(at.now) &&
             each.said.version == application.active_version() &&
-            at.attendees.find(application.id, each.said.replica) == &each) {
+            at.replicas.find(application.id, each.said.replica) == &each) {
             names += (names.empty() ? "" : " and ") + quote(each.said.replica);
         }
     }
@@ -274,7 +275,7 @@ std::string tied_replicas(const Situation& at, const ClaimedApplication& applica
 
 std::optional<health::Trouble> explain_hold(const Situation& at, const ClaimedApplication& application) {
     std::string outvoted;
-    for (const Attendee* each : outvoted_writers(at, application)) {
+    for (const RegisteredReplica* each : outvoted_writers(at, application)) {
         outvoted += (outvoted.empty() ? "" : " and ") + quote(each->said.replica);
     }
     const bool is_doubted = doubted_start(at, application, application.active_version()).has_value();

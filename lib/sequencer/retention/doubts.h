@@ -18,7 +18,7 @@ namespace fulmar::sequencer {
 class Doubts {
   public:
     /// This leader has accepted the snapshot from this replica.
-    void on_sent(const KeptSnapshot& snapshot, const Attendance& replica);
+    void on_sent(const KeptSnapshot& snapshot, const ReplicaHeartbeat& replica);
     /// Adds the doubts that follow from what replicas say, and forgets those that have ended.
     /// `at.doubts` is invalid afterwards.
     void review(const Situation& at, const ClaimedApplication& application);
@@ -37,7 +37,7 @@ class Doubts {
 
     /// Returns the snapshots that the replica has taken since its state last agreed with another's.
     [[nodiscard]] std::vector<Doubt> unagreed(
-        const Situation& at, const ClaimedApplication& application, const Attendance& replica) const;
+        const Situation& at, const ClaimedApplication& application, const ReplicaHeartbeat& replica) const;
     void add(const Situation& at, const ClaimedApplication& application, const Doubt& doubt);
 
     std::vector<Sender> senders_;
@@ -54,10 +54,10 @@ class Doubts {
 /// Returns the snapshots that a starting replica passes over, so that it computes their state by itself. A
 /// running replica has taken them since its last agreement with another, and an earlier start is left.
 [[nodiscard]] std::vector<KeptSnapshot> uncompared_starts(
-    const Situation& at, const ClaimedApplication& application, const Attendance& starting);
+    const Situation& at, const ClaimedApplication& application, const ReplicaHeartbeat& starting);
 
 /// Returns the writers that agree with the order, if more writers have each computed one other result.
-[[nodiscard]] std::vector<const Attendee*> outvoted_writers(
+[[nodiscard]] std::vector<const RegisteredReplica*> outvoted_writers(
     const Situation& at, const ClaimedApplication& application);
 /// Names the running replicas whose state may be wrong, because a hand-over's vote was a tie.
 [[nodiscard]] std::string tied_replicas(const Situation& at, const ClaimedApplication& application);

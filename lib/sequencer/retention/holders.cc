@@ -45,9 +45,9 @@ class ClaimFinder {
     }
 
     template <class Test>
-    [[nodiscard]] bool attends(
+    [[nodiscard]] bool has_replica(
         const ClaimedApplication& application, std::uint32_t version, Test&& test) const {
-        return std::ranges::any_of(at_.attendees.of(application.id), [&](const Attendee& replica) {
+        return std::ranges::any_of(at_.replicas.of(application.id), [&](const RegisteredReplica& replica) {
             return replica.said.version == version && replica.is_present(at_.now) && test(replica);
         });
     }
@@ -68,14 +68,18 @@ class ClaimFinder {
         const std::optional<std::uint32_t> required = required_version(at_, application);
         const VersionUse* present = present_version(application, required);
         for (const VersionUse& use : application.versions) {
-            const auto uses_snapshots = [](const Attendee& replica) { return !replica.said.from_start; };
-            const auto is_from_start = [](const Attendee& replica) { return replica.said.from_start; };
+            const auto uses_snapshots = [](const RegisteredReplica& replica) {
+                return !replica.said.from_start;
+            };
+            const auto is_from_start = [](const RegisteredReplica& replica) {
+                return replica.said.from_start;
+            };
             const bool is_in_use = &use == present || use.version == application.rules.active() ||
-                                   attends(application, use.version, uses_snapshots);
+                                   has_replica(application, use.version, uses_snapshots);
             if (is_in_use || at_.is_recent(use.seen_ns)) {
                 add_version(application, use, use.version == required, !is_in_use);
             }
-            if (at_.is_recent(use.from_start_ns) || attends(application, use.version, is_from_start)) {
+            if (at_.is_recent(use.from_start_ns) || has_replica(application, use.version, is_from_start)) {
                 add(HolderKind::kOldReplica, application.name, "--from-start", application.first.position)
                     .is_quiet = present != nullptr && present->unusable.empty();
             }
@@ -127,7 +131,8 @@ class ClaimFinder {
         const ClaimedApplication& application, const VersionUse& use, bool is_required, bool is_former) {
         const LastSnapshots last = last_snapshots(at_, application, use.version);
         const std::int64_t start = start_of(at_, application, use.version);
-        const bool is_attended = attends(application, use.version, [](const Attendee&) { return true; });
+        const bool is_running =
+            has_replica(application, use.version, [](const RegisteredReplica&) { return true; });
         // A former version that has given way is no loss while its successor can start.
         if (const auto best = best_start(find_starts(application, {.log_begin = at_.begin}), use.version);
             is_former && !last.newest && best && !best->suits(use.version)) {
@@ -145,17 +150,18 @@ class ClaimFinder {
                 std::to_string(use.version),
             position);
         claim.is_quiet = is_former;
-        if (is_attended) {
+        if (is_running) {
             claim.watched = last.newest.value_or(start);
         }
         // An application that has just joined a full log needs time for its first snapshot.
-        const bool is_joining = is_attended || at_.order.time_ns() - use.seen_ns < kJoiningTime.ns;
+        const bool is_joining = is_running || at_.order.time_ns() - use.seen_ns < kJoiningTime.ns;
         if (is_joining && application.snapshots.empty() && use.unusable.empty()) {
             claim.limit = application.first.position > 0 ? at_.limits.readers() : claim.limit;
             claim.is_quiet = claim.is_quiet || is_early(application, claim);
         }
-        if (attends(application, use.version,
-                [&](const Attendee& replica) { return has_last_chance(at_, application, replica); })) {
+        if (has_replica(application, use.version, [&](const RegisteredReplica& replica) {
+                return has_last_chance(at_, application, replica);
+            })) {
             claim.limit = at_.limits.readers();
         }
         if (is_required && start >= at_.safe_from()) {
@@ -171,13 +177,15 @@ class ClaimFinder {
     /// Whether the log has hardly grown since the application came, and the claim's limit is not near.
     [[nodiscard]] bool is_early(const ClaimedApplication& application, const Claim& claim) const {
         const std::int64_t margin = at_.limits.claims / 8;
-        const auto is_recent = [&](const Attendee& replica) { return at_.end - replica.joined_at < margin; };
+        const auto is_recent = [&](const RegisteredReplica& replica) {
+            return at_.end - replica.joined_at < margin;
+        };
         return !claim.holder.is_lost && claim.holder.bytes < claim.limit - margin &&
-               std::ranges::all_of(at_.attendees.of(application.id), is_recent);
+               std::ranges::all_of(at_.replicas.of(application.id), is_recent);
     }
 
     void add_readers(const ClaimedApplication& application, std::int64_t covered) {
-        for (const Attendee& replica : at_.attendees.of(application.id)) {
+        for (const RegisteredReplica& replica : at_.replicas.of(application.id)) {
             const std::int64_t position = replica.said.needs_from;
             const bool is_working =
                 replica.said.is_taking ||
@@ -200,9 +208,9 @@ class ClaimFinder {
                 continue;
             }
             has_snapshot = true;
-            const Attendee* upgraded =
-                application == nullptr ? nullptr : at_.attendees.find(application->id, snapshot.replica);
-            // After a switch the replica may wait for its turn, and then does not attend here.
+            const RegisteredReplica* upgraded =
+                application == nullptr ? nullptr : at_.replicas.find(application->id, snapshot.replica);
+            // After a switch the replica may wait for its turn, and then is not registered here.
             const bool is_replaced =
                 has_kept && (application->rules.last_switch() != nullptr || snapshot.position < at_.begin ||
                                 (upgraded != nullptr && !upgraded->said.from_start));

@@ -1,3 +1,3 @@
 sequencer_retention_sources = files(
-    'attendees.cc', 'doubts.cc', 'holders.cc', 'log_limits.cc', 'registrar.cc', 'release.cc', 'retention.cc', 'retention_alarms.cc',
-    'snapshot_asks.cc', 'starts.cc', 'thinning.cc')
+    'registered_replicas.cc', 'doubts.cc', 'holders.cc', 'log_limits.cc', 'registrar.cc', 'release.cc', 'retention.cc',
+    'retention_alarms.cc', 'snapshot_asks.cc', 'starts.cc', 'thinning.cc')

@@ -48,13 +48,13 @@ std::string why_disputed(const ClaimedApplication& application) {
 
 }  // namespace
 
-Status check_attendance(const Situation& at, const Attendance& attendance, Principal principal) {
-    if (attendance.name.empty() ||
-        std::max(attendance.name.size(), attendance.replica.size()) > kAttendNameMax) {
+Status check_registration(const Situation& at, const ReplicaHeartbeat& heartbeat, Principal principal) {
+    if (heartbeat.name.empty() ||
+        std::max(heartbeat.name.size(), heartbeat.replica.size()) > kHeartbeatNameMax) {
         return deny("an application needs a name, and names have at most 255 characters");
     }
-    const bool is_registered = at.claims.find(attendance.name) != nullptr;
-    const SourceState* source = at.order.find(attendance.name);
+    const bool is_registered = at.claims.find(heartbeat.name) != nullptr;
+    const SourceState* source = at.order.find(heartbeat.name);
     if (!is_registered && source != nullptr && source->kind == SourceKind::kGateway) {
         return deny("the name belongs to a gateway: choose another one");
     }
@@ -63,24 +63,25 @@ Status check_attendance(const Situation& at, const Attendance& attendance, Princ
             "the cluster already has 1,024 applications, which is its limit: retire one with `fulmar "
             "sequencer retire`");
     }
-    return check_principal(at, attendance.name, principal);
+    return check_principal(at, heartbeat.name, principal);
 }
 
 std::optional<Place> first_place(
-    const Situation& at, const Attendance& attendance, const std::optional<Place>& oldest) {
-    const Retirement* retirement = at.claims.find_retirement(attendance.name);
-    const bool is_retired = at.claims.is_retired(attendance.name);
+    const Situation& at, const ReplicaHeartbeat& heartbeat, const std::optional<Place>& oldest) {
+    const Retirement* retirement = at.claims.find_retirement(heartbeat.name);
+    const bool is_retired = at.claims.is_retired(heartbeat.name);
     // Replicas that never registered have read the order from its beginning.
-    if (!is_retired && (attendance.has_begun || at.order.find(attendance.name) != nullptr)) {
+    if (!is_retired && (heartbeat.has_begun || at.order.find(heartbeat.name) != nullptr)) {
         return Place{};
     }
-    if (attendance.starts_now) {
+    if (heartbeat.starts_now) {
         return Place{at.end, at.order.index(), at.order.time_ns()};
     }
     return is_retired && oldest && retirement->place.position > oldest->position ? retirement->place : oldest;
 }
 
-bool is_record_due(const Situation& at, const ClaimedApplication& application, const Attendee& replica) {
+bool is_record_due(
+    const Situation& at, const ClaimedApplication& application, const RegisteredReplica& replica) {
     const VersionUse* use = application.find_version(replica.said.version);
     if (use == nullptr || replica.said.role > application.role) {
         return true;
@@ -189,8 +190,8 @@ Result<KeptSnapshot> check_withdrawal(const Situation& at, std::string_view name
             "that snapshot is lost, and withdrawing it would spoil the copies of replicas and backups: run a replica of " +
             quote(name) + ", whose next snapshot replaces it");
     }
-    const auto agrees = [&at](const Attendee& each) { return each.is_sound(at.now); };
-    if (at.is_disputed(*application) && std::ranges::any_of(at.attendees.of(application->id), agrees)) {
+    const auto agrees = [&at](const RegisteredReplica& each) { return each.is_sound(at.now); };
+    if (at.is_disputed(*application) && std::ranges::any_of(at.replicas.of(application->id), agrees)) {
         return deny(why_disputed(*application));
     }
     if (const auto required = required_version(at, *application)) {

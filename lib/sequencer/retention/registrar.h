@@ -18,16 +18,17 @@ namespace fulmar::sequencer {
 using Principal = std::span<const std::byte>;
 
 /// Checks the names in the request, and that the caller may use them.
-[[nodiscard]] Status check_attendance(const Situation& at, const Attendance& attendance, Principal principal);
+[[nodiscard]] Status check_registration(
+    const Situation& at, const ReplicaHeartbeat& heartbeat, Principal principal);
 
 /// Returns the first place of an application that registers now. `oldest` is the oldest place that every
 /// member has. The result is empty if it is needed but not known yet.
 [[nodiscard]] std::optional<Place> first_place(
-    const Situation& at, const Attendance& attendance, const std::optional<Place>& oldest);
+    const Situation& at, const ReplicaHeartbeat& heartbeat, const std::optional<Place>& oldest);
 
 /// Whether the log should record this replica's version and role now.
 [[nodiscard]] bool is_record_due(
-    const Situation& at, const ClaimedApplication& application, const Attendee& replica);
+    const Situation& at, const ClaimedApplication& application, const RegisteredReplica& replica);
 
 [[nodiscard]] Status check_snapshot(const Situation& at, const cluster::History& history,
     const KeptSnapshot& snapshot, std::string_view replica, Principal principal);

@@ -46,7 +46,7 @@ Situation Retention::situation() const {
     const RetentionHost::Positions positions = host_.positions();
     return {.order = order_,
         .claims = claims_,
-        .attendees = attendees_,
+        .replicas = replicas_,
         .backups = host_.backups(),
         .lost = host_.lost_snapshots(),
         .doubts = doubts_.all(),
@@ -84,7 +84,7 @@ void Retention::follow_leadership() {
     }
     term_ = term;
     elected_at_ = plan_due_ = now_;
-    attendees_.clear();
+    replicas_.clear();
     asks_.clear();
     doubts_.clear();
     limits_ = host_.limits();
@@ -98,7 +98,7 @@ bool Retention::knows_replicas() const {
 
 void Retention::plan() {
     limits_ = host_.limits();
-    attendees_.forget_silent(now_);
+    replicas_.forget_silent(now_);
     asks_.keep(claims_);
     old_replicas_.observe(order_);
     for (const ClaimedApplication& application : claims_.applications()) {
@@ -170,7 +170,7 @@ void Retention::ask_members(const Situation& at) {
 }
 
 bool Retention::release(const Situation& at) {
-    // Until the replicas have attended, one of them may read anywhere.
+    // Until the replicas have registered, one of them may read anywhere.
     const std::int64_t position =
         knows_replicas() ? plan_.release : std::min(plan_.release, at.end - limits_.readers());
     const std::optional<Place> place =
@@ -216,22 +216,22 @@ bool Retention::drop_one(const Situation& at) {
 
 // ---- replicas
 
-Result<AttendAnswer> Retention::attend(Attendance attendance, Principal principal) {
+Result<HeartbeatAnswer> Retention::on_heartbeat(ReplicaHeartbeat heartbeat, Principal principal) {
     if (!is_active()) {
-        return AttendAnswer{.standing = Standing::kFirstLevel};
+        return HeartbeatAnswer{.standing = Standing::kFirstLevel};
     }
     follow_leadership();
-    FULMAR_TRY_VOID(check_history(attendance));
-    const ClaimedApplication* application = claims_.find(attendance.name);
-    if (is_retired_id(attendance.application)) {
-        return AttendAnswer{.standing = Standing::kRetired};
+    FULMAR_TRY_VOID(check_history(heartbeat));
+    const ClaimedApplication* application = claims_.find(heartbeat.name);
+    if (is_retired_id(heartbeat.application)) {
+        return HeartbeatAnswer{.standing = Standing::kRetired};
     }
-    FULMAR_TRY_VOID(check_attendance(situation(), attendance, principal));
+    FULMAR_TRY_VOID(check_registration(situation(), heartbeat, principal));
     if (application == nullptr) {
-        return Unexpected{register_application(attendance, principal)};
+        return Unexpected{register_application(heartbeat, principal)};
     }
-    attendance.application = application->id;
-    Attendee* replica = attendees_.take(attendance, now_);
+    heartbeat.application = application->id;
+    RegisteredReplica* replica = replicas_.take(heartbeat, now_);
     if (replica == nullptr) {
         return fail(ErrorCode::kGeneric,
             "4,096 replicas already attend this cluster, which is its limit: stop some of them");
@@ -243,25 +243,25 @@ Result<AttendAnswer> Retention::attend(Attendance attendance, Principal principa
     if (knows_replicas() || at.end >= plan_.full_at) {
         asks_.update(at, *application);
     }
-    FULMAR_TRY_VOID(check_start(*application, attendance));
-    AttendAnswer answer = answer_about(*application);
-    for (const KeptSnapshot& each : uncompared_starts(at, *application, attendance)) {
+    FULMAR_TRY_VOID(check_start(*application, heartbeat));
+    HeartbeatAnswer answer = answer_about(*application);
+    for (const KeptSnapshot& each : uncompared_starts(at, *application, heartbeat)) {
         std::erase(answer.snapshots, each);
     }
     if (const SnapshotAsks::Ask* ask = asks_.ask_of(application->id);
-        ask != nullptr && ask->instance == attendance.instance) {
+        ask != nullptr && ask->instance == heartbeat.instance) {
         answer.ask = ask->number;
         answer.ask_index = ask->index;
     }
     return answer;
 }
 
-Result<AttendAnswer> Retention::inform(const Attendance& canary, Principal principal) const {
+Result<HeartbeatAnswer> Retention::inform(const ReplicaHeartbeat& canary, Principal principal) const {
     FULMAR_TRY_VOID(check_history(canary));
     if (is_retired_id(canary.application)) {
-        return AttendAnswer{.standing = Standing::kRetired};
+        return HeartbeatAnswer{.standing = Standing::kRetired};
     }
-    FULMAR_TRY_VOID(check_attendance(situation(), canary, principal));
+    FULMAR_TRY_VOID(check_registration(situation(), canary, principal));
     if (const ClaimedApplication* application = claims_.find(canary.name)) {
         return answer_about(*application);
     }
@@ -270,13 +270,13 @@ Result<AttendAnswer> Retention::inform(const Attendance& canary, Principal princ
             "the cluster has no such application to compare it with: start a replica first");
     }
     // Replicas that never registered have begun with the order.
-    return AttendAnswer{.standing = Standing::kFirstLevel};
+    return HeartbeatAnswer{.standing = Standing::kFirstLevel};
 }
 
 /// A replica that has read beyond a cut either ends soon, or is about to read the new history's first entry.
-Status Retention::check_history(const Attendance& attendance) const {
-    const cluster::HistoryId read{attendance.history_high, attendance.history_low};
-    if (read.is_set() && attendance.read_until > host_.history().shared_until(read).value_or(-1)) {
+Status Retention::check_history(const ReplicaHeartbeat& heartbeat) const {
+    const cluster::HistoryId read{heartbeat.history_high, heartbeat.history_low};
+    if (read.is_set() && heartbeat.read_until > host_.history().shared_until(read).value_or(-1)) {
         return Unexpected{try_again("the replica has read log that the cluster's history lacks")};
     }
     return Done{};
@@ -300,30 +300,31 @@ std::optional<Place> Retention::oldest_for_all() const {
 }
 
 /// The replica gets its answer when the entry is applied.
-Error Retention::register_application(const Attendance& attendance, Principal principal) {
+Error Retention::register_application(const ReplicaHeartbeat& heartbeat, Principal principal) {
     // An entry that is not applied yet may assign the next id, or release the first place.
     if (!is_settled()) {
         return try_again("the registration waits for the log");
     }
-    const std::optional<Place> first = first_place(situation(), attendance, oldest_for_all());
+    const std::optional<Place> first = first_place(situation(), heartbeat, oldest_for_all());
     if (!first) {
         return try_again("the leader is still reading its oldest snapshot");
     }
     FULMAR_ASSERT(
-        claims_.find(attendance.name) == nullptr && claims_.applications().size() < Claims::kApplicationsMax,
+        claims_.find(heartbeat.name) == nullptr && claims_.applications().size() < Claims::kApplicationsMax,
         "the claims can take the new name");
     append(registered_entry(
-        host_.stamp(), {claims_.last_id() + 1, attendance.name, attendance.replica, attendance.version,
-                           attendance.role, attendance.from_start, *first, principal}));
+        host_.stamp(), {claims_.last_id() + 1, heartbeat.name, heartbeat.replica, heartbeat.version,
+                           heartbeat.role, heartbeat.from_start, *first, principal}));
     return try_again("the registration waits for the log");
 }
 
-void Retention::record(const ClaimedApplication& application, Attendee& replica, Principal principal) {
+void Retention::record(
+    const ClaimedApplication& application, RegisteredReplica& replica, Principal principal) {
     if (!is_settled()) {
         return;
     }
     const Situation at = situation();
-    const Attendance& said = replica.said;
+    const ReplicaHeartbeat& said = replica.said;
     const VersionUse* use = application.find_version(said.version);
     if (is_record_due(at, application, replica)) {
         const bool is_logged = append(
@@ -336,10 +337,10 @@ void Retention::record(const ClaimedApplication& application, Attendee& replica,
     }
 }
 
-AttendAnswer Retention::answer_about(const ClaimedApplication& application) const {
+HeartbeatAnswer Retention::answer_about(const ClaimedApplication& application) const {
     const Situation at = situation();
     const cluster::HistoryId history = host_.history().id();
-    AttendAnswer answer{.application = application.id,
+    HeartbeatAnswer answer{.application = application.id,
         .first = application.first,
         .history_high = history.high,
         .history_low = history.low,
@@ -363,7 +364,7 @@ AttendAnswer Retention::answer_about(const ClaimedApplication& application) cons
 }
 
 /// A replica that starts waits a moment if it might otherwise load a doubted snapshot.
-Status Retention::check_start(const ClaimedApplication& application, const Attendance& replica) const {
+Status Retention::check_start(const ClaimedApplication& application, const ReplicaHeartbeat& replica) const {
     if (replica.is_live || replica.needs_from >= 0 || replica.from_start || application.snapshots.empty()) {
         return Done{};
     }
@@ -382,7 +383,7 @@ Status Retention::check_start(const ClaimedApplication& application, const Atten
 Status Retention::may_keep(const KeptSnapshot& snapshot, std::string_view replica, Principal principal) {
     follow_leadership();
     FULMAR_TRY_VOID(check_snapshot(situation(), host_.history(), snapshot, replica, principal));
-    if (const Attendee* sender = attendees_.find(snapshot.application, replica)) {
+    if (const RegisteredReplica* sender = replicas_.find(snapshot.application, replica)) {
         doubts_.on_sent(snapshot, sender->said);
     }
     return Done{};
@@ -420,8 +421,8 @@ void Retention::want_snapshot(const ClaimedApplication& application) {
     const bool is_needed =
         last != nullptr &&
         (application.snapshots.empty() || application.snapshots.back().place.position <= last->position);
-    const std::span<Attendee> replicas = attendees_.of(application.id);
-    const auto able = std::ranges::find_if(replicas, [this](const Attendee& each) {
+    const std::span<RegisteredReplica> replicas = replicas_.of(application.id);
+    const auto able = std::ranges::find_if(replicas, [this](const RegisteredReplica& each) {
         return each.is_sound(now_) && now_ >= each.spared_until && !is_outranked(situation(), each.said);
     });
     if (is_needed && asks_.ask_of(application.id) == nullptr && able != replicas.end()) {
@@ -483,7 +484,7 @@ Status Retention::drop_earlier(std::string_view name) {
 std::optional<std::string> Retention::demand_snapshot(
     ApplicationId id, std::uint64_t instance, std::uint64_t after) {
     const ClaimedApplication* application = claims_.find(id);
-    Attendee* replica = attendees_.find(id, instance);
+    RegisteredReplica* replica = replicas_.find(id, instance);
     if (application == nullptr || replica == nullptr) {
         return instance == 0 ? "no replica is running, so start one"
                              : "it is not connected, so start it, or name the other replicas one by one";

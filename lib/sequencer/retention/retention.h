@@ -69,7 +69,7 @@ class Retention {
     /// All three outlive it. retention: empty unless an operator has set it.
     Retention(RetentionHost& host, const OrderState& order, const Claims& claims,
         std::optional<Duration> retention, std::uint64_t seed)
-        : host_(host), order_(order), claims_(claims), retention_(retention), asks_(attendees_, seed) {}
+        : host_(host), order_(order), claims_(claims), retention_(retention), asks_(replicas_, seed) {}
 
     /// Call it with the chores, on every member.
     void poll(Instant now);
@@ -89,9 +89,9 @@ class Retention {
 
     // ---- replicas
 
-    [[nodiscard]] Result<AttendAnswer> attend(Attendance attendance, Principal principal);
+    [[nodiscard]] Result<HeartbeatAnswer> on_heartbeat(ReplicaHeartbeat heartbeat, Principal principal);
     /// Tells a canary where its application begins. Only the names and `application` of the request count.
-    [[nodiscard]] Result<AttendAnswer> inform(const Attendance& canary, Principal principal) const;
+    [[nodiscard]] Result<HeartbeatAnswer> inform(const ReplicaHeartbeat& canary, Principal principal) const;
     [[nodiscard]] Status may_keep(
         const KeptSnapshot& snapshot, std::string_view replica, Principal principal);
     /// Returns false if the log has no room now.
@@ -119,13 +119,13 @@ class Retention {
     [[nodiscard]] bool repeats_withdrawn(const KeptSnapshot& snapshot) const {
         return withdrawn_hash_ == snapshot.state_hash;
     }
-    /// Whether every running replica has had the time to attend this leader.
+    /// Whether every running replica has had the time to register with this leader.
     [[nodiscard]] bool knows_replicas() const;
     /// Whether the claims show every entry that this leader has appended.
     [[nodiscard]] bool is_settled() const { return host_.positions().applied >= appended_until_; }
     [[nodiscard]] Situation situation() const;
     [[nodiscard]] const Claims& claims() const { return claims_; }
-    [[nodiscard]] const Attendees& attendees() const { return attendees_; }
+    [[nodiscard]] const RegisteredReplicas& replicas() const { return replicas_; }
     /// Asks for snapshots that are made from now on have higher numbers than this.
     [[nodiscard]] std::uint64_t last_ask() const { return asks_.last_number(); }
     /// Has a replica take a snapshot for an ask after number `after`. Call it until it returns a result: an
@@ -138,12 +138,13 @@ class Retention {
     void plan();
     [[nodiscard]] std::int64_t earliest_known_time();
     [[nodiscard]] std::optional<Place> oldest_for_all() const;
-    [[nodiscard]] Error register_application(const Attendance& attendance, Principal principal);
-    void record(const ClaimedApplication& application, Attendee& replica, Principal principal);
-    [[nodiscard]] AttendAnswer answer_about(const ClaimedApplication& application) const;
+    [[nodiscard]] Error register_application(const ReplicaHeartbeat& heartbeat, Principal principal);
+    void record(const ClaimedApplication& application, RegisteredReplica& replica, Principal principal);
+    [[nodiscard]] HeartbeatAnswer answer_about(const ClaimedApplication& application) const;
     [[nodiscard]] bool is_retired_id(ApplicationId id) const;
-    [[nodiscard]] Status check_history(const Attendance& attendance) const;
-    [[nodiscard]] Status check_start(const ClaimedApplication& application, const Attendance& replica) const;
+    [[nodiscard]] Status check_history(const ReplicaHeartbeat& heartbeat) const;
+    [[nodiscard]] Status check_start(
+        const ClaimedApplication& application, const ReplicaHeartbeat& replica) const;
 
     /// Returns whether a doubted snapshot is to go. Its application's other start must stay until then.
     bool withdraw_doubted(const Situation& at);
@@ -173,7 +174,7 @@ class Retention {
     // The leader
     std::optional<std::int64_t> term_;
     Instant elected_at_;
-    Attendees attendees_;
+    RegisteredReplicas replicas_;
     SnapshotAsks asks_;
     AlarmPrinter printer_;
     Doubts doubts_;

@@ -90,10 +90,10 @@ class AlarmFinder {
     [[nodiscard]] bool is_idle(const std::string& name) const {
         const ClaimedApplication* application = at_.claims.find(name);
         const SourceState* source = at_.order.find(name);
-        const auto is_present = [this](const Attendee& replica) { return replica.is_present(at_.now); };
+        const auto is_present = [this](
+                                    const RegisteredReplica& replica) { return replica.is_present(at_.now); };
         return (source == nullptr || source->writers.empty()) &&
-               (application == nullptr ||
-                   std::ranges::none_of(at_.attendees.of(application->id), is_present));
+               (application == nullptr || std::ranges::none_of(at_.replicas.of(application->id), is_present));
     }
 
     [[nodiscard]] Trouble about(const LogHolder& holder, Kind kind) const {

@@ -1,5 +1,5 @@
 /// What operators are shown about the log that a sequencer keeps. Every member has it. Only the leader knows
-/// which replicas attend, so only its view has their claims, and only its alarms are complete.
+/// which replicas run, so only its view has their claims, and only its alarms are complete.
 /// threads: values.  units: bytes, and ns since 1970.
 #pragma once
 

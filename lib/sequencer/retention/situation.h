@@ -11,8 +11,8 @@
 #include "fulmar/time.h"
 #include "sequencer/order/claims.h"
 #include "sequencer/retention/application_logins.h"
-#include "sequencer/retention/attendees.h"
 #include "sequencer/retention/log_limits.h"
+#include "sequencer/retention/registered_replicas.h"
 
 namespace fulmar::sequencer {
 
@@ -27,7 +27,7 @@ struct KnownDoubt {
 struct Situation {
     const OrderState& order;
     const Claims& claims;
-    const Attendees& attendees;
+    const RegisteredReplicas& replicas;
     std::span<const cluster::BackupClaim> backups{};
     std::span<const KeptSnapshot> lost{};  ///< The log lists them, but no voter holds them.
     std::span<const KnownDoubt> doubts{};  ///< Only the leader has any.

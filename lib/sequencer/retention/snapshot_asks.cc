@@ -49,30 +49,32 @@ std::int64_t backlog_of(const Situation& at, const ClaimedApplication& applicati
 }
 
 /// A replica that a switch or a throw has ended still seems present for a while.
-bool is_current(const ClaimedApplication& application, const Attendee& replica) {
+bool is_current(const ClaimedApplication& application, const RegisteredReplica& replica) {
     return replica.said.build.threw_at == 0 &&
            (application.rules.last_switch() == nullptr || application.rules.active() == replica.said.version);
 }
 
 /// Whether the replica may still finish the snapshot that it takes or was asked for.
-bool is_awaited(const Situation& at, const ClaimedApplication& application, const Attendee& replica) {
+bool is_awaited(
+    const Situation& at, const ClaimedApplication& application, const RegisteredReplica& replica) {
     const bool is_urgent = backlog_of(at, application, replica.said.version) >= at.limits.claims / 2;
     if (replica.said.is_taking &&
         at.now - replica.taking_since > (is_urgent ? kUrgentPatience : kTakingPatience)) {
         return false;
     }
     const bool is_connected = writer_of(at, application, replica.said.replica) != nullptr &&
-                              at.attendees.find(application.id, replica.said.replica) == &replica;
+                              at.replicas.find(application.id, replica.said.replica) == &replica;
     return replica.is_present(at.now) ||
            (is_connected && !is_urgent && at.now - replica.heard <= kWriterSilenceMax);
 }
 
-bool seems_stub(const ClaimedApplication& application, const Attendee& replica) {
+bool seems_stub(const ClaimedApplication& application, const RegisteredReplica& replica) {
     const VersionUse* use = application.find_version(replica.said.version);
     return use != nullptr && !use->unusable.empty();
 }
 
-bool is_snapshot_due(const Situation& at, const ClaimedApplication& application, const Attendee& replica) {
+bool is_snapshot_due(
+    const Situation& at, const ClaimedApplication& application, const RegisteredReplica& replica) {
     const std::int64_t interval = at.limits.applications_interval();
     if (at.now >= replica.spared_until) {
         // A replica that has yielded over a difference may have loaded the doubted snapshot.
@@ -88,14 +90,15 @@ bool is_snapshot_due(const Situation& at, const ClaimedApplication& application,
 
 /// A replica that checks is asked after a failure, which ends the alarm if its build is corrected. It is also
 /// asked if it tells of a failure that this leader has not seen, such as one of its folder's snapshots.
-bool is_retry_due(const Situation& at, const Attendee& replica, bool has_last_failed) {
+bool is_retry_due(const Situation& at, const RegisteredReplica& replica, bool has_last_failed) {
     return replica.said.build.checks_snapshots && at.now >= replica.spared_until &&
            (has_last_failed || (!replica.said.failure.empty() && replica.failures == 0));
 }
 
 }  // namespace
 
-bool has_last_chance(const Situation& at, const ClaimedApplication& application, const Attendee& replica) {
+bool has_last_chance(
+    const Situation& at, const ClaimedApplication& application, const RegisteredReplica& replica) {
     if (!seems_stub(application, replica) || replica.said.from_start) {
         return false;
     }
@@ -105,17 +108,17 @@ bool has_last_chance(const Situation& at, const ClaimedApplication& application,
 }
 
 bool has_diverged(const Situation& at, const ClaimedApplication& application, std::string_view replica) {
-    const Attendee* attendee = at.attendees.find(application.id, replica);
+    const RegisteredReplica* known = at.replicas.find(application.id, replica);
     const Writer* writer = writer_of(at, application, replica);
     const bool is_logged =
         writer != nullptr && at.source_of(application)->dispute.find(writer->session) != nullptr;
-    return (is_logged || (attendee != nullptr && attendee->said.diverged_at != 0)) &&
+    return (is_logged || (known != nullptr && known->said.diverged_at != 0)) &&
            !FULMAR_PLANTED(kDivergedKept);
 }
 
-bool is_outranked(const Situation& at, const Attendance& replica) {
+bool is_outranked(const Situation& at, const ReplicaHeartbeat& replica) {
     return replica.build.is_overruled &&
-           std::ranges::any_of(at.attendees.of(replica.application), [&](const Attendee& each) {
+           std::ranges::any_of(at.replicas.of(replica.application), [&](const RegisteredReplica& each) {
                return each.is_sound(at.now) && !each.said.build.is_overruled && !each.said.build.parked &&
                       each.said.version == replica.version && each.failures == 0;
            });
@@ -127,7 +130,7 @@ void SnapshotAsks::update(const Situation& at, const ClaimedApplication& applica
         application.rules.hand_over() != nullptr) {
         return;
     }
-    if (Attendee* replica = choose(at, application)) {
+    if (RegisteredReplica* replica = choose(at, application)) {
         replica->is_wanted = false;
         if (seems_stub(application, *replica)) {
             state.failure.clear();  // A stub has an alarm of its own, which a snapshot ends.
@@ -137,7 +140,7 @@ void SnapshotAsks::update(const Situation& at, const ClaimedApplication& applica
 }
 
 bool SnapshotAsks::settle(const Situation& at, const ClaimedApplication& application, State& state) {
-    Attendee* replica = attendees_.find(application.id, state.ask->instance);
+    RegisteredReplica* replica = replicas_.find(application.id, state.ask->instance);
     if (replica == nullptr) {
         state.ask.reset();
         return true;
@@ -180,13 +183,13 @@ bool SnapshotAsks::settle(const Situation& at, const ClaimedApplication& applica
     return true;
 }
 
-Attendee* SnapshotAsks::choose(const Situation& at, const ClaimedApplication& application) {
-    Attendee* best = nullptr;
-    const auto rank = [](const Attendee& replica) {
+RegisteredReplica* SnapshotAsks::choose(const Situation& at, const ClaimedApplication& application) {
+    RegisteredReplica* best = nullptr;
+    const auto rank = [](const RegisteredReplica& replica) {
         return std::tuple(!replica.is_wanted, replica.failures, replica.said.role == ReplicaRole::kWriter,
             replica.last_ask);
     };
-    for (Attendee& replica : attendees_.of(application.id)) {
+    for (RegisteredReplica& replica : replicas_.of(application.id)) {
         // A former leader may have asked it.
         if (replica.said.is_taking && is_awaited(at, application, replica)) {
             return nullptr;

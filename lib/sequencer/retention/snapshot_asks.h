@@ -27,7 +27,8 @@ class SnapshotAsks {
     };
 
     /// The numbers must differ from those of other leaders, so they begin at a random one.
-    SnapshotAsks(Attendees& attendees, std::uint64_t seed) : attendees_(attendees), last_number_(seed >> 1) {}
+    SnapshotAsks(RegisteredReplicas& replicas, std::uint64_t seed)
+        : replicas_(replicas), last_number_(seed >> 1) {}
 
     /// Ends the application's ask if that is over, and makes the next one if it is due.
     void update(const Situation& at, const ClaimedApplication& application);
@@ -50,9 +51,9 @@ class SnapshotAsks {
 
     /// Returns whether the application's ask has ended.
     [[nodiscard]] bool settle(const Situation& at, const ClaimedApplication& application, State& state);
-    [[nodiscard]] Attendee* choose(const Situation& at, const ClaimedApplication& application);
+    [[nodiscard]] RegisteredReplica* choose(const Situation& at, const ClaimedApplication& application);
 
-    Attendees& attendees_;
+    RegisteredReplicas& replicas_;
     std::map<ApplicationId, State> states_;
     std::uint64_t last_number_;
 };
@@ -60,10 +61,10 @@ class SnapshotAsks {
 /// Whether the claim of a seeming stub has reached the limit, and this replica has not failed as a stub
 /// since. The replica is asked once more then, and the claim waits for that.
 [[nodiscard]] bool has_last_chance(
-    const Situation& at, const ClaimedApplication& application, const Attendee& replica);
+    const Situation& at, const ClaimedApplication& application, const RegisteredReplica& replica);
 
 /// Whether the replica has yielded over a difference, while one that has not can take the snapshot.
-[[nodiscard]] bool is_outranked(const Situation& at, const Attendance& replica);
+[[nodiscard]] bool is_outranked(const Situation& at, const ReplicaHeartbeat& replica);
 /// Whether the replica's own report or the log says that it has diverged.
 [[nodiscard]] bool has_diverged(
     const Situation& at, const ClaimedApplication& application, std::string_view replica);

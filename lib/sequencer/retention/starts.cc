@@ -51,7 +51,7 @@ std::optional<std::uint32_t> required_version(const Situation& at, const Claimed
         return last->to;
     }
     std::optional<std::uint32_t> lowest;
-    for (const Attendee& replica : at.attendees.of(application.id)) {
+    for (const RegisteredReplica& replica : at.replicas.of(application.id)) {
         const VersionUse* use = application.find_version(replica.said.version);
         if (replica.said.role == ReplicaRole::kWriter && replica.is_sound(at.now) && use != nullptr &&
             use->unusable.empty()) {
@@ -66,12 +66,11 @@ std::optional<std::uint32_t> required_version(const Situation& at, const Claimed
         return std::nullopt;
     }
     // Writers that have all gone over to `--from-start` would never end a hold.
-    const auto is_from_start = [&at](const Attendee& replica) {
+    const auto is_from_start = [&at](const RegisteredReplica& replica) {
         return replica.said.role == ReplicaRole::kWriter && replica.said.from_start && replica.said.is_live &&
                replica.is_present(at.now);
     };
-    return std::ranges::any_of(at.attendees.of(application.id), is_from_start) &&
-                   application.snapshots.empty()
+    return std::ranges::any_of(at.replicas.of(application.id), is_from_start) && application.snapshots.empty()
                ? std::nullopt
                : std::optional(last->version);
 }

@@ -5,7 +5,7 @@
 
 #include "fulmar/pipeline.h"
 #include "fulmar/sequencer_bench.h"
-#include "sequencer/order/attend.h"
+#include "sequencer/order/heartbeat.h"
 
 namespace fulmar::sequencer {
 
@@ -148,7 +148,7 @@ TEST_CASE("switch: a hand-over's end decides which of its snapshots and writers 
 }
 
 TEST_CASE("switch: rules are bounded, keep the active version, and reach a replica whole") {
-    AttendAnswer answer{.active = 2};
+    HeartbeatAnswer answer{.active = 2};
     answer.rules.apply({ChangeKind::kInPlace, 1, 2, 1, 64, 64});
     answer.rules.apply({ChangeKind::kOptional});
     for (std::uint64_t index = 2; index < 400; ++index) {
@@ -157,7 +157,7 @@ TEST_CASE("switch: rules are bounded, keep the active version, and reach a repli
     CHECK(answer.rules.skipped().size() == Rules::kChangesMax - 1);
     CHECK(answer.rules.active() == 2);
     CHECK(answer.rules.is_optional());
-    CHECK(decode_attend_answer(encode_attend_answer(answer)) == answer);
+    CHECK(decode_heartbeat_answer(encode_heartbeat_answer(answer)) == answer);
 }
 
 }  // namespace fulmar::sequencer

@@ -67,11 +67,11 @@ struct ReplicaPartsScene : FollowerScene {
         apply(log.open("gate"));
         apply(log.open("engine", SourceKind::kGroup, 1, "a", 2));
     }
-    [[nodiscard]] Attendance told() const {
-        Attendance attendance;
-        snapshots.describe(attendance);
-        switches.describe(attendance.build);
-        return attendance;
+    [[nodiscard]] ReplicaHeartbeat told() const {
+        ReplicaHeartbeat heartbeat;
+        snapshots.describe(heartbeat);
+        switches.describe(heartbeat.build);
+        return heartbeat;
     }
     /// The replica reads the beginning of a hand-over to version 2.
     RuleChange begin_hand_over() {

@@ -26,16 +26,16 @@ struct Voting {
         }
     }
     [[nodiscard]] HandOverVote begin() const { return {facts, heard, kBegun, {}}; }
-    [[nodiscard]] Attendance voting(std::size_t replica, std::uint64_t state_hash) const {
-        Attendance with_vote = said[replica];
+    [[nodiscard]] ReplicaHeartbeat voting(std::size_t replica, std::uint64_t state_hash) const {
+        ReplicaHeartbeat with_vote = said[replica];
         with_vote.build.vote = {kBegun.logged_at, state_hash};
         return with_vote;
     }
 
     ClaimedApplication application{.id = 1};
     SwitchFacts facts{application};
-    std::deque<Attendance> said;
-    Attendees heard;
+    std::deque<ReplicaHeartbeat> said;
+    RegisteredReplicas heard;
 };
 
 }  // namespace

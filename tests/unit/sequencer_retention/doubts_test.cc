@@ -7,12 +7,12 @@ namespace {
 /// Three writers. The members have no log before `agreed`, at which all had the same state.
 struct ThreeWriters : RetentionScene {
     ThreeWriters() {
-        for (Attendance& each : replicas) {
+        for (ReplicaHeartbeat& each : replicas) {
             each.build.doubted_from = agreed.place.index + 1;
         }
         begin = agreed.place.position;
     }
-    void diverge(Attendance& replica, std::uint64_t index, std::uint64_t digest = 1) {
+    void diverge(ReplicaHeartbeat& replica, std::uint64_t index, std::uint64_t digest = 1) {
         replica.diverged_at = index;
         put(log.diverged(2, static_cast<std::int64_t>(replica.instance), index, digest, 2));
         step();
@@ -31,9 +31,9 @@ struct ThreeWriters : RetentionScene {
         return held ? words_for(*held).text : "";
     }
 
-    Attendance& a = start("engine", "a");
-    Attendance& b = start("engine", "b");
-    Attendance& c = start("engine", "c");
+    ReplicaHeartbeat& a = start("engine", "a");
+    ReplicaHeartbeat& b = start("engine", "b");
+    ReplicaHeartbeat& c = start("engine", "c");
     KeptSnapshot agreed = keep(b);
 };
 
@@ -82,8 +82,8 @@ TEST_CASE_FIXTURE(
     CHECK(has(alarm(RetentionAlarmKind::kDoubted), "snapshot at index " + std::to_string(wrong.place.index)));
     CHECK(answer(c).ask == 0);
     CHECK(answer(a).ask != 0);
-    const Attendance starting{.name = "engine", .replica = "d", .instance = 9, .version = 1};
-    CHECK_FALSE(retention.attend(starting, {}));
+    const ReplicaHeartbeat starting{.name = "engine", .replica = "d", .instance = 9, .version = 1};
+    CHECK_FALSE(retention.on_heartbeat(starting, {}));
 
     const KeptSnapshot sound = keep(a);
     run(seconds(1));
@@ -137,23 +137,23 @@ TEST_CASE_FIXTURE(ThreeWriters, "doubts: replicas that differ from each other ou
 }
 
 TEST_CASE("doubts: votes and doubts come back as they were sent, and an older member reads the rest") {
-    Attendance request{.name = "engine", .build = {.is_told = true, .knows_repairs = true}};
+    ReplicaHeartbeat request{.name = "engine", .build = {.is_told = true, .knows_repairs = true}};
     SUBCASE("without a fault") {}
     SUBCASE("with one") {
         request.build.fault = {.callback = Callback::kMessage, .failure = Failure::kThrows, .index = 3};
     }
-    const Bytes released = encode_attendance(request);
-    CHECK_FALSE(decode_attendance(released).value_or(Attendance{}).build.votes);
+    const Bytes released = encode_heartbeat(request);
+    CHECK_FALSE(decode_heartbeat(released).value_or(ReplicaHeartbeat{}).build.votes);
     request.build.votes = true;
     request.build.vote = {1, 2};
     request.build.unagreed = {{3, 4}};
     request.build.doubts = {{5, 6, 7, true}, {8, 9, 10}};
-    const Bytes bytes = encode_attendance(request);
-    CHECK(decode_attendance(bytes) == request);
+    const Bytes bytes = encode_heartbeat(request);
+    CHECK(decode_heartbeat(bytes) == request);
     CHECK(std::equal(released.begin(), released.end(), bytes.begin()));
-    const AttendAnswer answer{
+    const HeartbeatAnswer answer{
         .active = 1, .parking = ParkingOrders{}, .majority = StateVote{1, 2}, .doubts = request.build.doubts};
-    CHECK(decode_attend_answer(encode_attend_answer(answer)) == answer);
+    CHECK(decode_heartbeat_answer(encode_heartbeat_answer(answer)) == answer);
 }
 
 }  // namespace fulmar::sequencer::test

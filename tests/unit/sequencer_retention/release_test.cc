@@ -10,7 +10,7 @@ constexpr std::int64_t kLimit = RetentionScene::kLimit;
 
 TEST_CASE("release: an open hand-over's snapshot does not make the one before it dispensable") {
     RetentionScene at;
-    Attendance& engine = at.start("engine", "a");
+    ReplicaHeartbeat& engine = at.start("engine", "a");
     at.serve(engine, 100);
     while (at.kept("engine").size() > 1) {
         at.put(dropped_entry({}, at.kept("engine").front(), DropCause::kThinned));
@@ -54,7 +54,7 @@ TEST_CASE("retention: a time that an operator has set releases the log, and has 
 
 TEST_CASE("retention: an application claims the log from the older of its last two snapshots") {
     RetentionScene at(Duration{});
-    Attendance& engine = at.start("engine", "a");
+    ReplicaHeartbeat& engine = at.start("engine", "a");
     at.grow(5);
     CHECK(at.released() == at.answer(engine).first.position);
     const KeptSnapshot first = at.keep(engine);
@@ -74,7 +74,7 @@ TEST_CASE(
     "retention: an application that takes its snapshots raises no alarm, and the older ones are thinned") {
     RetentionScene at;
     at.room = {.claims = 1024 * kMiB, .history = 1024 * kMiB};
-    Attendance& engine = at.start("engine", "a");
+    ReplicaHeartbeat& engine = at.start("engine", "a");
     const KeptSnapshot oldest = at.keep(engine);
     for (int i = 0; i < 30; ++i) {
         at.grow(1);
@@ -91,11 +91,11 @@ TEST_CASE(
 
 TEST_CASE("retention: a required application keeps its last snapshot, and holds the gateways at the limit") {
     RetentionScene at;
-    Attendance& engine = at.start("engine", "a");
+    ReplicaHeartbeat& engine = at.start("engine", "a");
     at.keep(engine);
     at.grow(10);
     const KeptSnapshot last = at.keep(engine);
-    Attendance returning = engine;
+    ReplicaHeartbeat returning = engine;
     at.stop(engine);
     at.grow(25);
     CHECK(has(at.alarm(Alarm::kHalf), "application 'engine' (version 1) holds 36.7 MB"));
@@ -161,9 +161,9 @@ TEST_CASE("retention: other claims give way at the limit, and an alarm names the
 
 TEST_CASE("retention: a version claims the log only while it has been seen within the retention") {
     RetentionScene at(seconds(20));
-    Attendance& former = at.start("engine", "a");
+    ReplicaHeartbeat& former = at.start("engine", "a");
     const KeptSnapshot of_former = at.keep(former);
-    Attendance& present = at.start("engine", "b", ReplicaRole::kWriter, 2);
+    ReplicaHeartbeat& present = at.start("engine", "b", ReplicaRole::kWriter, 2);
     at.stop(former);
     for (int i = 0; i < 3; ++i) {
         at.grow(1);
@@ -181,9 +181,9 @@ TEST_CASE("retention: a version claims the log only while it has been seen withi
 
 TEST_CASE("retention: a former version and --from-start give way without an alarm") {
     RetentionScene at;
-    Attendance& former = at.start("engine", "a");
+    ReplicaHeartbeat& former = at.start("engine", "a");
     at.keep(former);
-    Attendance& present = at.start("engine", "b", ReplicaRole::kWriter, 2);
+    ReplicaHeartbeat& present = at.start("engine", "b", ReplicaRole::kWriter, 2);
     at.stop(former);
     at.replicas.push_back({.name = "engine",
         .replica = "c",
@@ -201,7 +201,7 @@ TEST_CASE("retention: a former version and --from-start give way without an alar
 
 TEST_CASE("retention: an optional application that is down keeps its claim until the limit") {
     RetentionScene at(Duration{});
-    Attendance& observer = at.start("feed", "x", ReplicaRole::kObserver);
+    ReplicaHeartbeat& observer = at.start("feed", "x", ReplicaRole::kObserver);
     const KeptSnapshot last = at.keep(observer);
     at.stop(observer);
     at.grow(10);
@@ -223,7 +223,7 @@ TEST_CASE("retention: an upgraded log does not say when it began") {
 
 TEST_CASE("retention: a canary's snapshot does not replace the last one of the version that writes") {
     RetentionScene at;
-    Attendance& writer = at.start("engine", "a");
+    ReplicaHeartbeat& writer = at.start("engine", "a");
     const KeptSnapshot own = at.keep(writer);
     at.stop(writer);
     at.serve(at.start("engine", "canary", ReplicaRole::kStandby, 2), 100);
@@ -233,8 +233,8 @@ TEST_CASE("retention: a canary's snapshot does not replace the last one of the v
 
 TEST_CASE("retention: a replica that catches up holds its log, but not without progress") {
     RetentionScene at(Duration{});
-    Attendance& engine = at.start("engine", "a");
-    Attendance& slow = at.start("engine", "b", ReplicaRole::kStandby);
+    ReplicaHeartbeat& engine = at.start("engine", "a");
+    ReplicaHeartbeat& slow = at.start("engine", "b", ReplicaRole::kStandby);
     slow.is_live = false;
     slow.needs_from = at.end;
     at.serve(engine, 50);

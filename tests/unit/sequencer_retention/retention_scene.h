@@ -37,7 +37,7 @@ class RetentionScene : private RetentionHost {
     std::vector<cluster::BackupClaim> backup_claims;
     std::vector<KeptSnapshot> lost;
     ApplicationLogins named_logins;
-    std::deque<Attendance> replicas;  ///< Each one attends in every step, unless its `instance` is 0.
+    std::deque<ReplicaHeartbeat> replicas;  ///< Each is sent in every step, unless its `instance` is 0.
     std::vector<std::string> said;
     std::int64_t begin = 0;
     std::int64_t end = 0;
@@ -59,14 +59,14 @@ class RetentionScene : private RetentionHost {
 
     /// 250 ms pass, in which the log grows by so much.
     void step(std::int64_t bytes = 0) {
-        now_ = now_ + kAttendInterval;
-        log.time_ns += kAttendInterval.ns;
+        now_ = now_ + kHeartbeatInterval;
+        log.time_ns += kHeartbeatInterval.ns;
         put(log.tick());
         end += bytes;
         places_.push_back(here());
-        for (Attendance& replica : replicas) {
+        for (ReplicaHeartbeat& replica : replicas) {
             if (replica.instance != 0) {
-                (void)retention.attend(replica, {});
+                (void)retention.on_heartbeat(replica, {});
             }
         }
         do {
@@ -93,9 +93,9 @@ class RetentionScene : private RetentionHost {
     }
 
     /// Starts a live replica. A writer also opens its source, and writes a message.
-    Attendance& start(std::string_view name, std::string_view replica,
+    ReplicaHeartbeat& start(std::string_view name, std::string_view replica,
         ReplicaRole role = ReplicaRole::kWriter, std::uint32_t version = 1) {
-        Attendance& started = replicas.emplace_back(Attendance{.name = std::string(name),
+        ReplicaHeartbeat& started = replicas.emplace_back(ReplicaHeartbeat{.name = std::string(name),
             .replica = std::string(replica),
             .instance = replicas.size() + 1,
             .version = version,
@@ -112,13 +112,13 @@ class RetentionScene : private RetentionHost {
         }
         return started;
     }
-    static void stop(Attendance& replica) { replica.instance = 0; }
-    AttendAnswer answer(const Attendance& replica) {
-        const Result<AttendAnswer> answered = retention.attend(replica, {});
+    static void stop(ReplicaHeartbeat& replica) { replica.instance = 0; }
+    HeartbeatAnswer answer(const ReplicaHeartbeat& replica) {
+        const Result<HeartbeatAnswer> answered = retention.on_heartbeat(replica, {});
         REQUIRE_MESSAGE(answered, (answered ? "" : answered.error().message));
         return *answered;
     }
-    [[nodiscard]] KeptSnapshot snapshot_here(const Attendance& replica) const {
+    [[nodiscard]] KeptSnapshot snapshot_here(const ReplicaHeartbeat& replica) const {
         return {.application = replica.application,
             .version = replica.version,
             .place = here(),
@@ -126,7 +126,7 @@ class RetentionScene : private RetentionHost {
             .history_low = 2};
     }
     /// The replica's snapshot of the log's end is kept, and ends its ask if it has one.
-    KeptSnapshot keep(Attendance& replica) {
+    KeptSnapshot keep(ReplicaHeartbeat& replica) {
         const std::uint64_t ask = answer(replica).ask;
         commit();
         const KeptSnapshot snapshot = snapshot_here(replica);
@@ -139,7 +139,7 @@ class RetentionScene : private RetentionHost {
         return snapshot;
     }
     /// The log grows, and the replica takes each snapshot that it is asked for.
-    void serve(Attendance& replica, int mebibytes) {
+    void serve(ReplicaHeartbeat& replica, int mebibytes) {
         for (int i = 0; i < mebibytes; ++i) {
             step(kMiB);
             if (answer(replica).ask != 0) {

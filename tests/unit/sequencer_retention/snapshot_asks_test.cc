@@ -11,11 +11,11 @@ TEST_CASE("asks: a snapshot is due after a quarter of the limit, or after 512 Mi
         at.room = {.claims = 16'384 * kMiB, .history = 16'384 * kMiB};
         interval = 512 * kMiB;
     }
-    Attendance& engine = at.start("engine", "a");
+    ReplicaHeartbeat& engine = at.start("engine", "a");
     at.step(interval - kMiB);
     CHECK(at.answer(engine).ask == 0);
     at.step(kMiB);
-    const AttendAnswer asked = at.answer(engine);
+    const HeartbeatAnswer asked = at.answer(engine);
     CHECK(asked.ask != 0);
     at.step();
     CHECK(at.answer(engine).ask == asked.ask);
@@ -25,14 +25,14 @@ TEST_CASE("asks: a snapshot is due after a quarter of the limit, or after 512 Mi
 
 TEST_CASE("asks: a standby is asked first, and writers take turns") {
     RetentionScene at;
-    Attendance& a = at.start("engine", "a");
-    Attendance& b = at.start("engine", "b");
-    Attendance& standby = at.start("engine", "s", ReplicaRole::kStandby);
+    ReplicaHeartbeat& a = at.start("engine", "a");
+    ReplicaHeartbeat& b = at.start("engine", "b");
+    ReplicaHeartbeat& standby = at.start("engine", "s", ReplicaRole::kStandby);
     std::string order;
     for (int i = 0; i < 4; ++i) {
         standby.is_live = i < 2;
         at.grow(17);
-        for (Attendance* replica : {&a, &b, &standby}) {
+        for (ReplicaHeartbeat* replica : {&a, &b, &standby}) {
             if (at.answer(*replica).ask != 0) {
                 order += replica->replica;
                 at.keep(*replica);
@@ -44,8 +44,8 @@ TEST_CASE("asks: a standby is asked first, and writers take turns") {
 
 TEST_CASE("asks: the next replica is asked only when the first one has failed or fallen silent") {
     RetentionScene at;
-    Attendance& a = at.start("engine", "a");
-    Attendance& b = at.start("engine", "b");
+    ReplicaHeartbeat& a = at.start("engine", "a");
+    ReplicaHeartbeat& b = at.start("engine", "b");
     at.grow(17);
     const std::uint64_t ask = at.answer(a).ask;
     REQUIRE(ask != 0);
@@ -80,7 +80,7 @@ TEST_CASE("asks: the next replica is asked only when the first one has failed or
 namespace {
 
 /// The log grows, and each snapshot that the replica is asked for fails. Returns how many that were.
-int serve_as_stub(RetentionScene& at, Attendance& replica, int mebibytes) {
+int serve_as_stub(RetentionScene& at, ReplicaHeartbeat& replica, int mebibytes) {
     int asks = 0;
     for (int i = 0; i < mebibytes; ++i) {
         at.grow(1);
@@ -99,7 +99,7 @@ int serve_as_stub(RetentionScene& at, Attendance& replica, int mebibytes) {
 
 TEST_CASE("asks: an application that seemed to be a stub is asked again before its claim gives way") {
     RetentionScene at;
-    Attendance& engine = at.start("engine", "a");
+    ReplicaHeartbeat& engine = at.start("engine", "a");
     REQUIRE(serve_as_stub(at, engine, 17) == 1);
     SUBCASE("after a pause") {
         at.run(seconds(31));
@@ -133,7 +133,7 @@ TEST_CASE("asks: a stub that never answers again holds the log only a little lon
 
 TEST_CASE("asks: an application with a stub is treated as an old one, until it has a snapshot") {
     RetentionScene at;
-    Attendance& engine = at.start("engine", "a");
+    ReplicaHeartbeat& engine = at.start("engine", "a");
     CHECK(serve_as_stub(at, engine, 70) == 4);
     CHECK(at.answer(engine).ask == 0);
     CHECK(has(at.alarm(RetentionAlarmKind::kUnusable), "take_snapshot threw"));
@@ -141,7 +141,7 @@ TEST_CASE("asks: an application with a stub is treated as an old one, until it h
     CHECK(at.released() > 0);
 
     at.stop(engine);
-    Attendance& mended = at.start("engine", "a");
+    ReplicaHeartbeat& mended = at.start("engine", "a");
     at.step();
     CHECK(at.answer(mended).ask != 0);
     at.keep(mended);
@@ -164,8 +164,8 @@ TEST_CASE("asks: a replica with --from-start is never asked, and holds no gatewa
 
 TEST_CASE("asks: no snapshot is taken or dropped while the replicas are evenly split") {
     RetentionScene at;
-    Attendance& a = at.start("engine", "a");
-    Attendance& b = at.start("engine", "b");
+    ReplicaHeartbeat& a = at.start("engine", "a");
+    ReplicaHeartbeat& b = at.start("engine", "b");
     const KeptSnapshot older = at.keep(a);
     at.grow(10);
     at.keep(a);
@@ -186,7 +186,7 @@ TEST_CASE("asks: no snapshot is taken or dropped while the replicas are evenly s
 
 TEST_CASE("asks: an operator's demand is met only by a snapshot that is asked after it") {
     RetentionScene at;
-    Attendance& engine = at.start("engine", "a");
+    ReplicaHeartbeat& engine = at.start("engine", "a");
     at.grow(17);
     REQUIRE(at.answer(engine).ask != 0);
     const std::uint64_t after = at.retention.last_ask();
@@ -206,7 +206,7 @@ TEST_CASE("asks: an operator's demand is met only by a snapshot that is asked af
 
 TEST_CASE("asks: a snapshot that all members have lost is replaced at once, and is not withdrawn") {
     RetentionScene at;
-    Attendance& engine = at.start("engine", "a");
+    ReplicaHeartbeat& engine = at.start("engine", "a");
     const KeptSnapshot held = at.keep(engine);
     at.lost = {at.keep(engine), at.keep(engine)};
     at.room.limited_by = 0;  // Each version then keeps only two.
@@ -230,8 +230,8 @@ TEST_CASE("asks: a snapshot that all members have lost is replaced at once, and 
 
 TEST_CASE("retention: an operator frees the log before an application's newest snapshot that is held") {
     RetentionScene at(Duration{});
-    Attendance& engine = at.start("engine", "a");
-    Attendance& risk = at.start("risk", "a");
+    ReplicaHeartbeat& engine = at.start("engine", "a");
+    ReplicaHeartbeat& risk = at.start("risk", "a");
     const auto drop_earlier = [&at](std::string_view name) {
         for (int steps = 0; !at.retention.drop_earlier(name); at.step()) {
             REQUIRE(++steps < 10);
@@ -261,7 +261,7 @@ TEST_CASE("retention: an operator frees the log before an application's newest s
 
 TEST_CASE("asks: an application whose snapshots are all lost is told that it cannot start again") {
     RetentionScene at(Duration{});
-    Attendance& engine = at.start("engine", "a");
+    ReplicaHeartbeat& engine = at.start("engine", "a");
     at.serve(engine, 60);
     at.run(seconds(2));
     at.lost = at.kept("engine");
@@ -277,7 +277,7 @@ TEST_CASE("asks: an application whose snapshots are all lost is told that it can
 
 TEST_CASE("asks: a replica that falls silent when it is asked is said to be silent") {
     RetentionScene at;
-    Attendance& engine = at.start("engine", "a");
+    ReplicaHeartbeat& engine = at.start("engine", "a");
     const std::uint64_t after = at.retention.last_ask();
     const std::uint64_t instance = engine.instance;
     const auto demand = [&] { return at.retention.demand_snapshot(engine.application, instance, after); };

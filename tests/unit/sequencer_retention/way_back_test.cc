@@ -7,7 +7,7 @@ namespace fulmar::sequencer::test {
 
 TEST_CASE("way back: the former version keeps its log until its successor has an output of its own") {
     RetentionScene at(seconds(1));
-    Attendance& engine = at.start("engine", "a");
+    ReplicaHeartbeat& engine = at.start("engine", "a");
     const std::int64_t first = at.state.claims().find("engine")->first.position;
     const std::uint64_t index = at.here().index;
     at.put(rule_entry({}, engine.application, "engine", {ChangeKind::kInPlace, 1, 2, index, at.end, at.end}));
@@ -25,9 +25,9 @@ TEST_CASE("way back: the former version keeps its log until its successor has an
 
 TEST_CASE("way back: a version whose hand-over was cancelled is not called former") {
     RetentionScene at;
-    Attendance& engine = at.start("engine", "a");
+    ReplicaHeartbeat& engine = at.start("engine", "a");
     at.keep(engine);
-    Attendance& next = at.start("engine", "b", ReplicaRole::kStandby, 2);
+    ReplicaHeartbeat& next = at.start("engine", "b", ReplicaRole::kStandby, 2);
     for (const ChangeKind kind : {ChangeKind::kBegun, ChangeKind::kCancelled}) {
         at.put(rule_entry({}, engine.application, "engine", {kind, 1, 2, at.here().index, at.end, at.end}));
     }
@@ -38,7 +38,7 @@ TEST_CASE("way back: a version whose hand-over was cancelled is not called forme
 
 TEST_CASE("way back: a snapshot of the parked place outlasts hand-overs that are cancelled or undone") {
     RetentionScene at;
-    Attendance& engine = at.start("engine", "a");
+    ReplicaHeartbeat& engine = at.start("engine", "a");
     const KeptSnapshot own = at.keep(engine);
     KeptSnapshot incoming = own;
     incoming.version = 2;

@@ -1,7 +1,7 @@
 // A snapshot flows through a whole cluster while its replica is still sending it.
 #include "cluster_client/visit_download.h"
 #include "sequencer/leader/options.h"
-#include "sequencer/order/attend.h"
+#include "sequencer/order/heartbeat.h"
 #include "sequencer/order/transfer_schema.h"
 #include "tests/unit/cluster_member/cluster_scene.h"
 #include "tests/unit/sequencer_snapshots/files_scene.h"
@@ -43,9 +43,9 @@ class FlowScene : public cluster::test::ClusterScene {
     }
     /// Registers an application, and offers a snapshot of its first place.
     Sample offer(const std::string& name, std::size_t length) {
-        const AttendAnswer told =
-            decode_attend_answer(visit(encode_attendance({.name = name, .replica = "a", .version = 1})).bytes)
-                .value();
+        const HeartbeatAnswer told = decode_heartbeat_answer(
+            visit(encode_heartbeat({.name = name, .replica = "a", .version = 1})).bytes)
+                                         .value();
         Sample made = sample(1, length, told.application);
         made.snapshot.place = told.first;
         made.snapshot.history_high = told.history_high;

@@ -80,7 +80,7 @@ int Follower::Core::start(Instant now) {
         prepare(now);
     }
     for (Hosted& hosted : hosted_) {
-        hosted.attend(now, progress());
+        hosted.poll_heartbeat(now, progress());
     }
     taker_->poll_store();
     if (shared_.error) {
@@ -124,14 +124,14 @@ void Follower::Core::prepare(Instant now) {
 void Follower::Core::attach_memory(const cluster_client::Visitor::Options& visits) {
     sequencer::HangWatch::Subject subject{{}, shared_.replica_name(), shared_.seed, visits};
     std::uint64_t key = base::digest(std::as_bytes(std::span(shared_.options.build)));
-    bool is_attending = false;
+    bool has_heartbeats = false;
     for (const auto& replica : shared_.host.replicas()) {
         subject.applications.push_back(replica->group());
         key = base::digest(
             std::as_bytes(std::span(replica->group())), base::digest(replica->versions().newest, key));
-        is_attending = is_attending || sequencer::attends(shared_.options, replica->group());
+        has_heartbeats = has_heartbeats || sequencer::sends_heartbeats(shared_.options, replica->group());
     }
-    if (shared_.memory && is_attending && !shared_.options.canary) {
+    if (shared_.memory && has_heartbeats && !shared_.options.canary) {
         if (const auto page = shared_.memory->attach(key, std::move(subject))) {
             shared_.page = *page;
             shared_.page->recover(shared_.memory->memory_kills());
@@ -226,7 +226,7 @@ Follower::Core::Hosted::Progress Follower::Core::progress() const {
 
 int Follower::Core::do_chores(Instant now) {
     for (Hosted& hosted : hosted_) {
-        hosted.attend(now, progress());
+        hosted.poll_heartbeat(now, progress());
         if (hosted.state() == Hosted::State::kTakingOver && is_at_end_ && is_prepared_) {
             hosted.promote();
         }

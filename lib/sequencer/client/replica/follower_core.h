@@ -54,7 +54,7 @@ class Follower::Core {
     /// Kept small, because the applications' output is sent only after the poll. One log message can be a
     /// batch of many.
     static constexpr int kMessagesPerPoll = 32;
-    /// How often a follower attends and looks for due snapshots, while it has none under way.
+    /// How often a follower checks for due heartbeats and snapshots, while it has none under way.
     static constexpr Duration kChoresInterval = milliseconds(2);
     static constexpr Duration kProgressInterval = seconds(2);
 

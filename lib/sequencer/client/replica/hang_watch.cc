@@ -12,27 +12,27 @@ bool HangWatch::look(Instant now) {
         call && seen_.application() < subject_.applications.size() &&
         lasted_ >= (call.callback >= Callback::kLoadSnapshot ? kStatePatience : kEventPatience);
     if (!hangs) {
-        attendant_.reset();
+        heartbeats_.reset();
         visitor_.reset();
     }
     return hangs;
 }
 
 void HangWatch::report(Instant now, Client& client) {
-    if (!attendant_) {
-        attendant_.emplace(visitor_.emplace(client, subject_.visits));
+    if (!heartbeats_) {
+        heartbeats_.emplace(visitor_.emplace(client, subject_.visits));
     }
-    if (attendant_->is_due(now)) {
-        Attendance told{.name = subject_.applications.at(seen_.application()),
+    if (heartbeats_->is_due(now)) {
+        ReplicaHeartbeat told{.name = subject_.applications.at(seen_.application()),
             .replica = subject_.replica,
             .instance = subject_.instance,
             .build = {.fault = seen_.call()}};
         told.build.fault.failure = Failure::kHangs;
         told.build.fault.process = subject_.process;
         told.build.fault.text = subject_.host;
-        attendant_->send(now, encode_attendance(told));
+        heartbeats_->send(now, encode_heartbeat(told));
     }
-    (void)attendant_->poll(now);
+    (void)heartbeats_->poll(now);
 }
 
 }  // namespace fulmar::sequencer

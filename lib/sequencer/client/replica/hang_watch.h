@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "sequencer/application/event_mark.h"
-#include "sequencer/client/replica/attendant.h"
+#include "sequencer/client/replica/heartbeat_sender.h"
 
 namespace fulmar::sequencer {
 
@@ -44,7 +44,7 @@ class HangWatch {
     Instant looked_at_{};
     Duration lasted_{};
     std::optional<cluster_client::Visitor> visitor_;
-    std::optional<Attendant> attendant_;
+    std::optional<HeartbeatSender> heartbeats_;
 };
 
 }  // namespace fulmar::sequencer

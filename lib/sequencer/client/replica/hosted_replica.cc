@@ -27,14 +27,14 @@ void HostedReplica::transit(std::initializer_list<State> from, State to) {
 void HostedReplica::prepare(SnapshotTaker& taker) {
     taker.add({replica_, registration_, snapshots_, switches_});
     const std::string& group = replica_.group();
-    if (attends(shared_.options, group)) {
-        attendant_.emplace(*shared_.visitor, shared_.options.awaits_switch);
+    if (sends_heartbeats(shared_.options, group)) {
+        heartbeats_.emplace(*shared_.visitor, shared_.options.awaits_switch);
         replica_.allow_running_hashes(false);
     } else {
         queue();
     }
-    if (attendant_ ? !has_valid_names(shared_.options, group)
-                   : shared_.has_folder() && group.size() > kSequencerNameMax) {
+    if (heartbeats_ ? !has_valid_names(shared_.options, group)
+                    : shared_.has_folder() && group.size() > kSequencerNameMax) {
         shared_.end({group.empty() ? EndReason::kInvalidOptions : EndReason::kTooLong,
             "a source's name must have 1 to 255 characters, and a replica's name at most 255"});
     }
@@ -129,8 +129,8 @@ void HostedReplica::finish_load(SnapshotTaker& taker) {
 }
 
 std::string HostedReplica::describe_wait() const {
-    const std::string why = start_ ? start_->why_waiting() : attendant_ ? attendant_->why_waiting() : "";
-    if (start_ && attendant_ && !why.empty()) {
+    const std::string why = start_ ? start_->why_waiting() : heartbeats_ ? heartbeats_->why_waiting() : "";
+    if (start_ && heartbeats_ && !why.empty()) {
         return "the leader has answered, but '" + replica_.group() + "' has no state yet: " + why;
     }
     return shared_.describe_missing("answer") + (why.empty() ? "" : "; " + why);
@@ -145,7 +145,7 @@ void HostedReplica::on_feed_opened() {
         return replica_.is_taking_over() ? transit({State::kLoaded}, State::kTakingOver) : start_writing();
     }
     transit({State::kLoaded}, State::kReading);
-    if (attendant_ && !options.replica.empty() && !options.canary) {
+    if (heartbeats_ && !options.replica.empty() && !options.canary) {
         beacon_ =
             std::make_unique<StandbyBeacon>(shared_.client, options, replica_, shared_.visitor->known());
     }
@@ -253,54 +253,54 @@ Ending HostedReplica::ending() const {
     return ending;
 }
 
-// ---- attending the leader
+// ---- heartbeats to the leader
 
-void HostedReplica::attend(Instant now, const Progress& progress) {
+void HostedReplica::poll_heartbeat(Instant now, const Progress& progress) {
     // A throw or a divergence counts only when its index is committed.
-    if (!attendant_ || shared_.error || (shared_.ahead_of && !replica_.may_write())) {
+    if (!heartbeats_ || shared_.error || (shared_.ahead_of && !replica_.may_write())) {
         return;
     }
     if (has_last_words()) {
         return say_last_words(now, progress);
     }
     if (replica_.error()) {
-        return has_feed() ? attendant_.reset() : void();  // A failed start may still have last words.
+        return has_feed() ? heartbeats_.reset() : void();  // A failed start may still have last words.
     }
     // A replica of a history that is lost must not register in the new one.
     if (progress.is_held) {
-        return attendant_->pause();
+        return heartbeats_->pause();
     }
     if (std::exchange(was_live_, progress.is_live) != progress.is_live) {
-        attendant_->hurry();
+        heartbeats_->hurry();
     }
-    if (attendant_->is_due(now)) {
-        live_attendances_ = progress.is_live ? live_attendances_ + 1 : 0;
+    if (heartbeats_->is_due(now)) {
+        live_heartbeats_ = progress.is_live ? live_heartbeats_ + 1 : 0;
         had_opened_ = writer_ && writer_->has_opened();
-        attendant_->send(now, request(progress), attend_interval());
+        heartbeats_->send(now, request(progress), heartbeat_interval());
     }
-    if (auto answer = attendant_->poll(now)) {
+    if (auto answer = heartbeats_->poll(now)) {
         *answer ? on_answer(**std::move(answer)) : on_refusal(answer->error());
     }
 }
 
 void HostedReplica::hurry() {
-    if (attendant_) {
-        attendant_->hurry();
+    if (heartbeats_) {
+        heartbeats_->hurry();
     }
 }
 
-Duration HostedReplica::attend_interval() const {
+Duration HostedReplica::heartbeat_interval() const {
     if (registration_.rules.hand_over() != nullptr) {
-        return kHandOverAttendInterval;
+        return kHandOverHeartbeatInterval;
     }
-    return has_feed() && !shared_.parked ? kAttendInterval : kWaitingAttendInterval;
+    return has_feed() && !shared_.parked ? kHeartbeatInterval : kWaitingHeartbeatInterval;
 }
 
-Attendance HostedReplica::attendance(const Progress& progress) const {
+ReplicaHeartbeat HostedReplica::heartbeat(const Progress& progress) const {
     const FollowerOptions& options = shared_.options;
     const ReplicaRole reader = options.replica.empty() ? ReplicaRole::kObserver : ReplicaRole::kStandby;
     const StateTrust& trust = replica_.trust();
-    Attendance told{.name = replica_.group(),
+    ReplicaHeartbeat told{.name = replica_.group(),
         .replica = shared_.replica_name(),
         .instance = shared_.seed,
         .application = registration_.application,
@@ -336,7 +336,7 @@ Attendance HostedReplica::attendance(const Progress& progress) const {
 
 std::vector<std::byte> HostedReplica::request(const Progress& progress) const {
     if (!shared_.options.canary) {
-        return encode_attendance(attendance(progress));
+        return encode_heartbeat(heartbeat(progress));
     }
     const Findings& found = rehearsal_->comparison().findings();
     const CanaryReport told{.name = replica_.group(),
@@ -354,7 +354,7 @@ std::vector<std::byte> HostedReplica::request(const Progress& progress) const {
     return encoded<CanaryRequest>(told.names_length(), [&told](auto& to) { put_canary(to, told); });
 }
 
-void HostedReplica::on_answer(AttendAnswer answer) {
+void HostedReplica::on_answer(HeartbeatAnswer answer) {
     const bool was_answered = state_ != State::kRegistering;
     if (!was_answered) {
         queue();
@@ -410,7 +410,7 @@ void HostedReplica::on_answer(AttendAnswer answer) {
     is_stopped_ = answer.parking && answer.parking->is_stopped;
 }
 
-void HostedReplica::review_obstacle(const AttendAnswer& answer) {
+void HostedReplica::review_obstacle(const HeartbeatAnswer& answer) {
     if (shared_.parked && state_ == State::kWriting && had_opened_ && answer.parking &&
         answer.parking->is_halted) {
         replica_.on_halt({.id = replica_.source()}, shared_.host.index());
@@ -464,16 +464,16 @@ void HostedReplica::on_refusal(const Ending& refusal) {
 bool HostedReplica::has_last_words() const {
     const bool has_failed_hand_over = state_ == State::kFailed && switches_.has_failed();
     const bool has_fault = parking_.has_failed() && state_ >= State::kFailed;
-    return attendant_ && registration_.active && (has_fault || has_failed_hand_over);
+    return heartbeats_ && registration_.active && (has_fault || has_failed_hand_over);
 }
 
 void HostedReplica::say_last_words(Instant now, const Progress& progress) {
-    if (!last_words_until_ || attendant_->is_due(now)) {
-        attendant_->send(now, request(progress));
+    if (!last_words_until_ || heartbeats_->is_due(now)) {
+        heartbeats_->send(now, request(progress));
     }
     last_words_until_ = last_words_until_.value_or(now + kLastWordsTimeout);
-    if (attendant_->poll(now) || now >= *last_words_until_) {
-        attendant_.reset();
+    if (heartbeats_->poll(now) || now >= *last_words_until_) {
+        heartbeats_.reset();
     }
 }
 

@@ -22,7 +22,7 @@
 
 #include "sequencer/application/rehearsal.h"
 #include "sequencer/client/cluster_wait.h"
-#include "sequencer/client/replica/attendant.h"
+#include "sequencer/client/replica/heartbeat_sender.h"
 #include "sequencer/client/replica/replica_parking.h"
 #include "sequencer/client/replica/replica_start.h"
 #include "sequencer/client/replica/snapshot_taker.h"
@@ -61,7 +61,7 @@ class HostedReplica {
     /// Call it once the visitors exist.
     void prepare(SnapshotTaker& taker);
     /// Tells the leader how the replica is, and acts on the answer.
-    void attend(Instant now, const Progress& progress);
+    void poll_heartbeat(Instant now, const Progress& progress);
     /// Call it until the replica is Loaded. It resets `wait` while the cluster is not what it waits for.
     int load(Instant now, SnapshotTaker& taker, ClusterWait& wait);
     void on_feed_opened();
@@ -69,7 +69,7 @@ class HostedReplica {
     void on_rules_changed();
     void on_retired();
     /// The leader refuses a request from between a cut and the next history, however often it is repeated.
-    void on_new_history() { attend_anew(); }
+    void on_new_history() { restart_heartbeats(); }
     /// Obeys the switches that the leader has told of. Call it between snapshots, and before the next entry.
     void learn_switches();
     [[nodiscard]] bool approaches_hand_over() const { return switches_.approaches_hand_over(); }
@@ -92,7 +92,7 @@ class HostedReplica {
     [[nodiscard]] const Registration& registration() const { return registration_; }
     /// Whether the leader may still refuse gateways only because it has not heard that this writer is live.
     [[nodiscard]] bool awaits_release() const {
-        return is_stopped_ && live_attendances_ < kAttendancesForRelease && attendant_ && writer_;
+        return is_stopped_ && live_heartbeats_ < kHeartbeatsForRelease && heartbeats_ && writer_;
     }
     [[nodiscard]] ReplicaParking& parking() { return parking_; }
     /// It is null unless the replica is Writing.
@@ -114,11 +114,11 @@ class HostedReplica {
 
   private:
     /// A stop that outlasts so many has a cause that this replica does not remove.
-    static constexpr std::uint64_t kAttendancesForRelease = 3;
+    static constexpr std::uint64_t kHeartbeatsForRelease = 3;
 
-    /// Gateways wait during a hand-over, so its replicas attend more often, and those that await one too.
-    static constexpr Duration kHandOverAttendInterval = milliseconds(5);
-    static constexpr Duration kWaitingAttendInterval = milliseconds(50);
+    /// Gateways wait during a hand-over, so its replicas send more heartbeats, and those that await one too.
+    static constexpr Duration kHandOverHeartbeatInterval = milliseconds(5);
+    static constexpr Duration kWaitingHeartbeatInterval = milliseconds(50);
     static constexpr Duration kLastWordsTimeout = seconds(2);
 
     /// Every change of state goes through here.
@@ -142,18 +142,18 @@ class HostedReplica {
 
     void hurry();
     /// Withdraws the open request too, so that the next one does not wait for its answer.
-    void attend_anew() {
-        if (attendant_) {
-            attendant_->pause();
-            attendant_->hurry();
+    void restart_heartbeats() {
+        if (heartbeats_) {
+            heartbeats_->pause();
+            heartbeats_->hurry();
         }
     }
-    [[nodiscard]] Duration attend_interval() const;
-    [[nodiscard]] Attendance attendance(const Progress& progress) const;
+    [[nodiscard]] Duration heartbeat_interval() const;
+    [[nodiscard]] ReplicaHeartbeat heartbeat(const Progress& progress) const;
     [[nodiscard]] std::vector<std::byte> request(const Progress& progress) const;
-    void on_answer(AttendAnswer answer);
+    void on_answer(HeartbeatAnswer answer);
     /// Ends a parked replica if it is halted, or if another start would get further.
-    void review_obstacle(const AttendAnswer& answer);
+    void review_obstacle(const HeartbeatAnswer& answer);
     void on_refusal(const Ending& refusal);
     void say_last_words(Instant now, const Progress& progress);
 
@@ -165,18 +165,18 @@ class HostedReplica {
     std::unique_ptr<ReplicaWriter> writer_;
     std::unique_ptr<StandbyBeacon> beacon_;  ///< only a standby has one
 
-    std::optional<Attendant> attendant_;  ///< empty if the replica does not attend, or no longer does
+    std::optional<HeartbeatSender> heartbeats_;  ///< empty if the replica sends none, or no more
     Registration registration_;
-    bool was_live_ = false;               ///< at its last attendance
-    bool had_opened_ = false;             ///< when it sent that attendance
-    bool is_stopped_ = false;             ///< by the leader's last answer
-    std::uint64_t live_attendances_ = 0;  ///< in a row
+    bool was_live_ = false;              ///< at its last heartbeat
+    bool had_opened_ = false;            ///< when it sent that heartbeat
+    bool is_stopped_ = false;            ///< by the leader's last answer
+    std::uint64_t live_heartbeats_ = 0;  ///< in a row
     bool has_reported_refusal_ = false;
     bool has_repair_level_ = false;
     std::optional<Instant> last_words_until_;
 
     ReplicaSnapshots snapshots_{shared_, replica_, registration_, [this] { hurry(); }};
-    ReplicaSwitches switches_{shared_, replica_, registration_, [this] { attend_anew(); }};
+    ReplicaSwitches switches_{shared_, replica_, registration_, [this] { restart_heartbeats(); }};
     ReplicaParking parking_{shared_, replica_, registration_, [this] { hurry(); }};
 
     std::optional<ReplicaStart> start_;  ///< from Loading until Loaded

@@ -7,7 +7,7 @@
 
 namespace fulmar::sequencer {
 
-void ReplicaParking::on_answer(const AttendAnswer& answer) {
+void ReplicaParking::on_answer(const HeartbeatAnswer& answer) {
     EventPage& page = *shared_.page;
     const std::size_t number = replica_.number();
     std::uint64_t identity =

@@ -19,7 +19,7 @@ class ReplicaParking {
         : shared_(shared), replica_(replica), registration_(registration), on_news_(std::move(on_news)) {}
 
     /// Call it after the registration has taken the answer. It obeys skips and `continue`.
-    void on_answer(const AttendAnswer& answer);
+    void on_answer(const HeartbeatAnswer& answer);
     /// Remembers the replica's exception for the next process.
     void on_stopped();
     void on_load_failed(std::uint64_t snapshot, const std::string& why);

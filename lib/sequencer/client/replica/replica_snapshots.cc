@@ -12,7 +12,7 @@ void ReplicaSnapshots::set_writer(ReplicaWriter* writer) {
     on_stored(stored_);  // A new writer announces that snapshot too.
 }
 
-void ReplicaSnapshots::on_answer(const AttendAnswer& answer) {
+void ReplicaSnapshots::on_answer(const HeartbeatAnswer& answer) {
     is_forbidden_ = answer.is_forbidden;
     // An ask that is withdrawn before its snapshot has begun is forgotten.
     if (!asks_.is_begun && shared_.uses_members(registration_) && !shared_.options.canary) {
@@ -21,7 +21,7 @@ void ReplicaSnapshots::on_answer(const AttendAnswer& answer) {
     }
 }
 
-void ReplicaSnapshots::describe(Attendance& to) const {
+void ReplicaSnapshots::describe(ReplicaHeartbeat& to) const {
     to.needs_from = upload_ ? upload_->snapshot().place.position : to.needs_from;
     to.is_taking = asks_.open != 0;
     to.finished_ask = asks_.finished;

@@ -1,5 +1,5 @@
 /// Says when one replica's next snapshot is due, and sends the members those that the leader has asked for
-/// (order/attend.h). The SnapshotTaker writes the files.
+/// (order/heartbeat.h). The SnapshotTaker writes the files.
 /// threads: the follower's.
 #pragma once
 
@@ -8,7 +8,7 @@
 #include "sequencer/client/replica/follower_services.h"
 #include "sequencer/client/replica/replica_writer.h"
 #include "sequencer/client/replica/snapshot_upload.h"
-#include "sequencer/order/attend.h"
+#include "sequencer/order/heartbeat.h"
 
 namespace fulmar::sequencer {
 
@@ -27,12 +27,12 @@ class ReplicaSnapshots {
 
     /// A writer tells the log of the folder's snapshots if the members keep none. It may be null.
     void set_writer(ReplicaWriter* writer);
-    void on_answer(const AttendAnswer& answer);
+    void on_answer(const HeartbeatAnswer& answer);
     /// An operator has withdrawn a snapshot since this replica began, so its state may be wrong.
     void doubt() { is_doubted_ = true; }
     void request_for_folder() { is_store_due_ = true; }
     void forget_ask() { asks_.open = 0; }
-    void describe(Attendance& to) const;
+    void describe(ReplicaHeartbeat& to) const;
 
     [[nodiscard]] Due due() const;
     /// Whether a snapshot is to be taken, or waits until the order has its outputs. Both need the commit.

@@ -340,7 +340,7 @@ void ReplicaStart::begin_empty() {
         end_.emplace(parts_.visitor);
         stage_ = Stage::kFindEnd;
         return;
-    } else if (!attends(parts_.options, parts_.replica.group()) && !parts_.options.from_start) {
+    } else if (!sends_heartbeats(parts_.options, parts_.replica.group()) && !parts_.options.from_start) {
         locator_.emplace(parts_.visitor, Locator::Wanted{LocateBy::kOldest});
     } else {
         return finish_empty({}, {});
@@ -389,7 +389,7 @@ void ReplicaStart::on_located() {
 void ReplicaStart::finish_empty(const Place& first, Located located) {
     parts_.replica.begin_under(rules_, version_at(first.position), first.position);
     // A replica at level 1 may be asked for a snapshot after an upgrade.
-    if (attends(parts_.options, parts_.replica.group()) && !parts_.options.from_start) {
+    if (sends_heartbeats(parts_.options, parts_.replica.group()) && !parts_.options.from_start) {
         parts_.replica.note_empty_state();
     }
     begun_ = {.trace = located.trace,

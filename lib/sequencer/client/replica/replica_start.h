@@ -170,7 +170,7 @@ class ReplicaStart {
 
 /// Whether the follower tells the leader of this application. Only one that does not write may do without
 /// that.
-[[nodiscard]] inline bool attends(const FollowerOptions& options, std::string_view group) {
+[[nodiscard]] inline bool sends_heartbeats(const FollowerOptions& options, std::string_view group) {
     return options.writes || options.registers || options.canary ||
            (!options.replica.empty() && has_valid_names(options, group));
 }

@@ -7,7 +7,7 @@
 
 #include "sequencer/client/replica/follower_services.h"
 #include "sequencer/client/replica/snapshot_upload.h"
-#include "sequencer/order/attend.h"
+#include "sequencer/order/heartbeat.h"
 
 namespace fulmar::sequencer {
 

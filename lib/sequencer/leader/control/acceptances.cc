@@ -32,11 +32,11 @@ bool has_diverged_writer(const SourceState& source) {
 }
 
 /// Returns the writers and standbys that seem to be live, and agree with the order.
-std::vector<const Attendance*> agreeing_replicas(const SwitchFacts& facts) {
+std::vector<const ReplicaHeartbeat*> agreeing_replicas(const SwitchFacts& facts) {
     const SourceState& source = *facts.source;
-    std::vector<const Attendance*> agreeing = facts.running;
-    // A held replica's reports wait behind its outputs, so only its attendance shows that it is live.
-    std::erase_if(agreeing, [&](const Attendance* each) {
+    std::vector<const ReplicaHeartbeat*> agreeing = facts.running;
+    // A held replica's reports wait behind its outputs, so only its heartbeat shows that it is live.
+    std::erase_if(agreeing, [&](const ReplicaHeartbeat* each) {
         const auto writer = std::ranges::find(source.writers, each->replica, &Writer::replica);
         const bool may_write = writer != source.writers.end()
                                    ? source.dispute.find(writer->session) == nullptr
@@ -80,10 +80,12 @@ std::optional<Acceptances::Outcome> Acceptances::accept(
     }
     const SwitchFacts facts = switches_.facts_of(*application);
     // The outcome must not rest on a replica that has just died. Each one is soon heard, or absent.
-    const std::vector<const Attendance*> agreeing = agreeing_replicas(facts);
-    const auto is_heard = [&](const Attendance* each) { return switches_.is_heard_since(*each, given); };
+    const std::vector<const ReplicaHeartbeat*> agreeing = agreeing_replicas(facts);
+    const auto is_heard = [&](const ReplicaHeartbeat* each) {
+        return switches_.is_heard_since(*each, given);
+    };
     const bool has_writer = std::ranges::any_of(agreeing,
-        [&](const Attendance* each) { return each->role == ReplicaRole::kWriter && is_heard(each); });
+        [&](const ReplicaHeartbeat* each) { return each->role == ReplicaRole::kWriter && is_heard(each); });
     if (!has_writer && !std::ranges::all_of(agreeing, is_heard)) {
         return std::nullopt;
     }

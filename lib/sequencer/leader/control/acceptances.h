@@ -33,7 +33,7 @@ class Acceptances {
 
     /// Whether a writer has diverged, and no live writer or standby agrees with the order.
     [[nodiscard]] bool is_stranded(const SourceState& source) const;
-    /// Returns nothing if the caller must try again. If it may wait, all writers must have attended first.
+    /// Returns nothing if the caller must try again. If it may wait, all writers must have registered first.
     /// given: when the operator's command has arrived.
     [[nodiscard]] std::optional<Outcome> accept(const SourceState& source, Instant given, bool may_wait);
 

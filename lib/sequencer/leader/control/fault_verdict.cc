@@ -10,20 +10,20 @@ namespace {
 class FaultJudge {
   public:
     explicit FaultJudge(const FaultFacts& facts) : facts_(facts), application_(facts.of.application) {
-        std::ranges::copy_if(facts.of.running, std::back_inserter(sound_), [&](const Attendance* each) {
+        std::ranges::copy_if(facts.of.running, std::back_inserter(sound_), [&](const ReplicaHeartbeat* each) {
             const BuildReport& build = each->build;
             return !build.parked && (!build.fault || build.fault.is_survived()) && each->diverged_at == 0 &&
                    each->version == application_.active_version() &&
-                   std::ranges::count(facts.hanging, each->instance, &Attendance::instance) == 0;
+                   std::ranges::count(facts.hanging, each->instance, &ReplicaHeartbeat::instance) == 0;
         });
     }
 
     FaultVerdict judge() && {
-        for (const Attendance* each : facts_.hanging) {
+        for (const ReplicaHeartbeat* each : facts_.hanging) {
             add_hang(*each);
         }
         verdict_.signs.parked = static_cast<std::uint64_t>(std::ranges::count_if(facts_.faulty, is_parked));
-        const auto worst = std::ranges::max_element(facts_.faulty, {}, [](const Attendance* each) {
+        const auto worst = std::ranges::max_element(facts_.faulty, {}, [](const ReplicaHeartbeat* each) {
             const Fault& fault = each->build.fault;
             return std::tuple(!fault.is_survived(), fault.index, fault.was_retried);
         });
@@ -39,7 +39,7 @@ class FaultJudge {
     }
 
   private:
-    static bool is_parked(const Attendance* replica) {
+    static bool is_parked(const ReplicaHeartbeat* replica) {
         return replica->build.parked || (replica->build.can_retry && !replica->build.fault.is_survived());
     }
     static bool is_untried(const Fault& fault) {
@@ -53,14 +53,14 @@ class FaultJudge {
         }
         health::Trouble& trouble = verdict_.troubles.back();
         trouble.with("several", verdict_.signs.parked > 1 ? std::to_string(verdict_.signs.parked) : "");
-        for (const Attendance* each : facts_.faulty) {
+        for (const ReplicaHeartbeat* each : facts_.faulty) {
             trouble.when(std::string(kParkedFigure) + each->replica, is_parked(each));
         }
     }
 
     /// Returns a sound replica that is beyond the call, or null.
-    [[nodiscard]] const Attendance* find_beyond(const Fault& fault) const {
-        const auto found = std::ranges::find_if(sound_, [&](const Attendance* each) {
+    [[nodiscard]] const ReplicaHeartbeat* find_beyond(const Fault& fault) const {
+        const auto found = std::ranges::find_if(sound_, [&](const ReplicaHeartbeat* each) {
             const bool has_index = fault.index != 0 && fault.callback != Callback::kLive;
             return has_index ? each->applied >= fault.index : each->is_live;
         });
@@ -80,7 +80,7 @@ class FaultJudge {
     }
 
     void stop(const std::string& why) {
-        const auto serves = [](const Attendance* each) {
+        const auto serves = [](const ReplicaHeartbeat* each) {
             return each->is_live && each->role == ReplicaRole::kWriter;
         };
         if (facts_.of.unheard.empty() && std::ranges::none_of(sound_, serves)) {
@@ -92,7 +92,7 @@ class FaultJudge {
              (fault ? fault.sentence() : "throws at index " + std::to_string(fault.index)));
     }
 
-    void add_hang(const Attendance& replica) {
+    void add_hang(const ReplicaHeartbeat& replica) {
         const Fault& fault = replica.build.fault;
         verdict_.signs.hung_process = fault.process;
         add(health::Kind::kHangs, fault)
@@ -108,7 +108,7 @@ class FaultJudge {
         const Status skip = check_skip(facts_.of, facts_.thrown, fault.index, facts_.outputs);
         const bool is_skippable = facts_.thrown.index != 0 && facts_.thrown.is_skippable() &&
                                   (skip || skip.error().code == ErrorCode::kResourceTemporarilyUnavailable);
-        const bool is_undecided = std::ranges::any_of(sound_, &Attendance::is_live);
+        const bool is_undecided = std::ranges::any_of(sound_, &ReplicaHeartbeat::is_live);
         const RuleChange* open = application_.rules.hand_over();
         const bool has_way_out = is_skippable || (open != nullptr && open->is_parked);
         verdict_.signs.stopped_at = std::max<std::uint64_t>(fault.index, 1);
@@ -120,9 +120,9 @@ class FaultJudge {
         stop_for(fault);
     }
 
-    void add_replica(const Attendance& replica) {
+    void add_replica(const ReplicaHeartbeat& replica) {
         const Fault& fault = replica.build.fault;
-        const Attendance* beyond = find_beyond(fault);
+        const ReplicaHeartbeat* beyond = find_beyond(fault);
         if (!fault) {
             add(health::Kind::kReplicaParked, fault).with("replica", replica.replica).when("beside", true);
             stop("is parked with another application of its process");
@@ -147,7 +147,7 @@ class FaultJudge {
         }
     }
 
-    void add_load(const Attendance& replica, bool has_other) {
+    void add_load(const ReplicaHeartbeat& replica, bool has_other) {
         const Fault& fault = replica.build.fault;
         const auto is_it = [&](const KeptSnapshot& each) { return each.place.index == fault.index; };
         const bool is_kept = std::ranges::any_of(application_.snapshots, is_it);
@@ -180,7 +180,7 @@ class FaultJudge {
 
     const FaultFacts& facts_;
     const ClaimedApplication& application_;
-    std::vector<const Attendance*> sound_;
+    std::vector<const ReplicaHeartbeat*> sound_;
     FaultVerdict verdict_;
 };
 

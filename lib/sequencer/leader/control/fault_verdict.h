@@ -15,8 +15,8 @@ struct FaultFacts {
     ThrowFacts thrown;          ///< Its index is 0 unless it stops the application.
     std::uint64_t outputs = 0;  ///< how many the log has
     /// The replicas that wait for an operator, and the last one that has ended outside an entry of the log.
-    std::vector<const Attendance*> faulty{};
-    std::vector<const Attendance*> hanging{};
+    std::vector<const ReplicaHeartbeat*> faulty{};
+    std::vector<const ReplicaHeartbeat*> hanging{};
     bool keeps_restarting = false;
     std::function<bool(std::uint64_t)> may_withdraw;  ///< It is given a snapshot's index.
 };

@@ -9,18 +9,18 @@
 namespace fulmar::sequencer {
 
 HandOverVote::HandOverVote(
-    const SwitchFacts& facts, const Attendees& replicas, const RuleChange& begun, Instant now)
+    const SwitchFacts& facts, const RegisteredReplicas& replicas, const RuleChange& begun, Instant now)
     : begun_(begun), begun_at_(now) {
-    const auto consider = [this](const Attendance& each, bool is_silent) {
+    const auto consider = [this](const ReplicaHeartbeat& each, bool is_silent) {
         if (may_vote(each) && (each.is_live || each.build.parked) && !FULMAR_PLANTED(kQuickestHandsOver)) {
             voters_.push_back({each.instance, each.replica, each.role == ReplicaRole::kWriter, is_silent});
         }
     };
-    for (const Attendance* each : facts.running) {
+    for (const ReplicaHeartbeat* each : facts.running) {
         consider(*each, false);
     }
     for (const Writer& writer : facts.source == nullptr ? std::span<const Writer>() : facts.source->writers) {
-        const Attendee* last = replicas.find(facts.application.id, writer.replica);
+        const RegisteredReplica* last = replicas.find(facts.application.id, writer.replica);
         if (last != nullptr && !last->is_present(now) && !last->said.build.fault) {
             consider(last->said, true);
         }
@@ -35,13 +35,13 @@ std::string HandOverVote::needed_but_silent() const {
     return std::ranges::count(voters_, true, &Voter::was_silent) * 2 >= std::ssize(voters_) ? names : "";
 }
 
-bool HandOverVote::may_vote(const Attendance& replica) const {
+bool HandOverVote::may_vote(const ReplicaHeartbeat& replica) const {
     const std::optional<Place>& parked = replica.build.parked;
     return replica.build.votes && replica.version == begun_.from && replica.diverged_at == 0 &&
            (!parked || begun_.hands_over_at(*parked));
 }
 
-void HandOverVote::take(const Attendance& replica, Instant now) {
+void HandOverVote::take(const ReplicaHeartbeat& replica, Instant now) {
     const auto voter = std::ranges::find(voters_, replica.instance, &Voter::instance);
     const std::optional<StateVote>& vote = replica.build.vote;
     if (voter != voters_.end() && !voter->state_hash && vote && vote->hand_over == begun_.logged_at) {
@@ -55,16 +55,16 @@ void HandOverVote::on_reached(Instant now) {
     patient_until_ = earlier(patient_until_, now + std::max(kPatience, now - begun_at_));
 }
 
-void HandOverVote::drop_absent(const SwitchFacts& facts, const Attendees& replicas, Instant now) {
+void HandOverVote::drop_absent(const SwitchFacts& facts, const RegisteredReplicas& replicas, Instant now) {
     std::erase_if(voters_, [&](const Voter& voter) {
         if (voter.state_hash) {
             return false;
         }
-        const auto running = std::ranges::find(facts.running, voter.instance, &Attendance::instance);
+        const auto running = std::ranges::find(facts.running, voter.instance, &ReplicaHeartbeat::instance);
         if (running != facts.running.end()) {
             return !may_vote(**running);
         }
-        const Attendee* last = replicas.find(facts.application.id, voter.name);
+        const RegisteredReplica* last = replicas.find(facts.application.id, voter.name);
         const bool is_silent = last == nullptr || !last->is_present(now);
         if (is_silent && voter.writes && facts.source != nullptr) {
             return std::ranges::count(facts.source->writers, voter.name, &Writer::replica) == 0;

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "sequencer/leader/control/switch_checks.h"
-#include "sequencer/retention/attendees.h"
+#include "sequencer/retention/registered_replicas.h"
 
 namespace fulmar::sequencer {
 
@@ -19,16 +19,17 @@ class HandOverVote {
 
     /// The voters are the outgoing replicas that are live or parked at the place. A silent writer counts
     /// until its session ends, because it may only have paused.
-    HandOverVote(const SwitchFacts& facts, const Attendees& replicas, const RuleChange& begun, Instant now);
+    HandOverVote(
+        const SwitchFacts& facts, const RegisteredReplicas& replicas, const RuleChange& begun, Instant now);
 
     /// Names the voters that were silent at the start, if the others cannot be a majority without them.
     [[nodiscard]] std::string needed_but_silent() const;
 
-    void take(const Attendance& replica, Instant now);
+    void take(const ReplicaHeartbeat& replica, Instant now);
     /// A replica has reached the place, whether it votes or not.
     void on_reached(Instant now);
     /// Stops waiting for the voters that have ended or diverged. The votes that were given stay.
-    void drop_absent(const SwitchFacts& facts, const Attendees& replicas, Instant now);
+    void drop_absent(const SwitchFacts& facts, const RegisteredReplicas& replicas, Instant now);
 
     [[nodiscard]] std::int64_t hand_over() const { return begun_.logged_at; }
     /// The state that has the most votes, once the missing votes cannot change that.
@@ -50,7 +51,7 @@ class HandOverVote {
         std::optional<std::uint64_t> state_hash{};
     };
 
-    [[nodiscard]] bool may_vote(const Attendance& replica) const;
+    [[nodiscard]] bool may_vote(const ReplicaHeartbeat& replica) const;
     /// Counts the voters with this state. An empty one counts those that have not voted.
     [[nodiscard]] std::ptrdiff_t count(std::optional<std::uint64_t> state_hash) const;
     [[nodiscard]] std::string names_with(std::optional<std::uint64_t> state_hash) const;

@@ -155,7 +155,7 @@ void ReplicaInstructions::begin(const Step& wanted, Requester requester, Duratio
     if (pending_.size() >= kPendingMax) {
         return requester.answer("too many commands are waiting for replicas: try again when they are done");
     }
-    // A new leader must first hear which replicas attend.
+    // A new leader must first hear which replicas are running.
     const Retention* retention = active_retention();
     const bool is_early =
         wanted.verb != ControlVerb::kPromote && retention != nullptr && !retention->knows_replicas();
@@ -214,12 +214,13 @@ Retention* ReplicaInstructions::active_retention() const {
     return retention_ != nullptr && retention_->is_active() ? retention_ : nullptr;
 }
 
-const Attendee* ReplicaInstructions::attendee(std::string_view application, std::string_view replica) const {
+const RegisteredReplica* ReplicaInstructions::find_registered(
+    std::string_view application, std::string_view replica) const {
     const Retention* retention = active_retention();
     const ClaimedApplication* registered =
         retention == nullptr ? nullptr : retention->claims().find(application);
-    const Attendee* found =
-        registered == nullptr ? nullptr : retention->attendees().find(registered->id, replica);
+    const RegisteredReplica* found =
+        registered == nullptr ? nullptr : retention->replicas().find(registered->id, replica);
     return found != nullptr && !found->said.from_start ? found : nullptr;
 }
 
@@ -232,7 +233,7 @@ bool ReplicaInstructions::is_undecided(const SourceState& application) const {
 
 Result<std::vector<ReplicaInstructions::Step>> ReplicaInstructions::plan_snapshots(const Step& wanted) const {
     if (!wanted.replica.empty() && !is_writing(applied_.find(wanted.application), wanted.replica) &&
-        attendee(wanted.application, wanted.replica) == nullptr) {
+        find_registered(wanted.application, wanted.replica) == nullptr) {
         return refuse("'" + wanted.application + "' has no replica '" + wanted.replica +
                       "' that writes: `fulmar sequencer status` lists their names");
     }
@@ -249,7 +250,7 @@ Result<std::vector<ReplicaInstructions::Step>> ReplicaInstructions::plan_snapsho
     for (const ClaimedApplication& application :
         retention == nullptr ? std::span<const ClaimedApplication>() : retention->claims().applications()) {
         if (is_selected(application.name)) {
-            plan_attendees(wanted, application, steps);
+            plan_registered(wanted, application, steps);
         }
     }
     if (steps.empty()) {
@@ -268,7 +269,7 @@ void ReplicaInstructions::plan_folders(
         const bool is_selected = wanted.replica.empty() || wanted.replica == writer.replica;
         // A replica that has a folder for snapshots has logged a Snapshot event when it opened.
         if (is_selected && newest_snapshot(source, writer.replica) != nullptr &&
-            attendee(source.name, writer.replica) == nullptr) {
+            find_registered(source.name, writer.replica) == nullptr) {
             steps.push_back({wanted.verb, source.name, writer.replica});
         }
     }
@@ -286,23 +287,23 @@ void ReplicaInstructions::plan_folders(
 }
 
 /// Without a replica's name it asks each writer. If there is none, one standby or observer is enough.
-void ReplicaInstructions::plan_attendees(
+void ReplicaInstructions::plan_registered(
     const Step& wanted, const ClaimedApplication& application, std::vector<Step>& steps) const {
     const SourceState* source = applied_.find(application.name);
-    const auto add = [&](const Attendee& replica) {
+    const auto add = [&](const RegisteredReplica& replica) {
         steps.push_back(
             {wanted.verb, application.name, replica.said.replica, application.id, replica.said.instance});
     };
     if (!wanted.replica.empty()) {
-        if (const Attendee* named = attendee(application.name, wanted.replica)) {
+        if (const RegisteredReplica* named = find_registered(application.name, wanted.replica)) {
             add(*named);
         }
         return;
     }
-    const Attendee* other = nullptr;
+    const RegisteredReplica* other = nullptr;
     bool is_asked = std::ranges::count(steps, application.name, &Step::application) > 0;
-    for (const Attendee& replica : retention_->attendees().of(application.id)) {
-        if (attendee(application.name, replica.said.replica) != &replica) {
+    for (const RegisteredReplica& replica : retention_->replicas().of(application.id)) {
+        if (find_registered(application.name, replica.said.replica) != &replica) {
             continue;
         }
         if (replica.said.role == ReplicaRole::kWriter && is_writing(source, replica.said.replica)) {

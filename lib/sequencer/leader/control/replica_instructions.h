@@ -4,7 +4,7 @@
 ///
 /// Replicas take their snapshots one after another. A replica handles no messages during its snapshot, so the
 /// others keep the application running. A replica that takes none fails the command, but the others are still
-/// asked. Replicas that attend get no Instruction: the retention asks them, and the members keep the result.
+/// asked. Registered replicas get no Instruction: the retention asks them, and the members keep the result.
 /// threads: the member's.
 #pragma once
 
@@ -30,7 +30,7 @@
 namespace fulmar::sequencer {
 
 class Retention;
-struct Attendee;
+struct RegisteredReplica;
 struct ClaimedApplication;
 
 class ReplicaInstructions {
@@ -39,7 +39,7 @@ class ReplicaInstructions {
         ControlVerb verb = ControlVerb::kPromote;
         std::string application;
         std::string replica;  ///< Empty means every standby.
-        /// These two name a replica that attends. `registered` is 0 for any other.
+        /// These two name a registered replica. `registered` is 0 for any other.
         ApplicationId registered = 0;
         std::uint64_t instance = 0;
         std::string author{};  ///< Only the step that an operator asks for has one.
@@ -93,7 +93,7 @@ class ReplicaInstructions {
         bool is_planned = true;  ///< If not, `steps` holds only what the operator has asked for.
         std::string failures;    ///< a clause for each replica that has taken no snapshot
         std::string successes;   ///< a clause for each replica that has stored one
-        Instant patient_until;   ///< `continue` waits so long for writers that have not attended.
+        Instant patient_until;   ///< `continue` waits so long for writers that have not registered.
         std::optional<std::uint64_t> accepted_after;  ///< the applied index when `continue` decided
         std::string explanation;                      ///< the answer to a `continue` that succeeds
 
@@ -104,16 +104,17 @@ class ReplicaInstructions {
     void begin(const Step& wanted, Requester requester, Duration timeout, Instant now);
     /// Returns the command's steps in reverse order, or why it cannot be carried out.
     [[nodiscard]] Result<std::vector<Step>> plan(const Step& wanted) const;
-    /// Adds the steps for an application's replicas that attend.
-    void plan_attendees(
+    /// Adds the steps for an application's registered replicas.
+    void plan_registered(
         const Step& wanted, const ClaimedApplication& application, std::vector<Step>& steps) const;
     /// Adds the steps for the replicas that keep snapshots only in their folders.
     void plan_folders(const Step& wanted, const SourceState& source, std::vector<Step>& steps) const;
     [[nodiscard]] Result<std::vector<Step>> plan_snapshots(const Step& wanted) const;
     /// Returns the retention if the members keep snapshots, and otherwise null.
     [[nodiscard]] Retention* active_retention() const;
-    /// Returns the replica if it attends and sends its snapshots, and otherwise null.
-    [[nodiscard]] const Attendee* attendee(std::string_view application, std::string_view replica) const;
+    /// Returns the replica if it is registered and sends its snapshots, and otherwise null.
+    [[nodiscard]] const RegisteredReplica* find_registered(
+        std::string_view application, std::string_view replica) const;
     /// Lets parked replicas try again if this is `continue`. Returns whether that completes the command.
     [[nodiscard]] bool continues_parked(const Step& wanted);
     /// Whether `continue` has something to decide.

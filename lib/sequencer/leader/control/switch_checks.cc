@@ -16,7 +16,7 @@ Unexpected<Error> not_yet(std::string why) {
 
 }  // namespace
 
-bool is_serving(const Attendance& replica) {
+bool is_serving(const ReplicaHeartbeat& replica) {
     return replica.is_live && replica.diverged_at == 0 && !replica.build.parked;
 }
 
@@ -38,8 +38,8 @@ Status check_changeable(const SwitchFacts& facts) {
             "the kept log has 256 switches and skips of " + quote(application.name) +
                 ", which is the limit: take snapshots, and wait for `sequencer.retention` or shorten it");
     }
-    const auto old =
-        std::ranges::find_if(facts.running, [](const Attendance* each) { return !each->build.is_told; });
+    const auto old = std::ranges::find_if(
+        facts.running, [](const ReplicaHeartbeat* each) { return !each->build.is_told; });
     if (old != facts.running.end() || !facts.unheard.empty()) {
         return not_yet(why_outdated_replica(
             base::printable(old != facts.running.end() ? (*old)->replica : facts.unheard)));
@@ -66,7 +66,7 @@ Status check_repairable(const SwitchFacts& facts) {
             "the cluster is below level 4, so its log cannot record that: raise it with `fulmar cluster upgrade`");
     }
     for (const auto* replicas : {&facts.running, &facts.waiting}) {
-        for (const Attendance* each : *replicas) {
+        for (const ReplicaHeartbeat* each : *replicas) {
             if (!each->build.knows_repairs) {
                 return not_yet(why_outdated_replica(base::printable(each->replica)));
             }
@@ -91,11 +91,11 @@ Result<ChangeKind> choose_way(
     const auto any = [&facts](const auto& test) {
         return std::ranges::any_of(facts.running, test) || std::ranges::any_of(facts.waiting, test);
     };
-    if (!any([to](const Attendance* each) { return each->build.versions.has(to); })) {
+    if (!any([to](const ReplicaHeartbeat* each) { return each->build.versions.has(to); })) {
         return not_yet("no replica of " + name + " has " + target +
                        ": start one with --await-switch, or roll out a build that acts as both versions");
     }
-    const auto serves = [&](const Attendance* each) {
+    const auto serves = [&](const ReplicaHeartbeat* each) {
         return each->version == from && (parked ? each->build.parked == parked : is_serving(*each));
     };
     if (!any(serves)) {
@@ -103,15 +103,16 @@ Result<ChangeKind> choose_way(
                        ", which is active: start one, and let it catch up");
     }
     const auto unable = std::ranges::find_if(facts.running,
-        [&](const Attendance* each) { return each->version == from && !each->build.versions.has(to); });
+        [&](const ReplicaHeartbeat* each) { return each->version == from && !each->build.versions.has(to); });
     if (unable == facts.running.end()) {
         return can_restart(facts)
                    ? Result<ChangeKind>(ChangeKind::kInPlace)
                    : not_yet(name +
                              " has no snapshot of its active version: run `fulmar sequencer snapshot` first");
     }
-    const bool needs_writer = any([](const Attendance* each) { return each->role == ReplicaRole::kWriter; });
-    if (std::ranges::none_of(facts.waiting, [&](const Attendance* each) {
+    const bool needs_writer =
+        any([](const ReplicaHeartbeat* each) { return each->role == ReplicaRole::kWriter; });
+    if (std::ranges::none_of(facts.waiting, [&](const ReplicaHeartbeat* each) {
             return each->build.versions.has(to) && !each->from_start &&
                    (each->role == ReplicaRole::kWriter || !needs_writer);
         })) {
@@ -119,7 +120,7 @@ Result<ChangeKind> choose_way(
             "no replica can take over, and " + quote((*unable)->replica) + " cannot act as " + target +
             ": start a build of only that version with --await-switch, and without --standby and --from-start; or replace that replica");
     }
-    if (!any([&](const Attendance* each) { return serves(each) && !each->from_start; })) {
+    if (!any([&](const ReplicaHeartbeat* each) { return serves(each) && !each->from_start; })) {
         return not_yet("no replica of " + name +
                        " can send the snapshot for a hand-over: start one without --from-start");
     }
@@ -165,7 +166,7 @@ std::optional<std::uint32_t> successor_of(const SwitchFacts& facts) {
         return std::nullopt;
     }
     std::optional<std::uint32_t> successor;
-    for (const Attendance* replica : facts.running) {
+    for (const ReplicaHeartbeat* replica : facts.running) {
         const bool writes = replica->diverged_at == 0 && !replica->build.parked &&
                             std::ranges::count(facts.source->writers, replica->replica, &Writer::replica) > 0;
         if (writes && replica->version == rules.active()) {

@@ -1,7 +1,7 @@
 /// Decides whether an application can switch or skip, and when a hand-over ends.
 /// threads: pure functions.
 /// errors: one line for the operator. kResourceTemporarilyUnavailable means that it may pass when all replicas
-/// have attended, or when those that have ended are forgotten.
+/// have registered, or when those that have ended are forgotten.
 #pragma once
 
 #include <optional>
@@ -10,18 +10,19 @@
 
 #include "cluster/history.h"
 #include "fulmar/result.h"
-#include "sequencer/order/attend.h"
 #include "sequencer/order/claims.h"
+#include "sequencer/order/heartbeat.h"
 
 namespace fulmar::sequencer {
 
 /// One application as the leader sees it. It refers to the member's state, so it lasts for one call.
 struct SwitchFacts {
     const ClaimedApplication& application;
-    const SourceState* source = nullptr;       ///< null if it has never had a writer
-    std::vector<const Attendance*> running{};  ///< the replicas that are present and have a state, or get one
-    std::vector<const Attendance*> waiting{};  ///< those that stay empty until a hand-over
-    std::string unheard{};                     ///< a writer that reports but does not attend, if there is one
+    const SourceState* source = nullptr;  ///< null if it has never had a writer
+    std::vector<const ReplicaHeartbeat*>
+        running{};  ///< the replicas that are present and have a state, or get one
+    std::vector<const ReplicaHeartbeat*> waiting{};  ///< those that stay empty until a hand-over
+    std::string unheard{};  ///< a writer that reports but sends no heartbeat, if there is one
     std::int64_t log_begin = 0;
     cluster::Level level = cluster::kNewestLevel;
 };
@@ -36,7 +37,7 @@ struct ThrowFacts {
     [[nodiscard]] bool is_skippable() const { return outputs_before != kUnskippable; }
 };
 
-[[nodiscard]] bool is_serving(const Attendance& replica);
+[[nodiscard]] bool is_serving(const ReplicaHeartbeat& replica);
 /// Checks what every switch and every skip needs.
 [[nodiscard]] Status check_changeable(const SwitchFacts& facts);
 /// Checks that the cluster and all replicas know the rules of Level::kRepair.

@@ -92,7 +92,7 @@ std::optional<Status> SwitchDesk::advance_switch(const ClaimedApplication& appli
     }
     // Gateways would wait for the vote of a replica that has just died.
     const SwitchFacts facts = facts_of(application);
-    const auto is_heard = [&](const Attendance* each) { return is_heard_since(*each, command.given); };
+    const auto is_heard = [&](const ReplicaHeartbeat* each) { return is_heard_since(*each, command.given); };
     HandOverVote vote(facts, replicas_, *way, now_);
     if (way->kind == ChangeKind::kBegun) {
         const std::string silent = vote.needed_but_silent();
@@ -122,7 +122,7 @@ Result<RuleChange> SwitchDesk::find_way(const ClaimedApplication& application, c
     SwitchFacts facts = facts_of(application);
     // A waiting replica has no session whose end would show its death, so it must be heard again.
     std::erase_if(
-        facts.waiting, [&](const Attendance* each) { return !is_heard_since(*each, command.given); });
+        facts.waiting, [&](const ReplicaHeartbeat* each) { return !is_heard_since(*each, command.given); });
     if (auto way_out = try_way_out(facts, command)) {
         return *std::move(way_out);
     }

@@ -15,7 +15,7 @@ namespace {
 /// Whether an incoming replica could write at once. Otherwise `done` would leave the application away.
 bool has_heir(const SwitchFacts& facts) {
     const bool needs_writer = facts.source != nullptr && facts.source->answers();
-    return std::ranges::any_of(facts.waiting, [&](const Attendance* each) {
+    return std::ranges::any_of(facts.waiting, [&](const ReplicaHeartbeat* each) {
         return facts.application.rules.hands_over_to(each->build.versions) &&
                (!needs_writer ||
                    std::ranges::count(facts.source->writers, each->replica, &Writer::replica) > 0);
@@ -61,47 +61,47 @@ bool SwitchDesk::log(
 
 // ---- replicas
 
-Result<AttendAnswer> SwitchDesk::answer(Attendance attendance, std::span<const std::byte> principal) {
-    const ClaimedApplication* application = retention_.claims().find(attendance.name);
+Result<HeartbeatAnswer> SwitchDesk::answer(ReplicaHeartbeat heartbeat, std::span<const std::byte> principal) {
+    const ClaimedApplication* application = retention_.claims().find(heartbeat.name);
     const bool has_rules = follow_leadership();
     // The first version that registers is the active one. It must be the one that wrote at level 1.
-    if (has_rules && application == nullptr && attendance.build.awaits_switch) {
-        if (const SourceState* source = leader_.applied().find(attendance.name);
+    if (has_rules && application == nullptr && heartbeat.build.awaits_switch) {
+        if (const SourceState* source = leader_.applied().find(heartbeat.name);
             source != nullptr && source->kind == SourceKind::kGroup &&
-            !retention_.claims().is_retired(attendance.name)) {
+            !retention_.claims().is_retired(heartbeat.name)) {
             return fail(ErrorCode::kResourceTemporarilyUnavailable,
-                "the earlier replicas of " + quote(attendance.name) +
+                "the earlier replicas of " + quote(heartbeat.name) +
                     " have not told their version yet: start one that is linked with this release, or leave out --await-switch; with a cluster file, add --no-await-switch");
         }
     }
     if (!has_rules || application == nullptr) {
-        return retention_.attend(std::move(attendance), principal);
+        return retention_.on_heartbeat(std::move(heartbeat), principal);
     }
-    FULMAR_TRY(told, retention_.inform(attendance, principal));
+    FULMAR_TRY(told, retention_.inform(heartbeat, principal));
     if (told.standing != Standing::kRegistered) {
         return told;
     }
-    const BuildReport& build = attendance.build;
+    const BuildReport& build = heartbeat.build;
     if ((!build.is_told && application->rules.binds()) ||
         (!build.knows_repairs && application->rules.has_repairs())) {
-        return fail(ErrorCode::kGeneric, why_outdated_replica(attendance.replica));
+        return fail(ErrorCode::kGeneric, why_outdated_replica(heartbeat.replica));
     }
-    drop_overtaken(*application, attendance);
+    drop_overtaken(*application, heartbeat);
     const std::uint32_t active = application->active_version();
-    if (attendance.version == active && attendance.is_live && build.threw_at == 0 && is_settled()) {
+    if (heartbeat.version == active && heartbeat.is_live && build.threw_at == 0 && is_settled()) {
         memories_[application->id].has_switched = true;
     }
     if (build.is_told && build.versions.has(active)) {
-        attendance.version = active;
+        heartbeat.version = active;
     }
-    attendance.application = application->id;
-    replicas_.take(attendance, now_);
-    remember(*application, attendance);
+    heartbeat.application = application->id;
+    replicas_.take(heartbeat, now_);
+    remember(*application, heartbeat);
     if (waits_for_switch(*application, build)) {
         return told;
     }
     // The log names the active version before it records a second one.
-    if (attendance.version != active && !application->rules.active() &&
+    if (heartbeat.version != active && !application->rules.active() &&
         application->role == ReplicaRole::kWriter) {
         if (is_settled()) {
             log(*application, change_now(ChangeKind::kAdopted, active, active));
@@ -116,37 +116,37 @@ Result<AttendAnswer> SwitchDesk::answer(Attendance attendance, std::span<const s
     if (build.lacks_snapshot || is_back) {
         retention_.want_snapshot(*application);
     }
-    return retention_.attend(std::move(attendance), principal);
+    return retention_.on_heartbeat(std::move(heartbeat), principal);
 }
 
-void SwitchDesk::remember(const ClaimedApplication& application, const Attendance& attendance) {
+void SwitchDesk::remember(const ClaimedApplication& application, const ReplicaHeartbeat& heartbeat) {
     Memory& memory = memories_[application.id];
-    const BuildReport& build = attendance.build;
+    const BuildReport& build = heartbeat.build;
     const RuleChange* open = application.rules.hand_over();
     if (open != nullptr && memory.vote) {
-        memory.vote->take(attendance, now_);
+        memory.vote->take(heartbeat, now_);
     }
     if (open != nullptr && build.failed_hand_over == open->logged_at && memory.failure.empty()) {
         memory.failure =
-            "replica " + quote(attendance.replica) + " has failed: " + base::printable(build.failure);
+            "replica " + quote(heartbeat.replica) + " has failed: " + base::printable(build.failure);
     }
     if (application.rules.hands_over_to(build.versions) && build.fault && !build.fault.is_survived() &&
         memory.failure.empty()) {
-        memory.failure = "replica " + quote(attendance.replica) + " " + build.fault.sentence();
+        memory.failure = "replica " + quote(heartbeat.replica) + " " + build.fault.sentence();
     }
     // A replica that diverges and then throws in its replay is never live, so the log learns of neither.
-    if (attendance.version == application.active_version() && attendance.diverged_at != 0 && build.fault &&
+    if (heartbeat.version == application.active_version() && heartbeat.diverged_at != 0 && build.fault &&
         !build.can_retry) {
-        memory.ended = Attendee{.said = attendance, .heard = now_};
+        memory.ended = RegisteredReplica{.said = heartbeat, .heard = now_};
     }
-    if (attendance.version != application.active_version() || attendance.diverged_at != 0) {
+    if (heartbeat.version != application.active_version() || heartbeat.diverged_at != 0) {
         return;
     }
     // An older replica does not name its history. Beyond the log's end, it has read one that was cut.
-    if (std::max(attendance.applied, build.threw_at) > leader_.last_index()) {
+    if (std::max(heartbeat.applied, build.threw_at) > leader_.last_index()) {
         return;
     }
-    remember_fault(application, attendance);
+    remember_fault(application, heartbeat);
 }
 
 SwitchFacts SwitchDesk::facts_of(const ClaimedApplication& application) const {
@@ -155,8 +155,8 @@ SwitchFacts SwitchDesk::facts_of(const ClaimedApplication& application) const {
         .log_begin = std::max(member_.log.begin_position(), retention_.claims().released().position),
         .level = member_.state.history().level};
     const auto writers = facts.source == nullptr ? std::span<const Writer>() : facts.source->writers;
-    for (const Attendee& replica : replicas_.of(application.id)) {
-        const Attendance& said = replica.said;
+    for (const RegisteredReplica& replica : replicas_.of(application.id)) {
+        const ReplicaHeartbeat& said = replica.said;
         const bool waits = waits_for_switch(application, said.build);
         const bool has_left = ((said.build.threw_at != 0 || said.build.fault) && !said.build.can_retry) ||
                               (said.is_live && said.role == ReplicaRole::kWriter &&
@@ -187,9 +187,10 @@ std::uint64_t SwitchDesk::stopped_at(const ClaimedApplication& application) cons
     return is_past ? 0 : thrown.index;
 }
 
-bool SwitchDesk::is_heard_since(const Attendance& replica, Instant time) const {
-    return std::ranges::any_of(replicas_.of(replica.application),
-        [&](const Attendee& each) { return each.said.instance == replica.instance && each.heard >= time; });
+bool SwitchDesk::is_heard_since(const ReplicaHeartbeat& replica, Instant time) const {
+    return std::ranges::any_of(replicas_.of(replica.application), [&](const RegisteredReplica& each) {
+        return each.said.instance == replica.instance && each.heard >= time;
+    });
 }
 
 Status SwitchDesk::on_offered(const KeptSnapshot& snapshot) {
@@ -248,7 +249,7 @@ void SwitchDesk::watch(const ClaimedApplication& application) {
         return watch_hand_over(application, *open);
     }
     const bool is_optional = application.rules.is_optional();
-    const auto dissents = [&](const Attendee& each) {
+    const auto dissents = [&](const RegisteredReplica& each) {
         return each.said.build.is_optional != is_optional ||
                (each.said.is_live && each.said.version != application.active_version());
     };
@@ -257,7 +258,7 @@ void SwitchDesk::watch(const ClaimedApplication& application) {
     }
     const SwitchFacts facts = facts_of(application);
     const auto agrees = [is_optional](
-                            const Attendance* each) { return each->build.is_optional == is_optional; };
+                            const ReplicaHeartbeat* each) { return each->build.is_optional == is_optional; };
     if (const auto successor = successor_of(facts)) {
         log(application, change_now(ChangeKind::kAdopted, application.active_version(), *successor));
     } else if (!facts.running.empty() && facts.unheard.empty() &&

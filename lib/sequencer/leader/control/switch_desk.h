@@ -13,7 +13,7 @@
 #include "sequencer/leader/control/hand_over_vote.h"
 #include "sequencer/leader/control/switch_checks.h"
 #include "sequencer/leader/control/ways_out.h"
-#include "sequencer/retention/attendees.h"
+#include "sequencer/retention/registered_replicas.h"
 
 namespace fulmar::sequencer {
 
@@ -39,8 +39,9 @@ class SwitchDesk {
         : member_(member), leader_(leader), retention_(retention) {}
 
     void poll(Instant now);
-    /// Takes the place of Retention::attend(), which hears only of the replicas that do not wait.
-    [[nodiscard]] Result<AttendAnswer> attend(Attendance attendance, std::span<const std::byte> principal);
+    /// Takes the place of Retention::on_heartbeat(), which hears only of the replicas that do not wait.
+    [[nodiscard]] Result<HeartbeatAnswer> on_heartbeat(
+        ReplicaHeartbeat heartbeat, std::span<const std::byte> principal);
     /// Call it until it returns a result, which then is committed.
     [[nodiscard]] std::optional<Status> advance(Command& command);
 
@@ -58,7 +59,7 @@ class SwitchDesk {
     /// errors: kResourceTemporarilyUnavailable for an outgoing snapshot, unless it has the majority's state.
     [[nodiscard]] Status on_offered(const KeptSnapshot& snapshot);
     /// A replica seems present for a while after its death, so a command asks whether it was heard since.
-    [[nodiscard]] bool is_heard_since(const Attendance& replica, Instant time) const;
+    [[nodiscard]] bool is_heard_since(const ReplicaHeartbeat& replica, Instant time) const;
 
   private:
     static constexpr Duration kWatchInterval = milliseconds(2);
@@ -73,8 +74,9 @@ class SwitchDesk {
         std::optional<Instant> deadline;             ///< of the hand-over that it has begun last
         std::string failure;                         ///< why that one is cancelled
         std::optional<std::uint64_t> incoming_hash;  ///< of the first state that it has brought
-        bool has_switched = false;        ///< A live replica has survived the last switch in place.
-        std::optional<Attendee> ended{};  ///< the last replica that has failed outside an entry of the log
+        bool has_switched = false;  ///< A live replica has survived the last switch in place.
+        std::optional<RegisteredReplica>
+            ended{};  ///< the last replica that has failed outside an entry of the log
         std::vector<std::pair<std::uint64_t, Fault>>
             retries{};           ///< the instances that are to try a call again
         Instant explained_at{};  ///< when a replica was last live, or has said why it is not
@@ -86,10 +88,11 @@ class SwitchDesk {
     /// Returns whether this member leads at a level that has rules.
     bool follow_leadership();
     [[nodiscard]] bool is_settled() const;
-    void remember(const ClaimedApplication& application, const Attendance& attendance);
-    [[nodiscard]] Result<AttendAnswer> answer(Attendance attendance, std::span<const std::byte> principal);
-    void remember_fault(const ClaimedApplication& application, const Attendance& attendance);
-    [[nodiscard]] bool is_retrying(ApplicationId application, const Attendance& replica) const;
+    void remember(const ClaimedApplication& application, const ReplicaHeartbeat& heartbeat);
+    [[nodiscard]] Result<HeartbeatAnswer> answer(
+        ReplicaHeartbeat heartbeat, std::span<const std::byte> principal);
+    void remember_fault(const ClaimedApplication& application, const ReplicaHeartbeat& heartbeat);
+    [[nodiscard]] bool is_retrying(ApplicationId application, const ReplicaHeartbeat& replica) const;
     void watch_faults(const ClaimedApplication& application);
     void watch(const ClaimedApplication& application);
     void watch_hand_over(const ClaimedApplication& application, RuleChange open);
@@ -101,7 +104,7 @@ class SwitchDesk {
     [[nodiscard]] std::optional<Result<RuleChange>> try_way_out(
         const SwitchFacts& usual, const Command& command) const;
     /// Removes what a replica says of log for which a switch has since replaced its version.
-    void drop_overtaken(const ClaimedApplication& application, Attendance& attendance);
+    void drop_overtaken(const ClaimedApplication& application, ReplicaHeartbeat& heartbeat);
     [[nodiscard]] std::optional<Status> confirm_switch(
         const ClaimedApplication& application, const Command& command);
     [[nodiscard]] std::optional<Status> advance_skip(const ClaimedApplication& application, Command& command);
@@ -121,8 +124,8 @@ class SwitchDesk {
     Instant watch_at_;
     std::optional<std::int64_t> term_;
     std::int64_t appended_until_ = 0;
-    Attendees replicas_;
-    Attendees hangs_;
+    RegisteredReplicas replicas_;
+    RegisteredReplicas hangs_;
     std::map<ApplicationId, Memory> memories_;
 };
 

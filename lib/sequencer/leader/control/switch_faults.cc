@@ -25,19 +25,20 @@ Fault fault_of(const BuildReport& build) {
 
 }  // namespace
 
-Result<AttendAnswer> SwitchDesk::attend(Attendance attendance, std::span<const std::byte> principal) {
-    if (attendance.build.fault.failure == Failure::kHangs) {
-        FULMAR_TRY(known, retention_.inform(attendance, principal));
-        attendance.application = known.application;
-        hangs_.take(attendance, now_);
-        memories_[known.application].hung = attendance.build.fault;
+Result<HeartbeatAnswer> SwitchDesk::on_heartbeat(
+    ReplicaHeartbeat heartbeat, std::span<const std::byte> principal) {
+    if (heartbeat.build.fault.failure == Failure::kHangs) {
+        FULMAR_TRY(known, retention_.inform(heartbeat, principal));
+        heartbeat.application = known.application;
+        hangs_.take(heartbeat, now_);
+        memories_[known.application].hung = heartbeat.build.fault;
         return known;
     }
-    FULMAR_TRY(told, answer(attendance, principal));
+    FULMAR_TRY(told, answer(heartbeat, principal));
     if (told.active) {
-        const SourceState* source = leader_.applied().find(attendance.name);
-        told.parking = {is_retrying(told.application, attendance), source != nullptr && source->is_halted,
-            !leader_.admission().stop_of(attendance.name).empty()};
+        const SourceState* source = leader_.applied().find(heartbeat.name);
+        told.parking = {is_retrying(told.application, heartbeat), source != nullptr && source->is_halted,
+            !leader_.admission().stop_of(heartbeat.name).empty()};
         told.level = static_cast<std::uint32_t>(member_.state.history().level);
         if (const auto memory = memories_.find(told.application);
             memory != memories_.end() && memory->second.vote) {
@@ -48,7 +49,7 @@ Result<AttendAnswer> SwitchDesk::attend(Attendance attendance, std::span<const s
     return told;
 }
 
-bool SwitchDesk::is_retrying(ApplicationId application, const Attendance& replica) const {
+bool SwitchDesk::is_retrying(ApplicationId application, const ReplicaHeartbeat& replica) const {
     const auto memory = memories_.find(application);
     return memory != memories_.end() &&
            std::ranges::count(memory->second.retries, std::pair(replica.instance, replica.build.fault)) > 0 &&
@@ -62,7 +63,7 @@ bool SwitchDesk::retry(const std::string& name) {
     }
     Memory& memory = memories_[application->id];
     memory.retries.clear();
-    for (const Attendee& replica : replicas_.of(application->id)) {
+    for (const RegisteredReplica& replica : replicas_.of(application->id)) {
         if (replica.is_present(now_) && replica.said.build.can_retry) {
             memory.retries.emplace_back(replica.said.instance, replica.said.build.fault);
         }
@@ -75,25 +76,25 @@ bool SwitchDesk::retry(const std::string& name) {
     return true;
 }
 
-void SwitchDesk::remember_fault(const ClaimedApplication& application, const Attendance& attendance) {
+void SwitchDesk::remember_fault(const ClaimedApplication& application, const ReplicaHeartbeat& heartbeat) {
     Memory& memory = memories_[application.id];
-    const BuildReport& build = attendance.build;
+    const BuildReport& build = heartbeat.build;
     Fault fault = fault_of(build);
     ThrowFacts& thrown = memory.thrown;
-    if (attendance.is_live || build.fault || build.threw_at != 0) {
+    if (heartbeat.is_live || build.fault || build.threw_at != 0) {
         memory.explained_at = now_;
     }
     const bool lacks_memory = build.threw_at == 0 && fault.text.starts_with(kOutOfMemory);
     if (build.fault && (!fault.is_in_entry() || lacks_memory) && !build.can_retry) {
-        memory.ended = Attendee{.said = attendance, .heard = now_};
+        memory.ended = RegisteredReplica{.said = heartbeat, .heard = now_};
     } else if (build.threw_at == 0) {
-        thrown.passed = std::max(thrown.passed, attendance.applied);
-        if (memory.ended && attendance.is_live &&
-            (now_ - memory.ended->heard > kEndShownFor || memory.ended->said.replica == attendance.replica)) {
+        thrown.passed = std::max(thrown.passed, heartbeat.applied);
+        if (memory.ended && heartbeat.is_live &&
+            (now_ - memory.ended->heard > kEndShownFor || memory.ended->said.replica == heartbeat.replica)) {
             memory.ended.reset();
         }
     } else if (fault.index >= thrown.index && !fault.is_skipped_by(application.rules) &&
-               !is_retrying(application.id, attendance)) {
+               !is_retrying(application.id, heartbeat)) {
         if (fault.failure == Failure::kDies && fault.is_same_call(memory.hung)) {
             fault.failure = Failure::kHangs;  // The deaths were the remedy for that.
         }
@@ -112,11 +113,11 @@ FaultVerdict SwitchDesk::faults_of(const ClaimedApplication& application) const 
     }
     const Memory unheard;
     const Memory& memory = found == memories_.end() ? unheard : found->second;
-    std::vector<const Attendance*> faulty;
-    std::vector<const Attendance*> hanging;
+    std::vector<const ReplicaHeartbeat*> faulty;
+    std::vector<const ReplicaHeartbeat*> hanging;
     std::ptrdiff_t silent_ends = 0;
-    for (const Attendee& replica : replicas_.of(application.id)) {
-        const Attendance& said = replica.said;
+    for (const RegisteredReplica& replica : replicas_.of(application.id)) {
+        const ReplicaHeartbeat& said = replica.said;
         if (!replica.is_present(now_)) {
             silent_ends +=
                 replica.heard > memory.explained_at && !waits_for_switch(application, said.build) ? 1 : 0;
@@ -130,7 +131,7 @@ FaultVerdict SwitchDesk::faults_of(const ClaimedApplication& application) const 
         !memory.ended->said.build.fault.is_skipped_by(application.rules)) {
         faulty.push_back(&memory.ended->said);
     }
-    for (const Attendee& replica : hangs_.of(application.id)) {
+    for (const RegisteredReplica& replica : hangs_.of(application.id)) {
         if (replica.is_present(now_)) {
             hanging.push_back(&replica.said);
         }

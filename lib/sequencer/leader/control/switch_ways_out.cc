@@ -14,7 +14,7 @@ health::Troubles blame_snapshot(const SwitchFacts& facts, const Retention& reten
     const ClaimedApplication& application = facts.application;
     const KeptSnapshot& newest = application.snapshots.back();
     const std::uint64_t index = newest.place.index;
-    const auto blames = [&](const Attendance* replica) {
+    const auto blames = [&](const ReplicaHeartbeat* replica) {
         const auto is_earlier = [&](const RebuildStart& each) {
             return each.place.index < index && each.suits(replica->version) &&
                    application.rules.can_replay(replica->build.versions, each.place.position);
@@ -47,10 +47,10 @@ WayOutFacts SwitchDesk::way_out_facts(const SwitchFacts& usual) const {
         .passed = thrown_by(application).passed,
         .stock = {.log_begin = usual.log_begin,
             .holds = [this](const KeptSnapshot& each) { return !retention_.situation().is_lost(each); }}};
-    for (const Attendee& replica : replicas_.of(application.id)) {
+    for (const RegisteredReplica& replica : replicas_.of(application.id)) {
         facts.heard.push_back(&replica.said);
     }
-    std::ranges::copy_if(usual.running, std::back_inserter(facts.parked), [&](const Attendance* each) {
+    std::ranges::copy_if(usual.running, std::back_inserter(facts.parked), [&](const ReplicaHeartbeat* each) {
         const BuildReport& build = each->build;
         return build.parked && build.parked->index <= leader_.last_index() && build.fault.is_in_entry() &&
                each->version == application.active_version() && each->diverged_at == 0 &&
@@ -64,7 +64,7 @@ std::optional<Result<RuleChange>> SwitchDesk::try_way_out(
     auto way = find_way_out(way_out_facts(usual), static_cast<std::uint32_t>(command.number));
     // Without a known fault, the active version may be about to become live.
     const bool is_early =
-        now_ < earlier(command.given + kReplicasPatience - kAttendInterval, command.deadline) &&
+        now_ < earlier(command.given + kReplicasPatience - kHeartbeatInterval, command.deadline) &&
         faults_of(usual.application).stop.empty() && !is_active_served(usual);
     // An entry that is not applied yet may release log, or keep or drop a snapshot.
     if (way && (is_early || !retention_.knows_replicas() || !retention_.is_settled())) {
@@ -77,21 +77,21 @@ std::optional<Result<RuleChange>> SwitchDesk::try_way_out(
     return way;
 }
 
-void SwitchDesk::drop_overtaken(const ClaimedApplication& application, Attendance& attendance) {
+void SwitchDesk::drop_overtaken(const ClaimedApplication& application, ReplicaHeartbeat& heartbeat) {
     const SourceState* source = leader_.applied().find(application.name);
     const Rules& rules = source == nullptr ? application.rules : leader_.versions().rules_of(*source);
     const RuleChange* last = rules.last_switch();
-    BuildReport& build = attendance.build;
+    BuildReport& build = heartbeat.build;
     if (last == nullptr || !last->reaches_back() || rules.hand_over() != nullptr) {
         return;
     }
     const bool is_replaced =
-        attendance.version == last->from &&
-        (std::max(attendance.applied, build.threw_at) > last->index || !build.versions.has(last->to));
+        heartbeat.version == last->from &&
+        (std::max(heartbeat.applied, build.threw_at) > last->index || !build.versions.has(last->to));
     // A replica that is parked before on_version still has the version from before that switch.
     if (build.fault.is_switch_after(last->index) ? last->kind == ChangeKind::kAbandoned : is_replaced) {
-        attendance.applied = build.threw_at = 0;
-        attendance.is_live = build.can_retry = false;
+        heartbeat.applied = build.threw_at = 0;
+        heartbeat.is_live = build.can_retry = false;
         build.fault = {};
         build.parked.reset();
     }
@@ -113,7 +113,7 @@ health::Troubles SwitchDesk::troubles_of(const ClaimedApplication& application) 
         return troubles;
     }
     const SwitchFacts facts = facts_of(application);
-    const auto lacks_snapshot = [](const Attendance* each) { return each->build.lacks_snapshot; };
+    const auto lacks_snapshot = [](const ReplicaHeartbeat* each) { return each->build.lacks_snapshot; };
     if (troubles.empty() && !facts.running.empty() && std::ranges::all_of(facts.running, lacks_snapshot)) {
         troubles.emplace_back(health::Trouble{health::Kind::kAway, application.name})
             .when("unswitched", true)
@@ -134,7 +134,7 @@ health::Troubles SwitchDesk::troubles_of(const ClaimedApplication& application) 
         }
         return troubles;
     }
-    // A build that ends before it attends reports no fault.
+    // A build that ends before its first heartbeat reports no fault.
     if (troubles.empty() && facts.running.empty() && facts.source != nullptr &&
         leader_.admission().is_required(*facts.source)) {
         troubles.push_back({health::Kind::kAway, application.name});

@@ -22,7 +22,7 @@ Result<RuleChange> undo_switch(const WayOutFacts& facts, const RuleChange& undoi
                                      ", so it cannot start again: start a corrected build of version " +
                                      std::to_string(undoing.from));
     }
-    const auto can_start = [&](const Attendance* each) {
+    const auto can_start = [&](const ReplicaHeartbeat* each) {
         return each->build.knows_repairs && each->build.versions.has(undoing.to) &&
                start_after(undoing, application, facts.stock, each->build.versions).has_value();
     };
@@ -59,9 +59,9 @@ Status check_unpassed(const WayOutFacts& facts, const Place& place, const Fault&
 }
 
 Result<RuleChange> switch_where_parked(const WayOutFacts& facts, std::uint32_t to) {
-    const auto place_of = [](const Attendance* each) { return each->build.parked.value_or(Place{}); };
-    const Attendance* furthest =
-        std::ranges::max(facts.parked, {}, [&](const Attendance* each) { return place_of(each).position; });
+    const auto place_of = [](const ReplicaHeartbeat* each) { return each->build.parked.value_or(Place{}); };
+    const ReplicaHeartbeat* furthest = std::ranges::max(
+        facts.parked, {}, [&](const ReplicaHeartbeat* each) { return place_of(each).position; });
     const Place place = place_of(furthest);
     const SwitchFacts& usual = facts.usual;
     FULMAR_TRY_VOID(check_repairable(usual));
@@ -78,7 +78,7 @@ Result<RuleChange> switch_where_parked(const WayOutFacts& facts, std::uint32_t t
 
 /// A hand-over may have damaged the state, and another one would bring that damage back.
 bool prefers_undoing(const SwitchFacts& facts, const RuleChange& undoing) {
-    const auto is_heir = [&](const Attendance* each) {
+    const auto is_heir = [&](const ReplicaHeartbeat* each) {
         return each->role == ReplicaRole::kWriter && !each->from_start &&
                each->build.versions.has(undoing.to);
     };
@@ -90,7 +90,7 @@ bool prefers_undoing(const SwitchFacts& facts, const RuleChange& undoing) {
 }  // namespace
 
 bool is_active_served(const SwitchFacts& facts) {
-    return std::ranges::any_of(facts.running, [&](const Attendance* each) {
+    return std::ranges::any_of(facts.running, [&](const ReplicaHeartbeat* each) {
         return each->version == facts.application.active_version() && is_serving(*each);
     });
 }
@@ -113,10 +113,10 @@ std::optional<Result<RuleChange>> find_way_out(const WayOutFacts& facts, std::ui
 
 bool could_switch_if_parked(const WayOutFacts& facts) {
     const std::optional<RuleChange> undoing = undoing_of(facts.usual.application.rules);
-    const auto is_former = [&](const Attendance* each) {
+    const auto is_former = [&](const ReplicaHeartbeat* each) {
         return undoing && undoing->to < undoing->from && each->build.versions.has(undoing->to);
     };
-    const auto can_park = [](const Attendance* each) { return each->build.knows_repairs; };
+    const auto can_park = [](const ReplicaHeartbeat* each) { return each->build.knows_repairs; };
     return facts.parked.empty() && facts.usual.level >= cluster::Level::kRepair &&
            (!facts.usual.waiting.empty() || std::ranges::any_of(facts.heard, is_former)) &&
            std::ranges::all_of(facts.heard, can_park);
@@ -124,7 +124,7 @@ bool could_switch_if_parked(const WayOutFacts& facts) {
 
 std::optional<std::uint32_t> untried_successor(const WayOutFacts& facts) {
     const ClaimedApplication& application = facts.usual.application;
-    for (const Attendance* each : facts.usual.waiting) {
+    for (const ReplicaHeartbeat* each : facts.usual.waiting) {
         const std::uint32_t version = each->build.versions.newest;
         if (version > application.active_version() &&
             std::ranges::count(application.rules.changes(), version, &RuleChange::to) == 0) {

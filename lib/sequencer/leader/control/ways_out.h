@@ -9,11 +9,11 @@ namespace fulmar::sequencer {
 
 struct WayOutFacts {
     SwitchFacts usual;
-    std::vector<const Attendance*>
+    std::vector<const ReplicaHeartbeat*>
         heard{};  ///< all replicas of the last seconds, even those that have failed
-    std::vector<const Attendance*> parked{};  ///< those that wait before an event of the active version
-    std::uint64_t outputs = 0;                ///< how many the log has, committed or not
-    std::uint64_t passed = 0;                 ///< the highest index that a replica has handled
+    std::vector<const ReplicaHeartbeat*> parked{};  ///< those that wait before an event of the active version
+    std::uint64_t outputs = 0;                      ///< how many the log has, committed or not
+    std::uint64_t passed = 0;                       ///< the highest index that a replica has handled
     Stock stock{};
 };
 

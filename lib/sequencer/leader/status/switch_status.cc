@@ -16,14 +16,14 @@ Result<std::span<const std::byte>> encode_versions(const Claims& claims, const S
         const SwitchFacts facts = desk.facts_of(application);
         const auto all = application.rules.changes();
         const auto recent = all.last(std::min(all.size(), kListedMax));
-        std::vector<const Attendance*> others = facts.waiting;
+        std::vector<const ReplicaHeartbeat*> others = facts.waiting;
         std::ranges::copy_if(facts.running, std::back_inserter(others),
-            [&](const Attendance* each) { return each->version != application.active_version(); });
+            [&](const ReplicaHeartbeat* each) { return each->version != application.active_version(); });
         others.resize(std::min(others.size(), kListedMax));
 
         length += sbe::element_length<VersionsAnswer, "applications"> + application.name.size() +
                   recent.size() * sbe::element_length<VersionedGroup, "changes">;
-        for (const Attendance* replica : others) {
+        for (const ReplicaHeartbeat* replica : others) {
             length += sbe::element_length<VersionedGroup, "inactive"> + replica->replica.size();
         }
         if (length > buffer.size()) {
@@ -40,7 +40,7 @@ Result<std::span<const std::byte>> encode_versions(const Claims& claims, const S
             put_change(changes.add(), change);
         }
         auto inactive = entry.group<"inactive">();
-        for (const Attendance* replica : others) {
+        for (const ReplicaHeartbeat* replica : others) {
             auto line = inactive.add();
             line.set<"differsAt">(replica->diverged_at)
                 .set<"version">(replica->version)

@@ -16,7 +16,7 @@ struct UncheckedReplica {
 std::vector<UncheckedReplica> unchecked_in(const SwitchFacts& facts, std::optional<std::uint32_t> to) {
     std::vector<UncheckedReplica> found;
     for (const auto* replicas : {&facts.running, &facts.waiting}) {
-        for (const Attendance* each : *replicas) {
+        for (const ReplicaHeartbeat* each : *replicas) {
             const bool takes_part = !to || replicas == &facts.running || each->build.versions.has(*to);
             if (takes_part && !each->build.checks_snapshots && !each->from_start) {
                 found.push_back({each->replica, each->version});

@@ -1,5 +1,5 @@
-/// The request by which a replica attends, and the leader's answer. attend.h has them as structs, and
-/// explains the fields.
+/// A replica's heartbeat, and the leader's answer. heartbeat.h has them as structs, and explains the fields.
+/// Elsewhere the released AttendRequest is a ReplicaHeartbeat, and AttendResponse is a HeartbeatAnswer.
 /// threads: values.
 #pragma once
 
@@ -77,7 +77,7 @@ using AttendDoubts =
     sbe::Group<name, id, sbe::Field<"index", 1, std::uint64_t>, sbe::Field<"stateHash", 2, std::uint64_t>,
         sbe::Field<"shownAt", 3, std::uint64_t>, sbe::Field<"isOutvoted", 4, std::uint8_t>>;
 /// It ends a request after an AttendRepairs and its AttendFault, and an answer after an AttendLevel.
-/// handOver is -1 if there is no vote. tie is BuildReport::tied_at or AttendAnswer::tied_in.
+/// handOver is -1 if there is no vote. tie is BuildReport::tied_at or HeartbeatAnswer::tied_in.
 struct AttendStates : sbe::Message<AttendSchema, "AttendStates", 14, sbe::Field<"handOver", 5, std::int64_t>,
                           sbe::Field<"votedHash", 6, std::uint64_t>, sbe::Field<"tie", 9, std::uint64_t>,
                           AttendDoubts<"doubts", 7>, AttendDoubts<"unagreed", 8>> {};

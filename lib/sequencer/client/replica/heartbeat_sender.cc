@@ -1,15 +1,15 @@
-#include "sequencer/client/replica/attendant.h"
+#include "sequencer/client/replica/heartbeat_sender.h"
 
 #include <utility>
 
 namespace fulmar::sequencer {
 
-void Attendant::send(Instant now, std::vector<std::byte> request, Duration interval) {
+void HeartbeatSender::send(Instant now, std::vector<std::byte> request, Duration interval) {
     send_at_ = now + interval;
     question_.ask(cluster_client::VisitTarget::leader(), std::move(request));
 }
 
-std::optional<Result<AttendAnswer, Ending>> Attendant::poll(Instant now) {
+std::optional<Result<HeartbeatAnswer, Ending>> HeartbeatSender::poll(Instant now) {
     using cluster::VisitFault;
     const auto result = question_.poll(now);
     if (!result) {
@@ -20,13 +20,13 @@ std::optional<Result<AttendAnswer, Ending>> Attendant::poll(Instant now) {
         return std::nullopt;
     }
     if (Question::is_unsupported(*result)) {
-        return AttendAnswer{.standing = Standing::kFirstLevel};
+        return HeartbeatAnswer{.standing = Standing::kFirstLevel};
     }
     if (result->fault == VisitFault::kAgain || result->fault == VisitFault::kNotLeader ||
         result->fault == VisitFault::kUnreachable) {
         return std::nullopt;
     }
-    if (auto answer = result->is_ok() ? decode_attend_answer(result->bytes) : std::nullopt) {
+    if (auto answer = result->is_ok() ? decode_heartbeat_answer(result->bytes) : std::nullopt) {
         return *std::move(answer);
     }
     send_at_ = now + kAfterRefusal;
@@ -39,7 +39,7 @@ std::optional<Result<AttendAnswer, Ending>> Attendant::poll(Instant now) {
         is_name_taken ? Ending(EndReason::kNameTaken, result->text) : question_.ending_of(*result)};
 }
 
-std::string Attendant::why_waiting() const {
+std::string HeartbeatSender::why_waiting() const {
     std::string why = question_.why_waiting();
     return why.empty() ? trouble_ : why;
 }

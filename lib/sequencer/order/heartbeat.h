@@ -1,5 +1,6 @@
-/// A replica attends: it visits the leader at its start, and then about four times a second. The leader
-/// registers its application in the log, tells it where to start, and asks it for snapshots.
+/// A replica registers with the leader by its first heartbeat, and then sends about four a second. Each is a
+/// visit. The leader registers the application in the log, tells the replica where to start, and asks it for
+/// snapshots.
 ///
 /// The request needs a login. It is refused with VisitFault::kRefused if the name is a gateway's or another
 /// principal's, and with kAgain while the registration waits for the log.
@@ -14,15 +15,15 @@
 #include <vector>
 
 #include "fulmar/time.h"
-#include "sequencer/order/attend_schema.h"
 #include "sequencer/order/doubt.h"
 #include "sequencer/order/fault.h"
+#include "sequencer/order/heartbeat_schema.h"
 
 namespace fulmar::sequencer {
 
-inline constexpr Duration kAttendInterval = milliseconds(250);
+inline constexpr Duration kHeartbeatInterval = milliseconds(250);
 /// The longest name of an application or a replica.
-inline constexpr std::size_t kAttendNameMax = 255;
+inline constexpr std::size_t kHeartbeatNameMax = 255;
 
 /// A state of the outgoing version at a hand-over's place.
 struct StateVote {
@@ -48,7 +49,7 @@ struct BuildReport {
     /// It waits alive at this place, because the log's next entry holds an event that has ended its build.
     std::optional<Place> parked{};
     /// It is empty if the replica is parked only for another application of its process. With
-    /// Failure::kHangs, the attendance has nothing else but its names and its instance.
+    /// Failure::kHangs, the heartbeat has nothing else but its names and its instance.
     Fault fault{};
     bool can_retry = false;      ///< It lives, and avoids the fault's call until an operator's `continue`.
     bool is_overruled = false;   ///< It has yielded over a difference, and no state has been equal since.
@@ -67,7 +68,7 @@ struct BuildReport {
 };
 
 /// What a replica says about one of its applications.
-struct Attendance {
+struct ReplicaHeartbeat {
     std::string name;
     std::string replica;
     std::uint64_t instance = 0;  ///< a random number that the process keeps
@@ -98,7 +99,7 @@ struct Attendance {
     std::uint64_t history_low = 0;
     std::int64_t read_until = 0;
 
-    bool operator==(const Attendance&) const = default;
+    bool operator==(const ReplicaHeartbeat&) const = default;
 };
 
 /// What a replica cannot read in the log while it is parked.
@@ -110,7 +111,7 @@ struct ParkingOrders {
     bool operator==(const ParkingOrders&) const = default;
 };
 
-struct AttendAnswer {
+struct HeartbeatAnswer {
     /// An answer lists no more snapshots than this.
     static constexpr std::size_t kSnapshotsMax = 64;
 
@@ -138,14 +139,14 @@ struct AttendAnswer {
     std::int64_t tied_in = 0;             ///< the entry of that hand-over if its vote was a tie, or 0
     std::vector<Doubt> doubts{};
 
-    bool operator==(const AttendAnswer&) const = default;
+    bool operator==(const HeartbeatAnswer&) const = default;
 };
 
-/// Names that are too long are cut after kAttendNameMax + 1 characters, which the leader refuses.
-[[nodiscard]] std::vector<std::byte> encode_attendance(const Attendance& attendance);
-[[nodiscard]] std::vector<std::byte> encode_attend_answer(const AttendAnswer& answer);
+/// Names that are too long are cut after kHeartbeatNameMax + 1 characters, which the leader refuses.
+[[nodiscard]] std::vector<std::byte> encode_heartbeat(const ReplicaHeartbeat& heartbeat);
+[[nodiscard]] std::vector<std::byte> encode_heartbeat_answer(const HeartbeatAnswer& answer);
 /// These two return nothing if the message is malformed or of another kind.
-[[nodiscard]] std::optional<Attendance> decode_attendance(std::span<const std::byte> message);
-[[nodiscard]] std::optional<AttendAnswer> decode_attend_answer(std::span<const std::byte> message);
+[[nodiscard]] std::optional<ReplicaHeartbeat> decode_heartbeat(std::span<const std::byte> message);
+[[nodiscard]] std::optional<HeartbeatAnswer> decode_heartbeat_answer(std::span<const std::byte> message);
 
 }  // namespace fulmar::sequencer

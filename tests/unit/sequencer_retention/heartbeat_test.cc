@@ -11,26 +11,26 @@ std::string refusal_of(const Result<T>& result) {
 
 }  // namespace
 
-TEST_CASE("attend: requests and answers come back as they were sent") {
-    const Attendance request{"engine", "a", 1, 2, 3, ReplicaRole::kStandby, true, false, true, 4, 5, true, 6,
-        true, 7, "why", true};
-    const Bytes bytes = encode_attendance(request);
-    CHECK(decode_attendance(bytes) == request);
+TEST_CASE("heartbeat: requests and answers come back as they were sent") {
+    const ReplicaHeartbeat request{"engine", "a", 1, 2, 3, ReplicaRole::kStandby, true, false, true, 4, 5,
+        true, 6, true, 7, "why", true};
+    const Bytes bytes = encode_heartbeat(request);
+    CHECK(decode_heartbeat(bytes) == request);
     for (std::size_t length = 0; length < bytes.size(); ++length) {
-        CHECK_FALSE(decode_attendance(std::span(bytes).first(length)));
+        CHECK_FALSE(decode_heartbeat(std::span(bytes).first(length)));
     }
-    const AttendAnswer answer{Standing::kRegistered, 1, {2, 3, 4}, 5, 6, 7, 8,
+    const HeartbeatAnswer answer{Standing::kRegistered, 1, {2, 3, 4}, 5, 6, 7, 8,
         {{1, 2, {3, 4, 5}, 6, 7, 8, 9, 10, 11}, {}}, 9, 10, true};
-    CHECK(decode_attend_answer(encode_attend_answer(answer)) == answer);
-    CHECK_FALSE(decode_attend_answer(bytes));
+    CHECK(decode_heartbeat_answer(encode_heartbeat_answer(answer)) == answer);
+    CHECK_FALSE(decode_heartbeat_answer(bytes));
 }
 
-TEST_CASE("attend: the first replica fixes the first place for all") {
+TEST_CASE("heartbeat: the first replica fixes the first place for all") {
     RetentionScene at;
     at.grow(100);
     const Place oldest = at.state.claims().released();
     REQUIRE(oldest.position > 0);
-    Attendance first{.name = "late", .replica = "a", .instance = 1};
+    ReplicaHeartbeat first{.name = "late", .replica = "a", .instance = 1};
     Place expected = oldest;
     SUBCASE("the oldest") {}
     SUBCASE("now") {
@@ -46,15 +46,15 @@ TEST_CASE("attend: the first replica fixes the first place for all") {
         first.starts_now = true;
         expected = {};
     }
-    CHECK(at.retention.attend(first, {}).error().code == ErrorCode::kResourceTemporarilyUnavailable);
+    CHECK(at.retention.on_heartbeat(first, {}).error().code == ErrorCode::kResourceTemporarilyUnavailable);
     at.step();
     CHECK(at.answer(first).first == expected);
     CHECK(at.answer({.name = "late", .replica = "b", .instance = 2, .starts_now = true}).first == expected);
 }
 
-TEST_CASE("attend: a replica that has read beyond a cut is not heard, even when the new log is longer") {
+TEST_CASE("heartbeat: a replica that has read beyond a cut is not heard, even when the new log is longer") {
     RetentionScene at;
-    Attendance told = at.start("engine", "a");
+    ReplicaHeartbeat told = at.start("engine", "a");
     const std::int64_t cut = at.here().position;
     at.restore_at(cut);
     at.grow(1);
@@ -63,9 +63,9 @@ TEST_CASE("attend: a replica that has read beyond a cut is not heard, even when 
         told.history_high = history.high;
         told.history_low = history.low;
         told.read_until = position;
-        const Attendance sent = decode_attendance(encode_attendance(told)).value_or(Attendance{});
+        const ReplicaHeartbeat sent = decode_heartbeat(encode_heartbeat(told)).value_or(ReplicaHeartbeat{});
         const bool is_informed = at.retention.inform(sent, {}).has_value();
-        CHECK(at.retention.attend(sent, {}).has_value() == is_informed);
+        CHECK(at.retention.on_heartbeat(sent, {}).has_value() == is_informed);
         return is_informed;
     };
     CHECK(is_heard({1, 2}, cut));
@@ -75,7 +75,7 @@ TEST_CASE("attend: a replica that has read beyond a cut is not heard, even when 
     CHECK(is_heard({}, cut + 64));
 }
 
-TEST_CASE("attend: two names that register together get two ids") {
+TEST_CASE("heartbeat: two names that register together get two ids") {
     RetentionScene at;
     at.replicas = {{.name = "one", .instance = 1}, {.name = "two", .instance = 2}};
     at.run(seconds(1));
@@ -83,10 +83,10 @@ TEST_CASE("attend: two names that register together get two ids") {
     CHECK(at.answer(at.replicas[1]).application == 2);
 }
 
-TEST_CASE("attend: an application that joins a full log has time for its first snapshot") {
+TEST_CASE("heartbeat: an application that joins a full log has time for its first snapshot") {
     RetentionScene at;
     at.grow(100);
-    Attendance& late = at.start("late", "a");
+    ReplicaHeartbeat& late = at.start("late", "a");
     const Place first = at.answer(late).first;
     at.grow(2);
     CHECK(at.said.empty());
@@ -99,32 +99,32 @@ TEST_CASE("attend: an application that joins a full log has time for its first s
     CHECK_FALSE(has(at.alarm(RetentionAlarmKind::kFourFifths), "retire"));
 }
 
-TEST_CASE("attend: a name is refused if it is a gateway's, another principal's, or too long") {
+TEST_CASE("heartbeat: a name is refused if it is a gateway's, another principal's, or too long") {
     RetentionScene at;
-    CHECK(has(refusal_of(at.retention.attend({.name = "gate"}, {})), "belongs to a gateway"));
-    CHECK(has(refusal_of(at.retention.attend({.name = ""}, {})), "needs a name"));
-    CHECK(has(refusal_of(at.retention.attend({.name = std::string(256, 'x')}, {})), "255"));
-    Attendance feed{.name = "feed", .instance = 1, .application = 1, .role = ReplicaRole::kObserver};
-    (void)at.retention.attend(feed, raw("alice"));
+    CHECK(has(refusal_of(at.retention.on_heartbeat({.name = "gate"}, {})), "belongs to a gateway"));
+    CHECK(has(refusal_of(at.retention.on_heartbeat({.name = ""}, {})), "needs a name"));
+    CHECK(has(refusal_of(at.retention.on_heartbeat({.name = std::string(256, 'x')}, {})), "255"));
+    ReplicaHeartbeat feed{.name = "feed", .instance = 1, .application = 1, .role = ReplicaRole::kObserver};
+    (void)at.retention.on_heartbeat(feed, raw("alice"));
     at.step();
-    CHECK(at.retention.attend(feed, raw("alice")));
-    CHECK(has(refusal_of(at.retention.attend(feed, raw("bob"))), "another principal"));
+    CHECK(at.retention.on_heartbeat(feed, raw("alice")));
+    CHECK(has(refusal_of(at.retention.on_heartbeat(feed, raw("bob"))), "another principal"));
     CHECK(
         has(refusal_of(at.retention.may_keep(at.snapshot_here(feed), "", raw("bob"))), "another principal"));
     CHECK(at.retention.may_keep(at.snapshot_here(feed), "", raw("alice")));
 
     // The members' setting overrules the log.
     at.named_logins = {{"feed", "bob"}, {"new", "bob"}};
-    CHECK(at.retention.attend(feed, raw("bob")));
-    CHECK(has(refusal_of(at.retention.attend(feed, raw("alice"))), "sequencer.logins"));
+    CHECK(at.retention.on_heartbeat(feed, raw("bob")));
+    CHECK(has(refusal_of(at.retention.on_heartbeat(feed, raw("alice"))), "sequencer.logins"));
     CHECK(
         has(refusal_of(at.retention.may_keep(at.snapshot_here(feed), "", raw("alice"))), "sequencer.logins"));
-    CHECK(has(refusal_of(at.retention.attend({.name = "new"}, raw("alice"))), "sequencer.logins"));
+    CHECK(has(refusal_of(at.retention.on_heartbeat({.name = "new"}, raw("alice"))), "sequencer.logins"));
 }
 
-TEST_CASE("attend: a retired application's replicas are told, and a new one begins after the retirement") {
+TEST_CASE("heartbeat: a retired application's replicas are told, and a new one begins after the retirement") {
     RetentionScene at;
-    Attendance& former = at.start("engine", "a");
+    ReplicaHeartbeat& former = at.start("engine", "a");
     const KeptSnapshot snapshot = at.keep(former);
     at.put(at.log.halted(2));
     const Place retired = at.here();
@@ -136,16 +136,16 @@ TEST_CASE("attend: a retired application's replicas are told, and a new one begi
     CHECK(at.retention.view().holders.empty());
     CHECK(has(refusal_of(at.retention.may_keep(snapshot, "a", {})), "retired"));
 
-    const AttendAnswer answer = at.answer(at.start("engine", "a", ReplicaRole::kStandby));
+    const HeartbeatAnswer answer = at.answer(at.start("engine", "a", ReplicaRole::kStandby));
     CHECK(answer.application == former.application + 1);
     CHECK(answer.first == retired);
     CHECK(answer.snapshots.empty());
     CHECK_FALSE(at.state.claims().is_retired("engine"));
 }
 
-TEST_CASE("attend: a snapshot is refused if it is of another history, released, or in conflict") {
+TEST_CASE("heartbeat: a snapshot is refused if it is of another history, released, or in conflict") {
     RetentionScene at(Duration{});
-    Attendance& engine = at.start("engine", "a");
+    ReplicaHeartbeat& engine = at.start("engine", "a");
     KeptSnapshot early = at.snapshot_here(engine);
     at.serve(engine, 40);
     CHECK(has(refusal_of(at.retention.may_keep(early, "a", {})), "already released"));
@@ -164,9 +164,9 @@ TEST_CASE("attend: a snapshot is refused if it is of another history, released, 
     CHECK(has(refusal_of(at.retention.may_keep(other, "a", {})), "another snapshot of this index"));
 }
 
-TEST_CASE("attend: an operator withdraws a snapshot, but not a required application's only way to start") {
+TEST_CASE("heartbeat: an operator withdraws a snapshot, but not a required application's only way to start") {
     RetentionScene at(Duration{});
-    Attendance& engine = at.start("engine", "a");
+    ReplicaHeartbeat& engine = at.start("engine", "a");
     at.serve(engine, 60);
     at.run(seconds(2));
     const std::vector<KeptSnapshot> kept = at.kept("engine");
@@ -181,9 +181,9 @@ TEST_CASE("attend: an operator withdraws a snapshot, but not a required applicat
     CHECK(has(refusal_of(at.retention.withdraw("engine", kept[0].place.index)), "could not start again"));
 }
 
-TEST_CASE("attend: a snapshot is withdrawn when its replica turns out to have diverged before it") {
+TEST_CASE("heartbeat: a snapshot is withdrawn when its replica turns out to have diverged before it") {
     RetentionScene at;
-    Attendance& standby = at.start("engine", "s", ReplicaRole::kStandby);
+    ReplicaHeartbeat& standby = at.start("engine", "s", ReplicaRole::kStandby);
     const KeptSnapshot good = at.keep(standby);
     at.step();
     const KeptSnapshot bad = at.keep(standby);
@@ -195,7 +195,7 @@ TEST_CASE("attend: a snapshot is withdrawn when its replica turns out to have di
     CHECK(has(refusal_of(at.retention.may_keep(at.snapshot_here(standby), "s", {})), "diverged"));
 }
 
-TEST_CASE("attend: an application is retired only on purpose, and never together with a backup") {
+TEST_CASE("heartbeat: an application is retired only on purpose, and never together with a backup") {
     RetentionScene at;
     at.start("engine", "a");
     CHECK(at.retention.may_retire("gate", false));

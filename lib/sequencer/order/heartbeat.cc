@@ -1,4 +1,4 @@
-#include "sequencer/order/attend.h"
+#include "sequencer/order/heartbeat.h"
 
 #include <algorithm>
 #include <string_view>
@@ -30,11 +30,11 @@ void append_build(const BuildReport& build, std::vector<std::byte>& message) {
     message.insert(message.end(), tail.begin(), tail.end());
 }
 
-void append_trace(const Attendance& attendance, std::vector<std::byte>& message) {
+void append_trace(const ReplicaHeartbeat& heartbeat, std::vector<std::byte>& message) {
     const auto tail = encoded<AttendTrace>(0, [&](sbe::Encoder<AttendTrace>& to) {
-        to.set<"historyHigh">(attendance.history_high)
-            .set<"historyLow">(attendance.history_low)
-            .set<"position">(attendance.read_until);
+        to.set<"historyHigh">(heartbeat.history_high)
+            .set<"historyLow">(heartbeat.history_low)
+            .set<"position">(heartbeat.read_until);
     });
     message.insert(message.end(), tail.begin(), tail.end());
 }
@@ -154,17 +154,17 @@ void take_states(std::span<const std::byte> tail, BuildReport& build) {
     }
 }
 
-std::optional<Attendance> decode_hang(std::span<const std::byte> message) {
+std::optional<ReplicaHeartbeat> decode_hang(std::span<const std::byte> message) {
     const auto from = sbe::Decoder<HangReport>::decode(message);
     if (!from) {
         return std::nullopt;
     }
-    Attendance attendance{.name = std::string(from->data<"name">()),
+    ReplicaHeartbeat heartbeat{.name = std::string(from->data<"name">()),
         .replica = std::string(from->data<"replica">()),
         .instance = from->get<"instance">()};
-    take_fault(message.subspan(from->encoded_length()), attendance.build);
-    attendance.build.fault.failure = Failure::kHangs;
-    return attendance.build.fault ? std::optional(attendance) : std::nullopt;
+    take_fault(message.subspan(from->encoded_length()), heartbeat.build);
+    heartbeat.build.fault.failure = Failure::kHangs;
+    return heartbeat.build.fault ? std::optional(heartbeat) : std::nullopt;
 }
 
 void take_repairs(std::span<const std::byte> tail, BuildReport& build) {
@@ -187,12 +187,12 @@ void take_repairs(std::span<const std::byte> tail, BuildReport& build) {
     }
 }
 
-void take_tail(std::span<const std::byte> tail, Attendance& attendance) {
+void take_tail(std::span<const std::byte> tail, ReplicaHeartbeat& heartbeat) {
     const auto from = sbe::Decoder<AttendBuild>::decode(tail);
     if (!from) {
         return;
     }
-    attendance.build = {.is_told = true,
+    heartbeat.build = {.is_told = true,
         .versions = {from->get<"oldest">(), from->get<"newest">()},
         .awaits_switch = from->get<"awaitsSwitch">() != 0,
         .lacks_snapshot = from->get<"lacksSnapshot">() != 0,
@@ -203,10 +203,10 @@ void take_tail(std::span<const std::byte> tail, Attendance& attendance) {
         .failure = std::string(from->data<"failure">().substr(0, kSnapshotReasonMax))};
     tail = tail.subspan(from->encoded_length());
     if (const auto trace = sbe::Decoder<AttendTrace>::decode(tail)) {
-        attendance.history_high = trace->get<"historyHigh">();
-        attendance.history_low = trace->get<"historyLow">();
-        attendance.read_until = trace->get<"position">();
-        take_repairs(tail.subspan(trace->encoded_length()), attendance.build);
+        heartbeat.history_high = trace->get<"historyHigh">();
+        heartbeat.history_low = trace->get<"historyLow">();
+        heartbeat.read_until = trace->get<"position">();
+        take_repairs(tail.subspan(trace->encoded_length()), heartbeat.build);
     }
 }
 
@@ -224,57 +224,57 @@ void append_rules(std::uint32_t active, const Rules& rules, std::vector<std::byt
 
 }  // namespace
 
-std::vector<std::byte> encode_attendance(const Attendance& attendance) {
-    const auto name = std::string_view(attendance.name).substr(0, kAttendNameMax + 1);
-    const auto replica = std::string_view(attendance.replica).substr(0, kAttendNameMax + 1);
-    const auto failure = std::string_view(attendance.failure).substr(0, kSnapshotReasonMax);
+std::vector<std::byte> encode_heartbeat(const ReplicaHeartbeat& heartbeat) {
+    const auto name = std::string_view(heartbeat.name).substr(0, kHeartbeatNameMax + 1);
+    const auto replica = std::string_view(heartbeat.replica).substr(0, kHeartbeatNameMax + 1);
+    const auto failure = std::string_view(heartbeat.failure).substr(0, kSnapshotReasonMax);
     const std::size_t length = name.size() + replica.size() + failure.size();
-    if (attendance.build.fault.failure == Failure::kHangs) {
+    if (heartbeat.build.fault.failure == Failure::kHangs) {
         auto report = encoded<HangReport>(name.size() + replica.size(), [&](sbe::Encoder<HangReport>& to) {
-            to.set<"instance">(attendance.instance).data<"name">(name).data<"replica">(replica);
+            to.set<"instance">(heartbeat.instance).data<"name">(name).data<"replica">(replica);
         });
-        append_fault(attendance.build, report);
+        append_fault(heartbeat.build, report);
         return report;
     }
     auto message = encoded<AttendRequest>(length, [&](sbe::Encoder<AttendRequest>& to) {
-        to.set<"instance">(attendance.instance)
-            .set<"applied">(attendance.applied)
-            .set<"needsFrom">(attendance.needs_from)
-            .set<"divergedAt">(attendance.diverged_at)
-            .set<"finishedAsk">(attendance.finished_ask)
-            .set<"application">(attendance.application)
-            .set<"version">(attendance.version)
-            .set<"role">(attendance.role)
-            .set<"startsNow">(attendance.starts_now ? 1 : 0)
-            .set<"fromStart">(attendance.from_start ? 1 : 0)
-            .set<"hasBegun">(attendance.has_begun ? 1 : 0)
-            .set<"isLive">(attendance.is_live ? 1 : 0)
-            .set<"isTaking">(attendance.is_taking ? 1 : 0)
-            .set<"isStub">(attendance.is_stub ? 1 : 0)
+        to.set<"instance">(heartbeat.instance)
+            .set<"applied">(heartbeat.applied)
+            .set<"needsFrom">(heartbeat.needs_from)
+            .set<"divergedAt">(heartbeat.diverged_at)
+            .set<"finishedAsk">(heartbeat.finished_ask)
+            .set<"application">(heartbeat.application)
+            .set<"version">(heartbeat.version)
+            .set<"role">(heartbeat.role)
+            .set<"startsNow">(heartbeat.starts_now ? 1 : 0)
+            .set<"fromStart">(heartbeat.from_start ? 1 : 0)
+            .set<"hasBegun">(heartbeat.has_begun ? 1 : 0)
+            .set<"isLive">(heartbeat.is_live ? 1 : 0)
+            .set<"isTaking">(heartbeat.is_taking ? 1 : 0)
+            .set<"isStub">(heartbeat.is_stub ? 1 : 0)
             .data<"name">(name)
             .data<"replica">(replica)
             .data<"failure">(failure);
     });
-    if (attendance.build.is_told) {
-        append_build(attendance.build, message);
-        append_trace(attendance, message);
+    if (heartbeat.build.is_told) {
+        append_build(heartbeat.build, message);
+        append_trace(heartbeat, message);
     }
-    if (attendance.build.knows_repairs) {
-        append_repairs(attendance.build, message);
-        append_fault(attendance.build, message);
+    if (heartbeat.build.knows_repairs) {
+        append_repairs(heartbeat.build, message);
+        append_fault(heartbeat.build, message);
     }
-    if (const BuildReport& build = attendance.build; build.votes) {
+    if (const BuildReport& build = heartbeat.build; build.votes) {
         append_states(build.vote, build.tied_at, build.doubts, build.unagreed, message);
     }
     return message;
 }
 
-std::optional<Attendance> decode_attendance(std::span<const std::byte> message) {
+std::optional<ReplicaHeartbeat> decode_heartbeat(std::span<const std::byte> message) {
     const auto from = sbe::Decoder<AttendRequest>::decode(message);
     if (!from || !sbe::known<ReplicaRoleType>(from->get<"role">())) {
         return decode_hang(message);
     }
-    Attendance attendance{.name = std::string(from->data<"name">()),
+    ReplicaHeartbeat heartbeat{.name = std::string(from->data<"name">()),
         .replica = std::string(from->data<"replica">()),
         .instance = from->get<"instance">(),
         .application = from->get<"application">(),
@@ -291,13 +291,13 @@ std::optional<Attendance> decode_attendance(std::span<const std::byte> message) 
         .finished_ask = from->get<"finishedAsk">(),
         .failure = std::string(from->data<"failure">().substr(0, kSnapshotReasonMax)),
         .is_stub = from->get<"isStub">() != 0};
-    take_tail(message.subspan(from->encoded_length()), attendance);
-    return attendance;
+    take_tail(message.subspan(from->encoded_length()), heartbeat);
+    return heartbeat;
 }
 
-std::vector<std::byte> encode_attend_answer(const AttendAnswer& answer) {
+std::vector<std::byte> encode_heartbeat_answer(const HeartbeatAnswer& answer) {
     const auto listed =
-        std::span(answer.snapshots).first(std::min(answer.snapshots.size(), AttendAnswer::kSnapshotsMax));
+        std::span(answer.snapshots).first(std::min(answer.snapshots.size(), HeartbeatAnswer::kSnapshotsMax));
     const std::size_t length = listed.size() * sbe::element_length<AttendResponse, "snapshots">;
     auto message = encoded<AttendResponse>(length, [&](sbe::Encoder<AttendResponse>& to) {
         to.set<"firstPosition">(answer.first.position)
@@ -337,12 +337,12 @@ std::vector<std::byte> encode_attend_answer(const AttendAnswer& answer) {
     return message;
 }
 
-std::optional<AttendAnswer> decode_attend_answer(std::span<const std::byte> message) {
+std::optional<HeartbeatAnswer> decode_heartbeat_answer(std::span<const std::byte> message) {
     const auto from = sbe::Decoder<AttendResponse>::decode(message);
     if (!from || !sbe::known<StandingType>(from->get<"standing">())) {
         return std::nullopt;
     }
-    AttendAnswer answer{.standing = from->get<"standing">(),
+    HeartbeatAnswer answer{.standing = from->get<"standing">(),
         .application = from->get<"applicationId">(),
         .first = {from->get<"firstPosition">(), from->get<"firstIndex">(), from->get<"firstTime">()},
         .history_high = from->get<"presentHigh">(),

@@ -1,5 +1,6 @@
-/// The replicas that attend (order/attend.h). They are not in the log, so a new leader begins with none.
-/// threads: the member's.  bounds: kMax, because a replica needs no session to attend.
+/// The replicas that send heartbeats (order/heartbeat.h). They are not in the log, so a new leader begins
+/// with none.
+/// threads: the member's.  bounds: kMax, because a replica needs no session to register.
 #pragma once
 
 #include <cstddef>
@@ -10,15 +11,15 @@
 #include <vector>
 
 #include "fulmar/time.h"
-#include "sequencer/order/attend.h"
+#include "sequencer/order/heartbeat.h"
 
 namespace fulmar::sequencer {
 
-struct Attendee {
-    /// A replica counts as running for this long after its last request.
+struct RegisteredReplica {
+    /// A replica counts as running for this long after its last heartbeat.
     static constexpr Duration kSilenceMax = seconds(2);
 
-    Attendance said;  ///< its last request; `application` is set
+    ReplicaHeartbeat said;  ///< its last heartbeat; `application` is set
     Instant heard;
     Instant moved_at;             ///< when `needs_from` last changed
     Instant taking_since;         ///< when `is_taking` last became true
@@ -40,26 +41,26 @@ struct Attendee {
     }
 };
 
-class Attendees {
+class RegisteredReplicas {
   public:
     static constexpr std::size_t kMax = 4096;
     /// A silent replica is forgotten after this time.
     static constexpr Duration kMemory = seconds(15);
 
     /// Returns null if there is no room for another one.
-    Attendee* take(const Attendance& attendance, Instant now);
+    RegisteredReplica* take(const ReplicaHeartbeat& heartbeat, Instant now);
     void forget_silent(Instant now);
     void clear() { all_.clear(); }
 
     /// The replicas of one application. The span is valid until the next change.
-    [[nodiscard]] std::span<Attendee> of(ApplicationId application);
-    [[nodiscard]] std::span<const Attendee> of(ApplicationId application) const;
+    [[nodiscard]] std::span<RegisteredReplica> of(ApplicationId application);
+    [[nodiscard]] std::span<const RegisteredReplica> of(ApplicationId application) const;
     /// These two return null if there is none. Of namesakes, the one that was heard last counts.
-    [[nodiscard]] Attendee* find(ApplicationId application, std::uint64_t instance);
-    [[nodiscard]] const Attendee* find(ApplicationId application, std::string_view replica) const;
+    [[nodiscard]] RegisteredReplica* find(ApplicationId application, std::uint64_t instance);
+    [[nodiscard]] const RegisteredReplica* find(ApplicationId application, std::string_view replica) const;
 
   private:
-    std::vector<Attendee> all_;  // sorted by application
+    std::vector<RegisteredReplica> all_;  // sorted by application
 };
 
 }  // namespace fulmar::sequencer
