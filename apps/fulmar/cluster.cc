@@ -15,8 +15,8 @@
 #include "apps/fulmar/cluster/status.h"
 #include "apps/fulmar/cluster_verbs.h"
 #include "apps/fulmar/command.h"
-#include "cluster/seat.h"
-#include "cluster/seat_schema.h"
+#include "cluster/member_record.h"
+#include "cluster/member_record_schema.h"
 #include "cluster/visit_schema.h"
 #include "drivers/flags/number_flags.h"
 
@@ -52,7 +52,7 @@ bool changes_members(OperatorVerb verb) {
 }
 
 /// Returns what follows the request.
-std::vector<std::byte> wanted_seat(const ClusterOptions& options) {
+std::vector<std::byte> wanted_address(const ClusterOptions& options) {
     if (options.address.empty()) {
         return {};
     }
@@ -134,7 +134,7 @@ Result<bool> carry_out(MemberLine& line, const Verb& known, const MemberStatus& 
             "the level stays as it is, since " + old_leader + ": run this version on every member");
     }
     const Instant end = line.now() + options.login.timeout();
-    FULMAR_TRY_VOID(line.command(known.verb, member, wanted_seat(options)));
+    FULMAR_TRY_VOID(line.command(known.verb, member, wanted_address(options)));
     // A member may never hear that it was removed.
     const bool is_own_removal = known.verb == OperatorVerb::kRemove && member == before->get<"memberId">();
     std::optional<std::int64_t> logged_until;
@@ -270,7 +270,7 @@ Run add_verb(CLI::App& cluster, const Verb& known) {
     }
     if (known.verb == OperatorVerb::kAdd) {
         const auto check = [](const std::string& address) -> std::string {
-            return cluster::is_seat_address(address)
+            return cluster::is_member_address(address)
                        ? ""
                        : "give the host:port at which others reach the member, with a port from 1 to 65531";
         };

@@ -18,9 +18,9 @@
 #include "cluster/command_record.h"
 #include "cluster/command_schema.h"
 #include "cluster/history_entries.h"
+#include "cluster/member_record.h"
 #include "cluster/membership_message.h"
 #include "cluster/messages.h"
-#include "cluster/seat.h"
 #include "drivers/flags/number_flags.h"
 #include "fulmar/sbe/dispatch.h"
 #include "sequencer/order/schema.h"
@@ -49,8 +49,8 @@ class LogText {
         if (const auto membership = cluster::decode_membership(bytes)) {
             return say(position, "membership", members_text(*membership));
         }
-        if (const auto seat = cluster::decode_seat(bytes)) {
-            return say(position, "seat", seat_text(*seat));
+        if (const auto record = cluster::decode_member_record(bytes)) {
+            return say(position, "seat", member_record_text(*record));
         }
         if (const auto command = sbe::Decoder<cluster::Command>::decode(bytes)) {
             return command_of(position, command->get<"clusterSessionId">(),
@@ -97,12 +97,12 @@ class LogText {
                say(position, "message", fmt::format("session {}: {}{} B", session, text, payload.size()),
                    payload);
     }
-    static std::string seat_text(const cluster::ClusterSeat& seat) {
-        const char* const part = seat.part == cluster::SeatPart::kVoter     ? "vote"
-                                 : seat.part == cluster::SeatPart::kLearner ? "stay a learner"
-                                                                            : "be removed";
+    static std::string member_record_text(const cluster::MemberRecord& record) {
+        const char* const part = record.role == cluster::MemberRole::kVoter     ? "vote"
+                                 : record.role == cluster::MemberRole::kLearner ? "stay a learner"
+                                                                                : "be removed";
         return fmt::format(
-            "member {}{}{} is to {}", seat.id, seat.address.empty() ? "" : " at ", seat.address, part);
+            "member {}{}{} is to {}", record.id, record.address.empty() ? "" : " at ", record.address, part);
     }
     static std::string members_text(const raft::Membership& membership) {
         std::string text;

@@ -65,8 +65,8 @@ void HistoryScan::take_message(std::span<const std::byte> message, std::int64_t 
     if (sbe::Decoder<MembershipMessage>::decode(message)) {
         return used_.on_membership();
     }
-    if (const std::optional<ClusterSeat> seat = decode_seat(message)) {
-        seats_[seat->id] = *seat;
+    if (const std::optional<MemberRecord> record = decode_member_record(message)) {
+        member_records_[record->id] = *record;
         return;
     }
     if (error_) {

@@ -1,4 +1,4 @@
-/// Finds the history and the seats of a stored log without applying it.
+/// Finds the history and the member records of a stored log without applying it.
 /// threads: one owner.
 #pragma once
 
@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "cluster/history.h"
-#include "cluster/seat.h"
+#include "cluster/member_record.h"
 #include "cluster/used_log.h"
 #include "fulmar/error.h"
 
@@ -43,8 +43,8 @@ class HistoryScan {
     void take(std::span<const std::byte> frame, std::int64_t end);
 
     [[nodiscard]] const Lineage& lineage() const { return lineage_; }
-    /// Returns the seats that the frames have named. Those of the snapshot are not among them.
-    [[nodiscard]] const Seats& seats() const { return seats_; }
+    /// Returns the member records that the frames have named. Those of the snapshot are not among them.
+    [[nodiscard]] const MemberRecords& member_records() const { return member_records_; }
     /// Returns the first entry's fault that no leader of this version would write.
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
@@ -52,7 +52,7 @@ class HistoryScan {
     void take_message(std::span<const std::byte> message, std::int64_t end);
 
     Lineage lineage_;
-    Seats seats_;
+    MemberRecords member_records_;
     UsedLog used_;
     std::int64_t end_;  // of the last whole message
     raft::Term term_;

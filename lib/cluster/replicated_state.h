@@ -8,7 +8,7 @@
 
 #include "cluster/backup_claims.h"
 #include "cluster/history.h"
-#include "cluster/seat.h"
+#include "cluster/member_record.h"
 #include "cluster/session_table.h"
 #include "cluster/state_layer.h"
 #include "cluster/timer_table.h"
@@ -32,7 +32,7 @@ struct ReplicatedState {
     StateLayer* layer = nullptr;  ///< or null
     History history;
     BackupClaims backups;
-    Seats seats;
+    MemberRecords member_records;
 
     /// Takes `value` into the hash. For a given value no two hashes become one.
     void note(std::uint64_t value) { hash = noted(hash, value); }

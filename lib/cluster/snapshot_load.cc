@@ -19,7 +19,7 @@ enum class Part : std::uint8_t {
     kBegin,
     kBranches,
     kBackups,
-    kSeats,
+    kMemberRecords,
     kSessions,
     kTimers,
     kLayer,
@@ -33,7 +33,7 @@ Part part_of(std::uint16_t template_id) {
         case SnapshotBegin::kId: return Part::kBegin;
         case SnapshotBranch::kId: return Part::kBranches;
         case SnapshotBackup::kId: return Part::kBackups;
-        case SnapshotSeat::kId: return Part::kSeats;
+        case SnapshotSeat::kId: return Part::kMemberRecords;
         case SnapshotSession::kId:
         case SnapshotReply::kId: return Part::kSessions;
         case SnapshotTimer::kId: return Part::kTimers;
@@ -162,9 +162,9 @@ Status SnapshotLoad::on(const sbe::Decoder<SnapshotBackup>& backup, std::span<co
 }
 
 Status SnapshotLoad::on(const sbe::Decoder<SnapshotSeat>& record, std::span<const std::byte>) {
-    const std::optional<ClusterSeat> seat = decode_seat(record.data<"seat">());
-    if (!seat || seat->position >= state_.position || state_.history.level < Level::kFast ||
-        !state_.seats.emplace(seat->id, *seat).second) {
+    const std::optional<MemberRecord> member = decode_member_record(record.data<"seat">());
+    if (!member || member->position >= state_.position || state_.history.level < Level::kFast ||
+        !state_.member_records.emplace(member->id, *member).second) {
         return refuse("its member's seat is invalid");
     }
     return Done{};

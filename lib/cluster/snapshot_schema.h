@@ -37,7 +37,7 @@ struct SnapshotBackup : sbe::Message<SnapshotSchema, "SnapshotBackup", 13,
                             sbe::Field<"timestamp", 1, ClusterTime>, sbe::Field<"position", 2, std::int64_t>,
                             sbe::Data<"name", 3, sbe::VarUtf8>, sbe::Data<"head", 4, sbe::VarBytes>> {};
 
-/// Only from Level::kFast on, in the order of the members' ids. seat: a MemberSeat (seat_schema.h).
+/// Only from Level::kFast on, in the order of the members' ids. seat: a MemberSeat (member_record_schema.h).
 struct SnapshotSeat : sbe::Message<SnapshotSchema, "SnapshotSeat", 14, sbe::Data<"seat", 1, sbe::VarBytes>> {
 };
 

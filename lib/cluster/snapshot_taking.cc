@@ -77,8 +77,8 @@ SnapshotTaking::Stage SnapshotTaking::write_next() {
     switch (stage_) {
         case Stage::kBegin: write_begin(); return Stage::kBranches;
         case Stage::kBranches: return write_branch() ? stage_ : Stage::kBackups;
-        case Stage::kBackups: return write_backup() ? stage_ : Stage::kSeats;
-        case Stage::kSeats: return write_seat() ? stage_ : Stage::kSessions;
+        case Stage::kBackups: return write_backup() ? stage_ : Stage::kMemberRecords;
+        case Stage::kMemberRecords: return write_member_record() ? stage_ : Stage::kSessions;
         case Stage::kSessions: return write_session() ? stage_ : Stage::kTimers;
         case Stage::kTimers: return write_timer() ? stage_ : Stage::kLayer;
         case Stage::kLayer: return write_layer() ? stage_ : Stage::kServices;
@@ -147,14 +147,14 @@ bool SnapshotTaking::write_backup() {
     return true;
 }
 
-bool SnapshotTaking::write_seat() {
-    const auto next = state_.seats.upper_bound(seat_);
-    if (next == state_.seats.end()) {
+bool SnapshotTaking::write_member_record() {
+    const auto next = state_.member_records.upper_bound(member_);
+    if (next == state_.member_records.end()) {
         return false;
     }
-    seat_ = next->first;
-    const std::vector<std::byte> seat = encode_seat(next->second);
-    write<SnapshotSeat>([&](auto& to) { to.template data<"seat">(std::span(seat)); });
+    member_ = next->first;
+    const std::vector<std::byte> member = encode_member_record(next->second);
+    write<SnapshotSeat>([&](auto& to) { to.template data<"seat">(std::span(member)); });
     return true;
 }
 

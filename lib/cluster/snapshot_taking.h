@@ -33,7 +33,7 @@ class SnapshotTaking {
         kBegin,
         kBranches,
         kBackups,
-        kSeats,
+        kMemberRecords,
         kSessions,
         kTimers,
         kLayer,
@@ -53,7 +53,7 @@ class SnapshotTaking {
     void write_end();
     [[nodiscard]] bool write_branch();
     [[nodiscard]] bool write_backup();
-    [[nodiscard]] bool write_seat();
+    [[nodiscard]] bool write_member_record();
     [[nodiscard]] bool write_session();
     void write_reply(std::uint64_t sequence, std::span<const std::byte> reply);
     [[nodiscard]] bool write_timer();
@@ -72,10 +72,10 @@ class SnapshotTaking {
     Stage stage_ = Stage::kBegin;
     std::size_t branch_ = 0;
     std::size_t backup_ = 0;
-    raft::MemberId seat_ = raft::kNobody;  // the last one that is written
-    SessionId session_ = 0;                // no session before it is left
-    std::size_t part_ = 0;                 // of it: 0 itself, then its replies
-    std::int64_t timer_ = 0;               // no timer before it is left
+    raft::MemberId member_ = raft::kNobody;  // the last one that is written
+    SessionId session_ = 0;                  // no session before it is left
+    std::size_t part_ = 0;                   // of it: 0 itself, then its replies
+    std::int64_t timer_ = 0;                 // no timer before it is left
     std::size_t layer_part_ = 0;
     std::size_t service_ = 0;
     std::string failure_;

@@ -10,8 +10,8 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "cluster/history_entries.h"
+#include "cluster/member_record_schema.h"
 #include "cluster/membership_message.h"
-#include "cluster/seat_schema.h"
 
 namespace fulmar::cluster {
 
@@ -165,7 +165,7 @@ Status StateMachine::apply_any(std::span<const std::byte> message) {
         case kKindOf<ClusterActionRequest>: return apply_as<ClusterActionRequest>(message);
         case kKindOf<NewLeadershipTermEvent>: return apply_as<NewLeadershipTermEvent>(message);
         case kKindOf<MembershipMessage>: return apply_membership(message);
-        case kKindOf<MemberSeat>: return apply_seat(message);
+        case kKindOf<MemberSeat>: return apply_member_record(message);
         case kKindOf<HistoryBegins>: return apply_history(message);
         case kKindOf<BackupReached>: return apply_as<BackupReached>(message);
         case kKindOf<BackupRetired>: return apply_as<BackupRetired>(message);
@@ -348,8 +348,8 @@ Status StateMachine::apply_history(std::span<const std::byte> message) {
     state_.time_ns = std::max(state_.time_ns, entry->branch.time_ns);
     if (entry->branch.has_cut()) {
         // The operator has chosen the voters anew, and may have chosen a learner.
-        for (auto& [id, seat] : state_.seats) {
-            seat.part = SeatPart::kVoter;
+        for (auto& [id, record] : state_.member_records) {
+            record.role = MemberRole::kVoter;
         }
     }
     if (entry->branch.cause == BranchCause::kRestored) {
@@ -375,12 +375,12 @@ Status StateMachine::apply_membership(std::span<const std::byte> message) {
     return Done{};
 }
 
-Status StateMachine::apply_seat(std::span<const std::byte> message) {
-    const std::optional<ClusterSeat> seat = decode_seat(message);
-    if (!seat || seat->position >= state_.position || state_.history.level < Level::kFast) {
+Status StateMachine::apply_member_record(std::span<const std::byte> message) {
+    const std::optional<MemberRecord> record = decode_member_record(message);
+    if (!record || record->position >= state_.position || state_.history.level < Level::kFast) {
         return refuse("a member's seat is invalid");
     }
-    state_.seats[seat->id] = *seat;
+    state_.member_records[record->id] = *record;
     return Done{};
 }
 

@@ -79,7 +79,7 @@ class StateMachine final : private ClusterServiceContext {
     [[nodiscard]] raft::Term term() const { return state_.term; }
     /// The last that the log has named, a snapshot included. Nothing: the one that the cluster began with.
     [[nodiscard]] const std::optional<raft::MembershipEntry>& membership() const { return state_.membership; }
-    [[nodiscard]] const Seats& seats() const { return state_.seats; }
+    [[nodiscard]] const MemberRecords& member_records() const { return state_.member_records; }
 
     [[nodiscard]] const History& history() const { return state_.history; }
     /// In the order of their names.
@@ -170,7 +170,7 @@ class StateMachine final : private ClusterServiceContext {
     [[nodiscard]] Status on(const sbe::Decoder<LevelRises>& entry, std::span<const std::byte> payload);
     [[nodiscard]] Status apply_history(std::span<const std::byte> message);
     [[nodiscard]] Status apply_membership(std::span<const std::byte> message);
-    [[nodiscard]] Status apply_seat(std::span<const std::byte> message);
+    [[nodiscard]] Status apply_member_record(std::span<const std::byte> message);
     [[nodiscard]] Status apply_to_layer(std::span<const std::byte> message);
 
     /// Calls each service, with `service_` saying which.

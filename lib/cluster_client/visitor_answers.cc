@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "cluster/seat_schema.h"
+#include "cluster/member_record_schema.h"
 #include "cluster_client/visitor_core.h"
 
 namespace fulmar::cluster_client {

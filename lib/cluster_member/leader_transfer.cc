@@ -29,14 +29,14 @@ bool LeaderTransfer::can_serve(raft::MemberId member) const {
     return peer.standing == Standing::kVoter && !peer.has(kSignLacksIngress);
 }
 
-raft::MemberId LeaderTransfer::best_other(const Seats& seats) const {
+raft::MemberId LeaderTransfer::best_other(const MemberRecords& member_records) const {
     const auto rank = [this](raft::MemberId id) {
         return std::tuple(can_serve(id), health_.is_out_of_reach && health_.peer(id).has(kSignSought),
             node_.acknowledged_by(id));
     };
     raft::MemberId best = raft::kNobody;
     for (const raft::Member& member : node_.membership().members) {
-        if (member.is_voter && part_in(seats, member.id) == SeatPart::kVoter &&
+        if (member.is_voter && role_in(member_records, member.id) == MemberRole::kVoter &&
             is_connected_peer(member.id) && !comparison_.is_apart(member.id) &&
             node_.acknowledged_by(member.id) >= 0 && rank(member.id) > rank(best)) {
             best = member.id;
@@ -45,32 +45,32 @@ raft::MemberId LeaderTransfer::best_other(const Seats& seats) const {
     return best;
 }
 
-void LeaderTransfer::if_cut_off(const Seats& seats, Instant now) {
+void LeaderTransfer::if_cut_off(const MemberRecords& member_records, Instant now) {
     // When one switch fails or returns for all, the members learn of it up to a second apart.
     constexpr Duration kLinksSettle = milliseconds(1500);
     const auto is_better = [this](raft::MemberId other) {
         return can_serve(other) && (health_.lacks_ingress || health_.peer(other).has(kSignSought));
     };
     const bool is_cut_off = health_.lacks_ingress || health_.is_out_of_reach;
-    if (!is_cut_off || node_.role() != raft::Role::kLeader || !is_better(best_other(seats))) {
+    if (!is_cut_off || node_.role() != raft::Role::kLeader || !is_better(best_other(member_records))) {
         cut_off_since_ = Instant::never();
         return;
     }
     cut_off_since_ = earlier(cut_off_since_, now);
     if (now - cut_off_since_ >= kLinksSettle) {
-        (void)to_another(seats, now);
+        (void)to_another(member_records, now);
     }
 }
 
-bool LeaderTransfer::give_up(const Seats& seats) {
+bool LeaderTransfer::give_up(const MemberRecords& member_records) {
     std::size_t current = 1;
     std::vector<raft::MemberId> fit;
     for (const raft::Member& member : node_.membership().members) {
         if (member.is_voter && is_connected_peer(member.id) && health_.peer(member.id).answers &&
             node_.acknowledged_by(member.id) >= node_.commit()) {
             ++current;
-            if (part_in(seats, member.id) == SeatPart::kVoter && !comparison_.is_apart(member.id) &&
-                !health_.peer(member.id).has(kSignLacksIngress)) {
+            if (role_in(member_records, member.id) == MemberRole::kVoter &&
+                !comparison_.is_apart(member.id) && !health_.peer(member.id).has(kSignLacksIngress)) {
                 fit.push_back(member.id);
             }
         }
@@ -98,12 +98,12 @@ void LeaderTransfer::finish_giving_up() {
     }
 }
 
-bool LeaderTransfer::to_another(const Seats& seats, Instant now) {
+bool LeaderTransfer::to_another(const MemberRecords& member_records, Instant now) {
     if (node_.transfer_target() != raft::kNobody || now < ask_at_) {
         return node_.transfer_target() != raft::kNobody;
     }
     ask_at_ = now + options_.election_timeout * 4;
-    return node_.transfer(best_other(seats)).has_value();
+    return node_.transfer(best_other(member_records)).has_value();
 }
 
 void LeaderTransfer::begin_leaving(Instant now) {

@@ -5,7 +5,7 @@
 
 #include <optional>
 
-#include "cluster/seat.h"
+#include "cluster/member_record.h"
 #include "cluster_member/consensus_links.h"
 #include "cluster_member/health/member_comparison.h"
 #include "health/member_health.h"
@@ -24,17 +24,17 @@ class LeaderTransfer {
     /// because a member may be silent.
     void if_apart();
     /// A leader that clients cannot reach asks a sound voter that they can to lead (lib/decisions/0085).
-    void if_cut_off(const Seats& seats, Instant now);
+    void if_cut_off(const MemberRecords& member_records, Instant now);
 
     /// A leader that cannot replicate asks the next voter to lead (lib/decisions/0125). Returns false if no
     /// other leader could commit either.
-    [[nodiscard]] bool give_up(const Seats& seats);
+    [[nodiscard]] bool give_up(const MemberRecords& member_records);
     /// Steps down if that voter has not taken over in time, as when it cannot get the end of the log.
     void finish_giving_up();
 
     /// Asks the voter with the longest log to lead, if possible one that clients reach. The log stands still
     /// meanwhile, so a failed attempt is followed by a pause. Returns whether an attempt is under way.
-    bool to_another(const Seats& seats, Instant now);
+    bool to_another(const MemberRecords& member_records, Instant now);
 
     /// The member shuts down. A successor gets two election timeouts to take over.
     void begin_leaving(Instant now);
@@ -44,7 +44,7 @@ class LeaderTransfer {
     [[nodiscard]] bool has_left() const { return has_left_; }
 
   private:
-    [[nodiscard]] raft::MemberId best_other(const Seats& seats) const;
+    [[nodiscard]] raft::MemberId best_other(const MemberRecords& member_records) const;
     [[nodiscard]] bool can_serve(raft::MemberId member) const;
     [[nodiscard]] bool is_connected_peer(raft::MemberId member) const {
         return member != options_.id && links_.is_connected(member);

@@ -75,9 +75,9 @@ void LogPublisher::set_members(const raft::Membership& members) {
     }
 }
 
-void LogPublisher::set_seats(const Seats& seats) {
-    if (seats_ != seats) {
-        seats_ = seats;
+void LogPublisher::set_member_records(const MemberRecords& member_records) {
+    if (member_records_ != member_records) {
+        member_records_ = member_records;
     }
     if (is_started() && publication_ != nullptr) {
         choose_destinations();
@@ -87,7 +87,7 @@ void LogPublisher::set_seats(const Seats& seats) {
 bool LogPublisher::sends_to(raft::MemberId member) const {
     const raft::Member* listed = members_.find(member);
     return listed != nullptr && member != options_.id && options_.find(member) != nullptr &&
-           (listed->is_voter || part_in(seats_, member) == SeatPart::kVoter);
+           (listed->is_voter || role_in(member_records_, member) == MemberRole::kVoter);
 }
 
 void LogPublisher::choose_destinations() {

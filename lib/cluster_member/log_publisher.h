@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "client/requested.h"
-#include "cluster/seat.h"
+#include "cluster/member_record.h"
 #include "cluster_member/options.h"
 #include "fulmar/client.h"
 #include "raft/membership.h"
@@ -34,8 +34,8 @@ class LogPublisher {
     void stop();
     /// Members have changed: sends to those there are.
     void set_members(const raft::Membership& members);
-    /// Call it whenever the seats or the members' addresses may have changed.
-    void set_seats(const Seats& seats);
+    /// Call it whenever the member records or the members' addresses may have changed.
+    void set_member_records(const MemberRecords& member_records);
     void poll(Instant now);
     /// So many followers must have room for the stream to go on. It is said when the stream is made: a
     /// cluster that shrinks needs another one.
@@ -77,7 +77,7 @@ class LogPublisher {
     Client& client_;
     raft::Term term_ = 0;
     raft::Membership members_;
-    Seats seats_;
+    MemberRecords member_records_;
     std::size_t followers_needed_ = 0;
     std::optional<Beginning> prepared_;  // of publication_ and spy_, while they are not started
     std::uint16_t attempts_ = 0;

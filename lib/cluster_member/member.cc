@@ -299,7 +299,7 @@ void Member::watch_members() {
             links_.drop_unsent(peer.id);
         }
     }
-    streams_.publisher().set_seats(state_.seats());
+    streams_.publisher().set_member_records(state_.member_records());
     requests_.server().set_members(membership_.book.members_now());
 }
 

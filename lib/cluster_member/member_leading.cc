@@ -67,7 +67,7 @@ int Member::attend_leadership() {
     if (has_begun_term_) {
         transfer_.if_apart();
     }
-    transfer_.if_cut_off(state_.seats(), now_);
+    transfer_.if_cut_off(state_.member_records(), now_);
     succession_.poll(now_);
     read_tail_ahead();
     const int work = clients_.do_chores(now_);
@@ -92,9 +92,9 @@ void Member::renew_stream() {
     }
     const std::size_t awaited = streams_.publisher().followers_needed();
     const std::size_t needed = node_.membership().majority() - 1;
-    const bool hands_over = !state_.seats().empty() &&
+    const bool hands_over = !state_.member_records().empty() &&
                             (awaited != needed || membership_.steps.should_hand_over()) &&
-                            transfer_.to_another(state_.seats(), now_);
+                            transfer_.to_another(state_.member_records(), now_);
     if (awaited > needed && !hands_over) {
         node_.step_down();
     }
@@ -125,7 +125,7 @@ void Member::watch_outcome() {
     }
     facts.stall = commits_.stall();
     facts.are_answers_lost = clients_.are_answers_lost(now_);
-    if (facts.is_stalled() && commits_.should_pass_lead(now_) && transfer_.give_up(state_.seats())) {
+    if (facts.is_stalled() && commits_.should_pass_lead(now_) && transfer_.give_up(state_.member_records())) {
         commits_.on_passing(now_);
     }
     transfer_.finish_giving_up();

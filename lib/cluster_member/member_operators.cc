@@ -316,8 +316,10 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
         case OperatorVerb::kReplace: return membership_.commands.replace(member);
         case OperatorVerb::kAdd: return on_add(member, {}, {});  // It is refused, since it has no address.
         case OperatorVerb::kPromote: return membership_.commands.promote(member);
-        case OperatorVerb::kDemote: return membership_.commands.dismiss(member, SeatPart::kLearner, layer());
-        case OperatorVerb::kRemove: return membership_.commands.dismiss(member, SeatPart::kRemoved, layer());
+        case OperatorVerb::kDemote:
+            return membership_.commands.dismiss(member, MemberRole::kLearner, layer());
+        case OperatorVerb::kRemove:
+            return membership_.commands.dismiss(member, MemberRole::kRemoved, layer());
         default: break;  // Questions change nothing.
     }
     return Done{};

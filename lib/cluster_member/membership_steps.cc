@@ -61,8 +61,8 @@ bool MembershipSteps::is_step_on_its_way() const {
 }
 
 /// Those of earlier terms are applied before a leader serves.
-bool MembershipSteps::is_seat_on_its_way() const {
-    return seated_in_ == node_.term() && state_.position() < seated_end_;
+bool MembershipSteps::is_record_on_its_way() const {
+    return recorded_in_ == node_.term() && state_.position() < recorded_end_;
 }
 
 bool MembershipSteps::propose(const Membership& next) {
@@ -98,7 +98,7 @@ bool MembershipSteps::take_in() {
         const bool is_wanted =
             replaced_.contains(id) || (options_.durability == raft::Durability::kMemory && known != nullptr);
         if (!is_wanted || id == options_.id || (known != nullptr && known->disk == disk) ||
-            part_in(state_.seats(), id) == SeatPart::kRemoved) {
+            role_in(state_.member_records(), id) == MemberRole::kRemoved) {
             continue;
         }
         Membership next = node_.membership();
@@ -113,7 +113,7 @@ bool MembershipSteps::take_in() {
 }
 
 bool MembershipSteps::awaits_vote(const raft::Member& member) const {
-    if (member.is_voter || part_in(state_.seats(), member.id) != SeatPart::kVoter) {
+    if (member.is_voter || role_in(state_.member_records(), member.id) != MemberRole::kVoter) {
         return false;
     }
     const auto known = disks_.find(member.id);
@@ -151,8 +151,9 @@ bool MembershipSteps::promote(const Layer* layer) {
         if (!awaits_vote(member) || !paces_.at(member.id).has_caught_up()) {
             continue;
         }
-        const auto seat = state_.seats().find(member.id);
-        if ((seat != state_.seats().end() && node_.acknowledged_by(member.id) <= seat->second.position) ||
+        const auto record = state_.member_records().find(member.id);
+        if ((record != state_.member_records().end() &&
+                node_.acknowledged_by(member.id) <= record->second.position) ||
             (layer != nullptr && !layer->is_complete(member.id))) {
             continue;
         }
@@ -167,22 +168,23 @@ bool MembershipSteps::promote(const Layer* layer) {
     return false;
 }
 
-/// A voter that died just before the command still looks sound, but it has not acknowledged the seat.
-bool MembershipSteps::is_dismissal_due(const ClusterSeat& seat) const {
-    const raft::Member* listed = seat.part == SeatPart::kVoter ? nullptr : node_.membership().find(seat.id);
-    return listed != nullptr && (listed->is_voter || seat.part == SeatPart::kRemoved) &&
-           check_quorum_without(seat.id, seat.part, seat.position + 1).has_value();
+/// A voter that died just before the command still looks sound, but it has not acknowledged the record.
+bool MembershipSteps::is_dismissal_due(const MemberRecord& record) const {
+    const raft::Member* listed =
+        record.role == MemberRole::kVoter ? nullptr : node_.membership().find(record.id);
+    return listed != nullptr && (listed->is_voter || record.role == MemberRole::kRemoved) &&
+           check_quorum_without(record.id, record.role, record.position + 1).has_value();
 }
 
 bool MembershipSteps::should_hand_over() const {
-    const auto own = state_.seats().find(options_.id);
-    return own != state_.seats().end() && !is_seat_on_its_way() && is_dismissal_due(own->second);
+    const auto own = state_.member_records().find(options_.id);
+    return own != state_.member_records().end() && !is_record_on_its_way() && is_dismissal_due(own->second);
 }
 
-bool MembershipSteps::follow_seats() {
-    for (const auto& [id, seat] : state_.seats()) {
-        if (id != options_.id && is_dismissal_due(seat)) {
-            return dismiss(id, seat.part).has_value();
+bool MembershipSteps::follow_records() {
+    for (const auto& [id, record] : state_.member_records()) {
+        if (id != options_.id && is_dismissal_due(record)) {
+            return dismiss(id, record.role).has_value();
         }
     }
     return false;
@@ -190,7 +192,7 @@ bool MembershipSteps::follow_seats() {
 
 void MembershipSteps::poll(const Layer* layer, Instant now) {
     pace_learners(now);
-    (void)(name_disks() || take_in() || is_seat_on_its_way() || follow_seats() || promote(layer));
+    (void)(name_disks() || take_in() || is_record_on_its_way() || follow_records() || promote(layer));
 }
 
 void MembershipSteps::watch(Instant now) {
@@ -268,9 +270,9 @@ Status MembershipSteps::add(raft::MemberId member, const raft::DiskId& disk) {
     return propose(next) ? Status(Done{}) : change_in_progress();
 }
 
-Status MembershipSteps::dismiss(raft::MemberId member, SeatPart part) {
+Status MembershipSteps::dismiss(raft::MemberId member, MemberRole role) {
     Membership next = node_.membership();
-    if (part == SeatPart::kRemoved) {
+    if (role == MemberRole::kRemoved) {
         std::erase_if(next.members, [member](const raft::Member& other) { return other.id == member; });
     } else {
         find(next, member)->is_voter = false;
@@ -279,14 +281,15 @@ Status MembershipSteps::dismiss(raft::MemberId member, SeatPart part) {
 }
 
 Status MembershipSteps::check_quorum_without(
-    raft::MemberId member, SeatPart part, std::int64_t position) const {
+    raft::MemberId member, MemberRole role, std::int64_t position) const {
     const raft::Member* listed = node_.membership().find(member);
     if (listed == nullptr || !listed->is_voter) {
         return Done{};
     }
     const std::size_t voters = node_.membership().voters() - 1;
     const auto keeps_vote = [&](const raft::Member& other) {
-        return other.is_voter && other.id != member && part_in(state_.seats(), other.id) == SeatPart::kVoter;
+        return other.is_voter && other.id != member &&
+               role_in(state_.member_records(), other.id) == MemberRole::kVoter;
     };
     if (std::ranges::none_of(node_.membership().members, keeps_vote)) {
         return fail(ErrorCode::kGeneric, "no voter would be left: give another member a vote first");
@@ -304,27 +307,27 @@ Status MembershipSteps::check_quorum_without(
         return Done{};
     }
     return fail(ErrorCode::kResourceTemporarilyUnavailable,
-        (part == SeatPart::kRemoved ? "removing member " : "demoting member ") + std::to_string(member) +
+        (role == MemberRole::kRemoved ? "removing member " : "demoting member ") + std::to_string(member) +
             " would stop the cluster, since it cannot count on " + names +
             ": first start, replace or remove what `fulmar cluster status` shows as missing");
 }
 
-Status MembershipSteps::log_seat(ClusterSeat& seat) {
-    // Under Durability::kAll the last seat may wait for the very voter that this one removes.
-    const bool waits = is_seat_on_its_way() && options_.durability != raft::Durability::kAll;
+Status MembershipSteps::log_record(MemberRecord& record) {
+    // Under Durability::kAll the last record may wait for the very voter that this one removes.
+    const bool waits = is_record_on_its_way() && options_.durability != raft::Durability::kAll;
     if (waits || is_step_on_its_way() || !node_.membership().names_disks() ||
         !node_.may_propose(node_.membership())) {
         return change_in_progress();
     }
-    seat.term = node_.term();
-    seat.position = log_.end();
-    const std::vector<std::byte> entry = encode_seat(seat);
+    record.term = node_.term();
+    record.position = log_.end();
+    const std::vector<std::byte> entry = encode_member_record(record);
     const std::span<const std::byte> bytes = entry;
     if (!log_.append_event({&bytes, 1})) {
         return fail(ErrorCode::kResourceTemporarilyUnavailable, "the log takes nothing now: try again");
     }
-    seated_in_ = node_.term();
-    seated_end_ = log_.end();
+    recorded_in_ = node_.term();
+    recorded_end_ = log_.end();
     return Done{};
 }
 

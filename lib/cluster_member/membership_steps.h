@@ -6,7 +6,8 @@
 /// - Such a one, when an operator says so (or by itself where nothing survives a restart anyway), is taken in
 ///   again: as a learner first, as a voter when it has caught up and has all that the layer keeps. Clients
 ///   are slowed for one that cannot catch up, if the cluster bears no further failure.
-/// - A member whose seat (cluster/seat.h) says so gets no vote, loses it, or leaves the membership.
+/// - A member whose record (cluster/member_record.h) says so gets no vote, loses it, or leaves the
+/// membership.
 /// threads: the member's.
 #pragma once
 
@@ -15,7 +16,7 @@
 #include <optional>
 #include <set>
 
-#include "cluster/seat.h"
+#include "cluster/member_record.h"
 #include "cluster_member/log_appender.h"
 #include "cluster_member/membership/learner_pace.h"
 #include "cluster_member/options.h"
@@ -58,18 +59,18 @@ class MembershipSteps {
     /// Makes a learner of one that is not in the membership.
     [[nodiscard]] Status add(raft::MemberId member, const raft::DiskId& disk);
     /// Demotes or removes one that is in the membership.
-    [[nodiscard]] Status dismiss(raft::MemberId member, SeatPart part);
+    [[nodiscard]] Status dismiss(raft::MemberId member, MemberRole role);
     /// A step counts as soon as it is in the log, so the voters that remain must be able to commit it. Only
     /// those count that have acknowledged `position`.
     [[nodiscard]] Status check_quorum_without(
-        raft::MemberId member, SeatPart part, std::int64_t position = -1) const;
-    /// Sets the seat's term and position, and appends it.
-    [[nodiscard]] Status log_seat(ClusterSeat& seat);
+        raft::MemberId member, MemberRole role, std::int64_t position = -1) const;
+    /// Sets the record's term and position, and appends it.
+    [[nodiscard]] Status log_record(MemberRecord& record);
 
     /// Appends a membership. Returns false if the log or the consensus does not take it now.
     [[nodiscard]] bool propose(const raft::Membership& next);
 
-    /// Returns whether this leader's seat takes its vote, and the other voters can go on without it.
+    /// Returns whether this leader's record takes its vote, and the other voters can go on without it.
     [[nodiscard]] bool should_hand_over() const;
 
     /// As a leader that serves: takes the next step that is due, if the last one is committed.
@@ -86,9 +87,9 @@ class MembershipSteps {
   private:
     void on_other_disk(raft::MemberId member, const raft::DiskId& known, const raft::DiskId& disk);
     [[nodiscard]] bool is_step_on_its_way() const;
-    [[nodiscard]] bool is_seat_on_its_way() const;
-    [[nodiscard]] bool is_dismissal_due(const ClusterSeat& seat) const;
-    [[nodiscard]] bool follow_seats();
+    [[nodiscard]] bool is_record_on_its_way() const;
+    [[nodiscard]] bool is_dismissal_due(const MemberRecord& record) const;
+    [[nodiscard]] bool follow_records();
     [[nodiscard]] bool name_disks();
     [[nodiscard]] bool take_in();
     [[nodiscard]] bool awaits_vote(const raft::Member& member) const;
@@ -107,8 +108,8 @@ class MembershipSteps {
     std::set<raft::MemberId> replaced_;  // by an operator's word, until they are voters again
     raft::Term proposed_in_ = -1;        // the last change: its term
     std::int64_t proposed_end_ = -1;     // and where it ends in the log
-    raft::Term seated_in_ = -1;          // the same of the last seat
-    std::int64_t seated_end_ = -1;
+    raft::Term recorded_in_ = -1;        // the same of the last record
+    std::int64_t recorded_end_ = -1;
     std::map<raft::MemberId, LearnerPace> paces_;  // of those that await their vote
     raft::Term paced_in_ = -1;
     raft::MemberId slows_for_ = raft::kNobody;

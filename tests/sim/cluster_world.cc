@@ -254,10 +254,10 @@ void ClusterWorld::check_end() {
         return verdict_.fail("the log ends at " + std::to_string(end) + ", and " +
                              std::to_string(oracle_->committed()) + " was committed");
     }
-    for (const auto& [id, seat] : leading->member()->state().seats()) {
+    for (const auto& [id, record] : leading->member()->state().member_records()) {
         const raft::Member* listed = leading->member()->consensus().membership().find(id);
-        if (listed != nullptr && (seat.part == cluster::SeatPart::kRemoved ||
-                                     listed->is_voter != (seat.part == cluster::SeatPart::kVoter))) {
+        if (listed != nullptr && (record.role == cluster::MemberRole::kRemoved ||
+                                     listed->is_voter != (record.role == cluster::MemberRole::kVoter))) {
             return verdict_.fail("member " + std::to_string(id) +
                                  " does not play the part of its seat although nothing is wrong");
         }

@@ -149,7 +149,7 @@ void HealthWatch::look(Instant now) {
     look_at_members(now);
     look_at_signs();
     look_at_lags(now);
-    look_at_seats();
+    look_at_member_records();
     look_at_clocks(now);
     look_at_disk(now);
     look_at_backups();
@@ -187,14 +187,14 @@ void HealthWatch::look_at_members(Instant now) {
                           .applied = has_term ? parts_.state.position() : 0},
         now);
     const bool is_sound = catching_up_.is_caught_up() && node.missing_until() == 0;
-    const SeatPart own_part = part_in(parts_.state.seats(), parts_.options.id);
+    const MemberRole own_role = role_in(parts_.state.member_records(), parts_.options.id);
     health_.standing = standing_of({.id = parts_.options.id,
                                        .disk = node.disk(),
                                        .told = is_sound ? Standing::kVoter : Standing::kCatchingUp,
-                                       .stays_learner = own_part == SeatPart::kLearner},
+                                       .stays_learner = own_role == MemberRole::kLearner},
         membership);
     // The leader may stop sending before the membership without this member has arrived.
-    if ((own_part == SeatPart::kRemoved || was_removed_) && !health_.has_leader) {
+    if ((own_role == MemberRole::kRemoved || was_removed_) && !health_.has_leader) {
         health_.standing = Standing::kRemoved;
     }
 
@@ -206,9 +206,10 @@ void HealthWatch::look_at_members(Instant now) {
                                   .value_or(PeerVitals::Told{lags ? Standing::kCatchingUp : Standing::kVoter})
                                   .standing;
         peer.answers = vitals_.answers(peer.id, now);
-        peer.standing = standing_of({peer.id, peer.answers, parts_.former.disk_of(peer.id), told,
-                                        part_in(parts_.state.seats(), peer.id) == SeatPart::kLearner},
-            membership);
+        peer.standing =
+            standing_of({peer.id, peer.answers, parts_.former.disk_of(peer.id), told,
+                            role_in(parts_.state.member_records(), peer.id) == MemberRole::kLearner},
+                membership);
         peer.clock_difference = vitals_.clocks().difference(peer.id, now);
         sound_peers += peer.answers && told == Standing::kVoter ? 1 : 0;
         silent_peers += peer.answers ? 0 : 1;
@@ -250,12 +251,12 @@ void HealthWatch::look_at_lags(Instant now) {
     }
 }
 
-void HealthWatch::look_at_seats() {
+void HealthWatch::look_at_member_records() {
     const std::vector<raft::Member>& members = parts_.node.membership().members;
     const auto leaving = std::ranges::find_if(members, [this](const raft::Member& each) {
-        return each.is_voter && part_in(parts_.state.seats(), each.id) != SeatPart::kVoter;
+        return each.is_voter && role_in(parts_.state.member_records(), each.id) != MemberRole::kVoter;
     });
-    // A member that is behind has the seats of an earlier time.
+    // A member that is behind has the member records of an earlier time.
     health_.leaving = leaving != members.end() && health_.is_current() ? leaving->id : raft::kNobody;
 }
 

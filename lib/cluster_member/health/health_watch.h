@@ -85,7 +85,7 @@ class HealthWatch {
     void look_at_members(Instant now);
     void look_at_signs();
     void look_at_lags(Instant now);
-    void look_at_seats();
+    void look_at_member_records();
     void look_at_disk(Instant now);
     void look_at_backups();
     void look_at_links(Instant now);

@@ -4,7 +4,7 @@
 
 #include "base/printable.h"
 #include "cluster/comparison_schema.h"
-#include "cluster/seat.h"
+#include "cluster/member_record.h"
 #include "cluster/settings_schema.h"
 
 namespace fulmar::cluster {
@@ -39,7 +39,7 @@ std::string differing_setting(const sbe::Decoder<OwnSettings>& theirs, const Mem
 void PeerSettings::tell(raft::MemberId to) {
     links_.send<OwnSettings>(to, [&](sbe::Encoder<OwnSettings>& message) {
         const MemberAddress& own = *options_.find(options_.id);
-        const bool is_usual = is_seat_address(own.ingress) && ports_after(own.ingress, 1) == own.consensus;
+        const bool is_usual = is_member_address(own.ingress) && ports_after(own.ingress, 1) == own.consensus;
         const bool is_outside = node_.role() == raft::Role::kLeader &&
                                 node_.membership().find(to) == nullptr &&
                                 node_.membership_position() <= node_.commit();

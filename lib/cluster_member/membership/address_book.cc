@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include "cluster/seat_schema.h"
+#include "cluster/member_record_schema.h"
 #include "cluster/state_machine.h"
 #include "cluster/visit_schema.h"
 #include "raft/given_up_disks.h"
@@ -19,40 +19,40 @@ constexpr Duration kCalledFor = seconds(1);
 
 }  // namespace
 
-AddressBook::AddressBook(const Parts& parts, const Seats& stored)
+AddressBook::AddressBook(const Parts& parts, const MemberRecords& stored)
     : parts_(parts), configured_(parts.options.members) {
-    for (const auto& [id, seat] : stored) {
-        note(seat);
+    for (const auto& [id, record] : stored) {
+        note(record);
     }
 }
 
-void AddressBook::note(const ClusterSeat& seat) {
-    if (seat.address.empty()) {
+void AddressBook::note(const MemberRecord& record) {
+    if (record.address.empty()) {
         return;
     }
-    ClusterSeat& known = entries_.try_emplace(seat.id, Entry{seat}).first->second.seat;
-    if (std::tie(seat.term, seat.position) > std::tie(known.term, known.position)) {
-        known = seat;
+    MemberRecord& known = entries_.try_emplace(record.id, Entry{record}).first->second.record;
+    if (std::tie(record.term, record.position) > std::tie(known.term, known.position)) {
+        known = record;
     }
 }
 
-void AddressBook::announce(const ClusterSeat& seat, Instant now) {
-    note(seat);
-    entries_.at(seat.id).announced_until = now + kAnnouncedFor;
+void AddressBook::announce(const MemberRecord& record, Instant now) {
+    note(record);
+    entries_.at(record.id).announced_until = now + kAnnouncedFor;
 }
 
-const ClusterSeat* AddressBook::find(raft::MemberId member) const {
+const MemberRecord* AddressBook::find(raft::MemberId member) const {
     const auto found = entries_.find(member);
-    return found == entries_.end() ? nullptr : &found->second.seat;
+    return found == entries_.end() ? nullptr : &found->second.record;
 }
 
-MemberAddress AddressBook::address_of(const ClusterSeat& seat) const {
-    return {.id = seat.id,
-        .ingress = seat.ingress,
-        .consensus = ports_after(seat.address, 1),
-        .log = ports_after(seat.address, 2),
-        .catchup = ports_after(seat.address, 3),
-        .feed = parts_.options.layer.reads_log ? ports_after(seat.ingress, 4) : ""};
+MemberAddress AddressBook::address_of(const MemberRecord& record) const {
+    return {.id = record.id,
+        .ingress = record.ingress,
+        .consensus = ports_after(record.address, 1),
+        .log = ports_after(record.address, 2),
+        .catchup = ports_after(record.address, 3),
+        .feed = parts_.options.layer.reads_log ? ports_after(record.ingress, 4) : ""};
 }
 
 bool AddressBook::on_message(const Direction& way, std::span<const std::byte> message, Instant now) {
@@ -60,24 +60,24 @@ bool AddressBook::on_message(const Direction& way, std::span<const std::byte> me
     if (!known || direction_of(*known) != way) {
         return false;
     }
-    const std::optional<ClusterSeat> seat = decode_seat(known->data<"seat">());
-    if (!seat || seat->address.empty()) {
+    const std::optional<MemberRecord> record = decode_member_record(known->data<"seat">());
+    if (!record || record->address.empty()) {
         return false;
     }
     // A leader knows better, and a member that was removed goes on announcing its last membership.
     const raft::Node& node = parts_.node;
     if (!node.hears_leader() || way.from == node.leader()) {
-        announce(*seat, now);
+        announce(*record, now);
     }
     return true;
 }
 
-std::optional<Instant> AddressBook::call(const ClusterSeat& seat, Instant now) {
-    if (called_ && called_->seat.id != seat.id) {
+std::optional<Instant> AddressBook::call(const MemberRecord& record, Instant now) {
+    if (called_ && called_->record.id != record.id) {
         return std::nullopt;
     }
-    if (!called_ || called_->seat != seat) {
-        called_ = {seat, now, now};
+    if (!called_ || called_->record != record) {
+        called_ = {record, now, now};
         look_at_ = now;
     }
     called_->until = now + kCalledFor;
@@ -86,14 +86,14 @@ std::optional<Instant> AddressBook::call(const ClusterSeat& seat, Instant now) {
 
 bool AddressBook::look(Instant now) {
     look_at_ = now + kBookInterval;
-    if (entries_.empty() && !called_ && parts_.state.seats().empty() &&
+    if (entries_.empty() && !called_ && parts_.state.member_records().empty() &&
         parts_.options.members.size() == configured_.size()) {
         return false;
     }
-    for (const auto& [id, seat] : parts_.state.seats()) {
-        note(seat);
+    for (const auto& [id, record] : parts_.state.member_records()) {
+        note(record);
     }
-    if (called_ && (now >= called_->until || parts_.node.membership().find(called_->seat.id) != nullptr)) {
+    if (called_ && (now >= called_->until || parts_.node.membership().find(called_->record.id) != nullptr)) {
         called_.reset();
     }
     const bool has_changed = renew_members(now);
@@ -106,34 +106,34 @@ bool AddressBook::look(Instant now) {
 bool AddressBook::is_in_use(const Entry& entry, Instant now) const {
     const raft::Node& node = parts_.node;
     const bool follows = node.role() != raft::Role::kLeader && node.hears_leader();
-    return now < entry.announced_until || (node.membership().find(entry.seat.id) != nullptr &&
-                                              (!follows || parts_.options.find(entry.seat.id) != nullptr));
+    return now < entry.announced_until || (node.membership().find(entry.record.id) != nullptr &&
+                                              (!follows || parts_.options.find(entry.record.id) != nullptr));
 }
 
 bool AddressBook::renew_members(Instant now) {
     std::vector<MemberAddress> members = configured_;
     for (MemberAddress& member : members) {
-        const ClusterSeat* seat = find(member.id);
-        if (seat != nullptr && !is_seat_address(member.ingress)) {
+        const MemberRecord* record = find(member.id);
+        if (record != nullptr && !is_member_address(member.ingress)) {
             // A member that listens on all addresses of its host must still tell clients one of them.
-            member.ingress = seat->ingress;
-        } else if (seat != nullptr && member.id != parts_.options.id && member.ingress == seat->address) {
+            member.ingress = record->ingress;
+        } else if (record != nullptr && member.id != parts_.options.id && member.ingress == record->address) {
             // An entry in [members] alone does not override the member's ingress address.
-            member.ingress = seat->ingress;
-            member.feed = address_of(*seat).feed;
+            member.ingress = record->ingress;
+            member.feed = address_of(*record).feed;
         }
     }
-    const auto add = [&](const ClusterSeat& seat) {
-        if (std::ranges::count(members, seat.id, &MemberAddress::id) == 0) {
-            members.push_back(address_of(seat));
+    const auto add = [&](const MemberRecord& record) {
+        if (std::ranges::count(members, record.id, &MemberAddress::id) == 0) {
+            members.push_back(address_of(record));
         }
     };
     if (called_) {
-        add(called_->seat);
+        add(called_->record);
     }
     for (const auto& [id, entry] : entries_) {
         if (is_in_use(entry, now)) {
-            add(entry.seat);
+            add(entry.record);
         }
     }
     std::ranges::sort(members, {}, &MemberAddress::id);
@@ -149,11 +149,11 @@ void AddressBook::tell_members() {
         if (parts_.node.membership().find(id) == nullptr || parts_.options.find(id) == nullptr) {
             continue;
         }
-        const std::vector<std::byte> seat = encode_seat(entry.seat);
+        const std::vector<std::byte> record = encode_member_record(entry.record);
         for (const MemberAddress& to : parts_.options.members) {
             if (parts_.links.is_connected(to.id)) {
-                parts_.links.send<SeatKnown>(
-                    to.id, [&seat](sbe::Encoder<SeatKnown>& known) { known.data<"seat">(std::span(seat)); });
+                parts_.links.send<SeatKnown>(to.id,
+                    [&record](sbe::Encoder<SeatKnown>& known) { known.data<"seat">(std::span(record)); });
             }
         }
     }
@@ -162,7 +162,7 @@ void AddressBook::tell_members() {
 void AddressBook::list_for_visitors() {
     members_now_.clear();
     const std::optional<raft::MembershipEntry>& committed = parts_.state.membership();
-    if (!committed || parts_.state.seats().empty() || !parts_.health.is_current()) {
+    if (!committed || parts_.state.member_records().empty() || !parts_.health.is_current()) {
         return;
     }
     std::string voters;

@@ -12,7 +12,7 @@
 #include <span>
 #include <vector>
 
-#include "cluster/seat.h"
+#include "cluster/member_record.h"
 #include "cluster_member/consensus_links.h"
 #include "health/member_health.h"
 #include "raft/node.h"
@@ -31,37 +31,37 @@ class AddressBook {
         const StateMachine& state;
         const MemberHealth& health;
     };
-    /// `stored` are the seats of the log on disk, which the state has not applied yet.
-    AddressBook(const Parts& parts, const Seats& stored);
+    /// `stored` are the member records of the log on disk, which the state has not applied yet.
+    AddressBook(const Parts& parts, const MemberRecords& stored);
 
     /// Returns whether MemberOptions::members has changed.
     [[nodiscard]] bool poll(Instant now) { return now >= look_at_ && look(now); }
     /// Returns false if the message is no SeatKnown.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message, Instant now);
-    /// Keeps the seat's address, unless a later one is known.
-    void note(const ClusterSeat& seat);
-    /// Uses this address for the next moments, whatever the membership says. The seat has an address.
-    void announce(const ClusterSeat& seat, Instant now);
-    /// Returns the last seat with an address, or null.
-    [[nodiscard]] const ClusterSeat* find(raft::MemberId member) const;
-    [[nodiscard]] MemberAddress address_of(const ClusterSeat& seat) const;
+    /// Keeps the record's address, unless a later one is known.
+    void note(const MemberRecord& record);
+    /// Uses this address for the next moments, whatever the membership says. The record has an address.
+    void announce(const MemberRecord& record, Instant now);
+    /// Returns the last record with an address, or null.
+    [[nodiscard]] const MemberRecord* find(raft::MemberId member) const;
+    [[nodiscard]] MemberAddress address_of(const MemberRecord& record) const;
 
     /// Calls a member that is about to be added, for the next moments. Returns since when it is called, or
     /// nothing while another one is.
-    [[nodiscard]] std::optional<Instant> call(const ClusterSeat& seat, Instant now);
+    [[nodiscard]] std::optional<Instant> call(const MemberRecord& record, Instant now);
     void hang_up() { called_.reset(); }
 
-    /// Returns a MembersNow for visitors. It is empty if no member has a seat, or this member is not up to
+    /// Returns a MembersNow for visitors. It is empty if no member has a record, or this member is not up to
     /// date.
     [[nodiscard]] const std::vector<std::byte>& members_now() const { return members_now_; }
 
   private:
     struct Entry {
-        ClusterSeat seat;
+        MemberRecord record;
         Instant announced_until{};  ///< Another member has it in its membership.
     };
     struct Called {
-        ClusterSeat seat;
+        MemberRecord record;
         Instant since;
         Instant until;
     };

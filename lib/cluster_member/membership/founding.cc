@@ -65,8 +65,9 @@ void Founding::call(raft::MemberId member) {
         return;  // Its history is not known yet.
     }
     const Branch first = own.history.branches.empty() ? Branch{} : own.history.branches.front();
-    const ClusterSeat* seat = parts_.book.find(parts_.options.id);
-    const std::vector<std::byte> address = seat != nullptr ? encode_seat(*seat) : std::vector<std::byte>();
+    const MemberRecord* record = parts_.book.find(parts_.options.id);
+    const std::vector<std::byte> address =
+        record != nullptr ? encode_member_record(*record) : std::vector<std::byte>();
     std::vector<std::byte> bytes = encode_visit<MemberCall>(
         [&](sbe::Encoder<MemberCall>& message) {
             put_direction(message, {parts_.options.cluster_id, parts_.options.id, member});
@@ -120,9 +121,9 @@ void Founding::on_outsider(const sbe::Decoder<MemberCall>& call, Instant now) {
     const bool answers = is_new() ||
                          !parts_.node.membership().admits(parts_.options.id, parts_.node.disk()) ||
                          recovered_at(own, {call.get<"historyHigh">(), call.get<"historyLow">()});
-    if (const std::optional<ClusterSeat> seat = decode_seat(call.data<"seat">());
-        answers && seat && !seat->address.empty()) {
-        parts_.book.announce(*seat, now);
+    if (const std::optional<MemberRecord> record = decode_member_record(call.data<"seat">());
+        answers && record && !record->address.empty()) {
+        parts_.book.announce(*record, now);
     }
 }
 

@@ -12,17 +12,18 @@ namespace fulmar::cluster {
 namespace {
 
 /// The status of so many members fits into one answer.
-constexpr std::size_t kSeatedMax = 16;
+constexpr std::size_t kClusterSizeMax = 16;
 
-std::string seated_name(raft::MemberId member) {
+std::string member_label(raft::MemberId member) {
     return "member " + std::to_string(member);
 }
 
 }  // namespace
 
 /// The book reads the state only now and then, and a new leader may get a command before that.
-const ClusterSeat* MembershipCommands::seat_of(raft::MemberId member) const {
-    if (const auto applied = parts_.state.seats().find(member); applied != parts_.state.seats().end()) {
+const MemberRecord* MembershipCommands::record_of(raft::MemberId member) const {
+    if (const auto applied = parts_.state.member_records().find(member);
+        applied != parts_.state.member_records().end()) {
         parts_.book.note(applied->second);
     }
     return parts_.book.find(member);
@@ -41,105 +42,106 @@ Status MembershipCommands::check_level() const {
 Status MembershipCommands::check_listed(raft::MemberId member) const {
     if (parts_.node.membership().find(member) == nullptr) {
         return fail(ErrorCode::kGeneric,
-            seated_name(member) + " is not in the membership: `fulmar cluster status` lists the members");
+            member_label(member) + " is not in the membership: `fulmar cluster status` lists the members");
     }
     return Done{};
 }
 
-Status MembershipCommands::check_place(const ClusterSeat& seat) const {
-    if (seat.id < 0 || seat.id > kAddedIdMax) {
+Status MembershipCommands::check_place(const MemberRecord& record) const {
+    if (record.id < 0 || record.id > kAddedIdMax) {
         return fail(
             ErrorCode::kGeneric, "a new member's id must be between 0 and " + std::to_string(kAddedIdMax));
     }
-    if (!is_seat_address(seat.address) || !is_seat_address(seat.ingress)) {
+    if (!is_member_address(record.address) || !is_member_address(record.ingress)) {
         return fail(ErrorCode::kGeneric,
-            "the address of " + seated_name(seat.id) +
+            "the address of " + member_label(record.id) +
                 " is invalid: give the host:port at which others reach it, with a port from 1 to 65531");
     }
     std::vector<MemberAddress> members = parts_.options.members;
     std::erase_if(members, [&](const MemberAddress& other) {
-        return other.id == seat.id || parts_.node.membership().find(other.id) == nullptr;
+        return other.id == record.id || parts_.node.membership().find(other.id) == nullptr;
     });
-    if (members.size() >= kSeatedMax) {
+    if (members.size() >= kClusterSizeMax) {
         return fail(ErrorCode::kGeneric,
-            "a cluster has at most " + std::to_string(kSeatedMax) + " members: remove one first");
+            "a cluster has at most " + std::to_string(kClusterSizeMax) + " members: remove one first");
     }
-    members.push_back(parts_.book.address_of(seat));
+    members.push_back(parts_.book.address_of(record));
     return check_ports(members);
 }
 
 /// An operator may repeat a command whose answer was lost.
-Status MembershipCommands::check_repetition(const ClusterSeat& seat) const {
-    const ClusterSeat* known = seat_of(seat.id);
-    if (known != nullptr && known->address == seat.address && known->ingress == seat.ingress &&
-        !parts_.node.membership().find(seat.id)->is_voter &&
-        parts_.health.peer(seat.id).standing != Standing::kOtherDisk) {
+Status MembershipCommands::check_repetition(const MemberRecord& record) const {
+    const MemberRecord* known = record_of(record.id);
+    if (known != nullptr && known->address == record.address && known->ingress == record.ingress &&
+        !parts_.node.membership().find(record.id)->is_voter &&
+        parts_.health.peer(record.id).standing != Standing::kOtherDisk) {
         return Done{};
     }
     return fail(ErrorCode::kGeneric,
-        seated_name(seat.id) +
+        member_label(record.id) +
             " is in the membership already: give a new member another id, or run `fulmar cluster replace " +
-            std::to_string(seat.id) + "` if this one has lost its disk");
+            std::to_string(record.id) + "` if this one has lost its disk");
 }
 
 /// A program keeps the address that its own list has for an id, so an id never moves.
-Status MembershipCommands::check_reuse(const ClusterSeat& seat) const {
-    const ClusterSeat* known = seat_of(seat.id);
-    const MemberAddress* listed = parts_.options.find(seat.id);
-    const bool stays = known != nullptr ? known->ingress == seat.ingress
-                                        : listed != nullptr && listed->ingress == seat.ingress;
-    if (stays || part_in(parts_.state.seats(), seat.id) != SeatPart::kRemoved) {
+Status MembershipCommands::check_reuse(const MemberRecord& record) const {
+    const MemberRecord* known = record_of(record.id);
+    const MemberAddress* listed = parts_.options.find(record.id);
+    const bool stays = known != nullptr ? known->ingress == record.ingress
+                                        : listed != nullptr && listed->ingress == record.ingress;
+    if (stays || role_in(parts_.state.member_records(), record.id) != MemberRole::kRemoved) {
         return Done{};
     }
     return fail(ErrorCode::kGeneric,
-        "a " + seated_name(seat.id) +
+        "a " + member_label(record.id) +
             " was removed, and running programs may know that id at another address: give the new member an id that was never used");
 }
 
 /// Nothing can be compared for a member that listens on several addresses.
-Status MembershipCommands::check_ingress(const ClusterSeat& seat) const {
-    const PeerSettings::Told* told = parts_.comparison.settings().find(seat.id);
+Status MembershipCommands::check_ingress(const MemberRecord& record) const {
+    const PeerSettings::Told* told = parts_.comparison.settings().find(record.id);
     if (told == nullptr) {
         return Done{};
     }
-    if (told->ingress.empty() && seat.ingress != seat.address) {
-        return fail(ErrorCode::kGeneric, seated_name(seat.id) + " does not serve clients at " + seat.ingress +
+    if (told->ingress.empty() && record.ingress != record.address) {
+        return fail(ErrorCode::kGeneric, member_label(record.id) + " does not serve clients at " +
+                                             record.ingress +
                                              ": leave out --ingress, or put that address into its [ingress]");
     }
-    if (is_seat_address(told->ingress) && told->ingress != seat.ingress) {
-        return fail(ErrorCode::kGeneric, seated_name(seat.id) + " does not serve clients at " + seat.ingress +
-                                             ": give --ingress " + told->ingress);
+    if (is_member_address(told->ingress) && told->ingress != record.ingress) {
+        return fail(ErrorCode::kGeneric, member_label(record.id) + " does not serve clients at " +
+                                             record.ingress + ": give --ingress " + told->ingress);
     }
     return Done{};
 }
 
-Status MembershipCommands::check_fit(const ClusterSeat& seat) const {
-    FULMAR_TRY_VOID(parts_.levels.check_newcomer(seat.id));
-    if (!parts_.former.hears(seat.id)) {
-        return fail(ErrorCode::kGeneric, seated_name(seat.id) + " has a disk that was given up: " +
+Status MembershipCommands::check_fit(const MemberRecord& record) const {
+    FULMAR_TRY_VOID(parts_.levels.check_newcomer(record.id));
+    if (!parts_.former.hears(record.id)) {
+        return fail(ErrorCode::kGeneric, member_label(record.id) + " has a disk that was given up: " +
                                              export_first() + "start it with an empty directory");
     }
-    FULMAR_TRY_VOID(parts_.comparison.check_alike(seat.id));
-    return check_ingress(seat);
+    FULMAR_TRY_VOID(parts_.comparison.check_alike(record.id));
+    return check_ingress(record);
 }
 
-Result<raft::DiskId> MembershipCommands::hear(const ClusterSeat& seat, Instant now) {
-    const std::optional<Instant> since = parts_.book.call(seat, now);
+Result<raft::DiskId> MembershipCommands::hear(const MemberRecord& record, Instant now) {
+    const std::optional<Instant> since = parts_.book.call(record, now);
     if (!since) {
         return fail(ErrorCode::kResourceTemporarilyUnavailable, "another member is being added: try again");
     }
-    const PeerHistories::Report* report = parts_.histories.report_of(seat.id);
-    const std::optional<raft::DiskId> disk = parts_.former.disk_of(seat.id);
-    if (report == nullptr || report->heard <= *since || !disk || !parts_.health.peer(seat.id).answers) {
-        const MemberAddress* used = parts_.options.find(seat.id);
-        const bool is_overridden = used != nullptr && used->consensus != ports_after(seat.address, 1);
+    const PeerHistories::Report* report = parts_.histories.report_of(record.id);
+    const std::optional<raft::DiskId> disk = parts_.former.disk_of(record.id);
+    if (report == nullptr || report->heard <= *since || !disk || !parts_.health.peer(record.id).answers) {
+        const MemberAddress* used = parts_.options.find(record.id);
+        const bool is_overridden = used != nullptr && used->consensus != ports_after(record.address, 1);
         return fail(ErrorCode::kResourceTemporarilyUnavailable,
-            seated_name(seat.id) + " does not answer at " +
+            member_label(record.id) + " does not answer at " +
                 (is_overridden ? address_text(*used) + ", where the leader's [members] has it"
-                               : seat.address) +
+                               : record.address) +
                 ": start this version there first, with this cluster's key and cluster-id, and with itself and all present members in [members]");
     }
-    if (const Status fits = check_fit(seat); !fits) {
+    if (const Status fits = check_fit(record); !fits) {
         if (fits.error().code != ErrorCode::kResourceTemporarilyUnavailable) {
             parts_.book.hang_up();
         }
@@ -150,25 +152,25 @@ Result<raft::DiskId> MembershipCommands::hear(const ClusterSeat& seat, Instant n
 
 Status MembershipCommands::add(
     raft::MemberId member, std::string_view address, std::string_view ingress, Instant now) {
-    ClusterSeat seat{
-        member, SeatPart::kLearner, std::string(address), std::string(ingress.empty() ? address : ingress)};
+    MemberRecord record{
+        member, MemberRole::kLearner, std::string(address), std::string(ingress.empty() ? address : ingress)};
     FULMAR_TRY_VOID(check_level());
-    FULMAR_TRY_VOID(check_place(seat));
+    FULMAR_TRY_VOID(check_place(record));
     if (parts_.node.membership().find(member) != nullptr) {
-        return check_repetition(seat);
+        return check_repetition(record);
     }
-    FULMAR_TRY_VOID(check_reuse(seat));
-    FULMAR_TRY(disk, hear(seat, now));
-    FULMAR_TRY_VOID(parts_.steps.log_seat(seat));
-    parts_.book.note(seat);
+    FULMAR_TRY_VOID(check_reuse(record));
+    FULMAR_TRY(disk, hear(record, now));
+    FULMAR_TRY_VOID(parts_.steps.log_record(record));
+    parts_.book.note(record);
     return parts_.steps.add(member, disk);
 }
 
-Status MembershipCommands::log_part(raft::MemberId member, SeatPart part) {
-    const ClusterSeat* known = seat_of(member);
-    ClusterSeat seat = known != nullptr ? *known : ClusterSeat{.id = member};
-    seat.part = part;
-    return parts_.steps.log_seat(seat);
+Status MembershipCommands::log_role(raft::MemberId member, MemberRole role) {
+    const MemberRecord* known = record_of(member);
+    MemberRecord record = known != nullptr ? *known : MemberRecord{.id = member};
+    record.role = role;
+    return parts_.steps.log_record(record);
 }
 
 Status MembershipCommands::promote(raft::MemberId member) {
@@ -178,44 +180,44 @@ Status MembershipCommands::promote(raft::MemberId member) {
         const PeerHealth peer = parts_.health.peer(member);
         if (!peer.answers) {
             return fail(ErrorCode::kResourceTemporarilyUnavailable,
-                seated_name(member) +
+                member_label(member) +
                     " does not answer, and the quorum could not count on its vote: start it first");
         }
         if (peer.standing == Standing::kOtherDisk) {
-            return fail(ErrorCode::kGeneric, seated_name(member) +
+            return fail(ErrorCode::kGeneric, member_label(member) +
                                                  " has lost its disk: first run `fulmar cluster replace " +
                                                  std::to_string(member) + "`");
         }
         FULMAR_TRY_VOID(parts_.comparison.check_alike(member));
     }
-    return log_part(member, SeatPart::kVoter);
+    return log_role(member, MemberRole::kVoter);
 }
 
-Status MembershipCommands::dismiss(raft::MemberId member, SeatPart part, const Layer* layer) {
-    if (part != SeatPart::kRemoved) {
+Status MembershipCommands::dismiss(raft::MemberId member, MemberRole role, const Layer* layer) {
+    if (role != MemberRole::kRemoved) {
         FULMAR_TRY_VOID(check_level());
-    } else if (!check_listed(member) && part_in(parts_.state.seats(), member) == part) {
+    } else if (!check_listed(member) && role_in(parts_.state.member_records(), member) == role) {
         return Done{};  // An operator may repeat a command whose answer was lost.
     }
     FULMAR_TRY_VOID(check_listed(member));
-    FULMAR_TRY_VOID(parts_.steps.check_quorum_without(member, part));
+    FULMAR_TRY_VOID(parts_.steps.check_quorum_without(member, role));
     if (layer != nullptr) {
         FULMAR_TRY_VOID(layer->check_dismissal(member));
     }
     if (parts_.state.history().level < Level::kFast) {
-        return parts_.steps.dismiss(member, part);
+        return parts_.steps.dismiss(member, role);
     }
-    FULMAR_TRY_VOID(log_part(member, part));
-    // Where every voter must acknowledge, the seat of a dead one is committed only after the step.
+    FULMAR_TRY_VOID(log_role(member, role));
+    // Where every voter must acknowledge, the record of a dead one is committed only after the step.
     const bool is_urgent = parts_.options.durability == raft::Durability::kAll && member != parts_.options.id;
-    return is_urgent ? parts_.steps.dismiss(member, part) : Status(Done{});
+    return is_urgent ? parts_.steps.dismiss(member, role) : Status(Done{});
 }
 
 Status MembershipCommands::replace(raft::MemberId member) {
     if (parts_.options.find(member) == nullptr && parts_.state.history().level >= Level::kFast) {
-        const ClusterSeat* known = seat_of(member);
+        const MemberRecord* known = record_of(member);
         return fail(ErrorCode::kGeneric,
-            seated_name(member) +
+            member_label(member) +
                 " has no address in the leader's configuration: start it, and run `fulmar cluster add " +
                 std::to_string(member) + " " + (known != nullptr ? known->address : "HOST:PORT") + "`");
     }
@@ -226,8 +228,9 @@ Status MembershipCommands::replace(raft::MemberId member) {
         parts_.steps.on_heard(member, *disk);
     }
     FULMAR_TRY_VOID(parts_.steps.replace(member));
-    return part_in(parts_.state.seats(), member) == SeatPart::kRemoved ? log_part(member, SeatPart::kVoter)
-                                                                       : Status(Done{});
+    return role_in(parts_.state.member_records(), member) == MemberRole::kRemoved
+               ? log_role(member, MemberRole::kVoter)
+               : Status(Done{});
 }
 
 }  // namespace fulmar::cluster

@@ -1,5 +1,5 @@
-/// Checks the operators' commands that change the members, and logs them as seats (cluster/seat.h).
-/// MembershipSteps carries the seats out, also under the next leader.
+/// Checks the operators' commands that change the members, and logs them as member records
+/// (cluster/member_record.h). MembershipSteps carries the records out, also under the next leader.
 /// threads: the member's, while it leads and serves.
 /// errors: one line saying why not; kResourceTemporarilyUnavailable if the same command may succeed in a moment.
 #pragma once
@@ -35,21 +35,21 @@ class MembershipCommands {
         raft::MemberId member, std::string_view address, std::string_view ingress, Instant now);
     [[nodiscard]] Status promote(raft::MemberId member);
     /// Demotes or removes a member. `layer` may be null.
-    [[nodiscard]] Status dismiss(raft::MemberId member, SeatPart part, const Layer* layer);
+    [[nodiscard]] Status dismiss(raft::MemberId member, MemberRole role, const Layer* layer);
     [[nodiscard]] Status replace(raft::MemberId member);
 
   private:
     [[nodiscard]] Status check_level() const;
     [[nodiscard]] Status check_listed(raft::MemberId member) const;
-    [[nodiscard]] Status check_place(const ClusterSeat& seat) const;
-    [[nodiscard]] Status check_repetition(const ClusterSeat& seat) const;
-    [[nodiscard]] Status check_reuse(const ClusterSeat& seat) const;
-    [[nodiscard]] Status check_ingress(const ClusterSeat& seat) const;
-    [[nodiscard]] Status check_fit(const ClusterSeat& seat) const;
-    /// Returns the member's last seat with an address, or null.
-    [[nodiscard]] const ClusterSeat* seat_of(raft::MemberId member) const;
-    [[nodiscard]] Result<raft::DiskId> hear(const ClusterSeat& seat, Instant now);
-    [[nodiscard]] Status log_part(raft::MemberId member, SeatPart part);
+    [[nodiscard]] Status check_place(const MemberRecord& record) const;
+    [[nodiscard]] Status check_repetition(const MemberRecord& record) const;
+    [[nodiscard]] Status check_reuse(const MemberRecord& record) const;
+    [[nodiscard]] Status check_ingress(const MemberRecord& record) const;
+    [[nodiscard]] Status check_fit(const MemberRecord& record) const;
+    /// Returns the member's last record with an address, or null.
+    [[nodiscard]] const MemberRecord* record_of(raft::MemberId member) const;
+    [[nodiscard]] Result<raft::DiskId> hear(const MemberRecord& record, Instant now);
+    [[nodiscard]] Status log_role(raft::MemberId member, MemberRole role);
 
     const Parts parts_;
 };

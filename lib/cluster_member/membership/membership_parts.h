@@ -28,7 +28,7 @@ struct MembershipParts {
     /// `stored` is what the log on the disk says.
     MembershipParts(const Ports& on, const HistoryScan& stored, const Secret& draw)
         : histories({on.options, on.links, on.former, on.state}, stored.lineage()),
-          book({on.options, on.node, on.links, on.state, on.health}, stored.seats()),
+          book({on.options, on.node, on.links, on.state, on.health}, stored.member_records()),
           founding({on.options, on.node, on.links, histories, book}),
           levels({on.options, on.node, on.links, histories, on.state, on.log}, draw),
           steps({on.options, on.node, on.state, on.health, on.log}),

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "cluster/member_record_schema.h"
 #include "cluster/relay_schema.h"
-#include "cluster/seat_schema.h"
 #include "cluster_member/log_appender.h"
 
 namespace fulmar::cluster {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "cluster/command_record.h"
-#include "cluster/seat_schema.h"
+#include "cluster/member_record_schema.h"
 #include "cluster/tagged_request.h"
 #include "cluster_member/channels.h"
 #include "cluster_member/peers.h"
@@ -69,7 +69,7 @@ void RemoteStatus::take(const sbe::Decoder<RemoteRequest>& request, std::span<co
     // Nothing else of the rest is kept, so that a visitor cannot name the command's author.
     const auto rest = message.subspan(request.encoded_length());
     const auto wanted = sbe::Decoder<SeatWanted>::decode(rest);
-    const auto seat = rest.first(wanted ? wanted->encoded_length() : 0);
+    const auto address_request = rest.first(wanted ? wanted->encoded_length() : 0);
     const bool may = is_question(request.get<"verb">()) || has_right(peer, Right::kCommand);
     visitor->heard = now;
     visitor->question = Question{.correlation_id = request.get<"correlationId">(),
@@ -77,7 +77,7 @@ void RemoteStatus::take(const sbe::Decoder<RemoteRequest>& request, std::span<co
         .verb = request.get<"verb">(),
         .first = request.get<"memberId">(),
         .credentials = {credentials.begin(), credentials.end()},
-        .seat = {seat.begin(), seat.end()},
+        .address_request = {address_request.begin(), address_request.end()},
         .role_refusal = may ? "" : explain_role(*peer, Right::kCommand)};
 }
 
@@ -115,7 +115,7 @@ void RemoteStatus::give(Visitor& visitor, const Question& question, std::span<co
         .set<"correlationId">(visitor.given->own_id)
         .set<"verb">(question.verb)
         .set<"memberId">(question.first);
-    for (const std::vector<std::byte>& part : {question.seat, encode_login_author(principal)}) {
+    for (const std::vector<std::byte>& part : {question.address_request, encode_login_author(principal)}) {
         command.insert(command.end(), part.begin(), part.end());
     }
     commands_.take(command, now, handler);

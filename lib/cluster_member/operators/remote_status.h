@@ -46,8 +46,8 @@ class RemoteStatus {
         OperatorVerb verb = OperatorVerb::kStatus;
         std::int32_t first = 0;
         std::vector<std::byte> credentials;
-        std::vector<std::byte> seat;  ///< the SeatWanted that follows a command, if any
-        std::string role_refusal;     ///< It is empty if its peer may ask this.
+        std::vector<std::byte> address_request;  ///< the SeatWanted that follows a command, if any
+        std::string role_refusal;                ///< It is empty if its peer may ask this.
     };
     struct Given {
         std::int64_t correlation_id = 0;

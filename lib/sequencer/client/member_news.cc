@@ -1,7 +1,7 @@
 #include "sequencer/client/member_news.h"
 
+#include "cluster/member_record_schema.h"
 #include "cluster/membership_message.h"
-#include "cluster/seat_schema.h"
 
 namespace fulmar::sequencer {
 namespace {
@@ -12,9 +12,10 @@ constexpr Duration kNewsPatience = milliseconds(500);
 }  // namespace
 
 void MemberNews::on_entry(std::span<const std::byte> message, std::int64_t position) {
-    has_seats_ = has_seats_ || known_.changes > 0 || sbe::Decoder<cluster::MemberSeat>::decode(message);
+    has_member_records_ =
+        has_member_records_ || known_.changes > 0 || sbe::Decoder<cluster::MemberSeat>::decode(message);
     if (sbe::Decoder<cluster::MembershipMessage>::decode(message)) {
-        changed_at_ = has_seats_ ? position : changed_at_;
+        changed_at_ = has_member_records_ ? position : changed_at_;
         owes_greeting_ = true;
     }
 }

@@ -41,7 +41,7 @@ class MemberNews {
     cluster_client::Visitor& visitor_;
     const cluster_client::KnownMembers& known_;
     std::uint64_t changes_ = 0;
-    bool has_seats_ = false;  // Members tell nothing before the first seat.
+    bool has_member_records_ = false;  // Members tell nothing before the first record.
     bool owes_greeting_ = false;
     std::int64_t changed_at_ = 0;
     cluster_client::VisitId hello_ = 0;

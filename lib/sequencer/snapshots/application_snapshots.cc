@@ -365,7 +365,8 @@ Status ApplicationSnapshots::Parts::check_dismissal(raft::MemberId member, std::
     for (const raft::Member& each : member_.consensus.membership().members) {
         if (each.id == member) {
             leaving = stock_of(each).value_or(leaving);
-        } else if (each.is_voter && part_in(member_.state.seats(), each.id) == cluster::SeatPart::kVoter) {
+        } else if (each.is_voter &&
+                   role_in(member_.state.member_records(), each.id) == cluster::MemberRole::kVoter) {
             const MemberHoldings* peer = peers_.find(each, now_);
             staying.push_back(
                 stock_of(each).value_or(Stock{.log_begin = peer != nullptr ? peer->log_begin : INT64_MAX,

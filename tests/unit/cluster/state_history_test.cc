@@ -209,22 +209,22 @@ TEST_CASE("history: a snapshot has new records only from level 2 on, and gives e
     CHECK_FALSE(loaded.machine.is_unused());
 }
 
-TEST_CASE("history: a seat that no leader writes is refused") {
-    const auto refusal = [](const ClusterSeat& seat, Level level) {
+TEST_CASE("history: a member record that no leader writes is refused") {
+    const auto refusal = [](const MemberRecord& record, Level level) {
         Log log;
         begin(log, 1, BranchCause::kCreated, 0, level);
-        log.add(encode_seat(seat));
+        log.add(encode_member_record(record));
         return refusal_of(log);
     };
-    const ClusterSeat sound{3, SeatPart::kLearner, "host:20000", "other:20000"};
+    const MemberRecord sound{3, MemberRole::kLearner, "host:20000", "other:20000"};
     CHECK(refusal(sound, Level::kFast).empty());
     CHECK(refusal(sound, Level::kHistory).ends_with("seat is invalid"));
-    for (const ClusterSeat& seat :
-        {ClusterSeat{.id = -1}, ClusterSeat{.id = 3, .part = static_cast<SeatPart>(3)},
-            ClusterSeat{.id = 3, .address = "host:20000"},
-            ClusterSeat{.id = 3, .address = "a|b:1", .ingress = "a:1"},
-            ClusterSeat{.id = 3, .position = 1 << 20}}) {
-        CHECK(refusal(seat, Level::kFast).ends_with("seat is invalid"));
+    for (const MemberRecord& record :
+        {MemberRecord{.id = -1}, MemberRecord{.id = 3, .role = static_cast<MemberRole>(3)},
+            MemberRecord{.id = 3, .address = "host:20000"},
+            MemberRecord{.id = 3, .address = "a|b:1", .ingress = "a:1"},
+            MemberRecord{.id = 3, .position = 1 << 20}}) {
+        CHECK(refusal(record, Level::kFast).ends_with("seat is invalid"));
     }
 }
 

@@ -1,4 +1,5 @@
-// Which address a member tells its clients, where its configuration and a seat in the log both name one.
+// Which address a member tells its clients, where its configuration and a member record in the log both name
+// one.
 #include "cluster_member/membership/address_book.h"
 
 #include "tests/unit/cluster_member/cluster_scene.h"
@@ -7,8 +8,8 @@ namespace fulmar::cluster::test {
 
 TEST_CASE("address book: an added member keeps its ingress address unless [ingress] names another") {
     MemberAddress listed = ClusterScene::address_of(1);
-    const ClusterSeat seat{.id = 1, .address = listed.ingress, .ingress = "10.77.0.9:30000"};
-    std::string expected = seat.ingress;
+    const MemberRecord record{.id = 1, .address = listed.ingress, .ingress = "10.77.0.9:30000"};
+    std::string expected = record.ingress;
     SUBCASE("it is only in [members]") {}
     SUBCASE("it is also in [ingress]") {
         expected = listed.ingress = "10.77.0.8:31000";
@@ -29,7 +30,7 @@ TEST_CASE("address book: an added member keeps its ingress address unless [ingre
     const auto client = Client::try_connect(std::move(wanted), {&world.memory, &world.clock}).value();
     ConsensusLinks links(options, *client, Secret{}, world.clock.now());
 
-    AddressBook book({options, member.consensus(), links, member.state(), member.health()}, {{1, seat}});
+    AddressBook book({options, member.consensus(), links, member.state(), member.health()}, {{1, record}});
     (void)book.poll(world.clock.now());
     CHECK(options.find(1)->ingress == expected);
     CHECK(options.find(1)->consensus == listed.consensus);

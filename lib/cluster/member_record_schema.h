@@ -1,5 +1,6 @@
 /// The messages about members that come and go. They exist from Level::kFast on, and a layer's readers skip
 /// the log entry.
+/// Elsewhere the released "seat" is a MemberRecord, and its "part" is a MemberRole.
 /// threads: values.
 #pragma once
 
@@ -15,7 +16,7 @@ struct SeatSchema : sbe::Schema<"fulmar.cluster.seats", 7140, 1,
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kFast;
 };
 
-/// The log entry. Its fields are those of ClusterSeat (seat.h).
+/// The log entry. Its fields are those of MemberRecord (member_record.h).
 struct MemberSeat : sbe::Message<SeatSchema, "MemberSeat", 1, sbe::Field<"term", 1, std::int64_t>,
                         sbe::Field<"position", 2, std::int64_t>, sbe::Field<"memberId", 3, std::int32_t>,
                         sbe::Field<"part", 4, std::uint8_t>, sbe::Data<"address", 5, sbe::VarAscii>,

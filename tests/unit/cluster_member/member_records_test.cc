@@ -59,7 +59,7 @@ std::int64_t unsent_to(const agent::DriverCore& driver, const std::string& endpo
 
 }  // namespace
 
-TEST_CASE("seats: a learner stays one under the next leader, is ready, and takes no live stream") {
+TEST_CASE("member records: a learner stays one under the next leader, is ready, and takes no live stream") {
     ChangingScene scene(3, 1);
     scene.connect();
     scene.start(3);
@@ -78,7 +78,7 @@ TEST_CASE("seats: a learner stays one under the next leader, is ready, and takes
     scene.await_answer();
 }
 
-TEST_CASE("seats: the only voter does not wait for a learner that stops before its promotion") {
+TEST_CASE("member records: the only voter does not wait for a learner that stops before its promotion") {
     ChangingScene scene(1, 1);
     scene.connect();
     scene.start(1);
@@ -93,7 +93,7 @@ TEST_CASE("seats: the only voter does not wait for a learner that stops before i
     CHECK(scene.leading().membership().voters() == 1);
 }
 
-TEST_CASE("seats: a member that was away follows a leader that was added meanwhile") {
+TEST_CASE("member records: a member that was away follows a leader that was added meanwhile") {
     ChangingScene scene(3, 1);
     scene.run(milliseconds(50));
     scene.cut_power(2);
@@ -108,7 +108,7 @@ TEST_CASE("seats: a member that was away follows a leader that was added meanwhi
     CHECK(scene.member(2).consensus().leader() == 3);
 }
 
-TEST_CASE("seats: members find each other after a restart by what they have stored") {
+TEST_CASE("member records: members find each other after a restart by what they have stored") {
     ChangingScene scene(1, 2);
     scene.connect();
     scene.add_voter(1);
@@ -130,7 +130,7 @@ TEST_CASE("seats: members find each other after a restart by what they have stor
     CHECK(scene.leading().membership().voters() == 2);
 }
 
-TEST_CASE("seats: a member is apart as soon as a new membership gives other services a quorum") {
+TEST_CASE("member records: a member is apart as soon as a new membership gives other services a quorum") {
     ChangingScene scene(4, 0);
     for (int id = 0; id < 4; ++id) {
         scene.shut_down(id);
@@ -148,7 +148,7 @@ TEST_CASE("seats: a member is apart as soon as a new membership gives other serv
     CHECK(scene.await([&] { return scene.member(leader).is_apart(); }) <= scene.turn_time * 2);
 }
 
-TEST_CASE("seats: a leader hands over before it is removed") {
+TEST_CASE("member records: a leader hands over before it is removed") {
     ChangingScene scene(3, 0);
     const int leader = scene.serving();
     scene.await([&] { return scene.ask(OperatorVerb::kRemove, leader).has_value(); });
@@ -160,7 +160,7 @@ TEST_CASE("seats: a leader hands over before it is removed") {
     scene.await([&] { return scene.member(leader).health().standing == Standing::kRemoved; });
 }
 
-TEST_CASE("seats: a client does not wait for removed members that keep running") {
+TEST_CASE("member records: a client does not wait for removed members that keep running") {
     ChangingScene scene(3, 0);
     for (const int id : {0, 1}) {
         scene.order(OperatorVerb::kRemove, id);
@@ -172,7 +172,7 @@ TEST_CASE("seats: a client does not wait for removed members that keep running")
     CHECK(scene.now() - begin < seconds(1));
 }
 
-TEST_CASE("seats: nothing waits to be sent to a dead member after its removal") {
+TEST_CASE("member records: nothing waits to be sent to a dead member after its removal") {
     ChangingScene scene(3, 0);
     // These heartbeats fill the stream's window before it disconnects.
     scene.options.heartbeat_interval = milliseconds(5);
@@ -192,7 +192,7 @@ TEST_CASE("seats: nothing waits to be sent to a dead member after its removal") 
     scene.await([&] { return unsent_to(scene.driver(leader), endpoint) == 0; });
 }
 
-TEST_CASE("seats: no step is taken that a dead voter would have to commit") {
+TEST_CASE("member records: no step is taken that a dead voter would have to commit") {
     ChangingScene scene(3, 0);
     scene.connect();
     const int leader = scene.serving();
@@ -210,7 +210,7 @@ TEST_CASE("seats: no step is taken that a dead voter would have to commit") {
     scene.await([&] { return scene.leading().membership().voters() == 2; });
 }
 
-TEST_CASE("seats: a dead voter is removed although every voter must acknowledge") {
+TEST_CASE("member records: a dead voter is removed although every voter must acknowledge") {
     ChangingScene scene(3, 0, raft::Durability::kAll);
     scene.connect();
     const int dead = (scene.serving() + 1) % 3;
@@ -219,7 +219,7 @@ TEST_CASE("seats: a dead voter is removed although every voter must acknowledge"
     scene.await_answer();
 }
 
-TEST_CASE("seats: a wrong command stores nothing, and the right one works afterwards") {
+TEST_CASE("member records: a wrong command stores nothing, and the right one works afterwards") {
     ChangingScene scene(1, 2);
     scene.start(1);
     OperatorHandler& leader = scene.member(0).operators();
@@ -235,12 +235,12 @@ TEST_CASE("seats: a wrong command stores nothing, and the right one works afterw
         CHECK(is_refused_with(leader.on_add(1, "10.77.0.3:20000", ""), "does not answer at 10.77.0.3:20000"));
         scene.run(milliseconds(100));
     }
-    CHECK(scene.member(0).state().seats().empty());
+    CHECK(scene.member(0).state().member_records().empty());
     scene.order(OperatorVerb::kAdd, 1);
     CHECK(scene.ask(OperatorVerb::kAdd, 1));
 }
 
-TEST_CASE("seats: a member with other settings or another ingress is not added") {
+TEST_CASE("member records: a member with other settings or another ingress is not added") {
     ChangingScene scene(1, 1);
     std::string ingress;
     std::string words;
@@ -261,10 +261,10 @@ TEST_CASE("seats: a member with other settings or another ingress is not added")
         return is_refused_with(
             scene.member(0).operators().on_add(1, ClusterScene::address_of(1).ingress, ingress), words);
     });
-    CHECK(scene.member(0).state().seats().empty());
+    CHECK(scene.member(0).state().member_records().empty());
 }
 
-TEST_CASE("seats: a voter that comes back with other settings is named") {
+TEST_CASE("member records: a voter that comes back with other settings is named") {
     std::string said;
     ChangingScene scene(3, 0);
     const int leader = scene.serving();
@@ -277,7 +277,7 @@ TEST_CASE("seats: a voter that comes back with other settings is named") {
     CHECK(said.find("has all: give all members the same") != std::string::npos);
 }
 
-TEST_CASE("seats: a member that was removed while away learns that, and its id keeps its address") {
+TEST_CASE("member records: a member that was removed while away learns that, and its id keeps its address") {
     ChangingScene scene(3, 0);
     const int away = (scene.serving() + 1) % 3;
     scene.await_log(away);
@@ -293,7 +293,7 @@ TEST_CASE("seats: a member that was removed while away learns that, and its id k
     scene.await([&] { return scene.member(away).health().standing == Standing::kPermanentLearner; });
 }
 
-TEST_CASE("seats: a leader keeps the address of a member that the last one has only just added") {
+TEST_CASE("member records: a leader keeps the address of a member that the last one has only just added") {
     ChangingScene scene(3, 1);
     scene.start(3);
     scene.turn_time = microseconds(20);
@@ -303,10 +303,10 @@ TEST_CASE("seats: a leader keeps the address of a member that the last one has o
     scene.await([&] { return scene.serving() == next; });
     scene.order(OperatorVerb::kDemote, 3);
     scene.run(milliseconds(10));
-    CHECK(scene.member(next).state().seats().at(3).address == ClusterScene::address_of(3).ingress);
+    CHECK(scene.member(next).state().member_records().at(3).address == ClusterScene::address_of(3).ingress);
 }
 
-TEST_CASE("seats: every voter sees that a learner has lost its disk") {
+TEST_CASE("member records: every voter sees that a learner has lost its disk") {
     ChangingScene scene(3, 1);
     scene.start(3);
     scene.order(OperatorVerb::kAdd, 3);
@@ -320,7 +320,7 @@ TEST_CASE("seats: every voter sees that a learner has lost its disk") {
     }
 }
 
-TEST_CASE("seats: a learner that is recovered keeps its vote") {
+TEST_CASE("member records: a learner that is recovered keeps its vote") {
     ChangingScene scene(1, 1);
     scene.start(1);
     scene.order(OperatorVerb::kAdd, 1);
@@ -330,12 +330,12 @@ TEST_CASE("seats: a learner that is recovered keeps its vote") {
     scene.recover(1);
     scene.start(1);
     REQUIRE(scene.await_leader() == 1);
-    const ClusterSeat& seat = scene.member(1).state().seats().at(1);
-    CHECK(seat.part == SeatPart::kVoter);
-    CHECK(seat.address == ClusterScene::address_of(1).ingress);
+    const MemberRecord& record = scene.member(1).state().member_records().at(1);
+    CHECK(record.role == MemberRole::kVoter);
+    CHECK(record.address == ClusterScene::address_of(1).ingress);
 }
 
-TEST_CASE("seats: below level 3 only a removal works, and it stores no seat") {
+TEST_CASE("member records: below level 3 only a removal works, and it stores no record") {
     ChangingScene scene(2, 0);
     scene.options.first_level = Level::kHistory;
     for (const int id : {0, 1}) {
@@ -349,7 +349,7 @@ TEST_CASE("seats: below level 3 only a removal works, and it stores no seat") {
         CHECK(is_refused_with(scene.ask(verb, follower), "`fulmar cluster upgrade`"));
     }
     scene.order(OperatorVerb::kRemove, follower);
-    CHECK(scene.member(scene.await_leader()).state().seats().empty());
+    CHECK(scene.member(scene.await_leader()).state().member_records().empty());
 }
 
 }  // namespace fulmar::cluster::test
