@@ -177,7 +177,7 @@ void check_links(Findings& findings, const watch::DriverView& driver) {
     if (row.severity < health::Severity::kWarning) {
         findings.add(Health::kOk, "links",
             fmt::format(
-                "{}, {} up", base::printable(row.name), base::count_text(row.signs.links, "sealed link")));
+                "{}, {} up", base::printable(row.name), base::count_text(row.facts.links, "sealed link")));
     }
     for (const health::Trouble& trouble : row.troubles) {
         findings.add("links", trouble);

@@ -174,8 +174,8 @@ Table table_of(const std::vector<metrics::PathRow>& rows) {
 Table table_of(const std::vector<metrics::LinkRow>& rows) {
     Table table("~<<>?", {"driver", "role", "secure", "links", "plain packets"});
     for (const auto& row : rows) {
-        table.add({row.name, word_cell(row.signs.role), word_cell(layout::link_mode_name(row.signs.mode)),
-                      std::to_string(row.signs.links), std::to_string(row.signs.plain_packets)},
+        table.add({row.name, word_cell(row.facts.role), word_cell(layout::link_mode_name(row.facts.mode)),
+                      std::to_string(row.facts.links), std::to_string(row.facts.plain_packets)},
             row.severity, row.matter);
     }
     return table;

@@ -84,11 +84,11 @@ ordered_json fields_of(const metrics::PathRow& row) {
 }
 
 ordered_json fields_of(const metrics::LinkRow& row) {
-    const health::LinkSigns& signs = row.signs;
-    return {{"kind", "links"}, {"name", row.name}, {"role", signs.role},
-        {"mode", layout::link_mode_name(signs.mode)}, {"links", signs.links},
-        {"plain_packets", signs.plain_packets},
-        {"expires_at_s", signs.expires_at > 0 ? ordered_json(signs.expires_at) : ordered_json()}};
+    const health::LinkFacts& facts = row.facts;
+    return {{"kind", "links"}, {"name", row.name}, {"role", facts.role},
+        {"mode", layout::link_mode_name(facts.mode)}, {"links", facts.links},
+        {"plain_packets", facts.plain_packets},
+        {"expires_at_s", facts.expires_at > 0 ? ordered_json(facts.expires_at) : ordered_json()}};
 }
 
 template <class Row>

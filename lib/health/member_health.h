@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "fulmar/time.h"
-#include "health/link_signs.h"
+#include "health/link_facts.h"
 #include "health/trouble.h"
 #include "raft/types.h"
 

@@ -1,4 +1,4 @@
-health_lib = static_library('fulmar_health', 'application_signs.cc', 'cause_label.cc', 'link_signs.cc', 'member_health.cc', 'table.cc',
+health_lib = static_library('fulmar_health', 'application_facts.cc', 'cause_label.cc', 'link_facts.cc', 'member_health.cc', 'table.cc',
     'trouble.cc', 'trouble_list.cc', 'verdict.cc',
     include_directories: lib_inc,
     dependencies: config_dep)

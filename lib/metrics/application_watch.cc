@@ -6,7 +6,7 @@
 #include "layout/stream_counters.h"
 #include "metrics/counter_fields.h"
 #include "metrics/trail.h"
-#include "sequencer/client/gateway/gateway_signs.h"
+#include "sequencer/client/gateway/gateway_trouble_counter.h"
 #include "sequencer/client/process_counters.h"
 
 namespace fulmar::metrics {

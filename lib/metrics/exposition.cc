@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "base/units.h"
 #include "cluster_member/member_counters.h"
-#include "health/link_signs.h"
+#include "health/link_facts.h"
 #include "layout/stream_counters.h"
 #include "metrics/counter_fields.h"
 #include "sequencer/leader/status/counters.h"

@@ -12,7 +12,7 @@
 #include "layout/path_counters.h"
 #include "layout/placement.h"
 #include "layout/port_counters.h"
-#include "sequencer/client/gateway/gateway_signs.h"
+#include "sequencer/client/gateway/gateway_trouble_counter.h"
 #include "sequencer/client/process_counters.h"
 
 namespace fulmar::metrics {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "health/link_signs.h"
+#include "health/link_facts.h"
 #include "metrics/member_reading.h"
 #include "metrics/severity.h"
 
@@ -13,7 +13,7 @@ namespace fulmar::metrics {
 
 struct LinkRow {
     std::string name;  ///< in the driver's certificate
-    health::LinkSigns signs{};
+    health::LinkFacts facts{};
     Severity severity = Severity::kNone;
     std::string matter{};
     health::Troubles troubles{};
@@ -23,15 +23,15 @@ struct LinkRow {
 [[nodiscard]] inline std::vector<LinkRow> link_rows(const Look& look) {
     LinkRow row;
     for (const observe::CounterView& counter : look.counters()) {
-        row.signs.read(counter, look.epoch_ms());
+        row.facts.read(counter, look.epoch_ms());
     }
-    if (row.signs.mode == layout::LinkMode::kOff && row.signs.refused.empty()) {
+    if (row.facts.mode == layout::LinkMode::kOff && row.facts.refused.empty()) {
         return {};
     }
-    row.name = row.signs.name.empty() ? "plain driver" : row.signs.name;
+    row.name = row.facts.name.empty() ? "plain driver" : row.facts.name;
     const std::vector<MemberReading> members = read_members(look);
     const std::string member = members.size() == 1 ? std::to_string(members.front().health.id) : "";
-    for (const health::Trouble& trouble : troubles_of(row.signs, look.epoch_ms(), member)) {
+    for (const health::Trouble& trouble : troubles_of(row.facts, look.epoch_ms(), member)) {
         add_trouble(row, trouble, look);
     }
     return {row};

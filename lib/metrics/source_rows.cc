@@ -45,7 +45,7 @@ SourceRow application_row(
     const auto number = [&values](std::int32_t type) {
         return static_cast<std::uint64_t>(values.known(type).value_or(0));
     };
-    const sequencer::ApplicationSigns signs{.name = name,
+    const sequencer::ApplicationFacts facts{.name = name,
         .state = values.state<sequencer::ApplicationState>(of_source::kApplicationState)
                      .value_or(sequencer::ApplicationState::kRunning),
         .is_awaited = values.is_set(of_source::kApplicationAwaited),
@@ -59,7 +59,7 @@ SourceRow application_row(
         .faults = {number(of_source::kStoppedAt), number(of_source::kReplicasParked),
             number(of_source::kHungProcess), number(of_source::kUnloadableSnapshot),
             member.faults.contains(name) ? member.faults.at(name) : ""}};
-    for (const health::Trouble& trouble : troubles_of(signs)) {
+    for (const health::Trouble& trouble : troubles_of(facts)) {
         // From level 2 on, a claim on the whole log is a trouble only when it nears its limit.
         if (trouble.kind != health::Kind::kNeedsSnapshot || !member.own.find(of_source::kOldestIndex)) {
             add_trouble(row, trouble, look);

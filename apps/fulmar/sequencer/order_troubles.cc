@@ -11,7 +11,7 @@ using sequencer::LogClaim;
 
 namespace {
 
-sequencer::ApplicationSigns signs_of(const SourceStatus& source, const OrderStatus& status) {
+sequencer::ApplicationFacts application_facts(const SourceStatus& source, const OrderStatus& status) {
     const VersionStatus versions = source.versions.value_or(VersionStatus{});
     const sequencer::RuleChange* hand_over = open_hand_over(versions);
     // A follower or an older member tells no counts.
@@ -96,21 +96,21 @@ health::Troubles order_troubles(const OrderStatus& status, health::Troubles foun
         if (!source.is_group) {
             continue;
         }
-        sequencer::ApplicationSigns signs = signs_of(source, status);
+        sequencer::ApplicationFacts facts = application_facts(source, status);
         if (std::ranges::any_of(found, [&](const auto& each) {
                 return each.kind == Kind::kThrows && each.subject == source.name;
             })) {
-            signs.stopped_at = 0;  // Only an older member does not list it.
+            facts.stopped_at = 0;  // Only an older member does not list it.
         }
         if (std::ranges::any_of(found,
                 [&](const auto& each) { return each.kind == Kind::kAway && each.subject == source.name; })) {
-            signs.state =
+            facts.state =
                 ApplicationState::kRunning;  // The leader has listed it, because it knows a way back.
         }
         // The leader lists a hold itself if it knows a better remedy.
         const bool is_hold_listed = std::ranges::any_of(
             found, [&](const auto& each) { return each.kind == Kind::kHeld && each.subject == source.name; });
-        std::ranges::copy_if(troubles_of(signs), std::back_inserter(found),
+        std::ranges::copy_if(troubles_of(facts), std::back_inserter(found),
             [&](const auto& each) { return each.kind != Kind::kHeld || !is_hold_listed; });
         for (const ReplicaStatus& replica : source.versions.value_or(VersionStatus{}).inactive) {
             if (replica.differs_at != 0) {

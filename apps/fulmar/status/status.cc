@@ -15,7 +15,7 @@
 #include "apps/watch/driver_view.h"
 #include "config/text.h"
 #include "drivers/memory_map/system_clock.h"
-#include "health/link_signs.h"
+#include "health/link_facts.h"
 
 namespace fulmar::cli {
 namespace {
@@ -121,10 +121,10 @@ void warn_of_certificates(const StatusOptions& options) {
     if (const auto driver = watch::DriverView::open(dir);
         driver && options.is_remote() && is_driver_running(dir)) {
         const std::int64_t now = std::time(nullptr);
-        health::LinkSigns signs;
-        driver->counters().for_each([&](const observe::CounterView& each) { signs.read(each, now * 1000); });
-        if (const auto trouble = health::expiry_trouble(signs.expires_at, signs.due_at, now);
-            trouble && signs.expires_at > 0) {
+        health::LinkFacts facts;
+        driver->counters().for_each([&](const observe::CounterView& each) { facts.read(each, now * 1000); });
+        if (const auto trouble = health::expiry_trouble(facts.expires_at, facts.due_at, now);
+            trouble && facts.expires_at > 0) {
             lines.push_back(dir + ": " + words_for(*trouble, health::Reader{.dir = dir}).text);
         }
     }

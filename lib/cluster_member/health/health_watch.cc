@@ -300,30 +300,30 @@ void HealthWatch::look_at_links(Instant now) {
     }
     look_at_links_at_ = now + kLinkLookPause;
     const std::int64_t now_ms = parts_.clock.epoch_ms();
-    health::LinkSigns signs;
-    parts_.client.counters().for_each([&](const auto& counter) { signs.read(counter, now_ms); });
-    link_mode_ = signs.mode;
+    health::LinkFacts links;
+    parts_.client.counters().for_each([&](const auto& counter) { links.read(counter, now_ms); });
+    link_mode_ = links.mode;
 
     health_.refusals.clear();
     for (const MemberAddress& member : parts_.options.members) {
         const auto literal = port::parse_endpoint(member.consensus);
-        const auto found = signs.refused.find(literal ? port::to_string(*literal) : member.consensus);
-        if (found != signs.refused.end() && !health_.peer(member.id).answers) {
+        const auto found = links.refused.find(literal ? port::to_string(*literal) : member.consensus);
+        if (found != links.refused.end() && !health_.peer(member.id).answers) {
             health_.refusals[member.id] = found->second;
         }
     }
-    if (signs.mode == layout::LinkMode::kOff) {
+    if (links.mode == layout::LinkMode::kOff) {
         return;
     }
-    signs.refused.clear();
-    health::Troubles told = link_troubles_ = troubles_of(signs, now_ms, std::to_string(health_.id));
+    links.refused.clear();
+    health::Troubles told = link_troubles_ = troubles_of(links, now_ms, std::to_string(health_.id));
     for (health::Trouble& trouble : troubles_of(health_)) {
         if (trouble.kind == health::Kind::kMemberRefused) {
             trouble.figures.erase("stops");  // The member that hears it may have its quorum.
             told.push_back(std::move(trouble));
         }
     }
-    vitals_.tell_links({signs.mode, health::encode_troubles(told, kLinkTroublesBytesMax)});
+    vitals_.tell_links({links.mode, health::encode_troubles(told, kLinkTroublesBytesMax)});
 }
 
 health::Troubles HealthWatch::link_troubles(Instant now) const {

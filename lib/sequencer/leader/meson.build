@@ -3,9 +3,9 @@ sequencer_leader_sources = files(
     'control/control_requests.cc', 'status/dispute_warnings.cc', 'feed_publisher.cc', 'feed_replays.cc', 'gateway_shares.cc',
     'leader.cc', 'leader_batches.cc', 'leader_replies.cc', 'leader_applications.cc', 'status/loop_watch.cc', 'eager_replicas.cc',
     'status/monitor.cc', 'status/monitor_retention.cc', 'openings.cc', 'control/operator_commands.cc', 'order_layer.cc',
-    'status/placements.cc', 'control/replica_instructions.cc', 'retention_desk.cc', 'status/retention_status.cc', 'sequencer_layer.cc',
+    'status/placements.cc', 'control/replica_instructions.cc', 'retention_handler.cc', 'status/retention_status.cc', 'sequencer_layer.cc',
     'status/service_warnings.cc', 'status/status.cc', 'leader_versions.cc', 'control/switch_checks.cc', 'control/switch_commands.cc',
-    'control/switch_desk.cc', 'status/switch_status.cc', 'version_gate.cc', 'control/fault_verdict.cc', 'control/hand_over_vote.cc',
+    'control/switch_handler.cc', 'status/switch_status.cc', 'version_gate.cc', 'control/fault_verdict.cc', 'control/hand_over_vote.cc',
     'status/service_troubles.cc', 'control/switch_faults.cc', 'control/switch_ways_out.cc', 'status/unchecked.cc',
     'control/ways_out.cc')
 

@@ -19,7 +19,7 @@
 #include "sequencer/leader/leader.h"
 #include "sequencer/leader/options.h"
 #include "sequencer/leader/order_layer.h"
-#include "sequencer/leader/retention_desk.h"
+#include "sequencer/leader/retention_handler.h"
 #include "sequencer/leader/status/monitor.h"
 #include "sequencer/leader/status/placements.h"
 #include "sequencer/leader/status/retention_status.h"
@@ -45,31 +45,31 @@ class SequencerLayer final : public OrderLayer {
           feed_(member.options, member.client, member.storage, member.log),
           replays_(member.options, member.client, member.storage, member.log, member.tickets),
           places_(member_, applied(), claims()),
-          desk_(options_, member_, state(), leader_, places_),
-          commands_(member_, leader_, desk_.retention(), desk_.switches()),
-          acceptances_(member_, leader_, desk_.retention(), desk_.switches()),
+          retention_handler_(options_, member_, state(), leader_, places_),
+          commands_(member_, leader_, retention_handler_.retention(), retention_handler_.switches()),
+          acceptances_(member_, leader_, retention_handler_.retention(), retention_handler_.switches()),
           monitor_(member.options, member.client, applied(), leader_) {
         leader_.set_history(member.state.history());
         leader_.set_claims(claims());
         leader_.eager().enable(member.client, member.state);
         leader_.instructions().set_acceptances(acceptances_);
-        leader_.instructions().set_retention(desk_.retention());
+        leader_.instructions().set_retention(retention_handler_.retention());
         leader_.instructions().on_continue(
-            [this](const std::string& name) { return desk_.switches().retry(name); });
+            [this](const std::string& name) { return retention_handler_.switches().retry(name); });
     }
 
     [[nodiscard]] bool owns(std::uint16_t schema) const override {
         return OrderLayer::owns(schema) || schema == ApplicationSnapshots::kMemberSchemaId;
     }
-    [[nodiscard]] bool limits_own_log() const override { return desk_.retention().is_active(); }
+    [[nodiscard]] bool limits_own_log() const override { return retention_handler_.retention().is_active(); }
     [[nodiscard]] std::int64_t log_needed_from() const override {
-        return limits_own_log() ? desk_.log_needed_from() : OrderLayer::log_needed_from();
+        return limits_own_log() ? retention_handler_.log_needed_from() : OrderLayer::log_needed_from();
     }
     [[nodiscard]] Status check_dismissal(raft::MemberId member) const override {
-        return desk_.snapshots().check_dismissal(member, claims().released().position);
+        return retention_handler_.snapshots().check_dismissal(member, claims().released().position);
     }
     [[nodiscard]] bool is_complete(raft::MemberId member) const override {
-        return desk_.snapshots().is_complete(member);
+        return retention_handler_.snapshots().is_complete(member);
     }
 
     int read_log(Instant now, Image* source) override {
@@ -106,16 +106,16 @@ class SequencerLayer final : public OrderLayer {
 
     bool on_visit(cluster::Visit& visit) override {
         switch (visit.schema_id()) {
-            case AttendSchema::kId: desk_.on_visit(visit); break;
+            case AttendSchema::kId: retention_handler_.on_visit(visit); break;
             case PlaceSchema::kId: places_.on_visit(visit); break;
-            case TransferSchema::kId: desk_.snapshots().on_visit(visit); break;
+            case TransferSchema::kId: retention_handler_.snapshots().on_visit(visit); break;
             default: return list_applications(visit, member_, claims());
         }
         return visit.is_taken();
     }
 
     bool on_member_message(const cluster::Direction& way, std::span<const std::byte> message) override {
-        return desk_.snapshots().on_member_message(way, message);
+        return retention_handler_.snapshots().on_member_message(way, message);
     }
 
     void on_reload() override { options_.applications = member_.options.layer.writers; }
@@ -127,32 +127,34 @@ class SequencerLayer final : public OrderLayer {
         commands_.poll(now);
         int work = replays_.poll(now, feed_limit());
         work += places_.poll(now);
-        work += desk_.poll(now);
+        work += retention_handler_.poll(now);
         return work;
     }
 
     void update_counters(Instant now) override {
         if (monitor_.is_due(now, leads())) {
             leader_.set_superseded(member_.health.health().is_superseded);
-            desk_.canaries().forget_silent(now);
+            retention_handler_.canaries().forget_silent(now);
             monitor_.update(now, {leads(), member_.state.is_suspended(), log_extent(), &claims(),
-                                     desk_.canaries().all(), has_rules() ? &desk_.switches() : nullptr});
+                                     retention_handler_.canaries().all(),
+                                     has_rules() ? &retention_handler_.switches() : nullptr});
         }
     }
 
     [[nodiscard]] health::Troubles troubles() const override {
         health::Troubles all;
         for (const ClaimedApplication& application : claims().applications()) {
-            std::ranges::move(desk_.switches().troubles_of(application), std::back_inserter(all));
+            std::ranges::move(
+                retention_handler_.switches().troubles_of(application), std::back_inserter(all));
             const SourceState* source = applied().find(application.name);
             if (source != nullptr && leader_.admission().holds(*source)) {
-                if (auto held = explain_hold(desk_.retention().situation(), application)) {
+                if (auto held = explain_hold(retention_handler_.retention().current_inputs(), application)) {
                     all.push_back(*std::move(held));
                 }
             }
         }
         std::ranges::transform(
-            desk_.retention().view().alarms, std::back_inserter(all), &RetentionAlarm::trouble);
+            retention_handler_.retention().view().alarms, std::back_inserter(all), &RetentionAlarm::trouble);
         std::ranges::copy(monitor_.troubles(), std::back_inserter(all));
         std::ranges::move(leader_.troubles(), std::back_inserter(all));
         return all;
@@ -169,18 +171,18 @@ class SequencerLayer final : public OrderLayer {
     Result<std::span<const std::byte>> answer(
         const cluster::OperatorQuestion& question, Instant now, std::span<std::byte> buffer) override {
         if (question.verb == cluster::OperatorVerb::kRetention) {
-            return encode_retention(desk_.retention().view(), question, buffer);
+            return encode_retention(retention_handler_.retention().view(), question, buffer);
         }
         if (question.verb == cluster::OperatorVerb::kStandbys && question.first == kCanariesInstead) {
-            return encode_canaries(desk_.canaries(), question, buffer);
+            return encode_canaries(retention_handler_.canaries(), question, buffer);
         }
         if (question.verb == cluster::OperatorVerb::kStandbys && question.first == kVersionsInstead &&
             has_rules()) {
-            return encode_versions(claims(), desk_.switches(), question, buffer);
+            return encode_versions(claims(), retention_handler_.switches(), question, buffer);
         }
         if (question.verb == cluster::OperatorVerb::kStandbys && question.first == kUncheckedInstead &&
             has_rules() && leader_.is_leading()) {
-            return encode_unchecked(claims(), desk_.switches(), question, buffer);
+            return encode_unchecked(claims(), retention_handler_.switches(), question, buffer);
         }
         if (question.verb == cluster::OperatorVerb::kStandbys && question.first == kPlacementsInstead &&
             leader_.is_leading()) {
@@ -236,7 +238,7 @@ class SequencerLayer final : public OrderLayer {
         return FULMAR_PLANTED(kFeedBeyondCommit) ? member_.log.end() : member_.consensus.commit();
     }
     [[nodiscard]] LogExtent log_extent() const {
-        const RetentionView& view = desk_.retention().view();
+        const RetentionView& view = retention_handler_.retention().view();
         return {member_.log.begin_position(), member_.log.end(),
             view.is_active ? view.limit : member_.snapshots.log_allowed(), member_.snapshots.newest() >= 0,
             view.is_active ? &view : nullptr};
@@ -248,7 +250,7 @@ class SequencerLayer final : public OrderLayer {
     FeedPublisher feed_;
     FeedReplays replays_;
     Places places_;
-    RetentionDesk desk_;
+    RetentionHandler retention_handler_;
     OperatorCommands commands_;
     Acceptances acceptances_;
     Monitor monitor_;

@@ -4,7 +4,7 @@
 
 #include "cluster_member/snapshot_keeper.h"
 #include "sequencer/places/index_rebuild.h"
-#include "sequencer/places/place_desk.h"
+#include "sequencer/places/place_handler.h"
 #include "sequencer/places/place_index.h"
 
 namespace fulmar::sequencer {
@@ -53,14 +53,14 @@ class Places::Core {
 
     void on_visit(cluster::Visit& visit) {
         index_.trim(member_.log.begin_position());
-        const PlaceDesk::Parts parts{.member = member_,
+        const PlaceHandler::Parts parts{.member = member_,
             .applied = applied_,
             .claims = claims_,
             .index = index_,
             .rebuild = rebuild_,
             .has_read_snapshots = rebuild_.has_read(snapshots()),
             .has_caught_up = has_caught_up()};
-        PlaceDesk(parts, visit).answer();
+        PlaceHandler(parts, visit).answer();
     }
 
     [[nodiscard]] std::optional<Place> find(LocateBy by, std::int64_t value) const {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "sequencer/order/rebuild.h"
-#include "sequencer/retention/situation.h"
+#include "sequencer/retention/retention_inputs.h"
 
 namespace fulmar::sequencer {
 
@@ -25,17 +25,17 @@ namespace fulmar::sequencer {
     return older >= 0 ? older : newest;
 }
 
-[[nodiscard]] inline bool keeps_start(const Situation& at, const RuleChange& change) {
+[[nodiscard]] inline bool keeps_start(const RetentionInputs& inputs, const RuleChange& change) {
     return change.kind == ChangeKind::kAccepted &&
-           change.position >= std::max(at.safe_from(), at.end - at.limits.history);
+           change.position >= std::max(inputs.safe_from(), inputs.end - inputs.limits.history);
 }
 
 /// Returns the position from which acceptances keep the log, or INT64_MAX.
-[[nodiscard]] inline std::int64_t oldest_accepted_start(const Situation& at) {
+[[nodiscard]] inline std::int64_t oldest_accepted_start(const RetentionInputs& inputs) {
     std::int64_t oldest = INT64_MAX;
-    for (const ClaimedApplication& application : at.claims.applications()) {
+    for (const ClaimedApplication& application : inputs.claims.applications()) {
         for (const RuleChange& change : application.rules.changes()) {
-            oldest = keeps_start(at, change) ? std::min(oldest, change.position) : oldest;
+            oldest = keeps_start(inputs, change) ? std::min(oldest, change.position) : oldest;
         }
     }
     return oldest;
@@ -43,13 +43,13 @@ namespace fulmar::sequencer {
 
 /// An acceptance keeps the start that it names, and the next one.
 [[nodiscard]] inline bool is_accepted_start(
-    const Situation& at, const ClaimedApplication& application, const KeptSnapshot& snapshot) {
+    const RetentionInputs& inputs, const ClaimedApplication& application, const KeptSnapshot& snapshot) {
     return std::ranges::any_of(application.rules.changes(), [&](const RuleChange& change) {
         const std::int64_t position = snapshot.place.position;
         const auto is_between = [&](const KeptSnapshot& each) {
             return each.place.position > change.position && each.place.position < position;
         };
-        return keeps_start(at, change) && position >= change.position && position <= change.logged_at &&
+        return keeps_start(inputs, change) && position >= change.position && position <= change.logged_at &&
                std::ranges::none_of(application.snapshots, is_between);
     });
 }

@@ -24,10 +24,10 @@ std::uint64_t divergence_of(const SourceState* source, const ReplicaHeartbeat& r
 /// Returns the index of a hand-over whose vote the replica has tied or lost, or 0. It may end before it hears
 /// that it has lost.
 std::uint64_t dissent_of(
-    const Situation& at, const ClaimedApplication& application, const ReplicaHeartbeat& replica) {
+    const RetentionInputs& inputs, const ClaimedApplication& application, const ReplicaHeartbeat& replica) {
     const std::optional<StateVote>& vote = replica.build.vote;
     const auto has_beaten_it = [&](const KeptSnapshot& each) {
-        const RuleChange* hand_over = vote ? at.hand_over_of(each) : nullptr;
+        const RuleChange* hand_over = vote ? inputs.hand_over_of(each) : nullptr;
         return hand_over != nullptr && vote->hand_over >= hand_over->position &&
                each.version == hand_over->outgoing() && each.state_hash != vote->state_hash;
     };
@@ -36,14 +36,14 @@ std::uint64_t dissent_of(
 }
 
 /// A doubt ends when `continue` has sided with its replica, or when nobody can begin with its snapshot.
-bool has_ended(const Situation& at, const ClaimedApplication& application, const Doubt& doubt) {
+bool has_ended(const RetentionInputs& inputs, const ClaimedApplication& application, const Doubt& doubt) {
     const auto sides_with_it = [&doubt](const RuleChange& each) {
         return each.kind == ChangeKind::kAccepted && each.index >= doubt.shown_at &&
                each.revives() != doubt.is_outvoted;
     };
     const auto is_covered = [&doubt](const KeptSnapshot& each) { return doubt.covers(each); };
     return std::ranges::any_of(application.rules.changes(), sides_with_it) ||
-           (doubt.index < at.claims.released().index &&
+           (doubt.index < inputs.claims.released().index &&
                std::ranges::none_of(application.snapshots, is_covered));
 }
 
@@ -71,34 +71,34 @@ void Doubts::clear() {
     doubts_.clear();
 }
 
-void Doubts::review(const Situation& at, const ClaimedApplication& application) {
+void Doubts::review(const RetentionInputs& inputs, const ClaimedApplication& application) {
     std::erase_if(doubts_, [&](const KnownDoubt& each) {
-        return each.application == application.id ? has_ended(at, application, each.doubt)
-                                                  : at.claims.find(each.application) == nullptr;
+        return each.application == application.id ? has_ended(inputs, application, each.doubt)
+                                                  : inputs.claims.find(each.application) == nullptr;
     });
-    const SourceState* source = at.source_of(application);
-    const std::vector<const RegisteredReplica*> outvoted = outvoted_writers(at, application);
-    for (const RegisteredReplica& replica : at.replicas.of(application.id)) {
+    const SourceState* source = inputs.source_of(application);
+    const std::vector<const RegisteredReplica*> outvoted = outvoted_writers(inputs, application);
+    for (const RegisteredReplica& replica : inputs.replicas.of(application.id)) {
         for (const Doubt& repeated : replica.said.build.doubts) {
-            add(at, application, repeated);
+            add(inputs, application, repeated);
         }
         const bool is_outvoted = std::ranges::count(outvoted, &replica) > 0;
         // The log knows a replica by its name, which an earlier process may have had too.
-        const bool is_latest = at.replicas.find(application.id, replica.said.replica) == &replica;
+        const bool is_latest = inputs.replicas.find(application.id, replica.said.replica) == &replica;
         const std::uint64_t diverged_at = is_outvoted
                                               ? source->dispute.witnesses().front().at_index
                                               : divergence_of(is_latest ? source : nullptr, replica.said);
         if (const std::uint64_t shown_at =
-                diverged_at != 0 ? diverged_at : dissent_of(at, application, replica.said)) {
-            for (const Doubt& each : unagreed(at, application, replica.said)) {
-                add(at, application, {each.index, each.state_hash, shown_at, is_outvoted});
+                diverged_at != 0 ? diverged_at : dissent_of(inputs, application, replica.said)) {
+            for (const Doubt& each : unagreed(inputs, application, replica.said)) {
+                add(inputs, application, {each.index, each.state_hash, shown_at, is_outvoted});
             }
         }
     }
 }
 
-std::vector<Doubt> Doubts::unagreed(
-    const Situation& at, const ClaimedApplication& application, const ReplicaHeartbeat& replica) const {
+std::vector<Doubt> Doubts::unagreed(const RetentionInputs& inputs, const ClaimedApplication& application,
+    const ReplicaHeartbeat& replica) const {
     std::vector<Doubt> found = replica.build.unagreed;
     // A replica of an older build lists none, and names only its last one.
     const auto note = [&](const KeptSnapshot& snapshot) {
@@ -111,10 +111,10 @@ std::vector<Doubt> Doubts::unagreed(
     }
     // It may have restarted from its own snapshot. If no replica is sound, the operator judges that one.
     // One that has just ended still seems sound, so it must have been heard since this one began.
-    const RegisteredReplica* own = at.replicas.find(application.id, replica.replica);
+    const RegisteredReplica* own = inputs.replicas.find(application.id, replica.replica);
     const Instant since = own != nullptr ? own->taking_since : Instant{};
-    const bool has_sound = std::ranges::any_of(at.replicas.of(application.id),
-        [&](const RegisteredReplica& each) { return each.is_sound(at.now) && each.heard >= since; });
+    const bool has_sound = std::ranges::any_of(inputs.replicas.of(application.id),
+        [&](const RegisteredReplica& each) { return each.is_sound(inputs.now) && each.heard >= since; });
     for (const Sender& sender : senders_) {
         const bool is_its_start = has_sound && sender.replica == replica.replica &&
                                   sender.snapshot.place.index == replica.build.begun_at;
@@ -126,15 +126,15 @@ std::vector<Doubt> Doubts::unagreed(
     return found;
 }
 
-void Doubts::add(const Situation& at, const ClaimedApplication& application, const Doubt& doubt) {
+void Doubts::add(const RetentionInputs& inputs, const ClaimedApplication& application, const Doubt& doubt) {
     const auto is_known = [&](const KnownDoubt& each) {
         return each.application == application.id && each.doubt == doubt;
     };
-    if (std::ranges::any_of(doubts_, is_known) || has_ended(at, application, doubt) ||
+    if (std::ranges::any_of(doubts_, is_known) || has_ended(inputs, application, doubt) ||
         FULMAR_PLANTED(kDivergedKept) || (FULMAR_PLANTED(kEarlierTrusted) && doubt.index < doubt.shown_at)) {
         return;
     }
-    doubts_.push_back({application.id, doubt, at.now});
+    doubts_.push_back({application.id, doubt, inputs.now});
     const auto count = std::ranges::count(doubts_, application.id, &KnownDoubt::application);
     if (static_cast<std::size_t>(count) > kDoubtsMax) {
         // The snapshot with the lowest index is the least likely to be loaded.
@@ -145,14 +145,14 @@ void Doubts::add(const Situation& at, const ClaimedApplication& application, con
 }
 
 bool is_to_withdraw(
-    const Situation& at, const ClaimedApplication& application, const KeptSnapshot& snapshot) {
-    if (at.doubt_of(snapshot) == nullptr) {
+    const RetentionInputs& inputs, const ClaimedApplication& application, const KeptSnapshot& snapshot) {
+    if (inputs.doubt_of(snapshot) == nullptr) {
         return false;
     }
     const auto is_trusted = [&](const KeptSnapshot& each) {
-        return each.version == snapshot.version && !at.is_lost(each) && at.doubt_of(each) == nullptr;
+        return each.version == snapshot.version && !inputs.is_lost(each) && inputs.doubt_of(each) == nullptr;
     };
-    const Stock trusted{.log_begin = at.safe_from(), .holds = is_trusted};
+    const Stock trusted{.log_begin = inputs.safe_from(), .holds = is_trusted};
     // Going back, or a restore to before the last switch, would begin with the former version.
     const std::optional<RuleChange> undoing = undoing_of(application.rules);
     return has_start(application, trusted, snapshot.version) ||
@@ -161,22 +161,22 @@ bool is_to_withdraw(
 }
 
 std::optional<KeptSnapshot> doubted_start(
-    const Situation& at, const ClaimedApplication& application, std::uint32_t version) {
-    if (at.doubts.empty()) {
+    const RetentionInputs& inputs, const ClaimedApplication& application, std::uint32_t version) {
+    if (inputs.doubts.empty()) {
         return std::nullopt;
     }
     const auto is_offered = [&](const KeptSnapshot& each) {
-        return !at.is_lost(each) && !is_to_withdraw(at, application, each);
+        return !inputs.is_lost(each) && !is_to_withdraw(inputs, application, each);
     };
     const std::optional<RebuildStart> start =
-        best_start(find_starts(application, {.log_begin = at.begin, .holds = is_offered}), version);
-    return start && start->snapshot && at.doubt_of(*start->snapshot) != nullptr ? start->snapshot
-                                                                                : std::nullopt;
+        best_start(find_starts(application, {.log_begin = inputs.begin, .holds = is_offered}), version);
+    return start && start->snapshot && inputs.doubt_of(*start->snapshot) != nullptr ? start->snapshot
+                                                                                    : std::nullopt;
 }
 
 std::vector<KeptSnapshot> uncompared_starts(
-    const Situation& at, const ClaimedApplication& application, const ReplicaHeartbeat& starting) {
-    const std::span<const RegisteredReplica> replicas = at.replicas.of(application.id);
+    const RetentionInputs& inputs, const ClaimedApplication& application, const ReplicaHeartbeat& starting) {
+    const std::span<const RegisteredReplica> replicas = inputs.replicas.of(application.id);
     // A replica that fails at an event may need a snapshot to get past it.
     const auto has_fault = [](const RegisteredReplica& each) {
         return each.said.build.threw_at != 0 || each.said.build.parked;
@@ -186,14 +186,14 @@ std::vector<KeptSnapshot> uncompared_starts(
         return {};
     }
     // A writer that has ended stays present for a while.
-    const auto is_running = [&, source = at.source_of(application)](const RegisteredReplica& each) {
-        return each.is_sound(at.now) && source != nullptr &&
+    const auto is_running = [&, source = inputs.source_of(application)](const RegisteredReplica& each) {
+        return each.is_sound(inputs.now) && source != nullptr &&
                (each.said.role != ReplicaRole::kWriter ||
                    std::ranges::count(source->writers, each.said.replica, &Writer::replica) > 0);
     };
     // Another running replica has agreed since, or is comparing the snapshot just now.
     const auto is_compared = [&](const RegisteredReplica& taker, const Place& place) {
-        const bool is_new = at.order.time_ns() - place.time_ns < seconds(5).ns;
+        const bool is_new = inputs.order.time_ns() - place.time_ns < seconds(5).ns;
         return std::ranges::any_of(replicas, [&](const RegisteredReplica& other) {
             return &other != &taker && is_running(other) &&
                    (is_new || other.said.build.doubted_from > place.index);
@@ -216,18 +216,18 @@ std::vector<KeptSnapshot> uncompared_starts(
         }
     }
     const auto is_trusted = [&](const KeptSnapshot& each) {
-        return each.version == starting.version && !at.is_lost(each) && at.doubt_of(each) == nullptr &&
-               std::ranges::count(found, each) == 0;
+        return each.version == starting.version && !inputs.is_lost(each) &&
+               inputs.doubt_of(each) == nullptr && std::ranges::count(found, each) == 0;
     };
-    if (!has_start(application, {.log_begin = at.safe_from(), .holds = is_trusted}, starting.version)) {
+    if (!has_start(application, {.log_begin = inputs.safe_from(), .holds = is_trusted}, starting.version)) {
         found.clear();
     }
     return found;
 }
 
 std::vector<const RegisteredReplica*> outvoted_writers(
-    const Situation& at, const ClaimedApplication& application) {
-    const SourceState* source = at.source_of(application);
+    const RetentionInputs& inputs, const ClaimedApplication& application) {
+    const SourceState* source = inputs.source_of(application);
     if (source == nullptr || source->dispute.verdict() != Dispute::Verdict::kOutnumbered) {
         return {};
     }
@@ -235,7 +235,7 @@ std::vector<const RegisteredReplica*> outvoted_writers(
     std::size_t against = 0;
     std::uint64_t latest_start = 0;
     for (const Writer& writer : source->writers) {
-        const RegisteredReplica* replica = at.replicas.find(application.id, writer.replica);
+        const RegisteredReplica* replica = inputs.replicas.find(application.id, writer.replica);
         if (replica == nullptr) {
             return {};
         }
@@ -246,7 +246,7 @@ std::vector<const RegisteredReplica*> outvoted_writers(
             }
             ++against;
             latest_start = std::max(latest_start, replica->said.build.begun_at);
-        } else if (replica->is_sound(at.now)) {
+        } else if (replica->is_sound(inputs.now)) {
             agreeing.push_back(replica);
         }
     }
@@ -261,24 +261,25 @@ std::vector<const RegisteredReplica*> outvoted_writers(
                : std::vector<const RegisteredReplica*>();
 }
 
-std::string tied_replicas(const Situation& at, const ClaimedApplication& application) {
+std::string tied_replicas(const RetentionInputs& inputs, const ClaimedApplication& application) {
     std::string names;
-    for (const RegisteredReplica& each : at.replicas.of(application.id)) {
-        if (each.said.build.tied_at != 0 && each.is_sound(at.now) &&
+    for (const RegisteredReplica& each : inputs.replicas.of(application.id)) {
+        if (each.said.build.tied_at != 0 && each.is_sound(inputs.now) &&
             each.said.version == application.active_version() &&
-            at.replicas.find(application.id, each.said.replica) == &each) {
+            inputs.replicas.find(application.id, each.said.replica) == &each) {
             names += (names.empty() ? "" : " and ") + quote(each.said.replica);
         }
     }
     return names;
 }
 
-std::optional<health::Trouble> explain_hold(const Situation& at, const ClaimedApplication& application) {
+std::optional<health::Trouble> explain_hold(
+    const RetentionInputs& inputs, const ClaimedApplication& application) {
     std::string outvoted;
-    for (const RegisteredReplica* each : outvoted_writers(at, application)) {
+    for (const RegisteredReplica* each : outvoted_writers(inputs, application)) {
         outvoted += (outvoted.empty() ? "" : " and ") + quote(each->said.replica);
     }
-    const bool is_doubted = doubted_start(at, application, application.active_version()).has_value();
+    const bool is_doubted = doubted_start(inputs, application, application.active_version()).has_value();
     if (outvoted.empty() && !is_doubted) {
         return std::nullopt;
     }

@@ -15,19 +15,19 @@ constexpr Duration kJoiningTime = seconds(10);
 
 class ClaimFinder {
   public:
-    ClaimFinder(const Situation& at, const OldReplicas& old_replicas)
-        : at_(at), old_replicas_(old_replicas) {}
+    ClaimFinder(const RetentionInputs& inputs, const OldReplicas& old_replicas)
+        : inputs_(inputs), old_replicas_(old_replicas) {}
 
     std::vector<Claim> find() && {
-        for (const ClaimedApplication& application : at_.claims.applications()) {
+        for (const ClaimedApplication& application : inputs_.claims.applications()) {
             add_application(application);
         }
-        for (const SourceState& source : at_.order.sources()) {
-            if (source.kind == SourceKind::kGroup && !at_.claims.is_retired(source.name)) {
+        for (const SourceState& source : inputs_.order.sources()) {
+            if (source.kind == SourceKind::kGroup && !inputs_.claims.is_retired(source.name)) {
                 add_old_replicas(source);
             }
         }
-        for (const cluster::BackupClaim& backup : at_.backups) {
+        for (const cluster::BackupClaim& backup : inputs_.backups) {
             add(HolderKind::kBackup, backup.name, "", backup.position);
         }
         std::ranges::stable_sort(claims_, {},
@@ -37,19 +37,20 @@ class ClaimFinder {
 
   private:
     Claim& add(HolderKind kind, const std::string& name, std::string detail, std::int64_t position) {
-        const bool is_lost = position < at_.begin;
-        const std::int64_t bytes = is_lost ? 0 : std::max(at_.end - position, std::int64_t{0});
+        const bool is_lost = position < inputs_.begin;
+        const std::int64_t bytes = is_lost ? 0 : std::max(inputs_.end - position, std::int64_t{0});
         return claims_.emplace_back(Claim{.holder = {kind, name, std::move(detail), position, bytes, is_lost},
-            .limit = at_.limits.claims,
+            .limit = inputs_.limits.claims,
             .watched = position});
     }
 
     template <class Test>
     [[nodiscard]] bool has_replica(
         const ClaimedApplication& application, std::uint32_t version, Test&& test) const {
-        return std::ranges::any_of(at_.replicas.of(application.id), [&](const RegisteredReplica& replica) {
-            return replica.said.version == version && replica.is_present(at_.now) && test(replica);
-        });
+        return std::ranges::any_of(
+            inputs_.replicas.of(application.id), [&](const RegisteredReplica& replica) {
+                return replica.said.version == version && replica.is_present(inputs_.now) && test(replica);
+            });
     }
 
     /// Returns the version that an operator would start now, or null if none has used snapshots.
@@ -65,7 +66,7 @@ class ClaimFinder {
 
     void add_application(const ClaimedApplication& application) {
         const std::size_t first = claims_.size();
-        const std::optional<std::uint32_t> required = required_version(at_, application);
+        const std::optional<std::uint32_t> required = required_version(inputs_, application);
         const VersionUse* present = present_version(application, required);
         for (const VersionUse& use : application.versions) {
             const auto uses_snapshots = [](const RegisteredReplica& replica) {
@@ -76,10 +77,11 @@ class ClaimFinder {
             };
             const bool is_in_use = &use == present || use.version == application.rules.active() ||
                                    has_replica(application, use.version, uses_snapshots);
-            if (is_in_use || at_.is_recent(use.seen_ns)) {
+            if (is_in_use || inputs_.is_recent(use.seen_ns)) {
                 add_version(application, use, use.version == required, !is_in_use);
             }
-            if (at_.is_recent(use.from_start_ns) || has_replica(application, use.version, is_from_start)) {
+            if (inputs_.is_recent(use.from_start_ns) ||
+                has_replica(application, use.version, is_from_start)) {
                 add(HolderKind::kOldReplica, application.name, "--from-start", application.first.position)
                     .is_quiet = present != nullptr && present->unusable.empty();
             }
@@ -99,7 +101,7 @@ class ClaimFinder {
         const VersionUse* former = last != nullptr && last->kind == ChangeKind::kDone
                                        ? application.find_version(last->from)
                                        : nullptr;
-        return former != nullptr && at_.is_recent(former->seen_ns);
+        return former != nullptr && inputs_.is_recent(former->seen_ns);
     }
 
     /// The former version keeps its start until its successor has written, and for `retention` after a
@@ -107,7 +109,7 @@ class ClaimFinder {
     void add_way_back(const ClaimedApplication& application, std::int64_t covered) {
         const std::optional<RuleChange> undoing = undoing_of(application.rules);
         const auto start =
-            undoing ? start_after(*undoing, application, {.log_begin = at_.safe_from()}) : std::nullopt;
+            undoing ? start_after(*undoing, application, {.log_begin = inputs_.safe_from()}) : std::nullopt;
         if (undoing && start && start->place.position < covered) {
             add(HolderKind::kOptional, application.name, "former version " + std::to_string(undoing->to),
                 start->place.position)
@@ -129,12 +131,12 @@ class ClaimFinder {
 
     void add_version(
         const ClaimedApplication& application, const VersionUse& use, bool is_required, bool is_former) {
-        const LastSnapshots last = last_snapshots(at_, application, use.version);
-        const std::int64_t start = start_of(at_, application, use.version);
+        const LastSnapshots last = last_snapshots(inputs_, application, use.version);
+        const std::int64_t start = start_of(inputs_, application, use.version);
         const bool is_running =
             has_replica(application, use.version, [](const RegisteredReplica&) { return true; });
         // A former version that has given way is no loss while its successor can start.
-        if (const auto best = best_start(find_starts(application, {.log_begin = at_.begin}), use.version);
+        if (const auto best = best_start(find_starts(application, {.log_begin = inputs_.begin}), use.version);
             is_former && !last.newest && best && !best->suits(use.version)) {
             return;
         }
@@ -154,79 +156,82 @@ class ClaimFinder {
             claim.watched = last.newest.value_or(start);
         }
         // An application that has just joined a full log needs time for its first snapshot.
-        const bool is_joining = is_running || at_.order.time_ns() - use.seen_ns < kJoiningTime.ns;
+        const bool is_joining = is_running || inputs_.order.time_ns() - use.seen_ns < kJoiningTime.ns;
         if (is_joining && application.snapshots.empty() && use.unusable.empty()) {
-            claim.limit = application.first.position > 0 ? at_.limits.readers() : claim.limit;
+            claim.limit = application.first.position > 0 ? inputs_.limits.readers() : claim.limit;
             claim.is_quiet = claim.is_quiet || is_early(application, claim);
         }
         if (has_replica(application, use.version, [&](const RegisteredReplica& replica) {
-                return has_last_chance(at_, application, replica);
+                return has_last_chance(inputs_, application, replica);
             })) {
-            claim.limit = at_.limits.readers();
+            claim.limit = inputs_.limits.readers();
         }
-        if (is_required && start >= at_.safe_from()) {
+        if (is_required && start >= inputs_.safe_from()) {
             // In a dispute the last snapshot may be the wrong side's.
-            claim.firm = at_.is_disputed(application) && position >= at_.safe_from() ? position : start;
+            claim.firm =
+                inputs_.is_disputed(application) && position >= inputs_.safe_from() ? position : start;
         } else if (is_required) {
             // A former version writes again, and its own snapshots have just given way.
-            const std::vector<RebuildStart> left = find_starts(application, {.log_begin = at_.safe_from()});
+            const std::vector<RebuildStart> left =
+                find_starts(application, {.log_begin = inputs_.safe_from()});
             claim.firm = left.empty() ? std::nullopt : std::optional(left.back().place.position);
         }
     }
 
     /// Whether the log has hardly grown since the application came, and the claim's limit is not near.
     [[nodiscard]] bool is_early(const ClaimedApplication& application, const Claim& claim) const {
-        const std::int64_t margin = at_.limits.claims / 8;
+        const std::int64_t margin = inputs_.limits.claims / 8;
         const auto is_recent = [&](const RegisteredReplica& replica) {
-            return at_.end - replica.joined_at < margin;
+            return inputs_.end - replica.joined_at < margin;
         };
         return !claim.holder.is_lost && claim.holder.bytes < claim.limit - margin &&
-               std::ranges::all_of(at_.replicas.of(application.id), is_recent);
+               std::ranges::all_of(inputs_.replicas.of(application.id), is_recent);
     }
 
     void add_readers(const ClaimedApplication& application, std::int64_t covered) {
-        for (const RegisteredReplica& replica : at_.replicas.of(application.id)) {
+        for (const RegisteredReplica& replica : inputs_.replicas.of(application.id)) {
             const std::int64_t position = replica.said.needs_from;
             const bool is_working =
                 replica.said.is_taking ||
-                (replica.is_present(at_.now) &&
-                    (replica.said.build.parked || at_.now - replica.moved_at < kStandstillMax));
-            const bool is_covered = position >= covered && at_.end - position < at_.limits.claims / 2;
-            if (is_working && position >= at_.begin && !is_covered) {
+                (replica.is_present(inputs_.now) &&
+                    (replica.said.build.parked || inputs_.now - replica.moved_at < kStandstillMax));
+            const bool is_covered = position >= covered && inputs_.end - position < inputs_.limits.claims / 2;
+            if (is_working && position >= inputs_.begin && !is_covered) {
                 add(HolderKind::kReader, application.name, "replica '" + replica.said.replica + "'", position)
-                    .limit = at_.limits.readers();
+                    .limit = inputs_.limits.readers();
             }
         }
     }
 
     void add_old_replicas(const SourceState& source) {
-        const ClaimedApplication* application = at_.claims.find(source.name);
+        const ClaimedApplication* application = inputs_.claims.find(source.name);
         const bool has_kept = application != nullptr && !application->snapshots.empty();
         bool has_snapshot = false;
         for (const ReplicaSnapshot& snapshot : source.snapshots) {
-            if (!is_unretired(at_.claims, source, snapshot)) {
+            if (!is_unretired(inputs_.claims, source, snapshot)) {
                 continue;
             }
             has_snapshot = true;
             const RegisteredReplica* upgraded =
-                application == nullptr ? nullptr : at_.replicas.find(application->id, snapshot.replica);
+                application == nullptr ? nullptr : inputs_.replicas.find(application->id, snapshot.replica);
             // After a switch the replica may wait for its turn, and then is not registered here.
-            const bool is_replaced =
-                has_kept && (application->rules.last_switch() != nullptr || snapshot.position < at_.begin ||
-                                (upgraded != nullptr && !upgraded->said.from_start));
+            const bool is_replaced = has_kept && (application->rules.last_switch() != nullptr ||
+                                                     snapshot.position < inputs_.begin ||
+                                                     (upgraded != nullptr && !upgraded->said.from_start));
             const std::int64_t seen_ns =
                 std::max(snapshot.time_ns, old_replicas_.seen_ns(source.id, snapshot.replica));
-            if (!is_replaced && at_.is_recent(seen_ns)) {
+            if (!is_replaced && inputs_.is_recent(seen_ns)) {
                 add(HolderKind::kOldReplica, source.name, "replica '" + snapshot.replica + "'",
                     snapshot.position);
             }
         }
-        if (application == nullptr && !has_snapshot && at_.is_recent(old_replicas_.seen_ns(source.id, ""))) {
+        if (application == nullptr && !has_snapshot &&
+            inputs_.is_recent(old_replicas_.seen_ns(source.id, ""))) {
             add(HolderKind::kOldReplica, source.name, "no snapshot", 0);
         }
     }
 
-    const Situation& at_;
+    const RetentionInputs& inputs_;
     const OldReplicas& old_replicas_;
     std::vector<Claim> claims_;
 };
@@ -259,8 +264,8 @@ std::int64_t OldReplicas::seen_ns(SourceId source, std::string_view replica) con
     return found == replicas->second.end() ? 0 : found->second;
 }
 
-std::vector<Claim> find_claims(const Situation& at, const OldReplicas& old_replicas) {
-    return ClaimFinder(at, old_replicas).find();
+std::vector<Claim> find_claims(const RetentionInputs& inputs, const OldReplicas& old_replicas) {
+    return ClaimFinder(inputs, old_replicas).find();
 }
 
 }  // namespace fulmar::sequencer

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "sequencer/retention/retention_inputs.h"
 #include "sequencer/retention/retention_view.h"
-#include "sequencer/retention/situation.h"
 
 namespace fulmar::sequencer {
 
@@ -41,6 +41,6 @@ class OldReplicas {
 };
 
 /// Who holds most comes first, and the lost claims come last.
-[[nodiscard]] std::vector<Claim> find_claims(const Situation& at, const OldReplicas& old_replicas);
+[[nodiscard]] std::vector<Claim> find_claims(const RetentionInputs& inputs, const OldReplicas& old_replicas);
 
 }  // namespace fulmar::sequencer

@@ -17,14 +17,15 @@ Unexpected<Error> deny(std::string why) {
 }
 
 /// The members' setting counts first. Then a source's principal counts, because `halt` frees the name.
-Status check_principal(const Situation& at, std::string_view name, Principal principal) {
-    if (const auto named = at.logins != nullptr ? check_login(*at.logins, name, principal) : std::nullopt) {
+Status check_principal(const RetentionInputs& inputs, std::string_view name, Principal principal) {
+    if (const auto named =
+            inputs.logins != nullptr ? check_login(*inputs.logins, name, principal) : std::nullopt) {
         return *named;
     }
     if (principal.empty()) {
         return Done{};
     }
-    const SourceState* source = at.order.find(name);
+    const SourceState* source = inputs.order.find(name);
     if (source != nullptr && source->kind == SourceKind::kGroup && !source->principal.empty()) {
         return source->may_open(principal)
                    ? Status(Done{})
@@ -32,7 +33,7 @@ Status check_principal(const Situation& at, std::string_view name, Principal pri
                          "the name belongs to another principal: log in as that one, or have an admin free it with " +
                          config::advised({"sequencer halt", {std::string(name)}}));
     }
-    const ClaimedApplication* application = at.claims.find(name);
+    const ClaimedApplication* application = inputs.claims.find(name);
     return application == nullptr || application->principal.empty() ||
                    std::ranges::equal(application->principal, principal)
                ? Status(Done{})
@@ -48,40 +49,41 @@ std::string why_disputed(const ClaimedApplication& application) {
 
 }  // namespace
 
-Status check_registration(const Situation& at, const ReplicaHeartbeat& heartbeat, Principal principal) {
+Status check_registration(
+    const RetentionInputs& inputs, const ReplicaHeartbeat& heartbeat, Principal principal) {
     if (heartbeat.name.empty() ||
         std::max(heartbeat.name.size(), heartbeat.replica.size()) > kHeartbeatNameMax) {
         return deny("an application needs a name, and names have at most 255 characters");
     }
-    const bool is_registered = at.claims.find(heartbeat.name) != nullptr;
-    const SourceState* source = at.order.find(heartbeat.name);
+    const bool is_registered = inputs.claims.find(heartbeat.name) != nullptr;
+    const SourceState* source = inputs.order.find(heartbeat.name);
     if (!is_registered && source != nullptr && source->kind == SourceKind::kGateway) {
         return deny("the name belongs to a gateway: choose another one");
     }
-    if (!is_registered && at.claims.applications().size() >= Claims::kApplicationsMax) {
+    if (!is_registered && inputs.claims.applications().size() >= Claims::kApplicationsMax) {
         return deny(
             "the cluster already has 1,024 applications, which is its limit: retire one with `fulmar "
             "sequencer retire`");
     }
-    return check_principal(at, heartbeat.name, principal);
+    return check_principal(inputs, heartbeat.name, principal);
 }
 
 std::optional<Place> first_place(
-    const Situation& at, const ReplicaHeartbeat& heartbeat, const std::optional<Place>& oldest) {
-    const Retirement* retirement = at.claims.find_retirement(heartbeat.name);
-    const bool is_retired = at.claims.is_retired(heartbeat.name);
+    const RetentionInputs& inputs, const ReplicaHeartbeat& heartbeat, const std::optional<Place>& oldest) {
+    const Retirement* retirement = inputs.claims.find_retirement(heartbeat.name);
+    const bool is_retired = inputs.claims.is_retired(heartbeat.name);
     // Replicas that never registered have read the order from its beginning.
-    if (!is_retired && (heartbeat.has_begun || at.order.find(heartbeat.name) != nullptr)) {
+    if (!is_retired && (heartbeat.has_begun || inputs.order.find(heartbeat.name) != nullptr)) {
         return Place{};
     }
     if (heartbeat.starts_now) {
-        return Place{at.end, at.order.index(), at.order.time_ns()};
+        return Place{inputs.end, inputs.order.index(), inputs.order.time_ns()};
     }
     return is_retired && oldest && retirement->place.position > oldest->position ? retirement->place : oldest;
 }
 
 bool is_record_due(
-    const Situation& at, const ClaimedApplication& application, const RegisteredReplica& replica) {
+    const RetentionInputs& inputs, const ClaimedApplication& application, const RegisteredReplica& replica) {
     const VersionUse* use = application.find_version(replica.said.version);
     if (use == nullptr || replica.said.role > application.role) {
         return true;
@@ -94,17 +96,17 @@ bool is_record_due(
     const bool is_overtaken = writes && replica.is_new &&
                               std::ranges::any_of(application.versions,
                                   [seen_ns](const VersionUse& other) { return other.writer_ns > seen_ns; });
-    return seen_ns == 0 || is_overtaken || at.order.time_ns() - seen_ns >= at.seen_interval().ns;
+    return seen_ns == 0 || is_overtaken || inputs.order.time_ns() - seen_ns >= inputs.seen_interval().ns;
 }
 
-Status check_snapshot(const Situation& at, const cluster::History& history, const KeptSnapshot& snapshot,
-    std::string_view replica, Principal principal) {
-    const ClaimedApplication* application = at.claims.find(snapshot.application);
+Status check_snapshot(const RetentionInputs& inputs, const cluster::History& history,
+    const KeptSnapshot& snapshot, std::string_view replica, Principal principal) {
+    const ClaimedApplication* application = inputs.claims.find(snapshot.application);
     if (application == nullptr) {
         return deny(
             "its application is retired, or is registered in another cluster: start the replica again");
     }
-    FULMAR_TRY_VOID(check_principal(at, application->name, principal));
+    FULMAR_TRY_VOID(check_principal(inputs, application->name, principal));
     if (const KeptSnapshot* kept = application->find_snapshot(snapshot.version, snapshot.place.index)) {
         return *kept == snapshot ? Status(Done{})
                                  : deny("the members already have another snapshot of this index");
@@ -113,7 +115,7 @@ Status check_snapshot(const Situation& at, const cluster::History& history, cons
     if (!shared || snapshot.place.position > *shared) {
         return deny("it belongs to another history than the cluster's: start the replica again");
     }
-    if (at.is_disputed(*application)) {
+    if (inputs.is_disputed(*application)) {
         return deny(why_disputed(*application));
     }
     if (!application->rules.keeps(snapshot)) {
@@ -123,14 +125,14 @@ Status check_snapshot(const Situation& at, const cluster::History& history, cons
     const RuleChange* open = application->rules.hand_over();
     const bool takes_over =
         open != nullptr && open->to == snapshot.version && open->hands_over_at(snapshot.place);
-    if (!takes_over && has_diverged(at, *application, replica)) {
+    if (!takes_over && has_diverged(inputs, *application, replica)) {
         return deny("the replica has diverged: start it again");
     }
-    if (snapshot.place.position < std::max(at.safe_from(), application->first.position)) {
+    if (snapshot.place.position < std::max(inputs.safe_from(), application->first.position)) {
         return deny(
             "the log after it is already released: the replica must catch up, or `sequencer.log-max` must be larger");
     }
-    if (snapshot.place.position > at.end || snapshot.place.index > at.order.index()) {
+    if (snapshot.place.position > inputs.end || snapshot.place.index > inputs.order.index()) {
         return fail(ErrorCode::kResourceTemporarilyUnavailable, "the leader has not reached its index");
     }
     if (snapshot.place.time_ns < 0) {
@@ -143,10 +145,11 @@ Status check_snapshot(const Situation& at, const cluster::History& history, cons
     return Done{};
 }
 
-Status check_retirement(const Situation& at, std::string_view name, bool gives_up) {
-    const bool is_backup = std::ranges::count(at.backups, name, &cluster::BackupClaim::name) > 0;
-    const bool is_retired = at.claims.is_retired(name);
-    const bool is_writer = !is_retired && (at.order.find(name) != nullptr || at.claims.find(name) != nullptr);
+Status check_retirement(const RetentionInputs& inputs, std::string_view name, bool gives_up) {
+    const bool is_backup = std::ranges::count(inputs.backups, name, &cluster::BackupClaim::name) > 0;
+    const bool is_retired = inputs.claims.is_retired(name);
+    const bool is_writer =
+        !is_retired && (inputs.order.find(name) != nullptr || inputs.claims.find(name) != nullptr);
     if (is_backup && is_writer) {
         return deny(
             quote(name) +
@@ -157,8 +160,8 @@ Status check_retirement(const Situation& at, std::string_view name, bool gives_u
         return deny("no application, gateway or backup has the name " + quote(name) +
                     ": `fulmar sequencer status` lists the names");
     }
-    const ClaimedApplication* application = at.claims.find(name);
-    const SourceState* source = at.order.find(name);
+    const ClaimedApplication* application = inputs.claims.find(name);
+    const SourceState* source = inputs.order.find(name);
     const bool is_application =
         application != nullptr || (source != nullptr && source->kind == SourceKind::kGroup);
     if (is_writer && is_application && !gives_up) {
@@ -171,8 +174,9 @@ Status check_retirement(const Situation& at, std::string_view name, bool gives_u
     return Done{};
 }
 
-Result<KeptSnapshot> check_withdrawal(const Situation& at, std::string_view name, std::uint64_t index) {
-    const ClaimedApplication* application = at.claims.find(name);
+Result<KeptSnapshot> check_withdrawal(
+    const RetentionInputs& inputs, std::string_view name, std::uint64_t index) {
+    const ClaimedApplication* application = inputs.claims.find(name);
     if (application == nullptr) {
         return deny("the members keep no snapshots of " + quote(name) +
                     ": `fulmar sequencer status` lists what they keep");
@@ -185,19 +189,20 @@ Result<KeptSnapshot> check_withdrawal(const Situation& at, std::string_view name
                     (application->withdrawn_at >= index ? ", or it is withdrawn already" : "") +
                     ": `fulmar sequencer status` lists its snapshots");
     }
-    if (at.is_lost(*found)) {
+    if (inputs.is_lost(*found)) {
         return deny(
             "that snapshot is lost, and withdrawing it would spoil the copies of replicas and backups: run a replica of " +
             quote(name) + ", whose next snapshot replaces it");
     }
-    const auto agrees = [&at](const RegisteredReplica& each) { return each.is_sound(at.now); };
-    if (at.is_disputed(*application) && std::ranges::any_of(at.replicas.of(application->id), agrees)) {
+    const auto agrees = [&inputs](const RegisteredReplica& each) { return each.is_sound(inputs.now); };
+    if (inputs.is_disputed(*application) &&
+        std::ranges::any_of(inputs.replicas.of(application->id), agrees)) {
         return deny(why_disputed(*application));
     }
-    if (const auto required = required_version(at, *application)) {
+    if (const auto required = required_version(inputs, *application)) {
         ClaimedApplication without = *application;
         std::erase(without.snapshots, *found);
-        if (start_of(at, without, *required) < at.safe_from()) {
+        if (start_of(inputs, without, *required) < inputs.safe_from()) {
             return deny(
                 quote(name) + " could not start again without that snapshot: first take another with " +
                 config::advised({"sequencer snapshot", {std::string(name)}}) +

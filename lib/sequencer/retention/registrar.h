@@ -10,7 +10,7 @@
 
 #include "cluster/history.h"
 #include "fulmar/result.h"
-#include "sequencer/retention/situation.h"
+#include "sequencer/retention/retention_inputs.h"
 
 namespace fulmar::sequencer {
 
@@ -19,26 +19,26 @@ using Principal = std::span<const std::byte>;
 
 /// Checks the names in the request, and that the caller may use them.
 [[nodiscard]] Status check_registration(
-    const Situation& at, const ReplicaHeartbeat& heartbeat, Principal principal);
+    const RetentionInputs& inputs, const ReplicaHeartbeat& heartbeat, Principal principal);
 
 /// Returns the first place of an application that registers now. `oldest` is the oldest place that every
 /// member has. The result is empty if it is needed but not known yet.
 [[nodiscard]] std::optional<Place> first_place(
-    const Situation& at, const ReplicaHeartbeat& heartbeat, const std::optional<Place>& oldest);
+    const RetentionInputs& inputs, const ReplicaHeartbeat& heartbeat, const std::optional<Place>& oldest);
 
 /// Whether the log should record this replica's version and role now.
 [[nodiscard]] bool is_record_due(
-    const Situation& at, const ClaimedApplication& application, const RegisteredReplica& replica);
+    const RetentionInputs& inputs, const ClaimedApplication& application, const RegisteredReplica& replica);
 
-[[nodiscard]] Status check_snapshot(const Situation& at, const cluster::History& history,
+[[nodiscard]] Status check_snapshot(const RetentionInputs& inputs, const cluster::History& history,
     const KeptSnapshot& snapshot, std::string_view replica, Principal principal);
 
 /// Checks that the name means exactly one thing, or is retired already. An application goes only if the
 /// operator `gives_up` its state.
-[[nodiscard]] Status check_retirement(const Situation& at, std::string_view name, bool gives_up);
+[[nodiscard]] Status check_retirement(const RetentionInputs& inputs, std::string_view name, bool gives_up);
 
 /// Returns the snapshot that an operator wants to withdraw, if it may go.
 [[nodiscard]] Result<KeptSnapshot> check_withdrawal(
-    const Situation& at, std::string_view name, std::uint64_t index);
+    const RetentionInputs& inputs, std::string_view name, std::uint64_t index);
 
 }  // namespace fulmar::sequencer

@@ -29,20 +29,20 @@ Error try_again(std::string why) {
     return {ErrorCode::kResourceTemporarilyUnavailable, std::move(why)};
 }
 
-std::vector<std::byte> checked_drop(const Situation& at, const EntryStamp& stamp,
+std::vector<std::byte> checked_drop(const RetentionInputs& inputs, const EntryStamp& stamp,
     const ClaimedApplication& application, const KeptSnapshot& snapshot, DropCause cause) {
-    FULMAR_ASSERT(cause == DropCause::kWithdrawn || !at.is_disputed(application),
+    FULMAR_ASSERT(cause == DropCause::kWithdrawn || !inputs.is_disputed(application),
         "nothing is thinned while replicas differ");
-    const std::optional<std::uint32_t> required = required_version(at, application);
-    const bool is_needed =
-        required && !at.is_lost(snapshot) && snapshot.place.position == start_of(at, application, *required);
+    const std::optional<std::uint32_t> required = required_version(inputs, application);
+    const bool is_needed = required && !inputs.is_lost(snapshot) &&
+                           snapshot.place.position == start_of(inputs, application, *required);
     FULMAR_ASSERT(cause == DropCause::kWithdrawn || !is_needed, "thinning keeps a required start");
     return dropped_entry(stamp, snapshot, cause);
 }
 
 }  // namespace
 
-Situation Retention::situation() const {
+RetentionInputs Retention::current_inputs() const {
     const RetentionHost::Positions positions = host_.positions();
     return {.order = order_,
         .claims = claims_,
@@ -102,20 +102,21 @@ void Retention::plan() {
     asks_.keep(claims_);
     old_replicas_.observe(order_);
     for (const ClaimedApplication& application : claims_.applications()) {
-        doubts_.review(situation(), application);
+        doubts_.review(current_inputs(), application);
     }
-    const Situation at = situation();
+    const RetentionInputs inputs = current_inputs();
     plan_due_ = now_ + kPlanInterval;
-    plan_due_position_ = at.end + limits_.claims / kPlansInLimit;
+    plan_due_position_ = inputs.end + limits_.claims / kPlansInLimit;
     planned_changes_ = claims_.changes();
 
-    const std::vector<Claim> claims = find_claims(at, old_replicas_);
-    const std::int64_t since_ns = order_.time_ns() - std::min(at.retention.ns, order_.time_ns());
+    const std::vector<Claim> claims = find_claims(inputs, old_replicas_);
+    const std::int64_t since_ns = order_.time_ns() - std::min(inputs.retention.ns, order_.time_ns());
     const std::optional<Place> recent = host_.place_before_time(since_ns);
-    plan_ = plan_release(claims, at.end, recent ? recent->position : 0, limits_);
-    plan_.release = std::min(plan_.release, oldest_accepted_start(at));
+    plan_ = plan_release(claims, inputs.end, recent ? recent->position : 0, limits_);
+    plan_.release = std::min(plan_.release, oldest_accepted_start(inputs));
     for (const Claim& claim : claims) {
-        FULMAR_ASSERT(plan_.release <= claim.firm.value_or(at.end), "a required application keeps its log");
+        FULMAR_ASSERT(
+            plan_.release <= claim.firm.value_or(inputs.end), "a required application keeps its log");
     }
 
     Place oldest = host_.oldest_place().value_or(claims_.released());
@@ -125,8 +126,8 @@ void Retention::plan() {
         is_time_known = root.cause == cluster::BranchCause::kCreated && root.time_ns != 0;
         oldest.time_ns = is_time_known ? std::min(root.time_ns, order_.time_ns()) : earliest_known_time();
     }
-    view_ = describe_retention(at, {claims, plan_, asks_, oldest, retention_.has_value(),
-                                       host_.member_addresses(), host_.snapshot_troubles()});
+    view_ = describe_retention(inputs, {claims, plan_, asks_, oldest, retention_.has_value(),
+                                           host_.member_addresses(), host_.snapshot_troubles()});
     view_.oldest.time_ns = is_time_known ? oldest.time_ns : 0;
     if (!term_) {
         return;
@@ -134,12 +135,12 @@ void Retention::plan() {
     if (knows_replicas()) {
         printer_.print_new(view_.alarms, now_, [this](const std::string& line) { host_.warn(line); });
     }
-    ask_members(at);
+    ask_members(inputs);
     // One of a hand-over's snapshots is always discarded, so neither may replace an earlier one.
     const bool is_handing_over = std::ranges::any_of(claims_.applications(),
         [](const ClaimedApplication& each) { return each.rules.hand_over() != nullptr; });
-    if (is_settled() && !is_handing_over && !withdraw_doubted(at) && !release(at)) {
-        drop_one(at);
+    if (is_settled() && !is_handing_over && !withdraw_doubted(inputs) && !release(inputs)) {
+        drop_one(inputs);
     }
 }
 
@@ -162,25 +163,25 @@ bool Retention::append(std::span<const std::byte> entry) {
     return end.has_value();
 }
 
-void Retention::ask_members(const Situation& at) {
-    const std::int64_t last = std::max({members_asked_at_, host_.positions().own_snapshot, at.begin});
-    if (at.end - last >= limits_.members_interval() && host_.ask_members_for_snapshot()) {
-        members_asked_at_ = at.end;
+void Retention::ask_members(const RetentionInputs& inputs) {
+    const std::int64_t last = std::max({members_asked_at_, host_.positions().own_snapshot, inputs.begin});
+    if (inputs.end - last >= limits_.members_interval() && host_.ask_members_for_snapshot()) {
+        members_asked_at_ = inputs.end;
     }
 }
 
-bool Retention::release(const Situation& at) {
+bool Retention::release(const RetentionInputs& inputs) {
     // Until the replicas have registered, one of them may read anywhere.
     const std::int64_t position =
-        knows_replicas() ? plan_.release : std::min(plan_.release, at.end - limits_.readers());
+        knows_replicas() ? plan_.release : std::min(plan_.release, inputs.end - limits_.readers());
     const std::optional<Place> place =
-        position > at.released ? host_.place_at_or_before(position) : std::nullopt;
-    if (!place || place->position <= at.released) {
+        position > inputs.released ? host_.place_at_or_before(position) : std::nullopt;
+    if (!place || place->position <= inputs.released) {
         return false;
     }
-    FULMAR_ASSERT(is_settled() && place->position <= std::min(plan_.claimed_from, at.end),
+    FULMAR_ASSERT(is_settled() && place->position <= std::min(plan_.claimed_from, inputs.end),
         "only applied log that nobody claims is released");
-    const bool is_worth_it = place->position - at.released >= limits_.claims / kReleasesInLimit ||
+    const bool is_worth_it = place->position - inputs.released >= limits_.claims / kReleasesInLimit ||
                              now_ - released_at_ >= kReleaseInterval;
     if (!is_worth_it || !append(released_entry(host_.stamp(), *place))) {
         return false;
@@ -190,25 +191,25 @@ bool Retention::release(const Situation& at) {
     return true;
 }
 
-bool Retention::withdraw_doubted(const Situation& at) {
+bool Retention::withdraw_doubted(const RetentionInputs& inputs) {
     for (const ClaimedApplication& application : claims_.applications()) {
         const auto doubted = std::ranges::find_if(application.snapshots,
-            [&](const KeptSnapshot& each) { return is_to_withdraw(at, application, each); });
-        if (doubted == application.snapshots.end() || at.is_disputed(application)) {
+            [&](const KeptSnapshot& each) { return is_to_withdraw(inputs, application, each); });
+        if (doubted == application.snapshots.end() || inputs.is_disputed(application)) {
             continue;
         }
-        if (now_ - at.doubt_of(*doubted)->since >= kWithdrawalDelay) {
-            append(checked_drop(at, host_.stamp(), application, *doubted, DropCause::kWithdrawn));
+        if (now_ - inputs.doubt_of(*doubted)->since >= kWithdrawalDelay) {
+            append(checked_drop(inputs, host_.stamp(), application, *doubted, DropCause::kWithdrawn));
         }
         return true;
     }
     return false;
 }
 
-bool Retention::drop_one(const Situation& at) {
+bool Retention::drop_one(const RetentionInputs& inputs) {
     for (const ClaimedApplication& application : claims_.applications()) {
-        if (const KeptSnapshot* snapshot = next_to_drop(at, application)) {
-            return append(checked_drop(at, host_.stamp(), application, *snapshot, DropCause::kThinned));
+        if (const KeptSnapshot* snapshot = next_to_drop(inputs, application)) {
+            return append(checked_drop(inputs, host_.stamp(), application, *snapshot, DropCause::kThinned));
         }
     }
     return false;
@@ -226,7 +227,7 @@ Result<HeartbeatAnswer> Retention::on_heartbeat(ReplicaHeartbeat heartbeat, Prin
     if (is_retired_id(heartbeat.application)) {
         return HeartbeatAnswer{.standing = Standing::kRetired};
     }
-    FULMAR_TRY_VOID(check_registration(situation(), heartbeat, principal));
+    FULMAR_TRY_VOID(check_registration(current_inputs(), heartbeat, principal));
     if (application == nullptr) {
         return Unexpected{register_application(heartbeat, principal)};
     }
@@ -236,16 +237,16 @@ Result<HeartbeatAnswer> Retention::on_heartbeat(ReplicaHeartbeat heartbeat, Prin
         return fail(ErrorCode::kGeneric,
             "4,096 replicas already attend this cluster, which is its limit: stop some of them");
     }
-    doubts_.review(situation(), *application);
-    const Situation at = situation();
-    replica->joined_at = replica->joined_at < 0 ? at.end : replica->joined_at;
+    doubts_.review(current_inputs(), *application);
+    const RetentionInputs inputs = current_inputs();
+    replica->joined_at = replica->joined_at < 0 ? inputs.end : replica->joined_at;
     record(*application, *replica, principal);
-    if (knows_replicas() || at.end >= plan_.full_at) {
-        asks_.update(at, *application);
+    if (knows_replicas() || inputs.end >= plan_.full_at) {
+        asks_.update(inputs, *application);
     }
     FULMAR_TRY_VOID(check_start(*application, heartbeat));
     HeartbeatAnswer answer = answer_about(*application);
-    for (const KeptSnapshot& each : uncompared_starts(at, *application, heartbeat)) {
+    for (const KeptSnapshot& each : uncompared_starts(inputs, *application, heartbeat)) {
         std::erase(answer.snapshots, each);
     }
     if (const SnapshotAsks::Ask* ask = asks_.ask_of(application->id);
@@ -261,7 +262,7 @@ Result<HeartbeatAnswer> Retention::inform(const ReplicaHeartbeat& canary, Princi
     if (is_retired_id(canary.application)) {
         return HeartbeatAnswer{.standing = Standing::kRetired};
     }
-    FULMAR_TRY_VOID(check_registration(situation(), canary, principal));
+    FULMAR_TRY_VOID(check_registration(current_inputs(), canary, principal));
     if (const ClaimedApplication* application = claims_.find(canary.name)) {
         return answer_about(*application);
     }
@@ -305,7 +306,7 @@ Error Retention::register_application(const ReplicaHeartbeat& heartbeat, Princip
     if (!is_settled()) {
         return try_again("the registration waits for the log");
     }
-    const std::optional<Place> first = first_place(situation(), heartbeat, oldest_for_all());
+    const std::optional<Place> first = first_place(current_inputs(), heartbeat, oldest_for_all());
     if (!first) {
         return try_again("the leader is still reading its oldest snapshot");
     }
@@ -323,10 +324,10 @@ void Retention::record(
     if (!is_settled()) {
         return;
     }
-    const Situation at = situation();
+    const RetentionInputs inputs = current_inputs();
     const ReplicaHeartbeat& said = replica.said;
     const VersionUse* use = application.find_version(said.version);
-    if (is_record_due(at, application, replica)) {
+    if (is_record_due(inputs, application, replica)) {
         const bool is_logged = append(
             registered_entry(host_.stamp(), {application.id, application.name, said.replica, said.version,
                                                 said.role, said.from_start, application.first, principal}));
@@ -338,24 +339,24 @@ void Retention::record(
 }
 
 HeartbeatAnswer Retention::answer_about(const ClaimedApplication& application) const {
-    const Situation at = situation();
+    const RetentionInputs inputs = current_inputs();
     const cluster::HistoryId history = host_.history().id();
     HeartbeatAnswer answer{.application = application.id,
         .first = application.first,
         .history_high = history.high,
         .history_low = history.low,
-        .log_begin = at.begin,
+        .log_begin = inputs.begin,
         .withdrawn_at = application.withdrawn_at,
-        .is_forbidden = at.is_disputed(application)};
+        .is_forbidden = inputs.is_disputed(application)};
     if (host_.history().level >= cluster::Level::kFast) {
         answer.active = application.active_version();
         answer.rules = application.rules;
     }
     std::copy_if(application.snapshots.rbegin(), application.snapshots.rend(),
         std::back_inserter(answer.snapshots), [&](const KeptSnapshot& each) {
-            return each.place.position >= at.begin && !is_to_withdraw(at, application, each);
+            return each.place.position >= inputs.begin && !is_to_withdraw(inputs, application, each);
         });
-    for (const KnownDoubt& each : at.doubts) {
+    for (const KnownDoubt& each : inputs.doubts) {
         if (each.application == application.id) {
             answer.doubts.push_back(each.doubt);
         }
@@ -368,9 +369,9 @@ Status Retention::check_start(const ClaimedApplication& application, const Repli
     if (replica.is_live || replica.needs_from >= 0 || replica.from_start || application.snapshots.empty()) {
         return Done{};
     }
-    const Situation at = situation();
-    const bool is_doubted = doubted_start(at, application, replica.version).has_value();
-    if (!knows_replicas() && (is_doubted || at.is_disputed(application))) {
+    const RetentionInputs inputs = current_inputs();
+    const bool is_doubted = doubted_start(inputs, application, replica.version).has_value();
+    if (!knows_replicas() && (is_doubted || inputs.is_disputed(application))) {
         return Unexpected{try_again("the leader is new, and has not heard which snapshots are doubted")};
     }
     if (is_doubted && asks_.ask_of(application.id) != nullptr) {
@@ -382,7 +383,7 @@ Status Retention::check_start(const ClaimedApplication& application, const Repli
 
 Status Retention::may_keep(const KeptSnapshot& snapshot, std::string_view replica, Principal principal) {
     follow_leadership();
-    FULMAR_TRY_VOID(check_snapshot(situation(), host_.history(), snapshot, replica, principal));
+    FULMAR_TRY_VOID(check_snapshot(current_inputs(), host_.history(), snapshot, replica, principal));
     if (const RegisteredReplica* sender = replicas_.find(snapshot.application, replica)) {
         doubts_.on_sent(snapshot, sender->said);
     }
@@ -395,8 +396,8 @@ bool Retention::log_kept(const KeptSnapshot& snapshot) {
     if (application->find_snapshot(snapshot.version, snapshot.place.index) != nullptr) {
         return true;
     }
-    const Situation at = situation();
-    FULMAR_ASSERT(at.safe_from() <= snapshot.place.position && snapshot.place.position <= at.end,
+    const RetentionInputs inputs = current_inputs();
+    FULMAR_ASSERT(inputs.safe_from() <= snapshot.place.position && snapshot.place.position <= inputs.end,
         "the members have the log after a new snapshot");
     return append(kept_entry(host_.stamp(), snapshot));
 }
@@ -423,16 +424,16 @@ void Retention::want_snapshot(const ClaimedApplication& application) {
         (application.snapshots.empty() || application.snapshots.back().place.position <= last->position);
     const std::span<RegisteredReplica> replicas = replicas_.of(application.id);
     const auto able = std::ranges::find_if(replicas, [this](const RegisteredReplica& each) {
-        return each.is_sound(now_) && now_ >= each.spared_until && !is_outranked(situation(), each.said);
+        return each.is_sound(now_) && now_ >= each.spared_until && !is_outranked(current_inputs(), each.said);
     });
     if (is_needed && asks_.ask_of(application.id) == nullptr && able != replicas.end()) {
         able->is_wanted = true;
-        asks_.update(situation(), application);
+        asks_.update(current_inputs(), application);
     }
 }
 
 bool Retention::may_withdraw(std::string_view name, std::uint64_t index) const {
-    return static_cast<bool>(check_withdrawal(situation(), name, index));
+    return static_cast<bool>(check_withdrawal(current_inputs(), name, index));
 }
 
 Status Retention::withdraw(std::string_view name, std::uint64_t index) {
@@ -440,13 +441,13 @@ Status Retention::withdraw(std::string_view name, std::uint64_t index) {
     if (!is_settled()) {
         return Unexpected{try_again("the command waits for the log")};
     }
-    FULMAR_TRY(snapshot, check_withdrawal(situation(), name, index));
-    if (!knows_replicas() && situation().is_disputed(*claims_.find(name))) {
+    FULMAR_TRY(snapshot, check_withdrawal(current_inputs(), name, index));
+    if (!knows_replicas() && current_inputs().is_disputed(*claims_.find(name))) {
         return Unexpected{try_again("the command waits for the replicas")};
     }
     withdrawn_hash_ = snapshot.state_hash;
-    return append(
-               checked_drop(situation(), host_.stamp(), *claims_.find(name), snapshot, DropCause::kWithdrawn))
+    return append(checked_drop(
+               current_inputs(), host_.stamp(), *claims_.find(name), snapshot, DropCause::kWithdrawn))
                ? Status(Done{})
                : Unexpected{try_again("the log has no room")};
 }
@@ -456,7 +457,7 @@ Status Retention::drop_earlier(std::string_view name) {
     if (!is_settled() || !knows_replicas()) {
         return Unexpected{try_again("the command waits for the log and the replicas")};
     }
-    const Situation at = situation();
+    const RetentionInputs inputs = current_inputs();
     for (const ClaimedApplication& application : claims_.applications()) {
         if (!name.empty() && application.name != name) {
             continue;
@@ -466,15 +467,16 @@ Status Retention::drop_earlier(std::string_view name) {
                 ErrorCode::kGeneric, quote(application.name) +
                                          " keeps its snapshots during a hand-over: run the command after it");
         }
-        if (at.is_disputed(application) || doubted_start(at, application, application.active_version()) ||
+        if (inputs.is_disputed(application) ||
+            doubted_start(inputs, application, application.active_version()) ||
             std::ranges::any_of(application.snapshots,
-                [&](const KeptSnapshot& each) { return is_to_withdraw(at, application, each); })) {
+                [&](const KeptSnapshot& each) { return is_to_withdraw(inputs, application, each); })) {
             return fail(ErrorCode::kGeneric,
                 quote(application.name) +
                     " keeps its snapshots while its replicas differ: `fulmar sequencer status` says what helps");
         }
-        if (const KeptSnapshot* earlier = next_replaced(at, application)) {
-            append(checked_drop(at, host_.stamp(), application, *earlier, DropCause::kThinned));
+        if (const KeptSnapshot* earlier = next_replaced(inputs, application)) {
+            append(checked_drop(inputs, host_.stamp(), application, *earlier, DropCause::kThinned));
             return Unexpected{try_again("the command waits for the log")};
         }
     }
@@ -493,26 +495,26 @@ std::optional<std::string> Retention::demand_snapshot(
         replica->is_wanted = false;
         return replica->last_failure;
     }
-    const Situation at = situation();
+    const RetentionInputs inputs = current_inputs();
     const SnapshotAsks::Ask* ask = asks_.ask_of(id);
     const bool is_asked = ask != nullptr && ask->instance == instance;
-    if (has_diverged(at, *application, replica->said.replica)) {
+    if (has_diverged(inputs, *application, replica->said.replica)) {
         return "it has diverged, so start it again";
     }
     if (replica->said.build.parked) {
         return "it is parked, and `fulmar sequencer status` says what helps";
     }
-    if (at.is_disputed(*application)) {
+    if (inputs.is_disputed(*application)) {
         return "the replicas differ, so " + dispute_advice(application->name);
     }
-    if (!is_asked && is_outranked(at, replica->said)) {
+    if (!is_asked && is_outranked(inputs, replica->said)) {
         return "it has computed other answers than the accepted ones, so name a replica that agrees with them";
     }
     if (!is_asked && !replica->is_present(now_)) {
         return "it has been silent for seconds, so see whether it hangs or is cut off";
     }
     replica->is_wanted = !is_asked || ask->number <= after;
-    asks_.update(at, *application);
+    asks_.update(inputs, *application);
     return std::nullopt;
 }
 

@@ -100,7 +100,7 @@ class Retention {
     // ---- operators
 
     [[nodiscard]] Status may_retire(std::string_view name, bool gives_up) const {
-        return check_retirement(situation(), name, gives_up);
+        return check_retirement(current_inputs(), name, gives_up);
     }
     /// Logs that a name is retired. Its writers must be halted. Returns false if the log has no room now.
     [[nodiscard]] bool log_retired(std::string_view name);
@@ -123,7 +123,7 @@ class Retention {
     [[nodiscard]] bool knows_replicas() const;
     /// Whether the claims show every entry that this leader has appended.
     [[nodiscard]] bool is_settled() const { return host_.positions().applied >= appended_until_; }
-    [[nodiscard]] Situation situation() const;
+    [[nodiscard]] RetentionInputs current_inputs() const;
     [[nodiscard]] const Claims& claims() const { return claims_; }
     [[nodiscard]] const RegisteredReplicas& replicas() const { return replicas_; }
     /// Asks for snapshots that are made from now on have higher numbers than this.
@@ -147,12 +147,12 @@ class Retention {
         const ClaimedApplication& application, const ReplicaHeartbeat& replica) const;
 
     /// Returns whether a doubted snapshot is to go. Its application's other start must stay until then.
-    bool withdraw_doubted(const Situation& at);
+    bool withdraw_doubted(const RetentionInputs& inputs);
     // Each of these three returns whether it has appended an entry.
-    bool drop_one(const Situation& at);
-    bool release(const Situation& at);
+    bool drop_one(const RetentionInputs& inputs);
+    bool release(const RetentionInputs& inputs);
     bool append(std::span<const std::byte> entry);
-    void ask_members(const Situation& at);
+    void ask_members(const RetentionInputs& inputs);
 
     RetentionHost& host_;
     const OrderState& order_;

@@ -29,18 +29,19 @@ std::string holder_text(const LogHolder& holder) {
 
 class AlarmFinder {
   public:
-    AlarmFinder(const Situation& at, const ViewFacts& facts, RetentionView& view)
-        : at_(at), facts_(facts), view_(view) {}
+    AlarmFinder(const RetentionInputs& inputs, const ViewFacts& facts, RetentionView& view)
+        : inputs_(inputs), facts_(facts), view_(view) {}
 
     void find() {
         check_limits();
         for (const Claim& claim : facts_.claims) {
             check_claim(claim);
         }
-        for (const ClaimedApplication& application : at_.claims.applications()) {
+        for (const ClaimedApplication& application : inputs_.claims.applications()) {
             check_application(application);
         }
-        if (const std::size_t taken = at_.order.sources().size(); taken >= OrderState::kSourcesMax / 5 * 4) {
+        if (const std::size_t taken = inputs_.order.sources().size();
+            taken >= OrderState::kSourcesMax / 5 * 4) {
             raise(Trouble{Kind::kSourceIdsLow}.with("taken", taken));
         }
         for (const Trouble& trouble : facts_.of_snapshots) {
@@ -70,30 +71,32 @@ class AlarmFinder {
     }
 
     void check_limits() {
-        if (at_.limits.at_reserve) {
+        if (inputs_.limits.at_reserve) {
             raise(Trouble{Kind::kDiskAtReserve}
-                      .with("member", *at_.limits.at_reserve)
-                      .when("holds", at_.limits.holds_gateways));
+                      .with("member", *inputs_.limits.at_reserve)
+                      .when("holds", inputs_.limits.holds_gateways));
         }
-        if (at_.end >= facts_.plan.full_at) {
-            raise(Trouble{Kind::kLogFull, facts_.plan.filled_by}.with("limit", limit_text(at_.limits)));
+        if (inputs_.end >= facts_.plan.full_at) {
+            raise(Trouble{Kind::kLogFull, facts_.plan.filled_by}.with("limit", limit_text(inputs_.limits)));
         }
         if (view_.is_shortened && facts_.is_retention_set) {
             raise(Trouble{Kind::kRetentionShortened}
                       .with("kept", base::duration_text(view_.time_kept))
-                      .with("wanted", base::duration_text(at_.retention))
-                      .with("room", base::size_text(at_.limits.history)));
+                      .with("wanted", base::duration_text(inputs_.retention))
+                      .with("room", base::size_text(inputs_.limits.history)));
         }
     }
 
     /// Nobody is advised to give up an application that runs.
     [[nodiscard]] bool is_idle(const std::string& name) const {
-        const ClaimedApplication* application = at_.claims.find(name);
-        const SourceState* source = at_.order.find(name);
-        const auto is_present = [this](
-                                    const RegisteredReplica& replica) { return replica.is_present(at_.now); };
+        const ClaimedApplication* application = inputs_.claims.find(name);
+        const SourceState* source = inputs_.order.find(name);
+        const auto is_present = [this](const RegisteredReplica& replica) {
+            return replica.is_present(inputs_.now);
+        };
         return (source == nullptr || source->writers.empty()) &&
-               (application == nullptr || std::ranges::none_of(at_.replicas.of(application->id), is_present));
+               (application == nullptr ||
+                   std::ranges::none_of(inputs_.replicas.of(application->id), is_present));
     }
 
     [[nodiscard]] Trouble about(const LogHolder& holder, Kind kind) const {
@@ -113,25 +116,25 @@ class AlarmFinder {
         if (holder.is_lost) {
             return raise(about(holder, Kind::kClaimLost));
         }
-        const std::int64_t held = at_.end - claim.watched;
-        const bool is_full = claim.firm && at_.end >= *claim.firm + claim.limit;
-        if (holder.kind == HolderKind::kReader || is_full || held < at_.limits.claims / 2) {
+        const std::int64_t held = inputs_.end - claim.watched;
+        const bool is_full = claim.firm && inputs_.end >= *claim.firm + claim.limit;
+        if (holder.kind == HolderKind::kReader || is_full || held < inputs_.limits.claims / 2) {
             return;
         }
-        raise(about(holder, held >= at_.limits.claims / 5 * 4 ? Kind::kClaimNearLimit : Kind::kClaimHigh)
+        raise(about(holder, held >= inputs_.limits.claims / 5 * 4 ? Kind::kClaimNearLimit : Kind::kClaimHigh)
                   .with("size", base::size_text(held))
-                  .with("limit",
-                      claim.limit > at_.limits.claims ? base::size_text(claim.limit) : limit_text(at_.limits))
+                  .with("limit", claim.limit > inputs_.limits.claims ? base::size_text(claim.limit)
+                                                                     : limit_text(inputs_.limits))
                   .when("firm", claim.firm.has_value()));
     }
 
     void check_lost(const ClaimedApplication& application) {
         const auto lost = std::find_if(application.snapshots.rbegin(), application.snapshots.rend(),
-            [this](const KeptSnapshot& each) { return at_.is_lost(each); });
+            [this](const KeptSnapshot& each) { return inputs_.is_lost(each); });
         if (lost == application.snapshots.rend()) {
             return;
         }
-        const bool can_start = start_of(at_, application, lost->version) >= at_.begin;
+        const bool can_start = start_of(inputs_, application, lost->version) >= inputs_.begin;
         raise(Trouble{Kind::kSnapshotsLacking, application.name}
                   .with("index", lost->place.index)
                   .when("can_start", can_start)
@@ -141,25 +144,25 @@ class AlarmFinder {
     void check_application(const ClaimedApplication& application) {
         check_lost(application);
         const std::optional<KeptSnapshot> doubted =
-            doubted_start(at_, application, application.active_version());
+            doubted_start(inputs_, application, application.active_version());
         // The remedy for a hold comes first if it names a replica to end.
-        if (doubted && outvoted_writers(at_, application).empty()) {
+        if (doubted && outvoted_writers(inputs_, application).empty()) {
             raise(Trouble{Kind::kSnapshotDoubted, application.name}
                       .with("index", doubted->place.index)
-                      .when("disputed", at_.is_disputed(application)));
+                      .when("disputed", inputs_.is_disputed(application)));
         }
         bool is_stub = false;
         for (const VersionUse& use : application.versions) {
-            if (!use.unusable.empty() && at_.is_recent(use.seen_ns)) {
+            if (!use.unusable.empty() && inputs_.is_recent(use.seen_ns)) {
                 is_stub = true;
                 raise(Trouble{Kind::kSnapshotsUnusable, application.name}
                           .with("version", use.version)
                           .with("reason", use.unusable));
             }
         }
-        if (at_.is_disputed(application)) {
+        if (inputs_.is_disputed(application)) {
             raise(Trouble{Kind::kSnapshotsDisputed, application.name}.when("doubted", doubted.has_value()));
-        } else if (const std::string tied = tied_replicas(at_, application); !tied.empty()) {
+        } else if (const std::string tied = tied_replicas(inputs_, application); !tied.empty()) {
             raise(Trouble{Kind::kSnapshotsDisputed, application.name}.with("tied", tied));
         } else if (const std::string_view failure = facts_.asks.failure_of(application.id);
                    !failure.empty() && !is_stub) {
@@ -167,13 +170,14 @@ class AlarmFinder {
         }
     }
 
-    const Situation& at_;
+    const RetentionInputs& inputs_;
     const ViewFacts& facts_;
     RetentionView& view_;
 };
 
-ApplicationRetention describe_registered(const Situation& at, const ClaimedApplication& application) {
-    const std::optional<std::uint32_t> required = required_version(at, application);
+ApplicationRetention describe_registered(
+    const RetentionInputs& inputs, const ClaimedApplication& application) {
+    const std::optional<std::uint32_t> required = required_version(inputs, application);
     const auto sends = [](const VersionUse& use) { return use.seen_ns != 0 && use.unusable.empty(); };
     std::vector<KeptSnapshot> shown(application.snapshots.rbegin(), application.snapshots.rend());
     if (const RuleChange* open = application.rules.hand_over()) {
@@ -186,31 +190,33 @@ ApplicationRetention describe_registered(const Situation& at, const ClaimedAppli
         .role = application.role,
         .is_required = required.has_value(),
         .sends_snapshots = std::ranges::any_of(application.versions, sends),
-        .starts_from = start_of(at, application, required.value_or(UINT32_MAX)),
+        .starts_from = start_of(inputs, application, required.value_or(UINT32_MAX)),
         .first_index = application.first.index + 1,
         .snapshots = std::move(shown)};
 }
 
 }  // namespace
 
-RetentionView describe_retention(const Situation& at, const ViewFacts& facts) {
+RetentionView describe_retention(const RetentionInputs& inputs, const ViewFacts& facts) {
     RetentionView view{.is_active = true,
         .oldest = facts.oldest,
-        .released = at.claims.released(),
-        .time_kept = nanoseconds(facts.oldest.time_ns == 0 ? 0 : at.order.time_ns() - facts.oldest.time_ns),
-        .retention = at.retention,
+        .released = inputs.claims.released(),
+        .time_kept =
+            nanoseconds(facts.oldest.time_ns == 0 ? 0 : inputs.order.time_ns() - facts.oldest.time_ns),
+        .retention = inputs.retention,
         .is_retention_set = facts.is_retention_set,
-        .log_bytes = std::max(at.end - at.begin, std::int64_t{0}),
-        .limit = at.limits.claims,
-        .limited_by = at.limits.limited_by};
-    view.is_shortened = facts.plan.is_shortened && facts.oldest.index > 0 && view.time_kept < at.retention;
+        .log_bytes = std::max(inputs.end - inputs.begin, std::int64_t{0}),
+        .limit = inputs.limits.claims,
+        .limited_by = inputs.limits.limited_by};
+    view.is_shortened =
+        facts.plan.is_shortened && facts.oldest.index > 0 && view.time_kept < inputs.retention;
     for (const Claim& claim : facts.claims) {
         view.holders.push_back(claim.holder);
     }
-    for (const ClaimedApplication& application : at.claims.applications()) {
-        view.applications.push_back(describe_registered(at, application));
+    for (const ClaimedApplication& application : inputs.claims.applications()) {
+        view.applications.push_back(describe_registered(inputs, application));
     }
-    AlarmFinder(at, facts, view).find();
+    AlarmFinder(inputs, facts, view).find();
     return view;
 }
 

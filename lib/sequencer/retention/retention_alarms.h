@@ -23,7 +23,7 @@ struct ViewFacts {
     std::string_view members{};  ///< as `--members` takes them
     const health::Troubles& of_snapshots;
 };
-[[nodiscard]] RetentionView describe_retention(const Situation& at, const ViewFacts& facts);
+[[nodiscard]] RetentionView describe_retention(const RetentionInputs& inputs, const ViewFacts& facts);
 
 /// Prints each alarm once. One that ends and soon returns is not printed again.
 class AlarmPrinter {

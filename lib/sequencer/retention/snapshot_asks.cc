@@ -28,8 +28,8 @@ constexpr Duration kTakingPatience = seconds(600);
 constexpr Duration kUrgentPatience = seconds(60);
 
 const Writer* writer_of(
-    const Situation& at, const ClaimedApplication& application, std::string_view replica) {
-    const SourceState* source = at.source_of(application);
+    const RetentionInputs& inputs, const ClaimedApplication& application, std::string_view replica) {
+    const SourceState* source = inputs.source_of(application);
     if (source == nullptr) {
         return nullptr;
     }
@@ -38,14 +38,16 @@ const Writer* writer_of(
 }
 
 /// Returns the log that a replica of this version would replay, or INT64_MAX if it needs a snapshot at once.
-std::int64_t backlog_of(const Situation& at, const ClaimedApplication& application, std::uint32_t version) {
-    const LastSnapshots last = last_snapshots(at, application, version);
+std::int64_t backlog_of(
+    const RetentionInputs& inputs, const ClaimedApplication& application, std::uint32_t version) {
+    const LastSnapshots last = last_snapshots(inputs, application, version);
     const std::int64_t start = last.newest.value_or(application.first.position);
     const bool has_lost_newer = std::ranges::any_of(application.snapshots, [&](const KeptSnapshot& each) {
-        return each.version == version && each.place.position > start && at.is_lost(each);
+        return each.version == version && each.place.position > start && inputs.is_lost(each);
     });
-    return start < at.safe_from() || has_lost_newer || is_disputed_twice(application, start) ? INT64_MAX
-                                                                                             : at.end - start;
+    return start < inputs.safe_from() || has_lost_newer || is_disputed_twice(application, start)
+               ? INT64_MAX
+               : inputs.end - start;
 }
 
 /// A replica that a switch or a throw has ended still seems present for a while.
@@ -56,16 +58,16 @@ bool is_current(const ClaimedApplication& application, const RegisteredReplica& 
 
 /// Whether the replica may still finish the snapshot that it takes or was asked for.
 bool is_awaited(
-    const Situation& at, const ClaimedApplication& application, const RegisteredReplica& replica) {
-    const bool is_urgent = backlog_of(at, application, replica.said.version) >= at.limits.claims / 2;
+    const RetentionInputs& inputs, const ClaimedApplication& application, const RegisteredReplica& replica) {
+    const bool is_urgent = backlog_of(inputs, application, replica.said.version) >= inputs.limits.claims / 2;
     if (replica.said.is_taking &&
-        at.now - replica.taking_since > (is_urgent ? kUrgentPatience : kTakingPatience)) {
+        inputs.now - replica.taking_since > (is_urgent ? kUrgentPatience : kTakingPatience)) {
         return false;
     }
-    const bool is_connected = writer_of(at, application, replica.said.replica) != nullptr &&
-                              at.replicas.find(application.id, replica.said.replica) == &replica;
-    return replica.is_present(at.now) ||
-           (is_connected && !is_urgent && at.now - replica.heard <= kWriterSilenceMax);
+    const bool is_connected = writer_of(inputs, application, replica.said.replica) != nullptr &&
+                              inputs.replicas.find(application.id, replica.said.replica) == &replica;
+    return replica.is_present(inputs.now) ||
+           (is_connected && !is_urgent && inputs.now - replica.heard <= kWriterSilenceMax);
 }
 
 bool seems_stub(const ClaimedApplication& application, const RegisteredReplica& replica) {
@@ -74,72 +76,74 @@ bool seems_stub(const ClaimedApplication& application, const RegisteredReplica& 
 }
 
 bool is_snapshot_due(
-    const Situation& at, const ClaimedApplication& application, const RegisteredReplica& replica) {
-    const std::int64_t interval = at.limits.applications_interval();
-    if (at.now >= replica.spared_until) {
+    const RetentionInputs& inputs, const ClaimedApplication& application, const RegisteredReplica& replica) {
+    const std::int64_t interval = inputs.limits.applications_interval();
+    if (inputs.now >= replica.spared_until) {
         // A replica that has yielded over a difference may have loaded the doubted snapshot.
         const bool replaces_doubted =
-            !replica.said.build.is_overruled && doubted_start(at, application, replica.said.version);
+            !replica.said.build.is_overruled && doubted_start(inputs, application, replica.said.version);
         return seems_stub(application, replica) || replaces_doubted ||
-               backlog_of(at, application, replica.said.version) >= interval;
+               backlog_of(inputs, application, replica.said.version) >= interval;
     }
     // The log may reach the limit long before a stub's pause is over.
     return replica.stub_at &&
-           (at.end - *replica.stub_at >= interval || has_last_chance(at, application, replica));
+           (inputs.end - *replica.stub_at >= interval || has_last_chance(inputs, application, replica));
 }
 
 /// A replica that checks is asked after a failure, which ends the alarm if its build is corrected. It is also
 /// asked if it tells of a failure that this leader has not seen, such as one of its folder's snapshots.
-bool is_retry_due(const Situation& at, const RegisteredReplica& replica, bool has_last_failed) {
-    return replica.said.build.checks_snapshots && at.now >= replica.spared_until &&
+bool is_retry_due(const RetentionInputs& inputs, const RegisteredReplica& replica, bool has_last_failed) {
+    return replica.said.build.checks_snapshots && inputs.now >= replica.spared_until &&
            (has_last_failed || (!replica.said.failure.empty() && replica.failures == 0));
 }
 
 }  // namespace
 
 bool has_last_chance(
-    const Situation& at, const ClaimedApplication& application, const RegisteredReplica& replica) {
+    const RetentionInputs& inputs, const ClaimedApplication& application, const RegisteredReplica& replica) {
     if (!seems_stub(application, replica) || replica.said.from_start) {
         return false;
     }
-    const std::int64_t start = start_of(at, application, replica.said.version);
-    return start >= at.safe_from() && at.end - start >= at.limits.claims &&
-           replica.stub_at.value_or(start) - start < at.limits.claims;
+    const std::int64_t start = start_of(inputs, application, replica.said.version);
+    return start >= inputs.safe_from() && inputs.end - start >= inputs.limits.claims &&
+           replica.stub_at.value_or(start) - start < inputs.limits.claims;
 }
 
-bool has_diverged(const Situation& at, const ClaimedApplication& application, std::string_view replica) {
-    const RegisteredReplica* known = at.replicas.find(application.id, replica);
-    const Writer* writer = writer_of(at, application, replica);
+bool has_diverged(
+    const RetentionInputs& inputs, const ClaimedApplication& application, std::string_view replica) {
+    const RegisteredReplica* known = inputs.replicas.find(application.id, replica);
+    const Writer* writer = writer_of(inputs, application, replica);
     const bool is_logged =
-        writer != nullptr && at.source_of(application)->dispute.find(writer->session) != nullptr;
+        writer != nullptr && inputs.source_of(application)->dispute.find(writer->session) != nullptr;
     return (is_logged || (known != nullptr && known->said.diverged_at != 0)) &&
            !FULMAR_PLANTED(kDivergedKept);
 }
 
-bool is_outranked(const Situation& at, const ReplicaHeartbeat& replica) {
+bool is_outranked(const RetentionInputs& inputs, const ReplicaHeartbeat& replica) {
     return replica.build.is_overruled &&
-           std::ranges::any_of(at.replicas.of(replica.application), [&](const RegisteredReplica& each) {
-               return each.is_sound(at.now) && !each.said.build.is_overruled && !each.said.build.parked &&
+           std::ranges::any_of(inputs.replicas.of(replica.application), [&](const RegisteredReplica& each) {
+               return each.is_sound(inputs.now) && !each.said.build.is_overruled && !each.said.build.parked &&
                       each.said.version == replica.version && each.failures == 0;
            });
 }
 
-void SnapshotAsks::update(const Situation& at, const ClaimedApplication& application) {
+void SnapshotAsks::update(const RetentionInputs& inputs, const ClaimedApplication& application) {
     State& state = states_[application.id];
-    if ((state.ask && !settle(at, application, state)) || at.is_disputed(application) ||
+    if ((state.ask && !settle(inputs, application, state)) || inputs.is_disputed(application) ||
         application.rules.hand_over() != nullptr) {
         return;
     }
-    if (RegisteredReplica* replica = choose(at, application)) {
+    if (RegisteredReplica* replica = choose(inputs, application)) {
         replica->is_wanted = false;
         if (seems_stub(application, *replica)) {
             state.failure.clear();  // A stub has an alarm of its own, which a snapshot ends.
         }
-        state.ask = {++last_number_, at.order.index(), replica->said.instance, at.now};
+        state.ask = {++last_number_, inputs.order.index(), replica->said.instance, inputs.now};
     }
 }
 
-bool SnapshotAsks::settle(const Situation& at, const ClaimedApplication& application, State& state) {
+bool SnapshotAsks::settle(
+    const RetentionInputs& inputs, const ClaimedApplication& application, State& state) {
     RegisteredReplica* replica = replicas_.find(application.id, state.ask->instance);
     if (replica == nullptr) {
         state.ask.reset();
@@ -149,14 +153,14 @@ bool SnapshotAsks::settle(const Situation& at, const ClaimedApplication& applica
     std::string failure;
     if (is_finished) {
         failure = base::printable(replica->said.failure);
-    } else if (at.is_disputed(application)) {
+    } else if (inputs.is_disputed(application)) {
         failure = "the replicas differ";
-    } else if (has_diverged(at, application, replica->said.replica)) {
+    } else if (has_diverged(inputs, application, replica->said.replica)) {
         failure = "it has diverged, so start it again";
-    } else if (!is_awaited(at, application, *replica) ||
-               (!replica->said.is_taking && at.now - state.ask->since > kBeginPatience)) {
+    } else if (!is_awaited(inputs, application, *replica) ||
+               (!replica->said.is_taking && inputs.now - state.ask->since > kBeginPatience)) {
         failure =
-            replica->is_present(at.now)
+            replica->is_present(inputs.now)
                 ? "it takes too long"
                 : "it has been silent for seconds, so see whether it is cut off, or whether state_hash or one call of take_snapshot takes too long";
     } else {
@@ -168,10 +172,10 @@ bool SnapshotAsks::settle(const Situation& at, const ClaimedApplication& applica
     replica->stub_at.reset();
     if (!failure.empty()) {
         const bool is_stub = is_finished && replica->said.is_stub &&
-                             !last_snapshots(at, application, replica->said.version).newest;
+                             !last_snapshots(inputs, application, replica->said.version).newest;
         replica->spared_until =
-            at.now + (is_stub ? kStubBackoff : kFailureBackoff).wait_after(replica->failures - 1);
-        replica->stub_at = is_stub ? std::optional(at.end) : std::nullopt;
+            inputs.now + (is_stub ? kStubBackoff : kFailureBackoff).wait_after(replica->failures - 1);
+        replica->stub_at = is_stub ? std::optional(inputs.end) : std::nullopt;
     }
     // A replica that has left or has diverged has alarms of its own.
     if (is_finished) {
@@ -183,7 +187,8 @@ bool SnapshotAsks::settle(const Situation& at, const ClaimedApplication& applica
     return true;
 }
 
-RegisteredReplica* SnapshotAsks::choose(const Situation& at, const ClaimedApplication& application) {
+RegisteredReplica* SnapshotAsks::choose(
+    const RetentionInputs& inputs, const ClaimedApplication& application) {
     RegisteredReplica* best = nullptr;
     const auto rank = [](const RegisteredReplica& replica) {
         return std::tuple(!replica.is_wanted, replica.failures, replica.said.role == ReplicaRole::kWriter,
@@ -191,16 +196,16 @@ RegisteredReplica* SnapshotAsks::choose(const Situation& at, const ClaimedApplic
     };
     for (RegisteredReplica& replica : replicas_.of(application.id)) {
         // A former leader may have asked it.
-        if (replica.said.is_taking && is_awaited(at, application, replica)) {
+        if (replica.said.is_taking && is_awaited(inputs, application, replica)) {
             return nullptr;
         }
-        const bool is_able = is_current(application, replica) && at.now - replica.heard <= kFreshMax &&
+        const bool is_able = is_current(application, replica) && inputs.now - replica.heard <= kFreshMax &&
                              !replica.said.from_start && !replica.said.is_taking &&
-                             replica.said.build.tied_at == 0 && !is_outranked(at, replica.said) &&
-                             !has_diverged(at, application, replica.said.replica);
+                             replica.said.build.tied_at == 0 && !is_outranked(inputs, replica.said) &&
+                             !has_diverged(inputs, application, replica.said.replica);
         const bool is_due =
-            replica.said.is_live && (is_snapshot_due(at, application, replica) ||
-                                        is_retry_due(at, replica, !failure_of(application.id).empty()));
+            replica.said.is_live && (is_snapshot_due(inputs, application, replica) ||
+                                        is_retry_due(inputs, replica, !failure_of(application.id).empty()));
         if (is_able && (replica.is_wanted || is_due) && (best == nullptr || rank(replica) < rank(*best))) {
             best = &replica;
         }

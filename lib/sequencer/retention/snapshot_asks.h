@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-#include "sequencer/retention/situation.h"
+#include "sequencer/retention/retention_inputs.h"
 
 namespace fulmar::sequencer {
 
@@ -31,7 +31,7 @@ class SnapshotAsks {
         : replicas_(replicas), last_number_(seed >> 1) {}
 
     /// Ends the application's ask if that is over, and makes the next one if it is due.
-    void update(const Situation& at, const ClaimedApplication& application);
+    void update(const RetentionInputs& inputs, const ClaimedApplication& application);
     /// Forgets the applications that are retired.
     void keep(const Claims& claims);
     void clear() { states_.clear(); }
@@ -50,8 +50,10 @@ class SnapshotAsks {
     };
 
     /// Returns whether the application's ask has ended.
-    [[nodiscard]] bool settle(const Situation& at, const ClaimedApplication& application, State& state);
-    [[nodiscard]] RegisteredReplica* choose(const Situation& at, const ClaimedApplication& application);
+    [[nodiscard]] bool settle(
+        const RetentionInputs& inputs, const ClaimedApplication& application, State& state);
+    [[nodiscard]] RegisteredReplica* choose(
+        const RetentionInputs& inputs, const ClaimedApplication& application);
 
     RegisteredReplicas& replicas_;
     std::map<ApplicationId, State> states_;
@@ -61,12 +63,12 @@ class SnapshotAsks {
 /// Whether the claim of a seeming stub has reached the limit, and this replica has not failed as a stub
 /// since. The replica is asked once more then, and the claim waits for that.
 [[nodiscard]] bool has_last_chance(
-    const Situation& at, const ClaimedApplication& application, const RegisteredReplica& replica);
+    const RetentionInputs& inputs, const ClaimedApplication& application, const RegisteredReplica& replica);
 
 /// Whether the replica has yielded over a difference, while one that has not can take the snapshot.
-[[nodiscard]] bool is_outranked(const Situation& at, const ReplicaHeartbeat& replica);
+[[nodiscard]] bool is_outranked(const RetentionInputs& inputs, const ReplicaHeartbeat& replica);
 /// Whether the replica's own report or the log says that it has diverged.
 [[nodiscard]] bool has_diverged(
-    const Situation& at, const ClaimedApplication& application, std::string_view replica);
+    const RetentionInputs& inputs, const ClaimedApplication& application, std::string_view replica);
 
 }  // namespace fulmar::sequencer

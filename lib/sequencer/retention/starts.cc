@@ -7,9 +7,9 @@ namespace fulmar::sequencer {
 namespace {
 
 /// What was written under the name before a retirement does not count.
-bool has_written(const Situation& at, const ClaimedApplication& application) {
-    const SourceState* source = at.source_of(application);
-    const Retirement* retirement = at.claims.find_retirement(application.name);
+bool has_written(const RetentionInputs& inputs, const ClaimedApplication& application) {
+    const SourceState* source = inputs.source_of(application);
+    const Retirement* retirement = inputs.claims.find_retirement(application.name);
     return source != nullptr && (source->sequence > 0 || source->previous > 0) &&
            (retirement == nullptr || source->index > retirement->place.index);
 }
@@ -17,33 +17,36 @@ bool has_written(const Situation& at, const ClaimedApplication& application) {
 }  // namespace
 
 LastSnapshots last_snapshots(
-    const Situation& at, const ClaimedApplication& application, std::uint32_t version) {
+    const RetentionInputs& inputs, const ClaimedApplication& application, std::uint32_t version) {
     LastSnapshots last;
     for (const KeptSnapshot& snapshot : application.snapshots) {
-        if (snapshot.version == version && snapshot.place.position >= at.begin && !at.is_lost(snapshot)) {
+        if (snapshot.version == version && snapshot.place.position >= inputs.begin &&
+            !inputs.is_lost(snapshot)) {
             last.older = std::exchange(last.newest, snapshot.place.position);
         }
     }
     return last;
 }
 
-std::int64_t start_of(const Situation& at, const ClaimedApplication& application, std::uint32_t version) {
-    const auto is_held = [&at](const KeptSnapshot& each) { return !at.is_lost(each); };
+std::int64_t start_of(
+    const RetentionInputs& inputs, const ClaimedApplication& application, std::uint32_t version) {
+    const auto is_held = [&inputs](const KeptSnapshot& each) { return !inputs.is_lost(each); };
     if (const auto start =
-            best_start(find_starts(application, {.log_begin = at.begin, .holds = is_held}), version)) {
+            best_start(find_starts(application, {.log_begin = inputs.begin, .holds = is_held}), version)) {
         return start->place.position;
     }
     const std::vector<RebuildStart> purged = find_starts(application, {.holds = is_held});
     const std::int64_t start = purged.empty() ? -1 : purged.back().place.position;
     // After an upgrade, a replica's folder may have the only snapshot.
-    const SourceState* source = at.source_of(application);
+    const SourceState* source = inputs.source_of(application);
     const ReplicaSnapshot* local = source == nullptr ? nullptr : source->newest_snapshot();
-    const bool is_local = !purged.empty() && local != nullptr && is_unretired(at.claims, *source, *local);
+    const bool is_local = !purged.empty() && local != nullptr && is_unretired(inputs.claims, *source, *local);
     return is_local ? std::max(start, local->position) : start;
 }
 
-std::optional<std::uint32_t> required_version(const Situation& at, const ClaimedApplication& application) {
-    if (!has_written(at, application) || application.rules.is_optional()) {
+std::optional<std::uint32_t> required_version(
+    const RetentionInputs& inputs, const ClaimedApplication& application) {
+    if (!has_written(inputs, application) || application.rules.is_optional()) {
         return std::nullopt;
     }
     if (const RuleChange* last = application.rules.last_switch();
@@ -51,9 +54,9 @@ std::optional<std::uint32_t> required_version(const Situation& at, const Claimed
         return last->to;
     }
     std::optional<std::uint32_t> lowest;
-    for (const RegisteredReplica& replica : at.replicas.of(application.id)) {
+    for (const RegisteredReplica& replica : inputs.replicas.of(application.id)) {
         const VersionUse* use = application.find_version(replica.said.version);
-        if (replica.said.role == ReplicaRole::kWriter && replica.is_sound(at.now) && use != nullptr &&
+        if (replica.said.role == ReplicaRole::kWriter && replica.is_sound(inputs.now) && use != nullptr &&
             use->unusable.empty()) {
             lowest = std::min(lowest.value_or(use->version), use->version);
         }
@@ -66,11 +69,12 @@ std::optional<std::uint32_t> required_version(const Situation& at, const Claimed
         return std::nullopt;
     }
     // Writers that have all gone over to `--from-start` would never end a hold.
-    const auto is_from_start = [&at](const RegisteredReplica& replica) {
+    const auto is_from_start = [&inputs](const RegisteredReplica& replica) {
         return replica.said.role == ReplicaRole::kWriter && replica.said.from_start && replica.said.is_live &&
-               replica.is_present(at.now);
+               replica.is_present(inputs.now);
     };
-    return std::ranges::any_of(at.replicas.of(application.id), is_from_start) && application.snapshots.empty()
+    return std::ranges::any_of(inputs.replicas.of(application.id), is_from_start) &&
+                   application.snapshots.empty()
                ? std::nullopt
                : std::optional(last->version);
 }

@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "sequencer/order/rebuild.h"
-#include "sequencer/retention/situation.h"
+#include "sequencer/retention/retention_inputs.h"
 
 namespace fulmar::sequencer {
 
@@ -16,18 +16,18 @@ struct LastSnapshots {
     std::optional<std::int64_t> older;
 };
 [[nodiscard]] LastSnapshots last_snapshots(
-    const Situation& at, const ClaimedApplication& application, std::uint32_t version);
+    const RetentionInputs& inputs, const ClaimedApplication& application, std::uint32_t version);
 
 /// Returns the position from which a starting replica of this version reads. It lies before the log's
 /// beginning if the replica cannot start. A snapshot of a later version is the last resort, because the
 /// application may be unable to load it.
 [[nodiscard]] std::int64_t start_of(
-    const Situation& at, const ClaimedApplication& application, std::uint32_t version);
+    const RetentionInputs& inputs, const ClaimedApplication& application, std::uint32_t version);
 
 /// An application is required once it has written, if its writers send snapshots. Returns the version that
 /// must then be able to start: the lowest that writes now, or else the one that has written last.
 [[nodiscard]] std::optional<std::uint32_t> required_version(
-    const Situation& at, const ClaimedApplication& application);
+    const RetentionInputs& inputs, const ClaimedApplication& application);
 
 /// Whether an old replica's snapshot is from after the last retirement of its name.
 [[nodiscard]] bool is_unretired(

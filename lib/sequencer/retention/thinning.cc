@@ -8,15 +8,15 @@
 
 namespace fulmar::sequencer {
 
-const KeptSnapshot* next_to_drop(const Situation& at, const ClaimedApplication& application) {
-    if (application.snapshots.empty() || at.is_disputed(application)) {
+const KeptSnapshot* next_to_drop(const RetentionInputs& inputs, const ClaimedApplication& application) {
+    if (application.snapshots.empty() || inputs.is_disputed(application)) {
         return nullptr;
     }
     const std::vector<KeptSnapshot>& all = application.snapshots;
-    const std::optional<std::uint32_t> required = required_version(at, application);
-    const std::int64_t start = required ? start_of(at, application, *required) : -1;
+    const std::optional<std::uint32_t> required = required_version(inputs, application);
+    const std::int64_t start = required ? start_of(inputs, application, *required) : -1;
     const auto may_go = [start](const KeptSnapshot& each) { return each.place.position != start; };
-    if (may_go(all.front()) && all.front().place.position < at.begin) {
+    if (may_go(all.front()) && all.front().place.position < inputs.begin) {
         return &all.front();
     }
     if (all.size() > kApplicationSnapshotsMax) {
@@ -26,7 +26,7 @@ const KeptSnapshot* next_to_drop(const Situation& at, const ClaimedApplication& 
     std::vector<std::size_t> older;
     for (std::size_t i = 0; i < all.size(); ++i) {
         const auto later = std::span(all).subspan(i + 1);
-        const auto is_held = [&at](const KeptSnapshot& each) { return !at.is_lost(each); };
+        const auto is_held = [&inputs](const KeptSnapshot& each) { return !inputs.is_lost(each); };
         if (!is_held(all[i]) && std::ranges::any_of(later, is_held)) {
             return &all[i];
         }
@@ -34,15 +34,15 @@ const KeptSnapshot* next_to_drop(const Situation& at, const ClaimedApplication& 
             return each.version == all[i].version && is_held(each);
         };
         if (std::ranges::count_if(later, is_successor) >= 2 && may_go(all[i]) &&
-            (at.limits.at_reserve || !is_accepted_start(at, application, all[i]))) {
+            (inputs.limits.at_reserve || !is_accepted_start(inputs, application, all[i]))) {
             older.push_back(i);
         }
     }
     if (older.empty()) {
         return nullptr;
     }
-    const bool is_room_short = at.limits.limited_by || at.limits.at_reserve;
-    if (is_room_short || all[older.front()].place.position < at.released) {
+    const bool is_room_short = inputs.limits.limited_by || inputs.limits.at_reserve;
+    if (is_room_short || all[older.front()].place.position < inputs.released) {
         return &all[older.front()];
     }
     if (older.size() <= kOlderSnapshotsMax) {
@@ -52,17 +52,18 @@ const KeptSnapshot* next_to_drop(const Situation& at, const ClaimedApplication& 
     const auto loss = [&](std::size_t i) {
         const std::int64_t gap = all[i + 1].place.position - all[i - 1].place.position;
         return static_cast<double>(gap) /
-               static_cast<double>(std::max(at.end - all[i].place.position, std::int64_t{1}));
+               static_cast<double>(std::max(inputs.end - all[i].place.position, std::int64_t{1}));
     };
     return &all[*std::ranges::min_element(older.begin() + 1, older.end(), {}, loss)];
 }
 
-const KeptSnapshot* next_replaced(const Situation& at, const ClaimedApplication& application) {
-    const std::uint32_t version = required_version(at, application).value_or(application.active_version());
-    const std::int64_t start = start_of(at, application, version);
+const KeptSnapshot* next_replaced(const RetentionInputs& inputs, const ClaimedApplication& application) {
+    const std::uint32_t version =
+        required_version(inputs, application).value_or(application.active_version());
+    const std::int64_t start = start_of(inputs, application, version);
     const auto found = std::ranges::find_if(application.snapshots, [&](const KeptSnapshot& each) {
         return each.version == version && each.place.position < start &&
-               !is_accepted_start(at, application, each);
+               !is_accepted_start(inputs, application, each);
     });
     return found == application.snapshots.end() ? nullptr : &*found;
 }

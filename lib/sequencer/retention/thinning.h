@@ -8,7 +8,7 @@
 
 #include <cstddef>
 
-#include "sequencer/retention/situation.h"
+#include "sequencer/retention/retention_inputs.h"
 
 namespace fulmar::sequencer {
 
@@ -17,9 +17,11 @@ inline constexpr std::size_t kOlderSnapshotsMax = 3;
 inline constexpr std::size_t kApplicationSnapshotsMax = 32;
 
 /// Returns the next snapshot to drop, or null.
-[[nodiscard]] const KeptSnapshot* next_to_drop(const Situation& at, const ClaimedApplication& application);
+[[nodiscard]] const KeptSnapshot* next_to_drop(
+    const RetentionInputs& inputs, const ClaimedApplication& application);
 /// For an operator who wants the log back: returns a snapshot of the version in use that lies before its
 /// start, or null. The start from before an accepted divergence stays.
-[[nodiscard]] const KeptSnapshot* next_replaced(const Situation& at, const ClaimedApplication& application);
+[[nodiscard]] const KeptSnapshot* next_replaced(
+    const RetentionInputs& inputs, const ClaimedApplication& application);
 
 }  // namespace fulmar::sequencer

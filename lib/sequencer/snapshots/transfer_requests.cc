@@ -21,10 +21,10 @@ void send_progress(cluster::VisitReply reply, const Uploads::Answer& answer) {
 }
 
 /// Refuses the visit if this member takes no snapshots now.
-bool takes_uploads(cluster::Visit& visit, const TransferDesk& desk) {
-    if (!desk.leads) {
+bool takes_uploads(cluster::Visit& visit, const TransferContext& context) {
+    if (!context.leads) {
         visit.refuse(cluster::VisitFault::kNotLeader, "only the leader takes snapshots");
-    } else if (!desk.keeps_snapshots) {
+    } else if (!context.keeps_snapshots) {
         visit.refuse(cluster::VisitFault::kRefused,
             "the members keep no snapshots at the cluster's level: run `fulmar cluster upgrade`");
     }
@@ -35,51 +35,55 @@ Uploads::Sender sender_of(const cluster::Visit& visit, std::string_view replica 
     return {visit.visitor_id(), replica, visit.principal(), visit.peer()};
 }
 
-void on_transfer(cluster::Visit& visit, const TransferDesk& desk, const sbe::Decoder<SnapshotOffer>& offer) {
-    if (visit.require(cluster::Right::kStoreSnapshot) && takes_uploads(visit, desk)) {
+void on_transfer(
+    cluster::Visit& visit, const TransferContext& context, const sbe::Decoder<SnapshotOffer>& offer) {
+    if (visit.require(cluster::Right::kStoreSnapshot) && takes_uploads(visit, context)) {
         const Uploads::Sender sender = sender_of(visit, offer.data<"replica">());
-        send_progress(visit.defer(), desk.uploads.offer(snapshot_of(offer), sender, desk.now));
+        send_progress(visit.defer(), context.uploads.offer(snapshot_of(offer), sender, context.now));
     }
 }
 
-void on_transfer(cluster::Visit& visit, const TransferDesk& desk, const sbe::Decoder<SnapshotPart>& part) {
-    if (visit.require(cluster::Right::kStoreSnapshot) && takes_uploads(visit, desk)) {
-        desk.uploads.part(SnapshotKey::in(part), sender_of(visit), part.get<"offset">(), part.data<"bytes">(),
-            desk.now,
+void on_transfer(
+    cluster::Visit& visit, const TransferContext& context, const sbe::Decoder<SnapshotPart>& part) {
+    if (visit.require(cluster::Right::kStoreSnapshot) && takes_uploads(visit, context)) {
+        context.uploads.part(SnapshotKey::in(part), sender_of(visit), part.get<"offset">(),
+            part.data<"bytes">(), context.now,
             [reply = std::make_shared<cluster::VisitReply>(visit.defer())](
                 const Uploads::Answer& answer) { send_progress(std::move(*reply), answer); });
     }
 }
 
 void on_transfer(
-    cluster::Visit& visit, const TransferDesk& desk, const sbe::Decoder<SnapshotFinish>& finish) {
-    if (visit.require(cluster::Right::kStoreSnapshot) && takes_uploads(visit, desk)) {
+    cluster::Visit& visit, const TransferContext& context, const sbe::Decoder<SnapshotFinish>& finish) {
+    if (visit.require(cluster::Right::kStoreSnapshot) && takes_uploads(visit, context)) {
         send_progress(
-            visit.defer(), desk.uploads.finish(SnapshotKey::in(finish), sender_of(visit), desk.now));
+            visit.defer(), context.uploads.finish(SnapshotKey::in(finish), sender_of(visit), context.now));
     }
 }
 
-void on_transfer(cluster::Visit& visit, const TransferDesk& desk, const sbe::Decoder<SnapshotRead>& read) {
+void on_transfer(
+    cluster::Visit& visit, const TransferContext& context, const sbe::Decoder<SnapshotRead>& read) {
     const SnapshotKey key = SnapshotKey::in(read);
     const auto offset = static_cast<std::int64_t>(read.get<"offset">());
     const auto max = static_cast<std::int32_t>(std::min<std::uint32_t>(read.get<"max">(), INT32_MAX));
-    if (const auto file = desk.uploads.arriving(key)) {
-        return desk.chunks.serve(visit, *file, offset, max);
+    if (const auto file = context.uploads.arriving(key)) {
+        return context.chunks.serve(visit, *file, offset, max);
     }
-    switch (desk.keeps_snapshots ? desk.files.use(key, desk.now) : KeptFiles::Holding::kMissing) {
+    switch (context.keeps_snapshots ? context.files.use(key, context.now) : KeptFiles::Holding::kMissing) {
         case KeptFiles::Holding::kMissing:
             return visit.refuse(cluster::VisitFault::kGone, "the member does not hold " + key.file_name());
         case KeptFiles::Holding::kUnknown:
             return visit.refuse(cluster::VisitFault::kAgain, "the member is checking " + key.file_name());
-        case KeptFiles::Holding::kHeld: return desk.chunks.serve(visit, key.file_name(), offset, max);
+        case KeptFiles::Holding::kHeld: return context.chunks.serve(visit, key.file_name(), offset, max);
     }
 }
 
-void on_transfer(cluster::Visit& visit, const TransferDesk& desk, const sbe::Decoder<ArrivalQuery>& query) {
-    if (!takes_uploads(visit, desk)) {
+void on_transfer(
+    cluster::Visit& visit, const TransferContext& context, const sbe::Decoder<ArrivalQuery>& query) {
+    if (!takes_uploads(visit, context)) {
         return;
     }
-    const KeptSnapshot* snapshot = desk.uploads.under_way(SnapshotKey::in(query));
+    const KeptSnapshot* snapshot = context.uploads.under_way(SnapshotKey::in(query));
     if (snapshot == nullptr) {
         return visit.refuse(cluster::VisitFault::kGone, "no replica is sending this snapshot");
     }
@@ -87,18 +91,18 @@ void on_transfer(cluster::Visit& visit, const TransferDesk& desk, const sbe::Dec
 }
 
 // These two are answers, and no requests.
-void on_transfer(cluster::Visit& /*visit*/, const TransferDesk& /*desk*/,
+void on_transfer(cluster::Visit& /*visit*/, const TransferContext& /*desk*/,
     const sbe::Decoder<SnapshotArriving>& /*arriving*/) {}
-void on_transfer(cluster::Visit& /*visit*/, const TransferDesk& /*desk*/,
+void on_transfer(cluster::Visit& /*visit*/, const TransferContext& /*desk*/,
     const sbe::Decoder<SnapshotProgress>& /*progress*/) {}
 
 }  // namespace
 
-void answer_transfer(cluster::Visit& visit, const TransferDesk& desk) {
+void answer_transfer(cluster::Visit& visit, const TransferContext& context) {
     if (visit.require_login()) {
         // A request that cannot be decoded stays untouched, and the visitor is told kUnknown.
         (void)sbe::dispatch<TransferMessages>(
-            visit.request(), [&](const auto& request) { on_transfer(visit, desk, request); });
+            visit.request(), [&](const auto& request) { on_transfer(visit, context, request); });
     }
 }
 

@@ -10,7 +10,7 @@
 
 namespace fulmar::sequencer {
 
-struct TransferDesk {
+struct TransferContext {
     Uploads& uploads;
     KeptFiles& files;
     cluster::ChunkServer& chunks;
@@ -19,6 +19,6 @@ struct TransferDesk {
     Instant now{};
 };
 
-void answer_transfer(cluster::Visit& visit, const TransferDesk& desk);
+void answer_transfer(cluster::Visit& visit, const TransferContext& context);
 
 }  // namespace fulmar::sequencer

@@ -18,7 +18,7 @@
 #include "health/trouble_list.h"
 #include "layout/path_counters.h"
 #include "layout/port_counters.h"
-#include "sequencer/client/gateway/gateway_signs.h"
+#include "sequencer/client/gateway/gateway_trouble_counter.h"
 #include "sequencer/client/process_counters.h"
 #include "sequencer/leader/status/counters.h"
 

@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-#include "health/application_signs.h"
+#include "health/application_facts.h"
 #include "health/backup_silences.h"
 
 namespace fulmar::health {

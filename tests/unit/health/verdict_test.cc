@@ -4,7 +4,7 @@
 
 #include <doctest/doctest.h>
 
-#include "health/application_signs.h"
+#include "health/application_facts.h"
 #include "health/cause_label.h"
 #include "health/member_health.h"
 #include "health/trouble_list.h"
@@ -28,8 +28,8 @@ TEST_CASE("verdict: a lost quorum is one cause that names the missing members") 
 
 TEST_CASE("verdict: what only endangers the service does not stop it") {
     using sequencer::ApplicationState;
-    const auto headline = [](const sequencer::ApplicationSigns& signs) {
-        return headline_of(verdict_of(troubles_of(signs)));
+    const auto headline = [](const sequencer::ApplicationFacts& facts) {
+        return headline_of(verdict_of(troubles_of(facts)));
     };
     for (const ApplicationState state : {ApplicationState::kAway, ApplicationState::kHeld,
              ApplicationState::kStalled, ApplicationState::kHalted}) {

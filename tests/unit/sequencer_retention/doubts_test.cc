@@ -27,7 +27,7 @@ struct ThreeWriters : RetentionScene {
     }
     [[nodiscard]] const ClaimedApplication& engine() const { return *state.claims().find("engine"); }
     [[nodiscard]] std::string hold() const {
-        const std::optional<health::Trouble> held = explain_hold(retention.situation(), engine());
+        const std::optional<health::Trouble> held = explain_hold(retention.current_inputs(), engine());
         return held ? words_for(*held).text : "";
     }
 

@@ -128,8 +128,8 @@ int Gateway::Core::poll(Instant now, const Handler& handler) {
 
 void Gateway::Core::show(Instant now) {
     const sequencer::Inbox& inbox = feed_->inbox();
-    signs_.update(now, {inbox.sequenced(), inbox.refused(), inbox.why_refused(),
-                           open_messages() == 0 ? 0 : outbox_.first()});
+    trouble_counter_.update(now, {inbox.sequenced(), inbox.refused(), inbox.why_refused(),
+                                     open_messages() == 0 ? 0 : outbox_.first()});
     tell_leader(now);
 }
 

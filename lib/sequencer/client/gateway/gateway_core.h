@@ -13,8 +13,8 @@
 #include "fulmar/sequencer.h"
 #include "sequencer/application/ending.h"
 #include "sequencer/client/gateway/gateway_feed.h"
-#include "sequencer/client/gateway/gateway_signs.h"
 #include "sequencer/client/gateway/gateway_start.h"
+#include "sequencer/client/gateway/gateway_trouble_counter.h"
 #include "sequencer/client/process_counters.h"
 #include "sequencer/client/source_writer.h"
 #include "sequencer/order/outbox.h"
@@ -92,7 +92,7 @@ class Gateway::Core {
     std::optional<sequencer::ProcessCounters> counters_;
     Instant read_at_{};  ///< when the feed last had a message
     Previous previous_;
-    sequencer::GatewaySigns signs_{client_, options_.name};
+    sequencer::GatewayTroubleCounter trouble_counter_{client_, options_.name};
     Instant show_at_{};
     std::int64_t silent_intervals_ = 0;
     bool has_complained_ = false;

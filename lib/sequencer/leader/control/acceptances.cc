@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "sequencer/leader/control/switch_desk.h"
+#include "sequencer/leader/control/switch_handler.h"
 #include "sequencer/leader/leader.h"
 #include "sequencer/retention/accepted_starts.h"
 #include "sequencer/retention/retention.h"

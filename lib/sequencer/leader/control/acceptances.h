@@ -13,7 +13,7 @@ namespace fulmar::sequencer {
 
 class Leader;
 class Retention;
-class SwitchDesk;
+class SwitchHandler;
 
 class Acceptances {
   public:
@@ -27,8 +27,8 @@ class Acceptances {
     };
 
     /// All four outlive it.
-    Acceptances(
-        const cluster::LayerPorts& member, Leader& leader, Retention& retention, const SwitchDesk& switches)
+    Acceptances(const cluster::LayerPorts& member, Leader& leader, Retention& retention,
+        const SwitchHandler& switches)
         : member_(member), leader_(leader), retention_(retention), switches_(switches) {}
 
     /// Whether a writer has diverged, and no live writer or standby agrees with the order.
@@ -41,7 +41,7 @@ class Acceptances {
     const cluster::LayerPorts& member_;
     Leader& leader_;
     Retention& retention_;
-    const SwitchDesk& switches_;
+    const SwitchHandler& switches_;
 };
 
 }  // namespace fulmar::sequencer

@@ -22,7 +22,7 @@ class FaultJudge {
         for (const ReplicaHeartbeat* each : facts_.hanging) {
             add_hang(*each);
         }
-        verdict_.signs.parked = static_cast<std::uint64_t>(std::ranges::count_if(facts_.faulty, is_parked));
+        verdict_.summary.parked = static_cast<std::uint64_t>(std::ranges::count_if(facts_.faulty, is_parked));
         const auto worst = std::ranges::max_element(facts_.faulty, {}, [](const ReplicaHeartbeat* each) {
             const Fault& fault = each->build.fault;
             return std::tuple(!fault.is_survived(), fault.index, fault.was_retried);
@@ -52,7 +52,7 @@ class FaultJudge {
             return;
         }
         health::Trouble& trouble = verdict_.troubles.back();
-        trouble.with("several", verdict_.signs.parked > 1 ? std::to_string(verdict_.signs.parked) : "");
+        trouble.with("several", verdict_.summary.parked > 1 ? std::to_string(verdict_.summary.parked) : "");
         for (const ReplicaHeartbeat* each : facts_.faulty) {
             trouble.when(std::string(kParkedFigure) + each->replica, is_parked(each));
         }
@@ -68,14 +68,14 @@ class FaultJudge {
     }
 
     health::Trouble& add(health::Kind kind, const Fault& fault) {
-        verdict_.signs.sentence = fault ? fault.sentence() : "";
+        verdict_.summary.sentence = fault ? fault.sentence() : "";
         const bool lacks_memory = fault.failure == Failure::kExhausts;
         return verdict_.troubles.emplace_back(health::Trouble{kind, application_.name})
             .with("index", fault.index)
-            .with("fault", verdict_.signs.sentence)
+            .with("fault", verdict_.summary.sentence)
             .when("untried", is_untried(fault))
             .when("memory", lacks_memory)
-            .when("absent", lacks_memory && verdict_.signs.parked == 0 && !fault.is_survived())
+            .when("absent", lacks_memory && verdict_.summary.parked == 0 && !fault.is_survived())
             .when("mild", application_.rules.is_optional());
     }
 
@@ -88,13 +88,13 @@ class FaultJudge {
         }
     }
     void stop_for(const Fault& fault) {
-        stop((verdict_.signs.parked > 0 ? "is parked because it " : "") +
+        stop((verdict_.summary.parked > 0 ? "is parked because it " : "") +
              (fault ? fault.sentence() : "throws at index " + std::to_string(fault.index)));
     }
 
     void add_hang(const ReplicaHeartbeat& replica) {
         const Fault& fault = replica.build.fault;
-        verdict_.signs.hung_process = fault.process;
+        verdict_.summary.hung_process = fault.process;
         add(health::Kind::kHangs, fault)
             .with("replica", replica.replica)
             .with("process", fault.process == 0 ? "" : std::to_string(fault.process))
@@ -111,10 +111,10 @@ class FaultJudge {
         const bool is_undecided = std::ranges::any_of(sound_, &ReplicaHeartbeat::is_live);
         const RuleChange* open = application_.rules.hand_over();
         const bool has_way_out = is_skippable || (open != nullptr && open->is_parked);
-        verdict_.signs.stopped_at = std::max<std::uint64_t>(fault.index, 1);
+        verdict_.summary.stopped_at = std::max<std::uint64_t>(fault.index, 1);
         add(health::Kind::kThrows, fault)
             .when("undecided", is_undecided)
-            .when("absent", is_untried(fault) && verdict_.signs.parked == 0)
+            .when("absent", is_untried(fault) && verdict_.summary.parked == 0)
             .when("skippable", is_skippable && !is_undecided)
             .with("version", has_way_out ? "" : std::to_string(application_.active_version()));
         stop_for(fault);
@@ -160,21 +160,22 @@ class FaultJudge {
         const bool is_spare = has_other_start && !has_other && facts_.may_withdraw(fault.index);
         // A build that loads nothing must not cost one sound snapshot after another.
         const bool has_fallen_back = application_.withdrawn_at > fault.index;
-        verdict_.signs.unloadable = std::max<std::uint64_t>(fault.index, 1);
+        verdict_.summary.unloadable = std::max<std::uint64_t>(fault.index, 1);
         health::Trouble& trouble = add(health::Kind::kCannotLoad, fault);
-        verdict_.signs.sentence = "cannot load its snapshot at index " + std::to_string(fault.index) + " (" +
-                                  (fault.failure == Failure::kDies          ? "it dies in load_snapshot"
-                                      : fault.failure == Failure::kExhausts ? "it runs out of memory"
-                                                                            : fault.text) +
-                                  ")";
-        trouble.with("fault", verdict_.signs.sentence)
+        verdict_.summary.sentence = "cannot load its snapshot at index " + std::to_string(fault.index) +
+                                    " (" +
+                                    (fault.failure == Failure::kDies          ? "it dies in load_snapshot"
+                                        : fault.failure == Failure::kExhausts ? "it runs out of memory"
+                                                                              : fault.text) +
+                                    ")";
+        trouble.with("fault", verdict_.summary.sentence)
             .with("replica", replica.replica)
             .when("mild", has_other)
             .when("own", !is_kept)
             .when("spare", is_spare && !has_fallen_back)
             .when("second", is_spare && has_fallen_back);
         if (!has_other) {
-            stop(verdict_.signs.sentence);
+            stop(verdict_.summary.sentence);
         }
     }
 

@@ -5,7 +5,7 @@
 
 #include <functional>
 
-#include "health/application_signs.h"
+#include "health/application_facts.h"
 #include "sequencer/leader/control/switch_checks.h"
 
 namespace fulmar::sequencer {
@@ -25,7 +25,7 @@ struct FaultVerdict {
     health::Troubles troubles;
     /// Why no replica will answer, as a sentence without its subject. It is empty if one may.
     std::string stop;
-    FaultSigns signs;
+    FaultSummary summary;
 };
 
 [[nodiscard]] FaultVerdict judge_faults(const FaultFacts& facts);

@@ -64,7 +64,7 @@ void OperatorCommands::log(const ReplicaInstructions::Step& wanted, Duration tim
         done({"a version or an index must be a number: `fulmar sequencer status` shows them"});
     } else {
         pending_.push_back({std::move(done), wanted, member_.leadership.term, deadline + kCancelPatience,
-            std::nullopt, SwitchDesk::Command{wanted.verb, wanted.application, *number, now, deadline}});
+            std::nullopt, SwitchHandler::Command{wanted.verb, wanted.application, *number, now, deadline}});
     }
 }
 
@@ -96,7 +96,7 @@ std::optional<Status> OperatorCommands::act(Pending& command) {
     std::optional<Status> result = appender.act(command.record,
         [&] { return command.change ? switches_.advance(*command.change) : append(command.wanted); });
     if (command.change && command.change->hand_over != 0) {
-        appender.begin(command.record);  // The switch desk logs a cancellation later.
+        appender.begin(command.record);  // The switch handler logs a cancellation later.
     }
     if (result) {
         appender.finish(command.record, result->has_value());

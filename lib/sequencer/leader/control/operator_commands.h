@@ -13,7 +13,7 @@
 #include "cluster_member/layer.h"
 #include "raft/types.h"
 #include "sequencer/leader/control/replica_instructions.h"
-#include "sequencer/leader/control/switch_desk.h"
+#include "sequencer/leader/control/switch_handler.h"
 
 namespace fulmar::sequencer {
 
@@ -24,7 +24,7 @@ class OperatorCommands {
   public:
     /// All four outlive this object.
     OperatorCommands(
-        const cluster::LayerPorts& member, Leader& leader, Retention& retention, SwitchDesk& switches)
+        const cluster::LayerPorts& member, Leader& leader, Retention& retention, SwitchHandler& switches)
         : member_(member), leader_(leader), retention_(retention), switches_(switches) {}
 
     /// Only on the leader. `done` is called when the log shows the result, or with a refusal.
@@ -46,7 +46,7 @@ class OperatorCommands {
         raft::Term term = 0;
         Instant deadline;
         std::optional<std::int64_t> logged_until{};  ///< The command is complete when this much is applied.
-        std::optional<SwitchDesk::Command> change{};
+        std::optional<SwitchHandler::Command> change{};
         cluster::CommandRecord record = wanted.record();
     };
 
@@ -62,7 +62,7 @@ class OperatorCommands {
     const cluster::LayerPorts& member_;
     Leader& leader_;
     Retention& retention_;
-    SwitchDesk& switches_;
+    SwitchHandler& switches_;
     std::vector<Pending> pending_;
 };
 

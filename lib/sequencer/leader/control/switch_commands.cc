@@ -1,8 +1,8 @@
-// How a SwitchDesk carries out the operators' commands.
+// How a SwitchHandler carries out the operators' commands.
 #include <algorithm>
 
 #include "cluster/state_machine.h"
-#include "sequencer/leader/control/switch_desk.h"
+#include "sequencer/leader/control/switch_handler.h"
 #include "sequencer/leader/leader.h"
 #include "sequencer/leader/status/unchecked.h"
 #include "sequencer/retention/retention.h"
@@ -18,7 +18,7 @@ std::string why_stuck(const ClaimedApplication& application, std::uint64_t index
 
 /// A replica that hangs seems absent, but starting another one would not help.
 Error with_hang(const FaultVerdict& verdict, const Error& why) {
-    return verdict.signs.hung_process == 0 || why.code != ErrorCode::kResourceTemporarilyUnavailable
+    return verdict.summary.hung_process == 0 || why.code != ErrorCode::kResourceTemporarilyUnavailable
                ? why
                : Error{why.code,
                      "a replica still hangs, and may yet answer: end it as `fulmar sequencer status` says, and it parks after the second time"};
@@ -26,7 +26,7 @@ Error with_hang(const FaultVerdict& verdict, const Error& why) {
 
 }  // namespace
 
-std::optional<Status> SwitchDesk::advance(Command& command) {
+std::optional<Status> SwitchHandler::advance(Command& command) {
     if (member_.state.history().level < cluster::Level::kFast) {
         return fail(ErrorCode::kGeneric,
             "the cluster is below level 3, so its log can record neither switches nor skips: raise it with `fulmar cluster upgrade`");
@@ -53,13 +53,13 @@ std::optional<Status> SwitchDesk::advance(Command& command) {
                                               : advance_switch(*application, command);
 }
 
-std::optional<Status> SwitchDesk::refuse(const Command& command, const Error& why) const {
+std::optional<Status> SwitchHandler::refuse(const Command& command, const Error& why) const {
     const bool may_pass = why.code == ErrorCode::kResourceTemporarilyUnavailable &&
                           now_ < earlier(command.given + kReplicasPatience, command.deadline);
     return may_pass ? std::nullopt : std::optional<Status>(Unexpected{why});
 }
 
-std::optional<Status> SwitchDesk::advance_switch(const ClaimedApplication& application, Command& command) {
+std::optional<Status> SwitchHandler::advance_switch(const ClaimedApplication& application, Command& command) {
     const bool is_plan = command.verb == ControlVerb::kPlanSwitch;
     const auto planned = [](std::string_view way) {
         return Status(fail(ErrorCode::kGeneric, std::string(way)));
@@ -118,7 +118,7 @@ std::optional<Status> SwitchDesk::advance_switch(const ClaimedApplication& appli
     return std::nullopt;
 }
 
-Result<RuleChange> SwitchDesk::find_way(const ClaimedApplication& application, const Command& command) {
+Result<RuleChange> SwitchHandler::find_way(const ClaimedApplication& application, const Command& command) {
     SwitchFacts facts = facts_of(application);
     // A waiting replica has no session whose end would show its death, so it must be heard again.
     std::erase_if(
@@ -144,7 +144,7 @@ Result<RuleChange> SwitchDesk::find_way(const ClaimedApplication& application, c
 }
 
 /// The switch is committed. The operator also wants to know whether on_version has ended the replicas.
-std::optional<Status> SwitchDesk::confirm_switch(
+std::optional<Status> SwitchHandler::confirm_switch(
     const ClaimedApplication& application, const Command& command) {
     if (memories_[application.id].has_switched) {
         return Done{};
@@ -158,7 +158,7 @@ std::optional<Status> SwitchDesk::confirm_switch(
     return is_late ? std::optional<Status>(Done{}) : std::nullopt;
 }
 
-std::optional<Status> SwitchDesk::advance_cancel(const ClaimedApplication& application, Command& command) {
+std::optional<Status> SwitchHandler::advance_cancel(const ClaimedApplication& application, Command& command) {
     const RuleChange* open = application.rules.hand_over();
     if (command.hand_over != 0 && (open == nullptr || open->logged_at != command.hand_over)) {
         return Done{};
@@ -173,7 +173,7 @@ std::optional<Status> SwitchDesk::advance_cancel(const ClaimedApplication& appli
     return std::nullopt;
 }
 
-std::optional<Status> SwitchDesk::advance_skip(const ClaimedApplication& application, Command& command) {
+std::optional<Status> SwitchHandler::advance_skip(const ClaimedApplication& application, Command& command) {
     // Several timers and a message may fail at one index.
     const auto is_its_skip = [&](const RuleChange& each) {
         return each.is_skip() && each.index == command.number;

@@ -1,7 +1,7 @@
-// A SwitchDesk judges the faults that replicas report (lib/decisions/0086).
+// A SwitchHandler judges the faults that replicas report (lib/decisions/0086).
 #include <algorithm>
 
-#include "sequencer/leader/control/switch_desk.h"
+#include "sequencer/leader/control/switch_handler.h"
 #include "sequencer/leader/leader.h"
 #include "sequencer/order/abandoned.h"
 #include "sequencer/retention/retention.h"
@@ -25,7 +25,7 @@ Fault fault_of(const BuildReport& build) {
 
 }  // namespace
 
-Result<HeartbeatAnswer> SwitchDesk::on_heartbeat(
+Result<HeartbeatAnswer> SwitchHandler::on_heartbeat(
     ReplicaHeartbeat heartbeat, std::span<const std::byte> principal) {
     if (heartbeat.build.fault.failure == Failure::kHangs) {
         FULMAR_TRY(known, retention_.inform(heartbeat, principal));
@@ -49,14 +49,14 @@ Result<HeartbeatAnswer> SwitchDesk::on_heartbeat(
     return told;
 }
 
-bool SwitchDesk::is_retrying(ApplicationId application, const ReplicaHeartbeat& replica) const {
+bool SwitchHandler::is_retrying(ApplicationId application, const ReplicaHeartbeat& replica) const {
     const auto memory = memories_.find(application);
     return memory != memories_.end() &&
            std::ranges::count(memory->second.retries, std::pair(replica.instance, replica.build.fault)) > 0 &&
            replica.build.can_retry;
 }
 
-bool SwitchDesk::retry(const std::string& name) {
+bool SwitchHandler::retry(const std::string& name) {
     const ClaimedApplication* application = retention_.claims().find(name);
     if (application == nullptr || !follow_leadership()) {
         return false;
@@ -76,7 +76,7 @@ bool SwitchDesk::retry(const std::string& name) {
     return true;
 }
 
-void SwitchDesk::remember_fault(const ClaimedApplication& application, const ReplicaHeartbeat& heartbeat) {
+void SwitchHandler::remember_fault(const ClaimedApplication& application, const ReplicaHeartbeat& heartbeat) {
     Memory& memory = memories_[application.id];
     const BuildReport& build = heartbeat.build;
     Fault fault = fault_of(build);
@@ -106,7 +106,7 @@ void SwitchDesk::remember_fault(const ClaimedApplication& application, const Rep
     }
 }
 
-FaultVerdict SwitchDesk::faults_of(const ClaimedApplication& application) const {
+FaultVerdict SwitchHandler::faults_of(const ClaimedApplication& application) const {
     const auto found = memories_.find(application.id);
     if (found == memories_.end() && hangs_.of(application.id).empty()) {
         return {};
@@ -148,11 +148,11 @@ FaultVerdict SwitchDesk::faults_of(const ClaimedApplication& application) const 
         [&](std::uint64_t index) { return retention_.may_withdraw(application.name, index); }});
 }
 
-void SwitchDesk::watch_faults(const ClaimedApplication& application) {
+void SwitchHandler::watch_faults(const ClaimedApplication& application) {
     Memory& memory = memories_[application.id];
     // A start that has failed may succeed from another snapshot.
     if (std::exchange(memory.withdrawn_at, application.withdrawn_at) != application.withdrawn_at &&
-        faults_of(application).signs.unloadable != 0) {
+        faults_of(application).summary.unloadable != 0) {
         memory.ended.reset();
         retry(application.name);
     }

@@ -1,7 +1,7 @@
-// How a SwitchDesk leaves a version that does not serve (lib/decisions/0087).
+// How a SwitchHandler leaves a version that does not serve (lib/decisions/0087).
 #include <algorithm>
 
-#include "sequencer/leader/control/switch_desk.h"
+#include "sequencer/leader/control/switch_handler.h"
 #include "sequencer/leader/leader.h"
 #include "sequencer/retention/retention.h"
 #include "sequencer/retention/wording.h"
@@ -40,13 +40,14 @@ health::Troubles blame_snapshot(const SwitchFacts& facts, const Retention& reten
 
 }  // namespace
 
-WayOutFacts SwitchDesk::way_out_facts(const SwitchFacts& usual) const {
+WayOutFacts SwitchHandler::way_out_facts(const SwitchFacts& usual) const {
     const ClaimedApplication& application = usual.application;
     WayOutFacts facts{.usual = usual,
         .outputs = usual.source == nullptr ? 0 : leader_.last_taken(*usual.source),
         .passed = thrown_by(application).passed,
-        .stock = {.log_begin = usual.log_begin,
-            .holds = [this](const KeptSnapshot& each) { return !retention_.situation().is_lost(each); }}};
+        .stock = {.log_begin = usual.log_begin, .holds = [this](const KeptSnapshot& each) {
+                      return !retention_.current_inputs().is_lost(each);
+                  }}};
     for (const RegisteredReplica& replica : replicas_.of(application.id)) {
         facts.heard.push_back(&replica.said);
     }
@@ -59,7 +60,7 @@ WayOutFacts SwitchDesk::way_out_facts(const SwitchFacts& usual) const {
     return facts;
 }
 
-std::optional<Result<RuleChange>> SwitchDesk::try_way_out(
+std::optional<Result<RuleChange>> SwitchHandler::try_way_out(
     const SwitchFacts& usual, const Command& command) const {
     auto way = find_way_out(way_out_facts(usual), static_cast<std::uint32_t>(command.number));
     // Without a known fault, the active version may be about to become live.
@@ -77,7 +78,7 @@ std::optional<Result<RuleChange>> SwitchDesk::try_way_out(
     return way;
 }
 
-void SwitchDesk::drop_overtaken(const ClaimedApplication& application, ReplicaHeartbeat& heartbeat) {
+void SwitchHandler::drop_overtaken(const ClaimedApplication& application, ReplicaHeartbeat& heartbeat) {
     const SourceState* source = leader_.applied().find(application.name);
     const Rules& rules = source == nullptr ? application.rules : leader_.versions().rules_of(*source);
     const RuleChange* last = rules.last_switch();
@@ -97,7 +98,7 @@ void SwitchDesk::drop_overtaken(const ClaimedApplication& application, ReplicaHe
     }
 }
 
-health::Troubles SwitchDesk::troubles_of(const ClaimedApplication& application) const {
+health::Troubles SwitchHandler::troubles_of(const ClaimedApplication& application) const {
     health::Troubles troubles = faults_of(application).troubles;
     if (troubles.empty() && term_ && retention_.knows_replicas() && !application.snapshots.empty()) {
         troubles = blame_snapshot(facts_of(application), retention_);

@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "health/application_signs.h"
+#include "health/application_facts.h"
 
 namespace fulmar::sequencer {
 

@@ -99,9 +99,9 @@ void Monitor::update_inputs(Instant now, const Facts& facts) {
     set(totals_, counter_type::kInputs, "inputs", leads_ ? static_cast<std::int64_t>(inputs) : kNotKnownHere);
     set(totals_, counter_type::kInputsStoppedMs, "inputs stopped ms",
         leads_ ? in_milliseconds(stopped) : kNotKnownHere);
-    ApplicationSigns awaited{.name = leader_.admission().awaited(), .is_awaited = true};
+    ApplicationFacts awaited{.name = leader_.admission().awaited(), .is_awaited = true};
     if (const ClaimedApplication* claimed = switches_ == nullptr ? nullptr : claims_->find(awaited.name)) {
-        awaited.faults = switches_->faults_of(*claimed).signs;
+        awaited.faults = switches_->faults_of(*claimed).summary;
         awaited.is_handing_over = claimed->rules.hand_over() != nullptr;
     }
     warnings_.check_inputs(now, inputs, stopped, awaited);
@@ -222,23 +222,23 @@ void Monitor::set_totals(std::int64_t gateways_open, std::int64_t gateways_gone,
     set(totals_, counter_type::kSourcesNotShown, "sources not shown", not_shown);
 }
 
-void Monitor::update_faults(Subject& subject, const FaultSigns& signs) {
+void Monitor::update_faults(Subject& subject, const FaultSummary& summary) {
     constexpr std::size_t kFaultInLabelMax = 200;
-    set(subject, counter_type::kStoppedAt, "stopped at", static_cast<std::int64_t>(signs.stopped_at));
-    if (std::exchange(subject.fault, signs.sentence) != signs.sentence) {
+    set(subject, counter_type::kStoppedAt, "stopped at", static_cast<std::int64_t>(summary.stopped_at));
+    if (std::exchange(subject.fault, summary.sentence) != summary.sentence) {
         subject.counters.erase(counter_type::kFault);
     }
-    if (!signs.sentence.empty()) {
-        set(subject, counter_type::kFault, "fault `" + signs.sentence.substr(0, kFaultInLabelMax) + "`", 1);
+    if (!summary.sentence.empty()) {
+        set(subject, counter_type::kFault, "fault `" + summary.sentence.substr(0, kFaultInLabelMax) + "`", 1);
     }
-    if (!signs.sentence.empty() || signs.parked > 0 ||
+    if (!summary.sentence.empty() || summary.parked > 0 ||
         subject.counters.contains(counter_type::kReplicasParked)) {
         set(subject, counter_type::kReplicasParked, "replicas parked",
-            static_cast<std::int64_t>(signs.parked));
+            static_cast<std::int64_t>(summary.parked));
         set(subject, counter_type::kHungProcess, "hung process",
-            static_cast<std::int64_t>(signs.hung_process));
+            static_cast<std::int64_t>(summary.hung_process));
         set(subject, counter_type::kUnloadableSnapshot, "unloadable snapshot",
-            static_cast<std::int64_t>(signs.unloadable));
+            static_cast<std::int64_t>(summary.unloadable));
     }
 }
 
@@ -278,7 +278,7 @@ void Monitor::update_application(
         const Rules& rules = claimed->rules;
         show(counter_type::kActiveVersion, "active version", claimed->active_version());
         show(counter_type::kHandingOver, "handing over", rules.hand_over() != nullptr);
-        update_faults(subject, switches_->faults_of(*claimed).signs);
+        update_faults(subject, switches_->faults_of(*claimed).summary);
         show(counter_type::kMessagesSkipped, "messages skipped",
             std::ranges::count_if(rules.changes(), &RuleChange::is_skip));
         show(counter_type::kIsOptional, "optional", rules.is_optional());

@@ -9,7 +9,7 @@
 
 #include "client/pending_counter.h"
 #include "cluster_member/options.h"
-#include "sequencer/leader/control/switch_desk.h"
+#include "sequencer/leader/control/switch_handler.h"
 #include "sequencer/leader/status/application_health.h"
 #include "sequencer/leader/status/canary_roster.h"
 #include "sequencer/leader/status/service_warnings.h"
@@ -29,7 +29,7 @@ class Monitor {
         LogExtent log;
         const Claims* claims = nullptr;  ///< It says which names are retired.
         std::span<const CanaryRoster::Entry> canaries{};
-        const SwitchDesk* switches = nullptr;  ///< It is null below Level::kFast.
+        const SwitchHandler* switches = nullptr;  ///< It is null below Level::kFast.
     };
 
     /// All four outlive it.
@@ -70,7 +70,7 @@ class Monitor {
     void set_totals(std::int64_t gateways_open, std::int64_t gateways_gone, std::int64_t not_shown);
     void update_application(
         Instant now, Subject& subject, const SourceState& application, const LogExtent& log);
-    void update_faults(Subject& subject, const FaultSigns& signs);
+    void update_faults(Subject& subject, const FaultSummary& summary);
     /// Asks the driver for the counter when it is set for the first time.
     void set(Subject& subject, std::int32_t type_id, std::string_view label, std::int64_t value);
 
@@ -80,7 +80,7 @@ class Monitor {
     const Leader& leader_;
     ServiceWarnings warnings_;
     const Claims* claims_ = nullptr;
-    const SwitchDesk* switches_ = nullptr;
+    const SwitchHandler* switches_ = nullptr;
     health::Troubles troubles_;
     Subject totals_;
     std::map<SourceId, Subject> sources_;

@@ -25,7 +25,7 @@ health::Troubles service_troubles(const OrderState& applied, const Claims& claim
         }
         const ClaimedApplication* claimed = claims.find(source.name);
         const bool is_optional = claimed != nullptr && claimed->rules.is_optional();
-        ApplicationSigns signs{.name = source.name,
+        ApplicationFacts facts{.name = source.name,
             .state = admission.state_of(source, {}),
             .is_awaited = (source.answers() || are_all_halted) && !is_optional,
             .can_be_retired = log.retention != nullptr,
@@ -33,17 +33,17 @@ health::Troubles service_troubles(const OrderState& applied, const Claims& claim
         if (leader.is_leading()) {
             const ApplicationHealth health = health_of(source, applied, leader, log);
             const RuleChange* hand_over = claimed == nullptr ? nullptr : claimed->rules.hand_over();
-            signs.state = health.state;
-            signs.is_awaited = signs.is_awaited || admission.is_addressed(source);
-            signs.has_standby = health.standbys > 0;
-            signs.has_diverged = health.diverged > 0;
-            signs.log = log.retention == nullptr ? log_claim(source, log) : LogClaim::kNone;
-            signs.is_handing_over = hand_over != nullptr;
-            signs.next_version = hand_over != nullptr ? std::optional(hand_over->to) : std::nullopt;
-        } else if (signs.state == ApplicationState::kStarting) {
+            facts.state = health.state;
+            facts.is_awaited = facts.is_awaited || admission.is_addressed(source);
+            facts.has_standby = health.standbys > 0;
+            facts.has_diverged = health.diverged > 0;
+            facts.log = log.retention == nullptr ? log_claim(source, log) : LogClaim::kNone;
+            facts.is_handing_over = hand_over != nullptr;
+            facts.next_version = hand_over != nullptr ? std::optional(hand_over->to) : std::nullopt;
+        } else if (facts.state == ApplicationState::kStarting) {
             continue;  // Without reports, an application that has a replica seems to be starting.
         }
-        std::ranges::move(troubles_of(signs), std::back_inserter(found));
+        std::ranges::move(troubles_of(facts), std::back_inserter(found));
     }
     const InputState inputs = leader.is_leading() ? input_state(leader, false) : InputState::kTaken;
     if (inputs == InputState::kRefused) {

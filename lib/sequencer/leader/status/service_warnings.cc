@@ -17,7 +17,7 @@ constexpr std::int64_t kNearLimitPercent = 80;
 }  // namespace
 
 void ServiceWarnings::check_inputs(
-    Instant now, InputState inputs, Duration stopped, const ApplicationSigns& awaited) {
+    Instant now, InputState inputs, Duration stopped, const ApplicationFacts& awaited) {
     if (inputs == InputState::kTaken || inputs == InputState::kSuspended) {
         reported_inputs_ = inputs;
         return;
@@ -34,7 +34,7 @@ void ServiceWarnings::check_inputs(
          words_for(why_stopped(awaited)).text);
 }
 
-health::Trouble ServiceWarnings::why_stopped(ApplicationSigns awaited) const {
+health::Trouble ServiceWarnings::why_stopped(ApplicationFacts awaited) const {
     const std::string& name = awaited.name;
     if (const LogPressure cause = leader_.admission().cause(); cause != LogPressure::kNone) {
         return {cause == LogPressure::kReserve ? health::Kind::kDiskAtReserve : health::Kind::kLogFull, name};

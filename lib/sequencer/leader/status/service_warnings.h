@@ -17,13 +17,13 @@ class ServiceWarnings {
         : options_(options), applied_(applied), leader_(leader) {}
 
     /// stopped: the time since an input was last taken.  awaited: all but its replicas' state.
-    void check_inputs(Instant now, InputState inputs, Duration stopped, const ApplicationSigns& awaited);
+    void check_inputs(Instant now, InputState inputs, Duration stopped, const ApplicationFacts& awaited);
     void check_log(const SourceState& application, const LogExtent& log);
 
   private:
     enum class LogRisk : std::uint8_t { kNone, kWholeLog, kNearLimit, kLost };
 
-    [[nodiscard]] health::Trouble why_stopped(ApplicationSigns awaited) const;
+    [[nodiscard]] health::Trouble why_stopped(ApplicationFacts awaited) const;
     void warn(std::string text) const;
 
     const cluster::MemberOptions& options_;

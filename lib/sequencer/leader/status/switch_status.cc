@@ -5,7 +5,7 @@
 
 namespace fulmar::sequencer {
 
-Result<std::span<const std::byte>> encode_versions(const Claims& claims, const SwitchDesk& desk,
+Result<std::span<const std::byte>> encode_versions(const Claims& claims, const SwitchHandler& switches,
     const cluster::OperatorQuestion& question, std::span<std::byte> buffer) {
     constexpr std::size_t kListedMax = 8;
     sbe::Encoder<VersionsAnswer> answer(buffer);
@@ -13,7 +13,7 @@ Result<std::span<const std::byte>> encode_versions(const Claims& claims, const S
     std::size_t length = sbe::encoded_length<VersionsAnswer>;
     auto applications = answer.group<"applications">();
     for (const ClaimedApplication& application : claims.applications()) {
-        const SwitchFacts facts = desk.facts_of(application);
+        const SwitchFacts facts = switches.facts_of(application);
         const auto all = application.rules.changes();
         const auto recent = all.last(std::min(all.size(), kListedMax));
         std::vector<const ReplicaHeartbeat*> others = facts.waiting;
@@ -31,8 +31,8 @@ Result<std::span<const std::byte>> encode_versions(const Claims& claims, const S
         }
 
         auto entry = applications.add();
-        entry.set<"stoppedAt">(desk.stopped_at(application))
-            .set<"isSkippable">(desk.thrown_by(application).is_skippable() ? 1 : 0)
+        entry.set<"stoppedAt">(switches.stopped_at(application))
+            .set<"isSkippable">(switches.thrown_by(application).is_skippable() ? 1 : 0)
             .set<"active">(application.active_version())
             .set<"isOptional">(application.rules.is_optional() ? 1 : 0);
         auto changes = entry.group<"changes">();

@@ -2,12 +2,12 @@
 /// threads: the member's.
 #pragma once
 
-#include "sequencer/leader/control/switch_desk.h"
+#include "sequencer/leader/control/switch_handler.h"
 
 namespace fulmar::sequencer {
 
 /// Returns a VersionsAnswer with as many applications as fit into `buffer`.
-[[nodiscard]] Result<std::span<const std::byte>> encode_versions(const Claims& claims, const SwitchDesk& desk,
-    const cluster::OperatorQuestion& question, std::span<std::byte> buffer);
+[[nodiscard]] Result<std::span<const std::byte>> encode_versions(const Claims& claims,
+    const SwitchHandler& switches, const cluster::OperatorQuestion& question, std::span<std::byte> buffer);
 
 }  // namespace fulmar::sequencer

@@ -31,14 +31,14 @@ std::vector<UncheckedReplica> unchecked_in(const SwitchFacts& facts, std::option
 
 }  // namespace
 
-Result<std::span<const std::byte>> encode_unchecked(const Claims& claims, const SwitchDesk& desk,
+Result<std::span<const std::byte>> encode_unchecked(const Claims& claims, const SwitchHandler& switches,
     const cluster::OperatorQuestion& question, std::span<std::byte> buffer) {
     sbe::Encoder<UncheckedAnswer> answer(buffer);
     answer.set<"correlationId">(question.correlation_id);
     std::size_t length = sbe::encoded_length<UncheckedAnswer>;
     auto replicas = answer.group<"replicas">();
     for (const ClaimedApplication& application : claims.applications()) {
-        for (const UncheckedReplica& each : unchecked_in(desk.facts_of(application), std::nullopt)) {
+        for (const UncheckedReplica& each : unchecked_in(switches.facts_of(application), std::nullopt)) {
             length +=
                 sbe::element_length<UncheckedAnswer, "replicas"> + application.name.size() + each.name.size();
             if (length <= buffer.size()) {

@@ -8,7 +8,7 @@
 namespace fulmar::sequencer {
 
 [[nodiscard]] Result<std::span<const std::byte>> encode_unchecked(const Claims& claims,
-    const SwitchDesk& desk, const cluster::OperatorQuestion& question, std::span<std::byte> buffer);
+    const SwitchHandler& switches, const cluster::OperatorQuestion& question, std::span<std::byte> buffer);
 
 /// Answers ControlVerb::kPlanChecks for a hand-over to this version.
 [[nodiscard]] Status plan_checks(const SwitchFacts& facts, std::uint32_t to);

@@ -30,7 +30,7 @@ enum class LogClaim : std::uint8_t {
 };
 
 /// The leader's counters show these faults of an application's own code. Its status says more.
-struct FaultSigns {
+struct FaultSummary {
     std::uint64_t stopped_at = 0;
     std::uint64_t parked = 0;  ///< replicas
     std::uint64_t hung_process = 0;
@@ -41,7 +41,7 @@ struct FaultSigns {
 /// A fault's trouble has a figure for each parked replica, whose name follows this text.
 inline constexpr std::string_view kParkedFigure = "parked ";
 
-struct ApplicationSigns {
+struct ApplicationFacts {
     std::string name;
     ApplicationState state = ApplicationState::kRunning;
     bool is_awaited = false;  ///< Gateways wait for it unless it runs.
@@ -56,10 +56,10 @@ struct ApplicationSigns {
     std::uint32_t active_version = 0;
     bool is_handing_over = false;
     std::optional<std::uint32_t> next_version{};
-    FaultSigns faults{};
+    FaultSummary faults{};
 };
 
-[[nodiscard]] health::Troubles troubles_of(const ApplicationSigns& of);
+[[nodiscard]] health::Troubles troubles_of(const ApplicationFacts& of);
 
 /// Removes that an application is away or slow if a fault says why, because those remedies would not help.
 void drop_explained(health::Troubles& troubles);

@@ -9,7 +9,7 @@
 
 #include "cluster_member/layer.h"
 #include "cluster_member/requests/visit.h"
-#include "sequencer/leader/control/switch_desk.h"
+#include "sequencer/leader/control/switch_handler.h"
 #include "sequencer/leader/options.h"
 #include "sequencer/leader/status/canary_roster.h"
 #include "sequencer/places/places.h"
@@ -21,11 +21,11 @@ namespace fulmar::sequencer {
 
 class Leader;
 
-class RetentionDesk final : private RetentionHost, private SnapshotLedger {
+class RetentionHandler final : private RetentionHost, private SnapshotLedger {
   public:
     /// All five outlive it.
-    RetentionDesk(const LeaderOptions& options, const cluster::LayerPorts& member, const MemberOrder& state,
-        Leader& leader, const Places& places);
+    RetentionHandler(const LeaderOptions& options, const cluster::LayerPorts& member,
+        const MemberOrder& state, Leader& leader, const Places& places);
 
     /// Call it with the chores. Returns the work done.
     int poll(Instant now);
@@ -39,8 +39,8 @@ class RetentionDesk final : private RetentionHost, private SnapshotLedger {
     [[nodiscard]] ApplicationSnapshots& snapshots() { return snapshots_; }
     [[nodiscard]] const ApplicationSnapshots& snapshots() const { return snapshots_; }
     [[nodiscard]] CanaryRoster& canaries() { return canaries_; }
-    [[nodiscard]] SwitchDesk& switches() { return switches_; }
-    [[nodiscard]] const SwitchDesk& switches() const { return switches_; }
+    [[nodiscard]] SwitchHandler& switches() { return switches_; }
+    [[nodiscard]] const SwitchHandler& switches() const { return switches_; }
 
   private:
     static constexpr std::size_t kWaitingMax = 256;
@@ -104,7 +104,7 @@ class RetentionDesk final : private RetentionHost, private SnapshotLedger {
     std::vector<Waiting> waiting_;
     Instant now_;
     CanaryRoster canaries_;
-    SwitchDesk switches_{member_, leader_, retention_};
+    SwitchHandler switches_{member_, leader_, retention_};
 };
 
 }  // namespace fulmar::sequencer

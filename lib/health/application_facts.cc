@@ -1,4 +1,4 @@
-#include "health/application_signs.h"
+#include "health/application_facts.h"
 
 #include <algorithm>
 
@@ -8,9 +8,9 @@ namespace fulmar::sequencer {
 
 namespace {
 
-health::Troubles faults_in(const ApplicationSigns& of) {
+health::Troubles faults_in(const ApplicationFacts& of) {
     using health::Kind;
-    const FaultSigns& faults = of.faults;
+    const FaultSummary& faults = of.faults;
     const bool is_served = of.state == ApplicationState::kRunning && !of.is_awaited;
     health::Troubles found;
     const auto add = [&](Kind kind) -> health::Trouble& {
@@ -54,7 +54,7 @@ void drop_explained(health::Troubles& troubles) {
     });
 }
 
-health::Troubles troubles_of(const ApplicationSigns& of) {
+health::Troubles troubles_of(const ApplicationFacts& of) {
     using health::Kind;
     health::Troubles found = faults_in(of);
     const auto add = [&](Kind kind) -> health::Trouble& {

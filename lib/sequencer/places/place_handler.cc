@@ -1,4 +1,4 @@
-#include "sequencer/places/place_desk.h"
+#include "sequencer/places/place_handler.h"
 
 #include <algorithm>
 #include <vector>
@@ -71,7 +71,7 @@ bool has_snapshot_at(const OrderState& order, std::int64_t position) {
 
 }  // namespace
 
-void PlaceDesk::answer() {
+void PlaceHandler::answer() {
     const auto header = sbe::read_header<PlaceSchema>(visit_.request());
     switch (header ? header->template_id : 0) {
         case Locate::kId: return answer_as<Locate>();
@@ -82,7 +82,7 @@ void PlaceDesk::answer() {
 }
 
 template <class M>
-void PlaceDesk::answer_as() {
+void PlaceHandler::answer_as() {
     const auto request = sbe::Decoder<M>::decode(visit_.request());
     if (!request) {
         return visit_.refuse(
@@ -95,7 +95,7 @@ void PlaceDesk::answer_as() {
     on(*request);
 }
 
-void PlaceDesk::on(const sbe::Decoder<Locate>& request) {
+void PlaceHandler::on(const sbe::Decoder<Locate>& request) {
     const LocateBy by = request.get<"by">();
     const std::int64_t value = request.get<"value">();
     const bool needs_details = request.get<"needsDetails">() != 0;
@@ -126,7 +126,7 @@ void PlaceDesk::on(const sbe::Decoder<Locate>& request) {
     send_place(*hit, request.get<"firstSource">());
 }
 
-bool PlaceDesk::hurry(const std::optional<PlaceIndex::Hit>& hit) {
+bool PlaceHandler::hurry(const std::optional<PlaceIndex::Hit>& hit) {
     if (hit) {
         return hit->unscanned_until && parts_.rebuild.hurry(hit->stretch);
     }
@@ -134,7 +134,7 @@ bool PlaceDesk::hurry(const std::optional<PlaceIndex::Hit>& hit) {
     return first.run.checkpoints().empty() && parts_.rebuild.hurry(begin);
 }
 
-void PlaceDesk::send_place(const PlaceIndex::Hit& hit, std::uint32_t first_source) {
+void PlaceHandler::send_place(const PlaceIndex::Hit& hit, std::uint32_t first_source) {
     const Checkpoint& checkpoint = *hit.checkpoint;
     const cluster::HistoryId history = history_at(parts_.member.state.history(), checkpoint.place.position);
     const std::span<const SourceState> now = parts_.applied.sources();
@@ -168,7 +168,7 @@ void PlaceDesk::send_place(const PlaceIndex::Hit& hit, std::uint32_t first_sourc
     visit_.answer(std::span(page).first(length));
 }
 
-void PlaceDesk::refuse_missing(LocateBy by, std::int64_t value, bool needs_details) {
+void PlaceHandler::refuse_missing(LocateBy by, std::int64_t value, bool needs_details) {
     const auto oldest = parts_.index.find(LocateBy::kOldest, 0, needs_details);
     if (!oldest) {
         return refuse_for_rebuild();  // The log was purged a moment ago, up to a new snapshot.
@@ -179,7 +179,7 @@ void PlaceDesk::refuse_missing(LocateBy by, std::int64_t value, bool needs_detai
             "; look for older ones in the backup, with `fulmar sequencer log --backup-dir DIR`");
 }
 
-KnownLog PlaceDesk::known_log(std::int64_t position) const {
+KnownLog PlaceHandler::known_log(std::int64_t position) const {
     const cluster::LayerPorts& member = parts_.member;
     KnownLog known{.history = member.state.history(),
         .applied = member.state.position(),
@@ -199,7 +199,7 @@ KnownLog PlaceDesk::known_log(std::int64_t position) const {
     return known;
 }
 
-void PlaceDesk::on(const sbe::Decoder<CheckHistory>& request) {
+void PlaceHandler::on(const sbe::Decoder<CheckHistory>& request) {
     const ClaimedLog claimed{.history = {request.get<"historyHigh">(), request.get<"historyLow">()},
         .term = request.get<"term">(),
         .position = request.get<"position">()};
@@ -244,7 +244,7 @@ void PlaceDesk::on(const sbe::Decoder<CheckHistory>& request) {
         sbe::encoded_length<HistoryChecked>));
 }
 
-void PlaceDesk::on(const sbe::Decoder<CheckBookmark>& request) {
+void PlaceHandler::on(const sbe::Decoder<CheckBookmark>& request) {
     const std::uint64_t opened_at = request.get<"openedAt">();
     if (parts_.applied.index() < opened_at) {
         return refuse_for_lag();
@@ -313,7 +313,7 @@ void PlaceDesk::on(const sbe::Decoder<CheckBookmark>& request) {
         sbe::encoded_length<BookmarkChecked>));
 }
 
-bool PlaceDesk::admit_term(const ClaimedRun& run, bool has_cut) {
+bool PlaceHandler::admit_term(const ClaimedRun& run, bool has_cut) {
     const PlaceIndex& index = parts_.index;
     if (run.term <= 0 || run.term == index.live_term()) {
         return true;
@@ -340,28 +340,28 @@ bool PlaceDesk::admit_term(const ClaimedRun& run, bool has_cut) {
     return false;
 }
 
-void PlaceDesk::refuse_for_rebuild() {
+void PlaceHandler::refuse_for_rebuild() {
     visit_.refuse(VisitFault::kAgain, member_name() + " is indexing its log, and has at most " +
                                           base::size_text(parts_.rebuild.bytes_left()) + " left to read");
 }
 
-void PlaceDesk::refuse_for_lag() {
+void PlaceHandler::refuse_for_lag() {
     visit_.refuse(VisitFault::kAgain,
         member_name() + " has applied the log only up to index " + std::to_string(parts_.applied.index()) +
             (parts_.member.consensus.hears_leader() ? "" : ", and has no leader"));
 }
 
-std::uint64_t PlaceDesk::index_at(const cluster::Branch& branch) const {
+std::uint64_t PlaceHandler::index_at(const cluster::Branch& branch) const {
     const OrderAtBranch* order = parts_.claims.find_branch(branch.position);
     return order == nullptr ? 0 : order->place.index;
 }
 
-std::string PlaceDesk::describe_cut(const cluster::Branch& cut) const {
+std::string PlaceHandler::describe_cut(const cluster::Branch& cut) const {
     return "the cluster was " + std::string(cluster::to_string(cut.cause)) + " to index " +
            std::to_string(index_at(cut));
 }
 
-std::string PlaceDesk::describe_foreign(const cluster::HistoryId& other) const {
+std::string PlaceHandler::describe_foreign(const cluster::HistoryId& other) const {
     const auto name = [](const cluster::HistoryId& id) {
         return id.is_set() ? "history " + cluster::to_string(id) : std::string("a history without an id");
     };
@@ -369,7 +369,7 @@ std::string PlaceDesk::describe_foreign(const cluster::HistoryId& other) const {
            name(parts_.member.state.history().id()) + ", which does not descend from it";
 }
 
-std::string PlaceDesk::member_name() const {
+std::string PlaceHandler::member_name() const {
     return "member " + std::to_string(parts_.member.options.id);
 }
 

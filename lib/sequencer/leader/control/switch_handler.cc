@@ -1,4 +1,4 @@
-#include "sequencer/leader/control/switch_desk.h"
+#include "sequencer/leader/control/switch_handler.h"
 
 #include <algorithm>
 
@@ -24,7 +24,7 @@ bool has_heir(const SwitchFacts& facts) {
 
 }  // namespace
 
-bool SwitchDesk::follow_leadership() {
+bool SwitchHandler::follow_leadership() {
     const bool leads = member_.leadership.is_ours && leader_.is_leading() &&
                        member_.state.history().level >= cluster::Level::kFast;
     const auto term = leads ? std::optional<std::int64_t>(member_.leadership.term) : std::nullopt;
@@ -38,15 +38,15 @@ bool SwitchDesk::follow_leadership() {
     return leads;
 }
 
-bool SwitchDesk::is_settled() const {
+bool SwitchHandler::is_settled() const {
     return member_.state.position() >= appended_until_;
 }
 
-RuleChange SwitchDesk::change_now(ChangeKind kind, std::uint32_t from, std::uint32_t to) const {
+RuleChange SwitchHandler::change_now(ChangeKind kind, std::uint32_t from, std::uint32_t to) const {
     return {kind, from, to, leader_.last_index(), member_.appender.position(), member_.appender.position()};
 }
 
-bool SwitchDesk::log(
+bool SwitchHandler::log(
     const ClaimedApplication& application, const RuleChange& change, const std::string& reason) {
     if (!retention_.log_change(application, change, reason)) {
         return false;
@@ -61,7 +61,8 @@ bool SwitchDesk::log(
 
 // ---- replicas
 
-Result<HeartbeatAnswer> SwitchDesk::answer(ReplicaHeartbeat heartbeat, std::span<const std::byte> principal) {
+Result<HeartbeatAnswer> SwitchHandler::answer(
+    ReplicaHeartbeat heartbeat, std::span<const std::byte> principal) {
     const ClaimedApplication* application = retention_.claims().find(heartbeat.name);
     const bool has_rules = follow_leadership();
     // The first version that registers is the active one. It must be the one that wrote at level 1.
@@ -119,7 +120,7 @@ Result<HeartbeatAnswer> SwitchDesk::answer(ReplicaHeartbeat heartbeat, std::span
     return retention_.on_heartbeat(std::move(heartbeat), principal);
 }
 
-void SwitchDesk::remember(const ClaimedApplication& application, const ReplicaHeartbeat& heartbeat) {
+void SwitchHandler::remember(const ClaimedApplication& application, const ReplicaHeartbeat& heartbeat) {
     Memory& memory = memories_[application.id];
     const BuildReport& build = heartbeat.build;
     const RuleChange* open = application.rules.hand_over();
@@ -149,7 +150,7 @@ void SwitchDesk::remember(const ClaimedApplication& application, const ReplicaHe
     remember_fault(application, heartbeat);
 }
 
-SwitchFacts SwitchDesk::facts_of(const ClaimedApplication& application) const {
+SwitchFacts SwitchHandler::facts_of(const ClaimedApplication& application) const {
     SwitchFacts facts{.application = application,
         .source = leader_.applied().find(application.name),
         .log_begin = std::max(member_.log.begin_position(), retention_.claims().released().position),
@@ -176,24 +177,24 @@ SwitchFacts SwitchDesk::facts_of(const ClaimedApplication& application) const {
     return facts;
 }
 
-ThrowFacts SwitchDesk::thrown_by(const ClaimedApplication& application) const {
+ThrowFacts SwitchHandler::thrown_by(const ClaimedApplication& application) const {
     const auto memory = memories_.find(application.id);
     return memory == memories_.end() ? ThrowFacts{} : memory->second.thrown;
 }
 
-std::uint64_t SwitchDesk::stopped_at(const ClaimedApplication& application) const {
+std::uint64_t SwitchHandler::stopped_at(const ClaimedApplication& application) const {
     const ThrowFacts thrown = thrown_by(application);
     const bool is_past = thrown.passed >= thrown.index || thrown.fault.is_skipped_by(application.rules);
     return is_past ? 0 : thrown.index;
 }
 
-bool SwitchDesk::is_heard_since(const ReplicaHeartbeat& replica, Instant time) const {
+bool SwitchHandler::is_heard_since(const ReplicaHeartbeat& replica, Instant time) const {
     return std::ranges::any_of(replicas_.of(replica.application), [&](const RegisteredReplica& each) {
         return each.said.instance == replica.instance && each.heard >= time;
     });
 }
 
-Status SwitchDesk::on_offered(const KeptSnapshot& snapshot) {
+Status SwitchHandler::on_offered(const KeptSnapshot& snapshot) {
     const ClaimedApplication* application = retention_.claims().find(snapshot.application);
     const RuleChange* open = application == nullptr ? nullptr : application->rules.hand_over();
     if (open == nullptr || !open->hands_over_at(snapshot.place)) {
@@ -223,7 +224,7 @@ Status SwitchDesk::on_offered(const KeptSnapshot& snapshot) {
 
 // ---- what the leader decides by itself
 
-void SwitchDesk::poll(Instant now) {
+void SwitchHandler::poll(Instant now) {
     now_ = now;
     if (now < watch_at_) {
         return;
@@ -244,7 +245,7 @@ void SwitchDesk::poll(Instant now) {
     }
 }
 
-void SwitchDesk::watch(const ClaimedApplication& application) {
+void SwitchHandler::watch(const ClaimedApplication& application) {
     if (const RuleChange* open = application.rules.hand_over()) {
         return watch_hand_over(application, *open);
     }
@@ -267,7 +268,7 @@ void SwitchDesk::watch(const ClaimedApplication& application) {
     }
 }
 
-void SwitchDesk::watch_hand_over(const ClaimedApplication& application, RuleChange open) {
+void SwitchHandler::watch_hand_over(const ClaimedApplication& application, RuleChange open) {
     Memory& memory = memories_[application.id];
     const SourceState* source = leader_.applied().find(application.name);
     if (memory.vote && memory.failure.empty()) {

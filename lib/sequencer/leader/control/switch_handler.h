@@ -20,7 +20,7 @@ namespace fulmar::sequencer {
 class Leader;
 class Retention;
 
-class SwitchDesk {
+class SwitchHandler {
   public:
     /// An operator's command, from ControlVerb::kSwitch on.
     struct Command {
@@ -35,7 +35,7 @@ class SwitchDesk {
     };
 
     /// All three outlive it.
-    SwitchDesk(const cluster::LayerPorts& member, Leader& leader, Retention& retention)
+    SwitchHandler(const cluster::LayerPorts& member, Leader& leader, Retention& retention)
         : member_(member), leader_(leader), retention_(retention) {}
 
     void poll(Instant now);

@@ -15,7 +15,7 @@
 namespace fulmar::sequencer {
 
 /// It lives for one request.
-class PlaceDesk {
+class PlaceHandler {
   public:
     struct Parts {
         const cluster::LayerPorts& member;
@@ -27,7 +27,7 @@ class PlaceDesk {
         bool has_caught_up = false;       ///< The member has applied the log that it had when it started.
     };
 
-    PlaceDesk(const Parts& parts, cluster::Visit& visit) : parts_(parts), visit_(visit) {}
+    PlaceHandler(const Parts& parts, cluster::Visit& visit) : parts_(parts), visit_(visit) {}
 
     /// Leaves a request of an unknown kind unanswered.
     void answer();

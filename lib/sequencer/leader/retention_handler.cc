@@ -1,4 +1,4 @@
-#include "sequencer/leader/retention_desk.h"
+#include "sequencer/leader/retention_handler.h"
 
 #include <algorithm>
 #include <utility>
@@ -18,7 +18,7 @@ constexpr Duration kRegistrationPatience = seconds(1);
 
 }  // namespace
 
-RetentionDesk::RetentionDesk(const LeaderOptions& options, const cluster::LayerPorts& member,
+RetentionHandler::RetentionHandler(const LeaderOptions& options, const cluster::LayerPorts& member,
     const MemberOrder& state, Leader& leader, const Places& places)
     : member_(member),
       claims_(state.claims()),
@@ -27,7 +27,7 @@ RetentionDesk::RetentionDesk(const LeaderOptions& options, const cluster::LayerP
       retention_(*this, state.order(), state.claims(), options.retention, member.seed),
       snapshots_(member, *this) {}
 
-int RetentionDesk::poll(Instant now) {
+int RetentionHandler::poll(Instant now) {
     now_ = now;
     switches_.poll(now);
     // Registrations come first. Otherwise a busy leader would always have another entry on its way.
@@ -37,7 +37,7 @@ int RetentionDesk::poll(Instant now) {
     return snapshots_.poll(now);
 }
 
-void RetentionDesk::on_visit(cluster::Visit& visit) {
+void RetentionHandler::on_visit(cluster::Visit& visit) {
     if (const auto canary = sbe::Decoder<CanaryRequest>::decode(visit.request())) {
         return visit.require(cluster::Right::kReplica) ? answer_canary(canary_of(*canary), visit) : void();
     }
@@ -54,11 +54,11 @@ void RetentionDesk::on_visit(cluster::Visit& visit) {
 }
 
 /// Without an authenticator all clients are alike.
-Principal RetentionDesk::principal_of(const cluster::Visit& visit) const {
+Principal RetentionHandler::principal_of(const cluster::Visit& visit) const {
     return member_.options.authenticator != nullptr ? visit.principal() : Principal();
 }
 
-void RetentionDesk::answer_canary(const CanaryReport& report, cluster::Visit& visit) {
+void RetentionHandler::answer_canary(const CanaryReport& report, cluster::Visit& visit) {
     if (!leading_term()) {
         return refer_to_leader(visit.defer());
     }
@@ -79,13 +79,13 @@ void RetentionDesk::answer_canary(const CanaryReport& report, cluster::Visit& vi
     visit.answer(encode_heartbeat_answer(*told));
 }
 
-void RetentionDesk::refer_to_leader(cluster::VisitReply reply) const {
+void RetentionHandler::refer_to_leader(cluster::VisitReply reply) const {
     const bool is_elected = member_.leadership.leader == member_.options.id;
     reply.refuse(is_elected ? cluster::VisitFault::kAgain : cluster::VisitFault::kNotLeader,
         is_elected ? "the leader does not serve yet" : "only the leader registers replicas");
 }
 
-bool RetentionDesk::answer(Waiting& request) {
+bool RetentionHandler::answer(Waiting& request) {
     if (!leading_term()) {
         refer_to_leader(std::move(request.reply));
         return true;
@@ -109,24 +109,24 @@ bool RetentionDesk::answer(Waiting& request) {
     return true;
 }
 
-std::int64_t RetentionDesk::log_needed_from() const {
+std::int64_t RetentionHandler::log_needed_from() const {
     const std::int64_t released = claims_.released().position;
     return std::min(released, snapshots_.needed_from(released));
 }
 
-const cluster::History& RetentionDesk::history() const {
+const cluster::History& RetentionHandler::history() const {
     return member_.state.history();
 }
 
-std::span<const cluster::BackupClaim> RetentionDesk::backups() const {
+std::span<const cluster::BackupClaim> RetentionHandler::backups() const {
     return member_.state.backups();
 }
 
-RetentionHost::Positions RetentionDesk::positions() const {
+RetentionHost::Positions RetentionHandler::positions() const {
     return {member_.log.begin_position(), member_.state.position(), member_.snapshots.newest()};
 }
 
-LogLimits RetentionDesk::limits() const {
+LogLimits RetentionHandler::limits() const {
     std::vector<MemberRoom> rooms;
     for (const LogAllowance& each : snapshots_.allowances()) {
         // Another member's `log-max` is known only where its disk allows that much.
@@ -136,35 +136,35 @@ LogLimits RetentionDesk::limits() const {
     return limits_of(rooms, member_.consensus.membership().quorum(), member_.options.segment_length);
 }
 
-const ApplicationLogins* RetentionDesk::logins() const {
+const ApplicationLogins* RetentionHandler::logins() const {
     return &member_.options.layer.logins;
 }
 
-std::string_view RetentionDesk::member_addresses() const {
+std::string_view RetentionHandler::member_addresses() const {
     return member_.health.health().addresses;
 }
 
-void RetentionDesk::warn(const std::string& line) {
+void RetentionHandler::warn(const std::string& line) {
     if (member_.options.on_error) {
         member_.options.on_error({ErrorCode::kGeneric, line});
     }
 }
 
-std::optional<std::int64_t> RetentionDesk::leading_term() const {
+std::optional<std::int64_t> RetentionHandler::leading_term() const {
     return member_.leadership.is_ours && leader_.is_leading() ? std::optional(member_.leadership.term)
                                                               : std::nullopt;
 }
 
-EntryStamp RetentionDesk::stamp() const {
+EntryStamp RetentionHandler::stamp() const {
     return {member_.appender.term(), member_.appender.time_ns()};
 }
 
-std::optional<std::int64_t> RetentionDesk::append(std::span<const std::byte> entry) {
+std::optional<std::int64_t> RetentionHandler::append(std::span<const std::byte> entry) {
     return leading_term() && leader_.append_unindexed(entry) ? std::optional(member_.appender.position())
                                                              : std::nullopt;
 }
 
-bool RetentionDesk::ask_members_for_snapshot() {
+bool RetentionHandler::ask_members_for_snapshot() {
     return member_.appender.append_action(cluster::ClusterAction::kSnapshot);
 }
 

@@ -1,4 +1,4 @@
-#include "health/link_signs.h"
+#include "health/link_facts.h"
 
 #include <algorithm>
 
@@ -42,7 +42,7 @@ std::optional<Trouble> expiry_trouble(std::int64_t expires_at, std::int64_t due_
         "time", left < kDay_s ? "less than a day" : base::count_text(left / kDay_s, "day"));
 }
 
-void LinkSigns::read(const observe::CounterView& counter, std::int64_t now_ms) {
+void LinkFacts::read(const observe::CounterView& counter, std::int64_t now_ms) {
     namespace type = layout::counter_type;
     if (counter.value <= 0) {
         return;
@@ -88,7 +88,7 @@ void LinkSigns::read(const observe::CounterView& counter, std::int64_t now_ms) {
     }
 }
 
-Troubles troubles_of(const LinkSigns& of, std::int64_t now_ms, std::string_view member) {
+Troubles troubles_of(const LinkFacts& of, std::int64_t now_ms, std::string_view member) {
     using layout::LinkMode;
     Troubles all = of.found;
     if (const auto own = expiry_trouble(of.expires_at, of.due_at, now_ms / 1000);

@@ -24,7 +24,7 @@ struct KnownDoubt {
     Instant since;  ///< when this leader has learnt of it
 };
 
-struct Situation {
+struct RetentionInputs {
     const OrderState& order;
     const Claims& claims;
     const RegisteredReplicas& replicas;

@@ -18,7 +18,7 @@ inline constexpr std::int32_t kGatewayHeld = 7493;
 inline constexpr std::int32_t kGatewayRefused = 7494;  ///< Its key has the reason, after a length of 32 bits.
 }  // namespace counter_type
 
-class GatewaySigns {
+class GatewayTroubleCounter {
   public:
     struct Facts {
         std::uint64_t sequenced = 0;  ///< the gateway's last message that it has read in the order
@@ -27,7 +27,7 @@ class GatewaySigns {
         std::uint64_t oldest_open = 0;  ///< 0: no message waits
     };
 
-    GatewaySigns(Client& client, std::string name) : client_(client), name_(std::move(name)) {}
+    GatewayTroubleCounter(Client& client, std::string name) : client_(client), name_(std::move(name)) {}
 
     void update(Instant now, const Facts& facts);
 

@@ -22,7 +22,7 @@ struct AddressRefusal {
     std::string line{};
 };
 
-struct LinkSigns {
+struct LinkFacts {
     layout::LinkMode mode = layout::LinkMode::kOff;
     std::string name{};
     std::string role{};
@@ -43,7 +43,7 @@ struct LinkSigns {
 
 /// `member` is the id of the member on that driver, or empty. A member also sends to clients that may have
 /// been denied on purpose, so its refused addresses are only notices.  units: ms since 1970
-[[nodiscard]] Troubles troubles_of(const LinkSigns& of, std::int64_t now_ms, std::string_view member = {});
+[[nodiscard]] Troubles troubles_of(const LinkFacts& of, std::int64_t now_ms, std::string_view member = {});
 
 /// Returns nothing before `due_at`. If that is 0, it is 30 days before the end.  units: seconds since 1970
 [[nodiscard]] std::optional<Trouble> expiry_trouble(

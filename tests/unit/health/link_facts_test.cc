@@ -1,4 +1,4 @@
-#include "health/link_signs.h"
+#include "health/link_facts.h"
 
 #include <doctest/doctest.h>
 
@@ -15,11 +15,11 @@ constexpr std::int64_t kLinksNow_ms = kLinksNow_s * 1000;
 
 Troubles link_troubles_in(
     std::initializer_list<observe::CounterView> counters, std::string_view member = "1") {
-    LinkSigns signs;
+    LinkFacts facts;
     for (const observe::CounterView& counter : counters) {
-        signs.read(counter, kLinksNow_ms);
+        facts.read(counter, kLinksNow_ms);
     }
-    return troubles_of(signs, kLinksNow_ms, member);
+    return troubles_of(facts, kLinksNow_ms, member);
 }
 
 std::string link_line(std::initializer_list<observe::CounterView> counters, std::string_view member = "1") {

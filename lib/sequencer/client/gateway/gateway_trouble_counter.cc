@@ -1,4 +1,4 @@
-#include "sequencer/client/gateway/gateway_signs.h"
+#include "sequencer/client/gateway/gateway_trouble_counter.h"
 
 #include <algorithm>
 #include <array>
@@ -16,7 +16,7 @@ constexpr std::size_t kReasonInKeyMax = 108;
 
 }  // namespace
 
-void GatewaySigns::update(Instant now, const Facts& facts) {
+void GatewayTroubleCounter::update(Instant now, const Facts& facts) {
     refused_at_ = std::exchange(refused_, facts.refused) == facts.refused ? refused_at_ : now;
     open_since_ = std::exchange(oldest_open_, facts.oldest_open) == facts.oldest_open ? open_since_ : now;
     if (oldest_open_ != 0 && now - open_since_ >= kHoldShownAfter) {
@@ -28,7 +28,7 @@ void GatewaySigns::update(Instant now, const Facts& facts) {
     }
 }
 
-void GatewaySigns::show(std::int32_t type_id, std::string_view reason) {
+void GatewayTroubleCounter::show(std::int32_t type_id, std::string_view reason) {
     if (std::exchange(shown_, type_id) != type_id || reason != reason_) {
         reason_ = reason;
         std::array<std::byte, sizeof(std::int32_t) + kReasonInKeyMax> key{};
