@@ -146,7 +146,7 @@ TEST_CASE("visits: both sides give their streams back when idle, and a reply out
     VisitingProcess process(stage);
     CHECK(process.call({}, "?", milliseconds(50)).fault == VisitFault::kUnreachable);
     CHECK(reply.is_awaited());
-    REQUIRE(stage.run_until([&] { return stage.member(0).visits->guests() == 0; }, seconds(5)));
+    REQUIRE(stage.run_until([&] { return stage.member(0).visits->clients() == 0; }, seconds(5)));
     CHECK_FALSE(reply.is_awaited());
     reply.answer({});
     stage.member(0).on_visit = echo;

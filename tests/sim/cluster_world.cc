@@ -25,11 +25,11 @@ std::string endpoint(std::size_t host, int port) {
 }  // namespace
 
 ClusterWorld::ClusterWorld(
-    std::uint64_t seed, bool verbose, SealedCounts* sealed, std::unique_ptr<ClusterGuests> guests)
+    std::uint64_t seed, bool verbose, SealedCounts* sealed, std::unique_ptr<ClusterWorkload> workload)
     : draws_(seed, 23),
       verdict_(time_, verbose),
       plan_(base_plan(seed)),
-      members_(draws_.chance(guests == nullptr && aims_at_member_changes(seed) ? 0.25 : 0.75) ? 3 : 5),
+      members_(draws_.chance(workload == nullptr && aims_at_member_changes(seed) ? 0.25 : 0.75) ? 3 : 5),
       net_(
           [&] {
               plan_.net.hosts = machines();
@@ -39,11 +39,11 @@ ClusterWorld::ClusterWorld(
           }(),
           seed, time_, trace_, transport_counts_),
       scheduler_(seed, time_, net_),
-      guests_(std::move(guests)) {
+      workload_(std::move(workload)) {
     if (sealed != nullptr) {
-        // Guests' machines have gateways and an operator, and only a member may do what both do.
+        // A workload's machines have gateways and an operator, and only a member may do what both do.
         const Sealing::Options options{.seed = seed,
-            .members = guests_ != nullptr ? machines() : static_cast<int>(members_),
+            .members = workload_ != nullptr ? machines() : static_cast<int>(members_),
             .setup_interval = plan_.driver.setup_interval};
         sealing_ = std::make_unique<Sealing>(options, time_, scheduler_, net_, verdict_, *sealed);
     }
@@ -63,11 +63,11 @@ ClusterWorld::ClusterWorld(
     if (base::Prng draws(seed, 29); draws.chance(0.3)) {
         other_services_ = static_cast<raft::MemberId>(draws.below(members_));
     }
-    if (guests_ == nullptr && aims_at_starved_follower(seed)) {
+    if (workload_ == nullptr && aims_at_starved_follower(seed)) {
         starve_at_ = time_.now + milliseconds(draws_.between(0, 200));
     }
-    awaits_purge_ = guests_ == nullptr && aims_at_snapshot_install(seed);
-    if (guests_ == nullptr && aims_at_member_changes(seed)) {
+    awaits_purge_ = workload_ == nullptr && aims_at_snapshot_install(seed);
+    if (workload_ == nullptr && aims_at_member_changes(seed)) {
         changes_members_ = true;
         founders_ = 3;
         other_services_ = raft::kNobody;
@@ -76,13 +76,13 @@ ClusterWorld::ClusterWorld(
     add_apps();
     is_calm_ = awaits_purge_ || changes_members_ || draws_.chance(0.7);
     oracle_ = std::make_unique<ClusterOracle>(verdict_, hosts_, true);
-    if (guests_ != nullptr) {
-        guests_->enter({time_, scheduler_, verdict_, trace_, net_, nodes_, hosts_});
+    if (workload_ != nullptr) {
+        workload_->enter({time_, scheduler_, verdict_, trace_, net_, nodes_, hosts_});
     }
 }
 
 ClusterWorld::~ClusterWorld() {
-    guests_.reset();
+    workload_.reset();
     apps_.clear();
     hosts_.clear();
 }
@@ -108,8 +108,8 @@ void ClusterWorld::add_hosts(std::size_t members) {
         options.member.snapshot_interval = awaits_purge_ ? kShortInterval : draws_.between(2, 40) * 1024;
         options.member.log_term_length = options.member.segment_length = kShortSegment;
     }
-    if (guests_ != nullptr) {
-        guests_->configure(options.member);
+    if (workload_ != nullptr) {
+        workload_->configure(options.member);
     }
     options.make_services = [] {
         std::vector<std::unique_ptr<ClusterService>> services;
@@ -202,8 +202,8 @@ void ClusterWorld::advance(Instant until) {
             }
             oracle_->look_at(*hosts_[i]);
         }
-        if (guests_ != nullptr) {
-            guests_->look(is_quiet_);
+        if (workload_ != nullptr) {
+            workload_->look(is_quiet_);
         }
         if (disk_lost_ != nullptr) {
             replace_disk();
@@ -216,7 +216,8 @@ void ClusterWorld::advance(Instant until) {
         } else if (!is_quiet_) {
             change_members();
             // A change needs a leader that has heard the members' vitals, so these worlds have less trouble.
-            const bool has_less = changes_members_ || (guests_ != nullptr && guests_->need_less_trouble());
+            const bool has_less =
+                changes_members_ || (workload_ != nullptr && workload_->needs_less_trouble());
             if (!has_less || draws_.chance(0.25)) {
                 disturb();
             }
@@ -266,8 +267,8 @@ void ClusterWorld::check_end() {
     if (!judgement.pass()) {
         return verdict_.fail(judgement.what());
     }
-    if (guests_ != nullptr) {
-        guests_->check_end();
+    if (workload_ != nullptr) {
+        workload_->check_end();
     }
 }
 
@@ -295,17 +296,17 @@ void ClusterWorld::describe() const {
 ClusterWorldResult ClusterWorld::run() {
     advance(time_.now + kTroubled);
     heal();
-    if (guests_ == nullptr && aims_at_closed_port(plan_.seed)) {
+    if (workload_ == nullptr && aims_at_closed_port(plan_.seed)) {
         close_port();
     }
-    // With guests a world is large: no time passes in it for which nobody waits.
+    // With a workload a world is large: no time passes in it for which nobody waits.
     const Instant end = time_.now + kQuiet + kSettled;
-    advance_to(time_.now + kQuiet / 2, [this] { return guests_ != nullptr && leader() != nullptr; });
+    advance_to(time_.now + kQuiet / 2, [this] { return workload_ != nullptr && leader() != nullptr; });
     const std::uint64_t before = answered();
-    // A client repeats a command that has had no answer for 250 ms. With guests nobody waits for longer than
-    // that.
-    const Duration longest = guests_ != nullptr ? kQuiet : kQuiet / 2;
-    advance_to(time_.now + longest, [&] { return guests_ != nullptr && answered() > before; });
+    // A client repeats a command that has had no answer for 250 ms. With a workload nobody waits for longer
+    // than that.
+    const Duration longest = workload_ != nullptr ? kQuiet : kQuiet / 2;
+    advance_to(time_.now + longest, [&] { return workload_ != nullptr && answered() > before; });
     const std::uint64_t after = answered();
     for (const auto& app : apps_) {
         app->stop();
@@ -313,22 +314,22 @@ ClusterWorldResult ClusterWorld::run() {
         count(ClusterCount::kUnknown, app->unknown());
         count(ClusterCount::kSession, app->sessions());
     }
-    if (guests_ != nullptr) {
-        guests_->stop();
+    if (workload_ != nullptr) {
+        workload_->stop();
     }
     if (after == before && !verdict_.failed()) {
         verdict_.fail("clients are not answered although nothing is wrong");
     }
     if (!verdict_.failed()) {
         const auto is_done = [this] {
-            return guests_ != nullptr && disk_lost_ == nullptr && guests_->is_done() && has_applied_all();
+            return workload_ != nullptr && disk_lost_ == nullptr && workload_->is_done() && has_applied_all();
         };
         advance_to(end, is_done);
         // What comes late must not do harm.
-        advance(time_.now + (guests_ != nullptr ? milliseconds(20) : Duration{}));
+        advance(time_.now + (workload_ != nullptr ? milliseconds(20) : Duration{}));
         // A sequencer's log goes on by itself, if only by a tick, and what a reader has lost of that comes
         // when it doubts the silence. A new leader obeys operators only after a second.
-        for (int i = 0; i < 1'500 && guests_ != nullptr && !is_done() && !verdict_.failed(); ++i) {
+        for (int i = 0; i < 1'500 && workload_ != nullptr && !is_done() && !verdict_.failed(); ++i) {
             advance(time_.now + milliseconds(1));
         }
         check_end();

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "tests/sim/cluster_app.h"
-#include "tests/sim/cluster_guests.h"
 #include "tests/sim/cluster_host.h"
 #include "tests/sim/cluster_oracle.h"
+#include "tests/sim/cluster_workload.h"
 #include "tests/sim/cluster_world.h"
 #include "tests/sim/world.h"
 
@@ -16,9 +16,9 @@ namespace fulmar::sim {
 
 class ClusterWorld {
   public:
-    /// guests: null: only clients of the key-value service use it.
+    /// workload: null: only clients of the key-value service use it.
     ClusterWorld(std::uint64_t seed, bool verbose, SealedCounts* sealed,
-        std::unique_ptr<ClusterGuests> guests = nullptr);
+        std::unique_ptr<ClusterWorkload> workload = nullptr);
     ~ClusterWorld();
     ClusterWorldResult run();
 
@@ -95,7 +95,7 @@ class ClusterWorld {
     std::vector<Scheduler::Id> host_ids_;
     std::vector<Instant> back_at_;
     std::vector<std::unique_ptr<ClusterApp>> apps_;
-    std::unique_ptr<ClusterGuests> guests_;
+    std::unique_ptr<ClusterWorkload> workload_;
     history::Recorder history_;
     std::unique_ptr<ClusterOracle> oracle_;
     bool is_quiet_ = false;

@@ -29,8 +29,8 @@ void ClusterWorld::kill(ClusterHost& host, std::uint64_t how) {
 
 /// One at a time.
 void ClusterWorld::lose_disk(ClusterHost& host) {
-    // Guests begin with the log's first message, which whoever begins with a snapshot does not have.
-    const bool is_last_whole = guests_ != nullptr && std::ranges::none_of(hosts_, [&](const auto& other) {
+    // A workload begins with the log's first message, which whoever begins with a snapshot does not have.
+    const bool is_last_whole = workload_ != nullptr && std::ranges::none_of(hosts_, [&](const auto& other) {
         return other.get() != &host && other->installed() == 0;
     });
     // A cluster that changes may have two voters, and then needs both disks.
@@ -156,7 +156,7 @@ void ClusterWorld::starve_follower() {
 
 void ClusterWorld::disturb() {
     starve_follower();
-    if (time_.now < split_until_ || (guests_ != nullptr && pass_round())) {
+    if (time_.now < split_until_ || (workload_ != nullptr && pass_round())) {
         return;
     }
     if (oracle_->newest_term() > newest_term_) {

@@ -1,14 +1,14 @@
 #include "cluster_member/requests/visit.h"
 
 #include "base/bytes.h"
-#include "cluster_member/requests/visit_guest.h"
+#include "cluster_member/requests/visit_client.h"
 
 namespace fulmar::cluster {
 
 VisitReply& VisitReply::operator=(VisitReply&& other) noexcept {
     if (this != &other) {
         const VisitReply former(std::move(*this));
-        guest_ = std::move(other.guest_);
+        client_ = std::move(other.client_);
         request_id_ = other.request_id_;
     }
     return *this;
@@ -19,21 +19,21 @@ VisitReply::~VisitReply() {
 }
 
 void VisitReply::answer(std::span<const std::byte> bytes) {
-    if (const auto guest = std::exchange(guest_, {}).lock()) {
-        guest->close(request_id_, VisitFault::kNone, bytes);
+    if (const auto client = std::exchange(client_, {}).lock()) {
+        client->close(request_id_, VisitFault::kNone, bytes);
     }
 }
 
 void VisitReply::refuse(VisitFault fault, std::string_view text) {
     FULMAR_ASSERT(fault != VisitFault::kNone, "a refusal has a fault");
-    if (const auto guest = std::exchange(guest_, {}).lock()) {
-        guest->close(request_id_, fault, std::as_bytes(std::span(text)));
+    if (const auto client = std::exchange(client_, {}).lock()) {
+        client->close(request_id_, fault, std::as_bytes(std::span(text)));
     }
 }
 
 std::size_t VisitReply::answer_max() const {
-    const auto guest = guest_.lock();
-    return guest ? guest->answer_max() : 0;
+    const auto client = client_.lock();
+    return client ? client->answer_max() : 0;
 }
 
 std::uint16_t Visit::schema_id() const {

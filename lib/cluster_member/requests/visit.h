@@ -18,15 +18,15 @@
 
 namespace fulmar::cluster {
 
-class VisitGuest;
+class VisitClient;
 
 /// Answers one request, at most once. It does nothing if the visitor has left or the member has ended. One
 /// that is destroyed unused tells the visitor VisitFault::kAgain.
 class VisitReply {
   public:
     VisitReply() = default;
-    VisitReply(std::weak_ptr<VisitGuest> guest, std::int64_t request_id)
-        : guest_(std::move(guest)), request_id_(request_id) {}
+    VisitReply(std::weak_ptr<VisitClient> client, std::int64_t request_id)
+        : client_(std::move(client)), request_id_(request_id) {}
     VisitReply(VisitReply&& other) noexcept = default;
     VisitReply& operator=(VisitReply&& other) noexcept;
     ~VisitReply();
@@ -36,12 +36,12 @@ class VisitReply {
     /// text: one line for people. With kNotLeader the visitor also learns who leads.
     void refuse(VisitFault fault, std::string_view text);
     /// Whether somebody still waits for the answer.
-    [[nodiscard]] bool is_awaited() const { return !guest_.expired(); }
+    [[nodiscard]] bool is_awaited() const { return !client_.expired(); }
     /// Returns kVisitMessageMax or kVisitBulkMessageMax, or 0 if nobody waits.  units: bytes
     [[nodiscard]] std::size_t answer_max() const;
 
   private:
-    std::weak_ptr<VisitGuest> guest_;
+    std::weak_ptr<VisitClient> client_;
     std::int64_t request_id_ = 0;
 };
 

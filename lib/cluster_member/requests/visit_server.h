@@ -3,7 +3,7 @@
 /// Every member does this, also without a leader. A visit writes nothing into the log. Requests come on a
 /// stream of their own, and do not wait behind clients.
 /// threads: the member's.  errors: error(), which stays.
-/// bounds: kGuestsMax normal and kBulkGuestsMax bulk visitors. One more takes the place of the one that has been
+/// bounds: kClientsMax normal and kBulkClientsMax bulk visitors. One more takes the place of the one that has been
 /// silent longest, whose next request opens its way back again.
 #pragma once
 
@@ -18,7 +18,7 @@
 
 #include "cluster_member/options.h"
 #include "cluster_member/requests/visit.h"
-#include "cluster_member/requests/visit_guest.h"
+#include "cluster_member/requests/visit_client.h"
 #include "cluster_member/requests/visit_tickets.h"
 #include "cluster_member/subscription_group.h"
 #include "fulmar/fragment_assembler.h"
@@ -28,8 +28,8 @@ namespace fulmar::cluster {
 
 class VisitServer {
   public:
-    static constexpr std::size_t kGuestsMax = 1024;
-    static constexpr std::size_t kBulkGuestsMax = 64;
+    static constexpr std::size_t kClientsMax = 1024;
+    static constexpr std::size_t kBulkClientsMax = 64;
 
     using Handler = std::function<void(Visit&)>;
 
@@ -43,7 +43,7 @@ class VisitServer {
 
     [[nodiscard]] const VisitTickets& tickets() const { return tickets_; }
     void revoke_tickets() { tickets_.revoke_all(); }
-    [[nodiscard]] std::size_t guests() const { return guests_.size(); }
+    [[nodiscard]] std::size_t clients() const { return clients_.size(); }
     [[nodiscard]] bool is_open() const { return requests_.is_open(); }
     [[nodiscard]] const std::optional<Error>& error() const { return requests_.error(); }
     /// `make` returns the HistoryNotice that visitors get, or no bytes.
@@ -66,18 +66,18 @@ class VisitServer {
 
     void take(std::span<const std::byte> message);
     /// Returns null if the endpoint is not valid.
-    [[nodiscard]] std::shared_ptr<VisitGuest> guest_of(const VisitGuest::Name& name);
+    [[nodiscard]] std::shared_ptr<VisitClient> client_of(const VisitClient::Name& name);
     void make_room(bool is_bulk);
-    void serve(const std::shared_ptr<VisitGuest>& guest, const sbe::Decoder<VisitRequest>& request);
-    void log_in(VisitGuest& guest, const sbe::Decoder<VisitLogin>& login);
-    void reject(VisitGuest& guest, std::int64_t request_id, bool has_credentials);
+    void serve(const std::shared_ptr<VisitClient>& client, const sbe::Decoder<VisitRequest>& request);
+    void log_in(VisitClient& client, const sbe::Decoder<VisitLogin>& login);
+    void reject(VisitClient& client, std::int64_t request_id, bool has_credentials);
 
-    VisitGuest::House house_;
+    VisitClient::Host host_;
     const Handler handler_;
     VisitTickets tickets_;
     FragmentAssembler<Taker> assembler_;
     SubscriptionGroup requests_;
-    std::vector<std::shared_ptr<VisitGuest>> guests_;
+    std::vector<std::shared_ptr<VisitClient>> clients_;
     Instant now_;
     const LinkPeer* peer_ = nullptr;               // of the present request
     std::int64_t logins_ = std::int64_t{1} << 62;  // The ids of RemoteStatus's logins begin at 1.

@@ -36,16 +36,16 @@ class NamesAuthenticator final : public archive::Authenticator {
     Decision on_challenge_response(std::int64_t, std::span<const std::byte>, Instant) override { return {}; }
 };
 
-/// The members of a world outlive its guests.
+/// The members of a world outlive its workload.
 archive::Authenticator& names_authenticator() {
     static NamesAuthenticator authenticator;
     return authenticator;
 }
 
 /// The gateways, replicas and observers of one world.
-class SequencerGuests final : public ClusterGuests {
+class SequencerWorkload final : public ClusterWorkload {
   public:
-    SequencerGuests(std::uint64_t seed, std::array<std::uint64_t, kSequencerCounts>& counts)
+    SequencerWorkload(std::uint64_t seed, std::array<std::uint64_t, kSequencerCounts>& counts)
         : draws_(seed, 43),
           more_draws_(seed, 53),
           clock_draws_(seed, 59),
@@ -62,17 +62,18 @@ class SequencerGuests final : public ClusterGuests {
     void configure(cluster::MemberOptions& member) override;
     void enter(const ClusterStage& stage) override;
     void look(bool is_quiet) override;
-    [[nodiscard]] bool need_less_trouble() const override { return is_eager_; }
+    [[nodiscard]] bool needs_less_trouble() const override { return is_eager_; }
     void stop() override;
     [[nodiscard]] bool is_done() const override {
         return oracle_->unanswered() == 0 && !awaits_gone() &&
-               std::ranges::all_of(guests_, [this](const auto& guest) { return missing(*guest).empty(); });
+               std::ranges::all_of(
+                   participants_, [this](const auto& participant) { return missing(*participant).empty(); });
     }
     void check_end() override;
 
   private:
     /// One process and what it keeps from life to life.
-    struct Guest {
+    struct Participant {
         std::unique_ptr<SimProcess> process;
         Scheduler::Id id = 0;
         SnapshotShelf::Files files;
@@ -85,7 +86,8 @@ class SequencerGuests final : public ClusterGuests {
     [[nodiscard]] std::int64_t committed() const;
     [[nodiscard]] SequencerOptions options(const Node& node, const std::string& who) const;
     [[nodiscard]] Node& any_node();
-    Guest& add(std::string name, Node& node, const std::function<SimProcess::Begin(Guest&)>& begin);
+    Participant& add(
+        std::string name, Node& node, const std::function<SimProcess::Begin(Participant&)>& begin);
     void add_gateway(const std::string& name);
     void add_requesters();
     void add_replica(const std::string& name, bool is_standby);
@@ -101,12 +103,13 @@ class SequencerGuests final : public ClusterGuests {
     /// Most worlds would end before the session of a departed gateway times out. Half of them wait for it.
     [[nodiscard]] bool awaits_gone() const {
         return stage_->time.now < gone_awaited_until_ && oracle_->counts().gone == 0 &&
-               std::ranges::any_of(guests_, [](const auto& guest) { return guest->has_left; });
+               std::ranges::any_of(
+                   participants_, [](const auto& participant) { return participant->has_left; });
     }
     /// For who looks at a failed run.
     void describe() const;
     /// What one has not come to yet; empty: it has all.
-    [[nodiscard]] std::string missing(const Guest& guest) const;
+    [[nodiscard]] std::string missing(const Participant& participant) const;
 
     base::Prng draws_;
     base::Prng more_draws_;  // for what operators do, and which replicas differ
@@ -126,14 +129,14 @@ class SequencerGuests final : public ClusterGuests {
     SequencerOracle::Options options_;
     std::unique_ptr<SequencerOracle> oracle_;
     std::vector<std::string> replicas_;
-    std::vector<std::unique_ptr<Guest>> guests_;
+    std::vector<std::unique_ptr<Participant>> participants_;
     Instant gone_awaited_until_;
     Instant strand_at_;
     bool has_trouble_ = false;  // of their own
     bool is_stopping_ = false;  // who comes back now begins nothing new
 };
 
-void SequencerGuests::configure(cluster::MemberOptions& member) {
+void SequencerWorkload::configure(cluster::MemberOptions& member) {
     sequencer::LeaderOptions leader;
     members_.clear();
     for (cluster::MemberAddress& each : member.members) {
@@ -166,7 +169,7 @@ void SequencerGuests::configure(cluster::MemberOptions& member) {
     sequencer::install(member, leader);
 }
 
-void SequencerGuests::enter(const ClusterStage& stage) {
+void SequencerWorkload::enter(const ClusterStage& stage) {
     own_stage_.emplace(stage);
     stage_ = &*own_stage_;
     if (clock_draws_.chance(0.5)) {
@@ -207,7 +210,7 @@ void SequencerGuests::enter(const ClusterStage& stage) {
     }
 }
 
-std::int64_t SequencerGuests::committed() const {
+std::int64_t SequencerWorkload::committed() const {
     std::int64_t most = 0;
     for (const auto& host : stage_->hosts) {
         most = std::max(most, host->committed());
@@ -215,12 +218,12 @@ std::int64_t SequencerGuests::committed() const {
     return most;
 }
 
-Node& SequencerGuests::any_node() {
+Node& SequencerWorkload::any_node() {
     const std::size_t members = stage_->hosts.size();
     return *stage_->nodes[members + draws_.below(stage_->nodes.size() - members)];
 }
 
-SequencerOptions SequencerGuests::options(const Node& node, const std::string& who) const {
+SequencerOptions SequencerWorkload::options(const Node& node, const std::string& who) const {
     SequencerOptions options;
     options.members = members_;
     options.channel = "aeron:udp?endpoint=" + port::to_string(SimNet::address_of(node.index())) + ":0";
@@ -234,29 +237,29 @@ SequencerOptions SequencerGuests::options(const Node& node, const std::string& w
     return options;
 }
 
-SequencerGuests::Guest& SequencerGuests::add(
-    std::string name, Node& node, const std::function<SimProcess::Begin(Guest&)>& begin) {
-    Guest& guest = *guests_.emplace_back(std::make_unique<Guest>());
-    guest.process = std::make_unique<SimProcess>(
-        node, stage_->time, std::move(name), [this, begin = begin(guest)](Client& client) {
+SequencerWorkload::Participant& SequencerWorkload::add(
+    std::string name, Node& node, const std::function<SimProcess::Begin(Participant&)>& begin) {
+    Participant& participant = *participants_.emplace_back(std::make_unique<Participant>());
+    participant.process = std::make_unique<SimProcess>(
+        node, stage_->time, std::move(name), [this, begin = begin(participant)](Client& client) {
             auto life = begin(client);
             if (is_stopping_) {
                 life->stop();
             }
             return life;
         });
-    guest.id = stage_->scheduler.add(*guest.process, {microseconds(2), microseconds(300)});
-    return guest;
+    participant.id = stage_->scheduler.add(*participant.process, {microseconds(2), microseconds(300)});
+    return participant;
 }
 
-void SequencerGuests::add_gateway(const std::string& name) {
+void SequencerWorkload::add_gateway(const std::string& name) {
     Node& node = any_node();
     GatewayLife::Options life;
     life.gateway.sequencer = options(node, name);
     life.gateway.name = name;
     life.pause = microseconds(draws_.between(100, 3'000));
     life.length_max = 300;
-    (void)add(name, node, [this, life](Guest&) {
+    (void)add(name, node, [this, life](Participant&) {
         return [this, life](Client& client) {
             return std::make_unique<GatewayLife>(client, life, draws_.next(), *oracle_);
         };
@@ -264,7 +267,7 @@ void SequencerGuests::add_gateway(const std::string& name) {
 }
 
 /// Two share a name, or have one each. The first pauses for longer than a session lasts.
-void SequencerGuests::add_requesters() {
+void SequencerWorkload::add_requesters() {
     const bool share_name = request_draws_.chance(0.3);
     const Instant pause_at = stage_->time.now + milliseconds(request_draws_.between(50, 250));
     for (const bool pauses : {true, false}) {
@@ -278,7 +281,7 @@ void SequencerGuests::add_requesters() {
             .is_paused = [&time = stage_->time, pauses, pause_at] {
                 return pauses && time.now >= pause_at && time.now < pause_at + milliseconds(1'250);
             }};
-        (void)add(name, node, [this, life](Guest&) {
+        (void)add(name, node, [this, life](Participant&) {
             return [this, life](Client& client) {
                 return std::make_unique<RequesterLife>(
                     client, life, request_draws_.next(), oracle_->requests());
@@ -287,14 +290,14 @@ void SequencerGuests::add_requesters() {
     }
 }
 
-void SequencerGuests::add_replica(const std::string& name, bool is_standby) {
+void SequencerWorkload::add_replica(const std::string& name, bool is_standby) {
     add_build(name, is_standby, {1, switches_ && !hands_over_ ? 2U : 1U});
     if (hands_over_ && !is_standby) {
         add_build(name + "2", false, {2, 2});
     }
 }
 
-void SequencerGuests::add_build(const std::string& name, bool is_standby, sequencer::VersionRange build) {
+void SequencerWorkload::add_build(const std::string& name, bool is_standby, sequencer::VersionRange build) {
     // The two builds of a hand-over share a machine.
     const std::size_t member = replicas_.size() / (hands_over_ ? 2 : 1);
     const bool is_beside = is_eager_ && member < stage_->hosts.size();
@@ -312,46 +315,46 @@ void SequencerGuests::add_build(const std::string& name, bool is_standby, sequen
     // The first two differ from each other.
     const bool differs = replicas_.size() < 3 ? replicas_.size() == 1 : more_draws_.chance(0.5);
     const std::uint64_t differs_from = differs ? options_.differs_from : 0;
-    (void)add("engine/" + name, node, [this, follower, differs_from, build](Guest& guest) {
-        guest.build = build;
-        return [this, follower, differs_from, &guest](Client& client) {
-            return std::make_unique<ReplicaLife>(client, "engine/" + follower.replica, follower, guest.files,
-                differs_from, *oracle_, guest.build);
+    (void)add("engine/" + name, node, [this, follower, differs_from, build](Participant& participant) {
+        participant.build = build;
+        return [this, follower, differs_from, &participant](Client& client) {
+            return std::make_unique<ReplicaLife>(client, "engine/" + follower.replica, follower,
+                participant.files, differs_from, *oracle_, participant.build);
         };
     });
 }
 
-void SequencerGuests::add_canary() {
+void SequencerWorkload::add_canary() {
     Node& node = any_node();
     const std::string name(SequencerOracle::kCanary);
     const FollowerOptions follower{
         .sequencer = options(node, name), .replica = name, .writes = false, .canary = true};
-    (void)add(name, node, [this, follower](Guest& guest) {
-        guest.files.has_folder = false;
-        return [this, follower, &guest](Client& client) {
+    (void)add(name, node, [this, follower](Participant& participant) {
+        participant.files.has_folder = false;
+        return [this, follower, &participant](Client& client) {
             return std::make_unique<ReplicaLife>(
-                client, follower.replica, follower, guest.files, 0, *oracle_);
+                client, follower.replica, follower, participant.files, 0, *oracle_);
         };
     });
 }
 
-void SequencerGuests::add_operator() {
+void SequencerWorkload::add_operator() {
     Node& node = any_node();
-    (void)add("operator", node, [this, options = options(node, "operator")](Guest&) {
+    (void)add("operator", node, [this, options = options(node, "operator")](Participant&) {
         return [this, options](Client& client) {
             return std::make_unique<OperatorLife>(client, options, replicas_, more_draws_.next(), *oracle_);
         };
     });
 }
 
-void SequencerGuests::add_observer(const std::string& name) {
+void SequencerWorkload::add_observer(const std::string& name) {
     Node& node = any_node();
     const sequencer::FeedReader::Options feed{.members = members_,
         .channel = options(node, name).channel,
         .position = 0,
         .spares_leader = true,
         .credentials = options(node, name).credentials};
-    (void)add(name, node, [this, feed, name](Guest&) {
+    (void)add(name, node, [this, feed, name](Participant&) {
         return [this, feed, name](Client& client) {
             sequencer::FeedReader::Options options = feed;
             const std::size_t entry = draws_.below(oracle_->entries() + 1);
@@ -361,22 +364,23 @@ void SequencerGuests::add_observer(const std::string& name) {
     });
 }
 
-void SequencerGuests::add_careless(const std::string& name) {
+void SequencerWorkload::add_careless(const std::string& name) {
     Node& node = any_node();
-    (void)add(name, node, [this, name, options = options(node, name)](Guest&) {
+    (void)add(name, node, [this, name, options = options(node, name)](Participant&) {
         return [this, name, options](Client& client) {
             return std::make_unique<CarelessLife>(client, name, options, draws_.next(), *oracle_);
         };
     });
 }
 
-void SequencerGuests::look(bool is_quiet) {
-    for (const auto& guest : guests_) {
-        const std::string why = guest->process->take_end();
-        guest->lacks_log = guest->lacks_log || why.find("begin with a newer snapshot") != std::string::npos;
+void SequencerWorkload::look(bool is_quiet) {
+    for (const auto& participant : participants_) {
+        const std::string why = participant->process->take_end();
+        participant->lacks_log =
+            participant->lacks_log || why.find("begin with a newer snapshot") != std::string::npos;
         count(SequencerCount::kTailCut, why.find("this eager replica") != std::string::npos ? 1 : 0);
         if (!why.empty() && stage_->verdict.verbose()) {
-            stage_->verdict.note(guest->process->name() + " ended: " + why);
+            stage_->verdict.note(participant->process->name() + " ended: " + why);
         }
     }
     if (!is_quiet) {
@@ -387,14 +391,15 @@ void SequencerGuests::look(bool is_quiet) {
     }
 }
 
-void SequencerGuests::strand_tail() {
-    const auto replica_of = [](const auto& guest) {
-        return dynamic_cast<const ReplicaLife*>(guest->process->life());
+void SequencerWorkload::strand_tail() {
+    const auto replica_of = [](const auto& participant) {
+        return dynamic_cast<const ReplicaLife*>(participant->process->life());
     };
-    const auto eager = std::ranges::find_if(guests_,
-        [&](const auto& guest) { return replica_of(guest) != nullptr && replica_of(guest)->is_ahead(); });
+    const auto eager = std::ranges::find_if(participants_, [&](const auto& participant) {
+        return replica_of(participant) != nullptr && replica_of(participant)->is_ahead();
+    });
     const Instant now = stage_->time.now;
-    if (eager == guests_.end() || now < strand_at_ || !more_draws_.chance(0.05)) {
+    if (eager == participants_.end() || now < strand_at_ || !more_draws_.chance(0.05)) {
         return;
     }
     const Instant until = now + milliseconds(more_draws_.between(100, 200));
@@ -408,21 +413,22 @@ void SequencerGuests::strand_tail() {
     }
     if (more_draws_.chance(0.5)) {
         // The eager replica wakes first, with a tail to read and with the news of another leader.
-        for (const auto& guest : guests_) {
-            if (replica_of(guest) != nullptr) {
-                stage_->scheduler.pause(guest->id, now + milliseconds(guest == *eager ? 95 : 110));
+        for (const auto& participant : participants_) {
+            if (replica_of(participant) != nullptr) {
+                stage_->scheduler.pause(
+                    participant->id, now + milliseconds(participant == *eager ? 95 : 110));
             }
         }
     }
 }
 
 /// One dies, ends in order, stands still, or is started twice.
-void SequencerGuests::disturb() {
+void SequencerWorkload::disturb() {
     if (!has_trouble_ || !draws_.chance(0.004)) {
         return;
     }
-    Guest& guest = *guests_[draws_.below(guests_.size())];
-    SimProcess::Life* life = guest.process->life();
+    Participant& participant = *participants_[draws_.below(participants_.size())];
+    SimProcess::Life* life = participant.process->life();
     const Duration absence =
         milliseconds(draws_.chance(0.5) ? draws_.between(0, 10) : draws_.between(10, 200));
     if (life == nullptr) {
@@ -430,7 +436,7 @@ void SequencerGuests::disturb() {
     }
     if (draws_.chance(0.4)) {
         count(SequencerCount::kLagged);
-        return stage_->scheduler.pause(guest.id, stage_->time.now + absence);
+        return stage_->scheduler.pause(participant.id, stage_->time.now + absence);
     }
     if (auto* replica = dynamic_cast<ReplicaLife*>(life)) {
         const bool is_in_order = draws_.chance(0.5);
@@ -441,34 +447,34 @@ void SequencerGuests::disturb() {
     } else if (dynamic_cast<GatewayLife*>(life) != nullptr) {
         if (draws_.chance(0.5)) {
             count(SequencerCount::kGatewayDoubled);
-            return guest.process->double_up();
+            return participant.process->double_up();
         }
         count(SequencerCount::kGatewayKilled);
         if (draws_.chance(0.3)) {
-            guest.has_left = true;
-            return guest.process->die(seconds(60));
+            participant.has_left = true;
+            return participant.process->die(seconds(60));
         }
     } else if (dynamic_cast<RequesterLife*>(life) != nullptr) {
         count(SequencerCount::kGatewayKilled);
     } else {
         count(SequencerCount::kObserverKilled);
     }
-    guest.process->die(absence);
+    participant.process->die(absence);
 }
 
-void SequencerGuests::stop() {
+void SequencerWorkload::stop() {
     is_stopping_ = true;
-    for (const auto& guest : guests_) {
-        guest->process->each_life([](SimProcess::Life& life) { life.stop(); });
+    for (const auto& participant : participants_) {
+        participant->process->each_life([](SimProcess::Life& life) { life.stop(); });
     }
 }
 
-std::string SequencerGuests::missing(const Guest& guest) const {
-    const SimProcess::Life* life = guest.process->life();
+std::string SequencerWorkload::missing(const Participant& participant) const {
+    const SimProcess::Life* life = participant.process->life();
     // Members that have lost their disks begin anew with a snapshot, and keep the log for those that write.
-    const std::string& name = guest.process->name();
-    if (guest.has_left || !guest.build.has(oracle_->versions().active()) ||
-        (guest.lacks_log && (name == "engine/standby" || name == SequencerOracle::kCanary))) {
+    const std::string& name = participant.process->name();
+    if (participant.has_left || !participant.build.has(oracle_->versions().active()) ||
+        (participant.lacks_log && (name == "engine/standby" || name == SequencerOracle::kCanary))) {
         return "";
     }
     if (life == nullptr) {
@@ -498,10 +504,10 @@ std::string SequencerGuests::missing(const Guest& guest) const {
                                                       " of " + std::to_string(oracle_->index());
 }
 
-void SequencerGuests::describe() const {
-    for (const auto& guest : guests_) {
-        const auto* replica = dynamic_cast<const ReplicaLife*>(guest->process->life());
-        stage_->verdict.note(guest->process->name() + ": " + missing(*guest) +
+void SequencerWorkload::describe() const {
+    for (const auto& participant : participants_) {
+        const auto* replica = dynamic_cast<const ReplicaLife*>(participant->process->life());
+        stage_->verdict.note(participant->process->name() + ": " + missing(*participant) +
                              (replica == nullptr      ? ""
                                  : replica->is_live() ? " (live)"
                                                       : " (not live)"));
@@ -526,21 +532,22 @@ void SequencerGuests::describe() const {
     }
 }
 
-void SequencerGuests::check_end() {
+void SequencerWorkload::check_end() {
     if (stage_->verdict.verbose()) {
         describe();
     }
-    for (const auto& guest : guests_) {
-        if (const std::string lack = missing(*guest); !lack.empty()) {
-            return stage_->verdict.fail(guest->process->name() + ": " + lack + ", although nothing is wrong");
+    for (const auto& participant : participants_) {
+        if (const std::string lack = missing(*participant); !lack.empty()) {
+            return stage_->verdict.fail(
+                participant->process->name() + ": " + lack + ", although nothing is wrong");
         }
-        const SimProcess::Life* life = guest->process->life();
+        const SimProcess::Life* life = participant->process->life();
         if (const auto* observer = dynamic_cast<const ObserverLife*>(life)) {
             count(SequencerCount::kReplay, observer->counts().replays);
             count(SequencerCount::kLeftBehind, observer->counts().left_behind);
         } else if (const auto* replica = dynamic_cast<const ReplicaLife*>(life)) {
             count(SequencerCount::kTimer, replica->timers());
-            count(SequencerCount::kSnapshotLoaded, guest->files.loaded);
+            count(SequencerCount::kSnapshotLoaded, participant->files.loaded);
             if (const Findings* found = replica->findings()) {
                 count(SequencerCount::kCanaryOutput, found->outputs);
                 if (found->differences > 0 &&
@@ -577,7 +584,7 @@ void SequencerGuests::check_end() {
 SequencerWorldResult run_sequencer_world(std::uint64_t seed, bool verbose, SealedCounts* sealed) {
     SequencerWorldResult result;
     result.cluster =
-        ClusterWorld(seed, verbose, sealed, std::make_unique<SequencerGuests>(seed, result.counts)).run();
+        ClusterWorld(seed, verbose, sealed, std::make_unique<SequencerWorkload>(seed, result.counts)).run();
     return result;
 }
 

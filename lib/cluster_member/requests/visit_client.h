@@ -17,13 +17,13 @@
 
 namespace fulmar::cluster {
 
-class VisitGuest {
+class VisitClient {
   public:
     /// The limit for the deferred requests of one visitor.
     static constexpr std::size_t kOpenMax = 64;
 
-    /// What all guests of a member share. It outlives them.
-    struct House {
+    /// What all clients of a VisitServer share. It outlives them.
+    struct Host {
         const MemberOptions& options;
         Client& client;
         raft::MemberId leader = raft::kNobody;
@@ -35,7 +35,7 @@ class VisitGuest {
         std::string_view peer{};  ///< a peer_name()
     };
 
-    VisitGuest(const House& house, const Name& name, Instant now);
+    VisitClient(const Host& host, const Name& name, Instant now);
 
     int poll(Instant now);
     [[nodiscard]] bool is(const Name& name) const {
@@ -60,10 +60,10 @@ class VisitGuest {
     bool has_notice = false;  ///< It was sent a HistoryNotice.
     Login login;
     std::int64_t login_request_id = 0;  ///< of the VisitLogin that `login` has challenged
-    std::uint64_t members_told = 0;  ///< The server counts its lists of members, and the guest has this one.
+    std::uint64_t members_told = 0;  ///< The server counts its lists of members, and the client has this one.
 
   private:
-    const House& house_;
+    const Host& host_;
     const std::uint64_t visitor_id_;
     const std::string endpoint_;
     const bool is_bulk_;

@@ -1,4 +1,4 @@
-#include "cluster_member/requests/visit_guest.h"
+#include "cluster_member/requests/visit_client.h"
 
 #include <algorithm>
 #include <array>
@@ -11,12 +11,12 @@ namespace fulmar::cluster {
 namespace {
 
 /// A visitor closes its streams after three seconds without a request.
-constexpr Duration kGuestSilenceMax = seconds(4);
-constexpr Duration kGuestConnectPatience = seconds(3);
+constexpr Duration kVisitClientSilenceMax = seconds(4);
+constexpr Duration kVisitClientConnectTimeout = seconds(3);
 
 /// Most visitors get a few short answers, so a sparse log saves both drivers from filling three terms.
 /// A visitor that may be behind NAT has its call tag as its id.
-std::string guest_channel(const VisitGuest::Name& name) {
+std::string visit_client_channel(const VisitClient::Name& name) {
     return "aeron:udp?endpoint=" + std::string(name.endpoint) +
            "|term-length=" + std::to_string(visit_streams(name.is_bulk).term_length) +
            "|sparse=true|linger=0" + config::call_tag_parameter(static_cast<std::int64_t>(name.visitor_id));
@@ -24,30 +24,30 @@ std::string guest_channel(const VisitGuest::Name& name) {
 
 }  // namespace
 
-VisitGuest::VisitGuest(const House& house, const Name& name, Instant now)
-    : house_(house),
+VisitClient::VisitClient(const Host& host, const Name& name, Instant now)
+    : host_(host),
       visitor_id_(name.visitor_id),
       endpoint_(name.endpoint),
       is_bulk_(name.is_bulk),
       peer_(name.peer),
-      egress_(house.client, guest_channel(name) + owner_parameter(house.options, name.peer),
+      egress_(host.client, visit_client_channel(name) + owner_parameter(host.options, name.peer),
           visit_streams(name.is_bulk).answer_stream_id),
       heard_at_(now),
       connected_at_(now) {}
 
-int VisitGuest::poll(Instant now) {
+int VisitClient::poll(Instant now) {
     if (egress_.is_connected()) {
         connected_at_ = now;
     }
     return egress_.poll();
 }
 
-bool VisitGuest::has_left(Instant now) const {
-    return egress_.is_broken() || now - heard_at_ > kGuestSilenceMax ||
-           now - connected_at_ > kGuestConnectPatience;
+bool VisitClient::has_left(Instant now) const {
+    return egress_.is_broken() || now - heard_at_ > kVisitClientSilenceMax ||
+           now - connected_at_ > kVisitClientConnectTimeout;
 }
 
-bool VisitGuest::open(std::int64_t request_id) {
+bool VisitClient::open(std::int64_t request_id) {
     if (std::ranges::find(open_, request_id) != open_.end()) {
         post(request_id, VisitStep::kWorking);
         return false;
@@ -61,7 +61,7 @@ bool VisitGuest::open(std::int64_t request_id) {
     return true;
 }
 
-void VisitGuest::close(std::int64_t request_id, VisitFault fault, std::span<const std::byte> bytes) {
+void VisitClient::close(std::int64_t request_id, VisitFault fault, std::span<const std::byte> bytes) {
     std::erase(open_, request_id);
     if (bytes.size() <= answer_max()) {
         return post(request_id, VisitStep::kAnswer, bytes, fault);
@@ -72,14 +72,14 @@ void VisitGuest::close(std::int64_t request_id, VisitFault fault, std::span<cons
     post(request_id, VisitStep::kAnswer, std::as_bytes(std::span(text)), VisitFault::kRefused);
 }
 
-void VisitGuest::post(
+void VisitClient::post(
     std::int64_t request_id, VisitStep step, std::span<const std::byte> bytes, VisitFault fault) {
     std::array<std::byte, 512> buffer;
     sbe::Encoder<VisitAnswer> answer(buffer);
-    answer.set<"visitorId">(visitor_id_).set<"requestId">(request_id).set<"leaderId">(house_.leader);
+    answer.set<"visitorId">(visitor_id_).set<"requestId">(request_id).set<"leaderId">(host_.leader);
     answer.set<"step">(static_cast<std::uint8_t>(step)).set<"fault">(static_cast<std::uint8_t>(fault));
     const MemberAddress* leader =
-        fault == VisitFault::kNotLeader ? house_.options.find(house_.leader) : nullptr;
+        fault == VisitFault::kNotLeader ? host_.options.find(host_.leader) : nullptr;
     if (leader != nullptr && is_plain_endpoint(leader->ingress)) {
         answer.data<"leader">(leader->ingress);
     }

@@ -1,4 +1,4 @@
-/// Who uses a simulated cluster besides the clients of its key-value service, in the same world.
+/// A workload that uses a simulated cluster besides the clients of its key-value service.
 /// threads: one.
 #pragma once
 
@@ -14,7 +14,7 @@
 
 namespace fulmar::sim {
 
-/// What they see of the world. It outlives them.
+/// What a workload sees of the world. It outlives the workload.
 struct ClusterStage {
     const WorldTime& time;
     Scheduler& scheduler;
@@ -26,17 +26,17 @@ struct ClusterStage {
     const std::vector<std::unique_ptr<ClusterHost>>& hosts;
 };
 
-class ClusterGuests {
+class ClusterWorkload {
   public:
-    virtual ~ClusterGuests() = default;
-    /// Sets what they need of members, before these are made.
+    virtual ~ClusterWorkload() = default;
+    /// Sets what it needs of members, before these are made.
     virtual void configure(cluster::MemberOptions& member) = 0;
     virtual void enter(const ClusterStage& stage) = 0;
     /// After each short step of the world, while things go wrong and when they do not any more.
     virtual void look(bool is_quiet) = 0;
-    /// They bring trouble of their own, which needs a leader that has served for a while.
-    [[nodiscard]] virtual bool need_less_trouble() const = 0;
-    /// They ask for nothing new. What they asked for is still done.
+    /// It brings trouble of its own, which needs a leader that has served for a while.
+    [[nodiscard]] virtual bool needs_less_trouble() const = 0;
+    /// It asks for nothing new. What it has asked for is still done.
     virtual void stop() = 0;
     /// All that was asked for is done: there is nothing more to wait for.
     [[nodiscard]] virtual bool is_done() const = 0;
