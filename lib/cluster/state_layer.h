@@ -39,7 +39,7 @@ class StateLayer {
     virtual void on_history(const History& /*history*/, const Branch& /*branch*/) {}
     /// Returns the position from which the members must keep the log, or INT64_MAX.
     [[nodiscard]] virtual std::int64_t log_needed_from() const = 0;
-    /// Returns true if log_needed_from() already respects all limits, so that the member obeys it as it is.
+    /// Returns true if log_needed_from() already respects all limits, so that the member follows it as it is.
     [[nodiscard]] virtual bool limits_own_log() const { return false; }
 
     /// Writes part number `part` of a snapshot, counted from 0, and returns whether another part follows.

@@ -42,8 +42,8 @@ class ClientConnects {
     void on_challenge_response(
         const sbe::Decoder<ChallengeResponse>& response, const LinkPeer* peer, Instant now);
 
-    /// See ClientService::turn_away().
-    void turn_away(std::string_view why) { refusal_ = why; }
+    /// See ClientService::refuse_all().
+    void refuse_all(std::string_view why) { refusal_ = why; }
     /// Who leads has changed: what was put into the log may not be there.
     void on_leadership();
     /// `open_sessions` have one already; `next_id` is free for the next.

@@ -38,8 +38,8 @@ class ClientService {
     }
 
     /// Ends all sessions and opens none, unless `why` is empty. The text outlives this object.
-    void turn_away(std::string_view why) {
-        connects_.turn_away(why);
+    void refuse_all(std::string_view why) {
+        connects_.refuse_all(why);
         if (!why.empty() && leadership_.is_ours) {
             sessions_.end_all(why);
         }
@@ -49,7 +49,7 @@ class ClientService {
     int poll(Instant now);
     /// Returns when a service's timer or the ingress needs a poll.
     [[nodiscard]] Instant next_due(Instant now) const;
-    /// Attends to clients that are connecting, and returns the work done.
+    /// Serves clients that are connecting, and returns the work done.
     int do_chores(Instant now) {
         return connects_.poll(now, leadership_, state_.sessions().size(), state_.next_session_id());
     }

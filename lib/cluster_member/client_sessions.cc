@@ -226,7 +226,7 @@ bool ClientSessions::hold(Session& session, Instant now) {
     return true;
 }
 
-void ClientSessions::excuse(Duration pause, Instant now) {
+void ClientSessions::discount_pause(Duration pause, Instant now) {
     for (auto& [id, session] : sessions_) {
         session.heard = std::min(session.heard + pause, now);
     }
@@ -251,7 +251,7 @@ void ClientSessions::check(Session& session, Instant now) {
 
 void ClientSessions::check(Instant now) {
     if (now - next_check_ > kStandstill) {
-        excuse(now - next_check_, now);
+        discount_pause(now - next_check_, now);
     }
     next_check_ = now + kCheckInterval;
     unchecked_ = unchecked_ > 0 ? unchecked_ : checked_.size();

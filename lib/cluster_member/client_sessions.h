@@ -142,7 +142,7 @@ class ClientSessions {
     [[nodiscard]] bool attend(SessionId id, Session& session);
     void check(Instant now);
     /// This member has read nothing for so long, which does not count as its clients' silence.
-    void excuse(Duration pause, Instant now);
+    void discount_pause(Duration pause, Instant now);
     void check(Session& session, Instant now);
 
     const MemberOptions& options_;

@@ -77,7 +77,7 @@ ClientSessions::Session* Ingress::sender(SessionId id, Right right) {
                                                                                                 : session;
 }
 
-ControlledAction Ingress::leave(ClientSessions::Session& session) {
+ControlledAction Ingress::back_pressure(ClientSessions::Session& session) {
     // A client that waits for a reply gives up on a silent leader. No command has the number 0, so it takes
     // this one only as a sign of life.
     if (ClientSessions::hold(session, now_) && session.sends_requests) {
@@ -102,7 +102,8 @@ ControlledAction Ingress::on_session_message(std::span<const std::byte> message)
     if (session == nullptr || is_too_long(*session, payload)) {
         return refuse();
     }
-    return may_append(*session) && log_.append_message(id, payload) ? take(*session) : leave(*session);
+    return may_append(*session) && log_.append_message(id, payload) ? take(*session)
+                                                                    : back_pressure(*session);
 }
 
 ControlledAction Ingress::on_command(std::span<const std::byte> message) {
@@ -117,7 +118,8 @@ ControlledAction Ingress::on_command(std::span<const std::byte> message) {
         return refuse();
     }
     session->sends_requests = true;
-    return may_append(*session) && log_.append_command(*command, payload) ? take(*session) : leave(*session);
+    return may_append(*session) && log_.append_command(*command, payload) ? take(*session)
+                                                                          : back_pressure(*session);
 }
 
 /// The log would never take it, and the client would wait for ever.
@@ -143,7 +145,7 @@ ControlledAction Ingress::on_read(std::span<const std::byte> message) {
         return take(*session);
     }
     if (!session->egress->has_room()) {
-        return leave(*session);
+        return back_pressure(*session);
     }
     reads_.add(read->get<"clusterSessionId">(), read->get<"correlationId">(),
         message.subspan(read->encoded_length()));

@@ -82,7 +82,7 @@ class Ingress {
         return ControlledAction::kContinue;
     }
     /// The client's message stays in its stream.
-    [[nodiscard]] ControlledAction leave(ClientSessions::Session& session);
+    [[nodiscard]] ControlledAction back_pressure(ClientSessions::Session& session);
     /// It is told so, and ends.
     [[nodiscard]] bool is_too_long(ClientSessions::Session& session, std::span<const std::byte> payload);
     [[nodiscard]] ControlledAction refuse() {

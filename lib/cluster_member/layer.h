@@ -137,7 +137,7 @@ class Layer : public StateLayer {
     using CommandDone = std::function<void(const CommandOutcome&)>;
     /// Carries out a command that the member does not know. The member leads. `done` is called at most once.
     /// from: the member whose directory the operator uses.
-    virtual void obey(
+    virtual void execute(
         std::span<const std::byte> command, raft::MemberId from, Instant now, CommandDone done) = 0;
 };
 

@@ -14,7 +14,7 @@ LogStreams::LogStreams(const Parts& parts, std::uint64_t seed)
       follower_(parts.options, parts.client, parts.links, seed),
       catchup_(parts.options, parts.client, parts.storage) {}
 
-void LogStreams::obey(const raft::Order& order, std::int64_t published, Instant now) {
+void LogStreams::execute(const raft::Order& order, std::int64_t published, Instant now) {
     using Kind = raft::Order::Kind;
     const bool has_led = is_leading();
     order_ = order;

@@ -31,7 +31,7 @@ class LogStreams {
     LogStreams(const Parts& parts, std::uint64_t seed);
 
     /// `published` is the end of the last message that this member has appended as a leader.
-    void obey(const raft::Order& order, std::int64_t published, Instant now);
+    void execute(const raft::Order& order, std::int64_t published, Instant now);
     /// The consensus's last order.
     [[nodiscard]] const raft::Order& order() const { return order_; }
     [[nodiscard]] bool is_leading() const { return order_.kind == raft::Order::Kind::kLead; }

@@ -217,7 +217,7 @@ int Member::do_chores() {
 }
 
 int Member::do_chores_after_messages() {
-    int work = links_.maintain(now_) + attend_leadership();
+    int work = links_.maintain(now_) + poll_leadership();
     if (node_.is_leader_late() && links_.probe_unreachable(node_.leader(), now_)) {
         node_.on_leader_unreachable();
     }
@@ -282,9 +282,9 @@ void Member::watch_other_clusters() {
     health_.facts().superseded_at = membership_.supersession.branch().value_or(0);
     // A removed member never learns of a leader, so a client would wait for it in vain.
     const bool is_removed = node_.leader() == raft::kNobody && health().standing == Standing::kRemoved;
-    clients_.turn_away(membership_.supersession.is_superseded()
-                           ? kSupersededText
-                           : std::string_view(is_removed ? "this member was removed" : ""));
+    clients_.refuse_all(membership_.supersession.is_superseded()
+                            ? kSupersededText
+                            : std::string_view(is_removed ? "this member was removed" : ""));
 }
 
 void Member::watch_members() {

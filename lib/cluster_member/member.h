@@ -150,7 +150,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     void begin_term();
     void update_leadership();
     void read_tail_ahead();
-    int attend_leadership();
+    int poll_leadership();
     void renew_stream();
     [[nodiscard]] CommitWatch::Work leaders_work();
     void watch_outcome();

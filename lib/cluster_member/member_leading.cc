@@ -5,7 +5,7 @@ namespace fulmar::cluster {
 
 void Member::obey(const raft::Order& order) {
     const bool has_led = streams_.is_leading();
-    streams_.obey(order, appender_.end(), now_);
+    streams_.execute(order, appender_.end(), now_);
     if (order.kind == raft::Order::Kind::kLead) {
         has_begun_term_ = false;
     } else if (order.kind == raft::Order::Kind::kTruncate) {
@@ -63,7 +63,7 @@ void Member::read_tail_ahead() {
     }
 }
 
-int Member::attend_leadership() {
+int Member::poll_leadership() {
     if (has_begun_term_) {
         transfer_.if_apart();
     }

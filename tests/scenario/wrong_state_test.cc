@@ -119,7 +119,7 @@ class BankScene : public SequencerStage {
             });
         outcome_.reset();
         const_cast<cluster::Layer&>(*member(leader()).layer())
-            .obey(command, leader(), clock_of(leader()),
+            .execute(command, leader(), clock_of(leader()),
                 [this](const cluster::CommandOutcome& outcome) { outcome_ = outcome.refusal; });
         return outcome_;
     }
@@ -127,7 +127,7 @@ class BankScene : public SequencerStage {
         REQUIRE(run_until([this] { return outcome_.has_value(); }, seconds(12)));
         return outcome_.value_or("");
     }
-    std::string obey(ControlVerb verb, std::string_view argument = "") {
+    std::string execute(ControlVerb verb, std::string_view argument = "") {
         (void)give(verb, argument);
         return await_outcome();
     }
@@ -172,11 +172,11 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: the snapshot of a replica that has lo
     const Started c = live({.replica = "c"});
     const Started b = live({.replica = "b"});
     bank(b).balance = 30;
-    REQUIRE(obey(ControlVerb::kSnapshot, "b") == "");
+    REQUIRE(execute(ControlVerb::kSnapshot, "b") == "");
     const std::string index = std::to_string(bank(b).replica().trust().last_sent);
     REQUIRE(hand_over({a, c}) == "");
     run_for(seconds(3));
-    CHECK(obey(ControlVerb::kDropSnapshot, index).find("withdrawn already") != std::string::npos);
+    CHECK(execute(ControlVerb::kDropSnapshot, index).find("withdrawn already") != std::string::npos);
 }
 
 TEST_CASE_FIXTURE(BankScene, "wrong state: a tie cancels the hand-over, and names the replicas") {
@@ -198,9 +198,9 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a hand-over waits for a majority that
     }
     bank(a).busy_until = bank(c).busy_until = clock_of(kClients) + length;
     if (length > seconds(5)) {
-        CHECK(obey(ControlVerb::kSwitch, "2").find("without 'a' and 'c'") != std::string::npos);
+        CHECK(execute(ControlVerb::kSwitch, "2").find("without 'a' and 'c'") != std::string::npos);
     }
-    CHECK(obey(ControlVerb::kSwitch, "2") == "");
+    CHECK(execute(ControlVerb::kSwitch, "2") == "");
     CHECK(ask() == 99);
 }
 
@@ -210,7 +210,7 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a tie shows until its replicas have r
     REQUIRE(ask() == 99);
     run_for(milliseconds(50));
     bank(b).balance = 30;
-    REQUIRE(obey(ControlVerb::kSnapshot, "b") == "");
+    REQUIRE(execute(ControlVerb::kSnapshot, "b") == "");
     REQUIRE(hand_over({a}) != "");
     for (const Started& each : {a, b}) {
         run_for(seconds(2));
@@ -233,7 +233,7 @@ TEST_CASE_FIXTURE(
     REQUIRE(hand_over({a}) != "");
     b.process.die(seconds(3600));
     run_for(seconds(12));
-    CHECK(obey(ControlVerb::kSwitch, "2") == "");
+    CHECK(execute(ControlVerb::kSwitch, "2") == "");
     CHECK(ask() == 99);
 }
 
@@ -247,11 +247,11 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: writers compare even a slow hash afte
         bank(each).replica().compare_by_time([now = Instant{}]() mutable { return now = now + seconds(1); });
     }
     REQUIRE(ask() == 99);
-    REQUIRE(obey(ControlVerb::kSnapshot, "a") == "");  // They learn what the hash costs.
+    REQUIRE(execute(ControlVerb::kSnapshot, "a") == "");  // They learn what the hash costs.
     REQUIRE(ask() == 99);
     run_for(milliseconds(50));
     bank(all[1]).balance = 30;
-    (void)obey(ControlVerb::kSnapshot, "b");  // It fails if the comparison is quicker than its answer.
+    (void)execute(ControlVerb::kSnapshot, "b");  // It fails if the comparison is quicker than its answer.
     run_for(seconds(2));
     for (const Started& each : all) {
         CHECK(bank(each).replica().divergence().has_value() == (bank(each).balance == 30));
@@ -268,13 +268,13 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a returning replica passes over a sna
         bank(each).replica().compare_by_time([] { return Instant{}; });
     }
     REQUIRE(ask() == 99);
-    REQUIRE(obey(ControlVerb::kSnapshot, "a") == "");
+    REQUIRE(execute(ControlVerb::kSnapshot, "a") == "");
     run_for(seconds(1));
     a.process.die(seconds(15));
     run_for(seconds(12));
     REQUIRE(ask() == 99);
     bank(b).balance = 30;
-    REQUIRE(obey(ControlVerb::kSnapshot, "b") == "");
+    REQUIRE(execute(ControlVerb::kSnapshot, "b") == "");
     run_for(seconds(3));
     await_live(a);
     CHECK(bank(a).balance == 99);
@@ -287,13 +287,13 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a diverged replica restarts from none
     run_for(milliseconds(50));
     bank(b).balance = 30;
     SUBCASE("the members have one") {
-        REQUIRE(obey(ControlVerb::kSnapshot, "b") == "");
+        REQUIRE(execute(ControlVerb::kSnapshot, "b") == "");
     }
     SUBCASE("only its folder has some") {
         run_for(seconds(1));
     }
     expose(b);
-    REQUIRE(obey(ControlVerb::kContinue) == "");
+    REQUIRE(execute(ControlVerb::kContinue) == "");
     for (const Started& each : {b, a}) {
         each.process.die({});
         await_live(each);
@@ -309,7 +309,7 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: `continue` does not count on a replic
     run_for(seconds(1));
     a.process.die(seconds(3600));
     run_for(milliseconds(100));
-    CHECK(obey(ControlVerb::kContinue, sequencer::kExplain).find("had diverged") != std::string::npos);
+    CHECK(execute(ControlVerb::kContinue, sequencer::kExplain).find("had diverged") != std::string::npos);
     CHECK(ask() == 30);
 }
 
@@ -321,8 +321,8 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: `continue` revives no diverged writer
     expose(b);
     a.process.die(seconds(3600));
     run_for(seconds(3));
-    CHECK(obey(ControlVerb::kContinue, sequencer::kExplain).find("promote bank") != std::string::npos);
-    CHECK(obey(ControlVerb::kPromote) == "");
+    CHECK(execute(ControlVerb::kContinue, sequencer::kExplain).find("promote bank") != std::string::npos);
+    CHECK(execute(ControlVerb::kPromote) == "");
     CHECK(ask() == 99);
 }
 

@@ -49,7 +49,7 @@ class AddressBook {
     /// Calls a member that is about to be added, for the next moments. Returns since when it is called, or
     /// nothing while another one is.
     [[nodiscard]] std::optional<Instant> call(const MemberRecord& record, Instant now);
-    void hang_up() { called_.reset(); }
+    void end_call() { called_.reset(); }
 
     /// Returns a MembersNow for visitors. It is empty if no member has a record, or this member is not up to
     /// date.

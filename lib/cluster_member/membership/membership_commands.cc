@@ -143,7 +143,7 @@ Result<raft::DiskId> MembershipCommands::hear(const MemberRecord& record, Instan
     }
     if (const Status fits = check_fit(record); !fits) {
         if (fits.error().code != ErrorCode::kResourceTemporarilyUnavailable) {
-            parts_.book.hang_up();
+            parts_.book.end_call();
         }
         return Unexpected{fits.error()};
     }

@@ -73,7 +73,7 @@ void OperatorCommands::take(
     if (const auto request = sbe::Decoder<OperatorRequest>::decode(command)) {
         const Asker asker{from, request->get<"correlationId">()};
         if (parts_.leadership.is_ours || request->get<"verb">() == OperatorVerb::kShutdown) {
-            obey(asker, *request, command.subspan(request->encoded_length()), handler);
+            execute(asker, *request, command.subspan(request->encoded_length()), handler);
         } else {
             pass_on(asker, command, "run the same command on its machine, with its `driver-dir` as --dir");
         }
@@ -82,7 +82,7 @@ void OperatorCommands::take(
         if (parts_.layer == nullptr) {
             answer(asker, kUnknownCommand);
         } else if (parts_.leadership.is_ours) {
-            parts_.layer->obey(
+            parts_.layer->execute(
                 command, from, now, [this, asker](const CommandOutcome& outcome) { answer(asker, outcome); });
         } else {
             pass_on(
@@ -91,7 +91,7 @@ void OperatorCommands::take(
     }
 }
 
-void OperatorCommands::obey(const Asker& asker, const sbe::Decoder<OperatorRequest>& request,
+void OperatorCommands::execute(const Asker& asker, const sbe::Decoder<OperatorRequest>& request,
     std::span<const std::byte> rest, OperatorHandler& handler) {
     const OperatorVerb verb = request.get<"verb">();
     const bool is_local_only = verb == OperatorVerb::kShutdown || is_question(verb);

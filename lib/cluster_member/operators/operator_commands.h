@@ -58,7 +58,7 @@ class OperatorCommands {
 
     void take(raft::MemberId from, std::span<const std::byte> command, Instant now, OperatorHandler& handler);
     /// `rest` follows the request in its command.
-    void obey(const Asker& asker, const sbe::Decoder<OperatorRequest>& request,
+    void execute(const Asker& asker, const sbe::Decoder<OperatorRequest>& request,
         std::span<const std::byte> rest, OperatorHandler& handler);
     /// Passes a command on to the leader, or tells the operator why it cannot. if_older: the advice for a
     /// leader whose build takes no such command.

@@ -1,4 +1,4 @@
-/// The switches that a replica obeys before it reads their entries, because they reach back
+/// The switches that a replica applies before it reads their entries, because they reach back
 /// (lib/decisions/0087).
 /// threads: values.
 #pragma once

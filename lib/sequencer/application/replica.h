@@ -106,7 +106,7 @@ class Replica final : private Turn {
     };
 
     [[nodiscard]] VersionRange versions() const { return versions_; }
-    /// The replica obeys the log's changes for this application.
+    /// The replica follows the log's changes for this application.
     void set_application(ApplicationId id) { application_id_ = id; }
     /// Call it before the application gets the state of `position`. It acts as `version` if it can, and as
     /// its own otherwise. If that position is inside a hand-over to this version, it takes over.
@@ -114,7 +114,7 @@ class Replica final : private Turn {
     /// A rehearsal keeps its version, unless this is called.
     void rehearse_switches() { rehearses_switches_ = true; }
     void on_change(ApplicationId application, const RuleChange& change, std::uint64_t index);
-    /// Obeys the leader's word of the switches that it cannot wait to read. `at` is the place of the host,
+    /// Applies the switches that the leader has told of ahead of the log. `at` is the place of the host,
     /// which takes no snapshot now.
     void learn_switches(const Rules& rules, const Place& at);
     /// The host calls it before each entry while foresight() has a switch ahead.
@@ -389,7 +389,7 @@ class Replica final : private Turn {
     bool rehearses_switches_ = false;
     std::optional<std::uint32_t> late_version_;  // only for a planted bug
     Throw thrown_;
-    Rules skips_;  // It obeys the skips among these.
+    Rules skips_;  // It applies the skips among these.
 
     EventMark unread_mark_;
     EventMark* mark_ = &unread_mark_;

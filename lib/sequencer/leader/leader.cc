@@ -97,7 +97,7 @@ ControlledAction Leader::on_message(std::span<const std::byte> message, Instant 
 
 ControlledAction Leader::finish(ControlledAction action, std::span<const std::byte> message, Instant now) {
     if (action == ControlledAction::kAbort) {
-        return leave(message, now);
+        return back_pressure(message, now);
     }
     // Any message counts as a keep-alive, because a writer whose stream is full has no room for one.
     if (cluster::ClientSessions::Session* session = sessions_.find(sender_of(message))) {
@@ -106,7 +106,7 @@ ControlledAction Leader::finish(ControlledAction action, std::span<const std::by
     return ControlledAction::kContinue;
 }
 
-ControlledAction Leader::leave(std::span<const std::byte> message, Instant now) {
+ControlledAction Leader::back_pressure(std::span<const std::byte> message, Instant now) {
     has_left_ = true;
     cluster::ClientSessions::Session* session = open_session(sender_of(message));
     if (session != nullptr && cluster::ClientSessions::hold(*session, now) && order_) {

@@ -119,7 +119,7 @@ class Leader {
 
     /// Ends the writers of a source. Returns nothing if the caller must try again later.
     [[nodiscard]] std::optional<Status> halt(std::string_view name);
-    /// Instructs replicas. The operator gets the answer when they have obeyed.
+    /// Instructs replicas. The operator gets the answer when they have done it.
     void instruct(const sbe::Decoder<ControlRequest>& request, Instant now) {
         instructions_.take(request, now);
     }
@@ -187,7 +187,7 @@ class Leader {
         ControlledAction action, std::span<const std::byte> message, Instant now);
     /// Returns kAbort. The writer's session does not time out while its message waits, and the writer hears
     /// that the leader is alive.
-    [[nodiscard]] ControlledAction leave(std::span<const std::byte> message, Instant now);
+    [[nodiscard]] ControlledAction back_pressure(std::span<const std::byte> message, Instant now);
     /// Counts a message as refused, and consumes it.
     [[nodiscard]] ControlledAction refuse();
     /// Returns null if there is no such session, or if it is ending.

@@ -44,13 +44,13 @@ ControlledAction Leader::on_batch(
     const SourceState* source = batch ? applied_.find(batch->get<"source">()) : nullptr;
     if (is_suspended || (source != nullptr && !admission_.is_within_share(*source, first_recipient(message),
                                                   last_taken(*source), now))) {
-        return leave(message, now);
+        return back_pressure(message, now);
     }
     if (!order_) {
         return refuse();
     }
     if (log_.holds_clients() && source != nullptr && source->kind == SourceKind::kGateway) [[unlikely]] {
-        return leave(message, now);
+        return back_pressure(message, now);
     }
     return finish(batch ? check_batch(*batch, message, source, is_eager) : refuse(), message, now);
 }

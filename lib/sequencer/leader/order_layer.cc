@@ -110,7 +110,7 @@ Result<std::span<const std::byte>> OrderLayer::answer(
     return fail(ErrorCode::kNotSupported, why_no_sequencer(*this));
 }
 
-void OrderLayer::obey(
+void OrderLayer::execute(
     std::span<const std::byte> /*command*/, raft::MemberId /*from*/, Instant /*now*/, CommandDone done) {
     done({why_no_sequencer(*this)});
 }

@@ -37,7 +37,7 @@ class OrderLayer : public cluster::Layer {
 
     [[nodiscard]] Result<std::span<const std::byte>> answer(
         const cluster::OperatorQuestion& question, Instant now, std::span<std::byte> buffer) override;
-    void obey(
+    void execute(
         std::span<const std::byte> command, raft::MemberId from, Instant now, CommandDone done) override;
 
   protected:

@@ -88,7 +88,7 @@ class SequencerLayer final : public OrderLayer {
             case ReplayRequest::kId:
             case ReplayStop::kId: return on_replay(message, cluster::peer_name(peer));
             case ControlRequest::kId:
-                return sequencer::obey(
+                return sequencer::execute(
                     message, {member_.options, member_.sessions, leader_, now, &commands_, peer});
             default: break;
         }
@@ -204,9 +204,9 @@ class SequencerLayer final : public OrderLayer {
                                                                  : encode_status(view, question, buffer);
     }
 
-    void obey(
+    void execute(
         std::span<const std::byte> command, raft::MemberId from, Instant now, CommandDone done) override {
-        commands_.obey(command, from, now, std::move(done));
+        commands_.execute(command, from, now, std::move(done));
     }
 
   private:

@@ -103,12 +103,12 @@ struct ReplicaHeartbeat {
 };
 
 /// What a replica cannot read in the log while it is parked.
-struct ParkingOrders {
+struct ParkingInstructions {
     bool tries_again = false;
     bool is_halted = false;
     bool is_stopped = false;  ///< The leader takes no messages for the application, because of a fault.
 
-    bool operator==(const ParkingOrders&) const = default;
+    bool operator==(const ParkingInstructions&) const = default;
 };
 
 struct HeartbeatAnswer {
@@ -132,8 +132,9 @@ struct HeartbeatAnswer {
     bool is_forbidden = false;  ///< The application's replicas differ, so none may take a snapshot.
     std::optional<std::uint32_t> active{};  ///< the active version; empty below Level::kFast
     Rules rules{};
-    std::optional<ParkingOrders> parking{};  ///< It is empty below Level::kFast, and from an older leader.
-    std::uint32_t level = 0;                 ///< the cluster::Level; 0 if `parking` is empty
+    std::optional<ParkingInstructions>
+        parking{};            ///< It is empty below Level::kFast, and from an older leader.
+    std::uint32_t level = 0;  ///< the cluster::Level; 0 if `parking` is empty
     // These three are empty if `parking` is.
     std::optional<StateVote> majority{};  ///< the result of the last hand-over's vote
     std::int64_t tied_in = 0;             ///< the entry of that hand-over if its vote was a tie, or 0

@@ -7,8 +7,8 @@
 namespace fulmar::sequencer {
 namespace {
 
-/// Whether a replica that knew of this skip or acceptance would have obeyed it on its way to this place.
-bool is_obeyed_before(const RuleChange& change, const Place& place) {
+/// Whether a replica that knew of this skip or acceptance would have applied it on its way to this place.
+bool is_applied_before(const RuleChange& change, const Place& place) {
     return change.is_skip() ? place.index >= change.index
                             : change.kind == ChangeKind::kAccepted && place.position > change.position;
 }
@@ -48,7 +48,7 @@ std::int64_t RuleHistory::usable_from(const KeptSnapshot& snapshot, std::int64_t
         if (each.logged_at < place.position) {
             continue;
         }
-        if (each.logged_at < listed_at && is_obeyed_before(each, place)) {
+        if (each.logged_at < listed_at && is_applied_before(each, place)) {
             from = each.logged_at + 1;
         }
         const bool is_switching = each.kind >= ChangeKind::kInPlace && each.kind <= ChangeKind::kCancelled;

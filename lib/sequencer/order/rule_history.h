@@ -19,7 +19,7 @@ class RuleHistory {
     /// Returns the rules that the entries before this position make.
     [[nodiscard]] Rules at(std::int64_t position) const;
 
-    /// A replica obeys some changes before it reads their entries, so its snapshot may depend on an entry
+    /// A replica applies some changes before it reads their entries, so its snapshot may depend on an entry
     /// that follows the snapshot's place. Returns how long a log must be to hold all such entries: 0 if there
     /// are none, and kNever if no part of this log is enough (lib/decisions/0054). listed_at: the position of
     /// the entry that has listed the snapshot, or kNever if that is not known.

@@ -161,7 +161,7 @@ struct ControlVerbType
           sbe::Value<"CANCEL_SWITCH", ControlVerb::kCancelSwitch>, sbe::Value<"SKIP", ControlVerb::kSkip>,
           sbe::Value<"PLAN_CHECKS", ControlVerb::kPlanChecks>> {};
 
-/// An operator promotes a standby, orders a snapshot, or releases an application. A replica obeys only if it
+/// An operator promotes a standby, orders a snapshot, or releases an application. A replica acts only if it
 /// reads this at the end of the log.
 /// application: the name under which its replicas write.
 /// replica: empty means every replica.

@@ -104,7 +104,7 @@ bool ObedientOperator::paste(const std::string& command, ClusterHost& leading) {
     verdict_.note("the operator runs: " + command);
     commanded_ = leading.member();
     answer_due_ = time_.now + kCommandTimeout * 2;
-    layer_of(leading).obey(sequencer_command(verbs.at(verb), application, argument, kCommandTimeout),
+    layer_of(leading).execute(sequencer_command(verbs.at(verb), application, argument, kCommandTimeout),
         leading.id(), leading.node().clock().now(),
         [this, verb, command](const cluster::CommandOutcome& outcome) {
             verdict_.note(

@@ -92,7 +92,7 @@ TEST_CASE("follower commit: a leader in memory records all that it has sent befo
             (void)log->poll(now);
             (void)streams.report_progress();
             if (const auto order = at.ready().order) {
-                streams.obey(*order, appender.end(), now);
+                streams.execute(*order, appender.end(), now);
             }
         }
     };
@@ -110,7 +110,7 @@ TEST_CASE("follower commit: a leader in memory records all that it has sent befo
 
     REQUIRE(appender.append_action(ClusterAction::kSnapshot));
     at.node.step_down();
-    streams.obey(at.ready().order.value(), appender.end(), world.clock.now());
+    streams.execute(at.ready().order.value(), appender.end(), world.clock.now());
     appender.close();
     REQUIRE(log->end() < appender.end());
     until([&] { return !at.node.owes_tail(); });

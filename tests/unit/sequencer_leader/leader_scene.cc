@@ -8,7 +8,7 @@ namespace fulmar::sequencer::test {
 
 ControlledAction LeaderScene::say(std::span<const std::byte> message) {
     switch (sbe::read_header<SequencerSchema>(message)->template_id) {
-        case ControlRequest::kId: return obey(message, {options, sessions(), leader, now()});
+        case ControlRequest::kId: return execute(message, {options, sessions(), leader, now()});
         case BatchRequest::kId: return leader.on_batch(message, is_suspended, now());
         default: return leader.on_message(message, now());
     }

@@ -151,8 +151,10 @@ TEST_CASE("doubts: votes and doubts come back as they were sent, and an older me
     const Bytes bytes = encode_heartbeat(request);
     CHECK(decode_heartbeat(bytes) == request);
     CHECK(std::equal(released.begin(), released.end(), bytes.begin()));
-    const HeartbeatAnswer answer{
-        .active = 1, .parking = ParkingOrders{}, .majority = StateVote{1, 2}, .doubts = request.build.doubts};
+    const HeartbeatAnswer answer{.active = 1,
+        .parking = ParkingInstructions{},
+        .majority = StateVote{1, 2},
+        .doubts = request.build.doubts};
     CHECK(decode_heartbeat_answer(encode_heartbeat_answer(answer)) == answer);
 }
 

@@ -452,7 +452,7 @@ int Follower::Core::write(Instant now) {
 }
 
 void Follower::Core::end_with_applications() {
-    if (std::ranges::none_of(hosted_, &Hosted::has_last_words)) {
+    if (std::ranges::none_of(hosted_, &Hosted::owes_final_report)) {
         shared_.end(hosted_.front().ending());
     }
 }

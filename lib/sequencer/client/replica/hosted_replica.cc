@@ -103,7 +103,7 @@ void HostedReplica::fail_load(const Ending& why) {
             switches_.on_failed(why);
         }
     }
-    if (!has_last_words()) {
+    if (!owes_final_report()) {
         shared_.end(why);
     }
 }
@@ -260,11 +260,11 @@ void HostedReplica::poll_heartbeat(Instant now, const Progress& progress) {
     if (!heartbeats_ || shared_.error || (shared_.ahead_of && !replica_.may_write())) {
         return;
     }
-    if (has_last_words()) {
-        return say_last_words(now, progress);
+    if (owes_final_report()) {
+        return send_final_report(now, progress);
     }
     if (replica_.error()) {
-        return has_feed() ? heartbeats_.reset() : void();  // A failed start may still have last words.
+        return has_feed() ? heartbeats_.reset() : void();  // A failed start may still owe a final report.
     }
     // A replica of a history that is lost must not register in the new one.
     if (progress.is_held) {
@@ -461,18 +461,18 @@ void HostedReplica::on_refusal(const Ending& refusal) {
     }
 }
 
-bool HostedReplica::has_last_words() const {
+bool HostedReplica::owes_final_report() const {
     const bool has_failed_hand_over = state_ == State::kFailed && switches_.has_failed();
     const bool has_fault = parking_.has_failed() && state_ >= State::kFailed;
     return heartbeats_ && registration_.active && (has_fault || has_failed_hand_over);
 }
 
-void HostedReplica::say_last_words(Instant now, const Progress& progress) {
-    if (!last_words_until_ || heartbeats_->is_due(now)) {
+void HostedReplica::send_final_report(Instant now, const Progress& progress) {
+    if (!final_report_until_ || heartbeats_->is_due(now)) {
         heartbeats_->send(now, request(progress));
     }
-    last_words_until_ = last_words_until_.value_or(now + kLastWordsTimeout);
-    if (heartbeats_->poll(now) || now >= *last_words_until_) {
+    final_report_until_ = final_report_until_.value_or(now + kFinalReportTimeout);
+    if (heartbeats_->poll(now) || now >= *final_report_until_) {
         heartbeats_.reset();
     }
 }

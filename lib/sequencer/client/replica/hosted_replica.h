@@ -70,7 +70,8 @@ class HostedReplica {
     void on_retired();
     /// The leader refuses a request from between a cut and the next history, however often it is repeated.
     void on_new_history() { restart_heartbeats(); }
-    /// Obeys the switches that the leader has told of. Call it between snapshots, and before the next entry.
+    /// Applies the switches that the leader has told of. Call it between snapshots, and before the next
+    /// entry.
     void learn_switches();
     [[nodiscard]] bool approaches_hand_over() const { return switches_.approaches_hand_over(); }
     /// It has no effect on a replica that writes or has written.
@@ -108,7 +109,7 @@ class HostedReplica {
     /// Says why the replica has no state yet.
     [[nodiscard]] std::string describe_wait() const;
     /// Whether the replica has ended for a reason that the leader has yet to hear.
-    [[nodiscard]] bool has_last_words() const;
+    [[nodiscard]] bool owes_final_report() const;
     /// The replica's error, with what helps after a throw.
     [[nodiscard]] Ending ending() const;
 
@@ -119,7 +120,7 @@ class HostedReplica {
     /// Gateways wait during a hand-over, so its replicas send more heartbeats, and those that await one too.
     static constexpr Duration kHandOverHeartbeatInterval = milliseconds(5);
     static constexpr Duration kWaitingHeartbeatInterval = milliseconds(50);
-    static constexpr Duration kLastWordsTimeout = seconds(2);
+    static constexpr Duration kFinalReportTimeout = seconds(2);
 
     /// Every change of state goes through here.
     void transit(std::initializer_list<State> from, State to);
@@ -155,7 +156,7 @@ class HostedReplica {
     /// Ends a parked replica if it is halted, or if another start would get further.
     void review_obstacle(const HeartbeatAnswer& answer);
     void on_refusal(const Ending& refusal);
-    void say_last_words(Instant now, const Progress& progress);
+    void send_final_report(Instant now, const Progress& progress);
 
     FollowerServices& shared_;
     const std::unique_ptr<Rehearsal> rehearsal_;  ///< only a canary has one
@@ -173,7 +174,7 @@ class HostedReplica {
     std::uint64_t live_heartbeats_ = 0;  ///< in a row
     bool has_reported_refusal_ = false;
     bool has_repair_level_ = false;
-    std::optional<Instant> last_words_until_;
+    std::optional<Instant> final_report_until_;
 
     ReplicaSnapshots snapshots_{shared_, replica_, registration_, [this] { hurry(); }};
     ReplicaSwitches switches_{shared_, replica_, registration_, [this] { restart_heartbeats(); }};

@@ -18,7 +18,7 @@ class ReplicaParking {
         std::function<void()> on_news)
         : shared_(shared), replica_(replica), registration_(registration), on_news_(std::move(on_news)) {}
 
-    /// Call it after the registration has taken the answer. It obeys skips and `continue`.
+    /// Call it after the registration has taken the answer. It applies skips and `continue`.
     void on_answer(const HeartbeatAnswer& answer);
     /// Remembers the replica's exception for the next process.
     void on_stopped();

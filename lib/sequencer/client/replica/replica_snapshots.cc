@@ -43,7 +43,7 @@ ReplicaSnapshots::Due ReplicaSnapshots::wanted() const {
         const bool is_due = !taken_after_ || (is_store_due_ && taken_after_ != replica_.cause());
         return is_able && is_due ? Due::kForRehearsal : Due::kNone;
     }
-    // A recovery or a restore may cut off an acceptance that the replica has obeyed before its entry.
+    // A recovery or a restore may cut off an acceptance that the replica has applied before its entry.
     const RuleChange* accepted = registration_.rules.last(ChangeKind::kAccepted);
     if (accepted != nullptr && shared_.host.position() <= accepted->logged_at) {
         return Due::kNone;

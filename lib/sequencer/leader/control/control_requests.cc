@@ -59,7 +59,7 @@ void answer_operator(cluster::ClientSessions& sessions, cluster::SessionId sessi
     });
 }
 
-ControlledAction obey(std::span<const std::byte> message, const ControlContext& context) {
+ControlledAction execute(std::span<const std::byte> message, const ControlContext& context) {
     const auto request = sbe::Decoder<ControlRequest>::decode(message);
     const cluster::SessionId id = request ? request->get<"clusterSessionId">() : -1;
     cluster::ClientSessions::Session* session = context.sessions.find(id);

@@ -30,7 +30,7 @@ struct ControlContext {
 [[nodiscard]] ReplicaInstructions::Step step_of(
     const sbe::Decoder<ControlRequest>& request, cluster::ClientSessions& sessions);
 /// Carries out a ControlRequest and answers it. kAbort means that it must be tried again later.
-[[nodiscard]] ControlledAction obey(std::span<const std::byte> message, const ControlContext& context);
+[[nodiscard]] ControlledAction execute(std::span<const std::byte> message, const ControlContext& context);
 /// refusal: why the command failed. It is empty if the command succeeded.
 void answer_operator(cluster::ClientSessions& sessions, cluster::SessionId session,
     std::int64_t correlation_id, std::string_view refusal);

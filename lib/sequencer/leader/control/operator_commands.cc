@@ -26,7 +26,7 @@ std::optional<std::uint64_t> decimal_in(const std::string& text) {
 
 }  // namespace
 
-void OperatorCommands::obey(
+void OperatorCommands::execute(
     std::span<const std::byte> command, raft::MemberId from, Instant now, cluster::Layer::CommandDone done) {
     const auto decoded = sbe::Decoder<SequencerCommand>::decode(command);
     if (!decoded || !sbe::known<ControlVerbType>(decoded->get<"verb">())) {

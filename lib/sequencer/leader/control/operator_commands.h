@@ -28,7 +28,7 @@ class OperatorCommands {
         : member_(member), leader_(leader), retention_(retention), switches_(switches) {}
 
     /// Only on the leader. `done` is called when the log shows the result, or with a refusal.
-    void obey(std::span<const std::byte> command, raft::MemberId from, Instant now,
+    void execute(std::span<const std::byte> command, raft::MemberId from, Instant now,
         cluster::Layer::CommandDone done);
     /// Does the same for a command that is no instruction to a replica.
     void log(const ReplicaInstructions::Step& wanted, Duration timeout, Instant now,

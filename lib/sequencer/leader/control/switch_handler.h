@@ -100,7 +100,7 @@ class SwitchHandler {
         const ClaimedApplication& application, Command& command);
     [[nodiscard]] Result<RuleChange> find_way(const ClaimedApplication& application, const Command& command);
     [[nodiscard]] WayOutFacts way_out_facts(const SwitchFacts& usual) const;
-    /// Returns nothing if only a usual switch could obey the command.
+    /// Returns nothing if only a usual switch could execute the command.
     [[nodiscard]] std::optional<Result<RuleChange>> try_way_out(
         const SwitchFacts& usual, const Command& command) const;
     /// Removes what a replica says of log for which a switch has since replaced its version.
