@@ -17,7 +17,7 @@ namespace {
 // No event tells that the kernel has taken a queue back, and no table has the queues that are taken: only who
 // asks for one learns it.
 constexpr std::chrono::milliseconds kQueuePause{2};
-constexpr std::chrono::seconds kQueuePatience{1};
+constexpr std::chrono::seconds kQueueTimeout{1};
 constexpr int kSealTries = 10;
 
 /// One page that the kernel holds for as long as a socket that was given it has its queue.
@@ -90,7 +90,7 @@ bool is_free(unsigned interface, std::uint16_t queue) {
 
 Status await_xdp_queue(const std::string& interface_name, std::uint16_t queue) {
     const auto interface = ::if_nametoindex(interface_name.c_str());
-    const auto end = std::chrono::steady_clock::now() + kQueuePatience;
+    const auto end = std::chrono::steady_clock::now() + kQueueTimeout;
     while (!is_free(interface, queue)) {
         if (std::chrono::steady_clock::now() > end) {
             return fail(ErrorCode::kGeneric,

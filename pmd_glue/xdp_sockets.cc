@@ -16,7 +16,7 @@
 namespace fulmar::pmd_glue {
 namespace {
 
-constexpr std::chrono::milliseconds kOwnerPatience{400};
+constexpr std::chrono::milliseconds kOwnerTimeout{400};
 
 struct Name {
     sockaddr_un address{};
@@ -33,12 +33,12 @@ struct Name {
 };
 
 /// Returns false when that did not happen in time. A connection that nobody accepts ends with its listener.
-bool await_end_of_owner(const Name& name, std::chrono::milliseconds patience) {
+bool await_end_of_owner(const Name& name, std::chrono::milliseconds timeout) {
     const int connection = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     pollfd end{connection, 0, 0};
     const bool has_ended = ::connect(connection, name.get(), name.length) != 0
                                ? errno == ECONNREFUSED
-                               : ::poll(&end, 1, static_cast<int>(patience.count())) == 1;
+                               : ::poll(&end, 1, static_cast<int>(timeout.count())) == 1;
     ::close(connection);
     return has_ended;
 }
@@ -50,7 +50,7 @@ Result<XdpClaim> XdpClaim::take(const std::string& interface_name) {
     XdpClaim claim;
     claim.fd_ = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     const Name name(interface_name);
-    const auto end = Clock::now() + kOwnerPatience;
+    const auto end = Clock::now() + kOwnerTimeout;
     while (::bind(claim.fd_, name.get(), name.length) != 0) {
         const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(end - Clock::now());
         if (left.count() <= 0 || !await_end_of_owner(name, left)) {

@@ -105,7 +105,7 @@ class Transport::Core : Round {
     /// New images and the client's timers can wait so long.
     static constexpr Duration kClientInterval = microseconds(50);
 
-    static constexpr Duration kLinkPatience = seconds(3);
+    static constexpr Duration kLinkTimeout = seconds(3);
 
     Status connect(const drivers::PollingWishes& wishes, ClientOptions options) {
         FULMAR_TRY_VOID(thread_.start(wishes, options, tell_));
@@ -119,7 +119,7 @@ class Transport::Core : Round {
         placement_ = std::move(counter);
         // A memif server has no link until its client comes.
         if (wishes.has_port() && !wishes.port->starts_with("memif:server")) {
-            link_due_ = client_->now() + kLinkPatience;
+            link_due_ = client_->now() + kLinkTimeout;
         }
         return Done{};
     }

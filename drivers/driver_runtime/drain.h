@@ -13,7 +13,7 @@
 namespace fulmar::drivers {
 
 /// A receiver that takes nothing for so long loses the rest.
-inline constexpr Duration kDrainPatience = seconds(5);
+inline constexpr Duration kDrainTimeout = seconds(5);
 
 /// Returns the bytes that are left.
 [[nodiscard]] inline std::int64_t drain_driver(agent::DriverCore& core, port::Clock& clock) {
@@ -27,7 +27,7 @@ inline constexpr Duration kDrainPatience = seconds(5);
         const int work = core.poll_inline(now);
         progress_at = backlog.bytes < least ? now : progress_at;
         least = std::min(least, backlog.bytes);
-        if (!backlog.is_awaited || now - progress_at >= kDrainPatience) {
+        if (!backlog.is_awaited || now - progress_at >= kDrainTimeout) {
             return backlog.bytes;
         }
         if (work == 0) {

@@ -117,13 +117,13 @@ void LineWriter::write(std::string line) {
     queue_->changed.notify_all();
 }
 
-std::uint64_t LineWriter::flush(Duration patience) {
+std::uint64_t LineWriter::flush(Duration timeout) {
     Queue& queue = *queue_;
     std::unique_lock lock(queue.mutex);
     const auto is_idle = [&queue] { return queue.lines.empty() && !queue.is_reporting; };
     while (!is_idle()) {
         const std::uint64_t before = queue.finished;
-        if (!queue.changed.wait_for(lock, std::chrono::nanoseconds(patience.ns),
+        if (!queue.changed.wait_for(lock, std::chrono::nanoseconds(timeout.ns),
                 [&] { return is_idle() || queue.finished != before; })) {
             break;
         }

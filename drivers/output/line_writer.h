@@ -30,9 +30,9 @@ class LineWriter {
 
     /// Appends the newline. Lines for a closed pipe or a full disk count as dropped, and raise no signal.
     void write(std::string line);
-    /// Waits until all lines are written, or until the reader has taken none for `patience`. Returns the
+    /// Waits until all lines are written, or until the reader has taken none for `timeout`. Returns the
     /// number of lines that are neither written nor reported as dropped.
-    std::uint64_t flush(Duration patience);
+    std::uint64_t flush(Duration timeout);
 
   private:
     struct Queue;

@@ -17,7 +17,7 @@ namespace fulmar::drivers {
 namespace {
 
 constexpr std::size_t kOutputCapacity = std::size_t{1} << 20;
-constexpr Duration kExitPatience = seconds(1);
+constexpr Duration kExitTimeout = seconds(1);
 
 bool is_same_file(int one, int other) {
     struct stat first {};
@@ -63,10 +63,10 @@ class StandardStreams {
     [[nodiscard]] LineWriter& errors() { return errors_; }
 
     void flush() {
-        if (const std::uint64_t left = lines_ ? lines_->flush(kExitPatience) : 0; left > 0) {
+        if (const std::uint64_t left = lines_ ? lines_->flush(kExitTimeout) : 0; left > 0) {
             report_dropped(left, "standard output");
         }
-        (void)errors_.flush(kExitPatience);
+        (void)errors_.flush(kExitTimeout);
     }
 
   private:

@@ -133,7 +133,7 @@ class Requester::Core {
         gateway_.redirect([this](const Answer& end) { lost_ += end.is_in_order ? 0 : 1; });
         for (std::size_t before = SIZE_MAX, left = 0;
              (left = gateway_.unordered_requests()) > 0 && left < before; before = left) {
-            (void)poll(after(kDeliveryPatience), [&](int) { return gateway_.unordered_requests() < left; });
+            (void)poll(after(kDeliveryTimeout), [&](int) { return gateway_.unordered_requests() < left; });
         }
         if (const std::size_t doubtful = lost_ + gateway_.unordered_requests(); doubtful > 0) {
             const std::string line =
@@ -147,7 +147,7 @@ class Requester::Core {
     std::vector<std::string> arguments;
 
   private:
-    static constexpr Duration kDeliveryPatience = seconds(5);
+    static constexpr Duration kDeliveryTimeout = seconds(5);
     static constexpr Duration kDriverLook = milliseconds(50);
 
     [[nodiscard]] Instant now() { return clock_.now(); }

@@ -21,7 +21,7 @@ bool WaitingRequests::must_wait(const Need& need, std::size_t earlier) const {
 
 void WaitingRequests::run(const Need& need, std::function<void()> carry_out) {
     if (requests_.size() < kRequestsMax && must_wait(need, requests_.size())) {
-        requests_.push_back({need, context_.now + kPatience, std::move(carry_out)});
+        requests_.push_back({need, context_.now + kWaitTimeout, std::move(carry_out)});
     } else {
         carry_out();
     }

@@ -5,7 +5,7 @@
 /// such work is kept here, and carried out when the work is done. Requests for one recording keep their
 /// order.
 /// threads: the conductor's.
-/// bounds: kRequestsMax requests, each for kPatience; beyond either a request is carried out, and so refused.
+/// bounds: kRequestsMax requests, each for kWaitTimeout; beyond either a request is carried out, and so refused.
 #pragma once
 
 #include <cstddef>
@@ -23,7 +23,7 @@ class WaitingRequests {
   public:
     static constexpr std::size_t kRequestsMax = 256;
     /// Half of the time for which clients wait by default.
-    static constexpr Duration kPatience = seconds(5);
+    static constexpr Duration kWaitTimeout = seconds(5);
 
     /// What a request wants to do, and to which recordings.
     struct Need {

@@ -228,7 +228,7 @@ void BackupRun::wind_up(Instant now) {
     if (!is_saved && !cannot_save) {
         return;
     }
-    report_until_ = report_until_.value_or(now + kLastReportPatience);
+    report_until_ = report_until_.value_or(now + kLastReportTimeout);
     const std::optional<std::int64_t> position = claimed_position();
     const bool is_reported = error_ || !position || claim_ == nullptr || claim_->is_logged(*position);
     is_done_ = (is_reported || now >= *report_until_) && parts_.hub.under_way() == 0;

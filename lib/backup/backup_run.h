@@ -59,7 +59,7 @@ class BackupRun {
 
   private:
     /// At its end it waits this long for the leader to log its head.
-    static constexpr Duration kLastReportPatience = seconds(2);
+    static constexpr Duration kLastReportTimeout = seconds(2);
 
     void take_survey(const ClusterSurvey& survey);
     void find_start(const cluster::ClusterDescription& description, const ClusterFacts& facts);

@@ -47,7 +47,7 @@ int ClusterSurvey::poll_description(Instant now) {
         return 0;
     }
     const Status taken = take_description(*result, now);
-    const bool is_starting = unused_since_ && now - *unused_since_ < kStartPatience;
+    const bool is_starting = unused_since_ && now - *unused_since_ < kStartTimeout;
     describe_trouble_ = taken || is_starting ? std::nullopt : std::optional(taken.error());
     described_at_ = taken ? describe_at_ : described_at_;
     if (!taken) {

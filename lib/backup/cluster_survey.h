@@ -52,7 +52,7 @@ class ClusterSurvey {
   private:
     static constexpr Duration kInterval = milliseconds(500);
     /// A new cluster may take this long to begin its history before that is trouble.
-    static constexpr Duration kStartPatience = seconds(5);
+    static constexpr Duration kStartTimeout = seconds(5);
 
     int poll_description(Instant now);
     [[nodiscard]] Status take_description(const cluster_client::VisitResult& result, Instant now);

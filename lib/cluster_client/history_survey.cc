@@ -11,8 +11,8 @@ namespace fulmar::cluster_client {
 namespace {
 
 /// A stream to a running member connects within this time, even if its first packet is lost.
-constexpr Duration kSurveyConnectPatience = milliseconds(200);
-constexpr Duration kSurveyAnswerPatience = seconds(1);
+constexpr Duration kSurveyConnectTimeout = milliseconds(200);
+constexpr Duration kSurveyAnswerTimeout = seconds(1);
 constexpr Duration kSurveyGreetInterval = milliseconds(50);
 /// A member that no notice names is asked again after this time.
 constexpr Duration kNoticeLife = seconds(1);
@@ -76,7 +76,7 @@ bool HistorySurvey::poll(std::int32_t member, bool is_connected, Instant now) {
             known.contact = Contact::kAwaited;
             known.since = now;
         }
-    } else if (age > (is_connected ? kSurveyAnswerPatience : kSurveyConnectPatience)) {
+    } else if (age > (is_connected ? kSurveyAnswerTimeout : kSurveyConnectTimeout)) {
         known.contact = Contact::kSilent;
         known.since = now;
         if (!is_connected) {

@@ -16,7 +16,7 @@ constexpr Duration kTailInterval = milliseconds(10);
 /// A member whose log has not grown for this long may be stuck, so another one is asked.
 constexpr Duration kSecondOpinionAfter = seconds(2);
 constexpr Duration kSecondOpinionFor = seconds(10);
-constexpr Duration kSecondOpinionPatience = seconds(1);
+constexpr Duration kSecondOpinionTimeout = seconds(1);
 /// No term is longer, and a message with the padding before it fits into two.
 constexpr std::int64_t kLogTermMax = std::int64_t{1} << 30;
 /// It asks for no more while the sink has this much to take.
@@ -68,7 +68,7 @@ void LogDownload::ask_ahead(Instant now) {
             },
             sbe::encoded_length<cluster::ReadLog>);
         const VisitId id = other_ >= 0
-                               ? visitor_.ask(VisitTarget::member(other_), request, kSecondOpinionPatience)
+                               ? visitor_.ask(VisitTarget::member(other_), request, kSecondOpinionTimeout)
                                : visitor_.ask(target_, request);
         open_.push_back({id, from + visitor_.chunk_max(), other_ >= 0});
     }

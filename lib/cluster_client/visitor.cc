@@ -11,9 +11,9 @@ Visitor::Visitor(Client& client, Options options)
 
 Visitor::~Visitor() = default;
 
-VisitId Visitor::ask(VisitTarget target, std::span<const std::byte> request, Duration patience) {
+VisitId Visitor::ask(VisitTarget target, std::span<const std::byte> request, Duration timeout) {
     due_at_ = {};
-    return core_->ask(target, request, patience);
+    return core_->ask(target, request, timeout);
 }
 
 std::optional<VisitResult> Visitor::take(VisitId id) {

@@ -5,7 +5,7 @@
 ///     if (const auto result = visitor.take(id)) { ... }
 ///
 /// It logs in where a member wants that, also after the member's restart. It follows kNotLeader, moves on
-/// from silent members, and repeats a request after kAgain, until the request's patience ends. A request to
+/// from silent members, and repeats a request after kAgain, until the request's timeout ends. A request to
 /// any member goes on to the others after kGone or kUnknown. Open requests may be answered in any order. Its
 /// streams are opened by the first request, and closed after some seconds without one. Several users may
 /// share it, and each of them may poll it.
@@ -56,7 +56,7 @@ struct VisitTarget {
 };
 
 struct VisitResult {
-    /// It is kAgain, kNotLeader or kUnreachable only when the request's patience has ended.
+    /// It is kAgain, kNotLeader or kUnreachable only when the request's timeout has ended.
     VisitFault fault = VisitFault::kNone;
     std::string text{};              ///< one line that explains the fault
     std::int32_t member = -1;        ///< who has answered, or -1
@@ -68,7 +68,7 @@ struct VisitResult {
 class Visitor {
   public:
     static constexpr std::size_t kRequestsMax = 256;
-    static constexpr Duration kPatience = seconds(5);
+    static constexpr Duration kRequestTimeout = seconds(5);
 
     struct Options {
         std::string members;  ///< comma-separated `id=host:port`, as for a cluster client
@@ -90,9 +90,9 @@ class Visitor {
     Visitor& operator=(const Visitor&) = delete;
 
     /// Copies the request, which the next poll sends. Requests to one member leave in the order of the calls,
-    /// but a repeated one comes later. The patience counts from that poll.
+    /// but a repeated one comes later. The timeout counts from that poll.
     [[nodiscard]] VisitId ask(
-        VisitTarget target, std::span<const std::byte> request, Duration patience = kPatience);
+        VisitTarget target, std::span<const std::byte> request, Duration timeout = kRequestTimeout);
     /// Returns the result once, when it is there.
     [[nodiscard]] std::optional<VisitResult> take(VisitId id);
     /// Forgets a request and its result. An id that is not open is ignored.

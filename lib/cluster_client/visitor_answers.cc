@@ -56,7 +56,7 @@ void Visitor::Core::on_fragment(std::span<const std::byte> fragment, const Heade
         VisitLink& link = *links_[index];
         link.on_heard(now_);
         excuse_queued(index, static_cast<VisitId>(arriving->second / kMembersMax), 0);
-        if (now_ - link.sent_at() > kSlowLinkPatience) {
+        if (now_ - link.sent_at() > kSlowLinkTimeout) {
             (void)link.send(kGreeting, hello_request());  // A member drops a visitor that says nothing.
         }
     }
@@ -67,7 +67,7 @@ void Visitor::Core::excuse_queued(std::size_t link, VisitId first, std::size_t l
     for (Request& request : requests_) {
         if (request.link == link && request.id >= first && request.bytes.size() >= length_min) {
             request.asked_at = now_;
-            request.queued_until = now_ + kSlowLinkPatience;
+            request.queued_until = now_ + kSlowLinkTimeout;
         }
     }
 }

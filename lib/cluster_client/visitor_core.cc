@@ -92,13 +92,13 @@ std::optional<std::size_t> Visitor::Core::index_of(std::int32_t member_id) const
                                 : std::optional(static_cast<std::size_t>(link - links_.begin()));
 }
 
-VisitId Visitor::Core::ask(VisitTarget target, std::span<const std::byte> bytes, Duration patience) {
+VisitId Visitor::Core::ask(VisitTarget target, std::span<const std::byte> bytes, Duration timeout) {
     if (requests_.size() == kRequestsMax) {
         return kOneTooMany;
     }
     follow_known();
     Request& request =
-        requests_.emplace_back(Request{++last_id_, target, {bytes.begin(), bytes.end()}, patience});
+        requests_.emplace_back(Request{++last_id_, target, {bytes.begin(), bytes.end()}, timeout});
     const std::size_t max = cluster::visit_streams(options_.is_bulk).message_max;
     if (error_) {
         request.result = {VisitFault::kRefused, error_->message};
@@ -242,7 +242,7 @@ void Visitor::Core::close() {
 
 int Visitor::Core::advance(Request& request) {
     request.asked_at = request.asked_at.value_or(now_);
-    if (now_ - *request.asked_at > request.patience) {
+    if (now_ - *request.asked_at > request.timeout) {
         request.result = explain(request);
         return 1;
     }
@@ -276,7 +276,7 @@ int Visitor::Core::advance(Request& request) {
         return 0;
     }
     request.sent_at = now_;
-    request.queued_until = request.bytes.size() >= kLongRequest ? now_ + kSlowLinkPatience : now_;
+    request.queued_until = request.bytes.size() >= kLongRequest ? now_ + kSlowLinkTimeout : now_;
     request.tickets = link.tickets();
     return 1;
 }

@@ -27,7 +27,7 @@ class Visitor::Core {
   public:
     Core(Client& client, Options options);
 
-    [[nodiscard]] VisitId ask(VisitTarget target, std::span<const std::byte> bytes, Duration patience);
+    [[nodiscard]] VisitId ask(VisitTarget target, std::span<const std::byte> bytes, Duration timeout);
     [[nodiscard]] std::optional<VisitResult> take(VisitId id);
     void cancel(VisitId id) {
         std::erase_if(requests_, [id](const Request& request) { return request.id == id; });
@@ -48,7 +48,7 @@ class Visitor::Core {
 
   private:
     /// A slow link may take this long for one long request, or for repairing a part of a long answer.
-    static constexpr Duration kSlowLinkPatience = milliseconds(1500);
+    static constexpr Duration kSlowLinkTimeout = milliseconds(1500);
     static constexpr std::size_t kLongRequest = 16 * 1024;
 
     /// A request goes through rounds. In one round each member is asked at most once.
@@ -56,7 +56,7 @@ class Visitor::Core {
         VisitId id = 0;
         VisitTarget target;
         std::vector<std::byte> bytes;
-        Duration patience;
+        Duration timeout;
         std::optional<Instant> asked_at{};
         Instant round_at{};
         base::Backoff pause{milliseconds(1), milliseconds(100)};

@@ -15,7 +15,7 @@ namespace fulmar::cluster {
 class CatchupHolds {
   public:
     /// It covers a follower that installs a snapshot and opens its directory again.
-    static constexpr Duration kPatience = seconds(5);
+    static constexpr Duration kHoldTimeout = seconds(5);
 
     /// A follower needs the log from `position` on.
     void note(raft::MemberId follower, std::int64_t position, Instant now) {
@@ -35,7 +35,7 @@ class CatchupHolds {
     [[nodiscard]] std::int64_t held_from(std::int64_t floor, Instant now) const {
         std::int64_t lowest = INT64_MAX;
         for (const auto& [follower, hold] : holds_) {
-            if (!hold.is_released && hold.position >= floor && now - hold.moved < kPatience) {
+            if (!hold.is_released && hold.position >= floor && now - hold.moved < kHoldTimeout) {
                 lowest = std::min(lowest, hold.position);
             }
         }

@@ -70,8 +70,8 @@ int FileFetch::receive(Instant now) {
     if (fragments > 0 || !has_room) {
         moved_ = now;
     }
-    const Duration patience = length_ < 0 ? options_.election_timeout * kBeginsWithin : subject_.patience;
-    if (length_ == 0 || failure_ || now - moved_ > patience) {
+    const Duration timeout = length_ < 0 ? options_.election_timeout * kBeginsWithin : subject_.timeout;
+    if (length_ == 0 || failure_ || now - moved_ > timeout) {
         cancel();
     } else if (received_ == length_) {
         output_->end();

@@ -23,7 +23,7 @@ class FileFetch {
     struct Subject {
         std::int32_t stream_id = 0;
         std::string file_name;  ///< the temporary one
-        Duration patience;      ///< A transfer that has begun is given up after so long without a byte.
+        Duration timeout;       ///< A transfer that has begun is given up after so long without a byte.
         std::uint64_t seed = 0;
         std::function<void(std::span<const std::byte>)> on_bytes{};  ///< sees the file as it arrives
     };

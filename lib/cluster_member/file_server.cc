@@ -21,22 +21,22 @@ constexpr std::size_t kChunkRead = 256 * 1024;
 constexpr std::size_t kMessageLength = 16 * 1024;
 /// In one turn, so that a file holds up no heartbeat.
 constexpr int kChunksPerPoll = 4;
-/// A transfer that waits for its file sends so many empty messages within the patience.
-constexpr std::int64_t kSignsPerPatience = 10;
+/// A transfer that waits for its file sends so many empty messages within the timeout.
+constexpr std::int64_t kKeepAlivesPerTimeout = 10;
 
 }  // namespace
 
 class FileServer::Transfer final : public archive::StorageTask {
   public:
     Transfer(archive::StorageHub& hub, raft::MemberId to, std::int32_t session_id, std::string name,
-        std::shared_ptr<const GrowingFile> growing, Duration patience,
+        std::shared_ptr<const GrowingFile> growing, Duration timeout,
         client::Requested<ExclusivePublication> publication)
         : StorageTask(hub),
           to_(to),
           session_id_(session_id),
           name_(std::move(name)),
           growing_(std::move(growing)),
-          patience_(patience),
+          timeout_(timeout),
           publication_(std::move(publication)) {}
 
     int turn(Instant now) {
@@ -65,7 +65,7 @@ class FileServer::Transfer final : public archive::StorageTask {
     std::string name_;
     const std::shared_ptr<const GrowingFile> growing_;  // may be null
     bool is_renamed_ = false;                           // name_ is gone
-    const Duration patience_;
+    const Duration timeout_;
     client::Requested<ExclusivePublication> publication_;
     bool is_stopping_ = false;
     Instant now_;
@@ -80,7 +80,7 @@ class FileServer::Transfer final : public archive::StorageTask {
 };
 
 void FileServer::Transfer::step() {
-    if (is_stopping_ || now_ - moved_ > patience_) {
+    if (is_stopping_ || now_ - moved_ > timeout_) {
         if (state_ == State::kOpen) {
             return finish();
         }
@@ -125,7 +125,7 @@ void FileServer::Transfer::send() {
         bytes_.resize(kChunkRead);
         const auto into = std::span(bytes_).first(std::min<std::uint64_t>(kChunkRead, readable - read_));
         ask({.op = Op::kRead, .file = file_, .offset = read_, .into = into});
-    } else if (left_.empty() && now_ - moved_ > patience_ / kSignsPerPatience) {
+    } else if (left_.empty() && now_ - moved_ > timeout_ / kKeepAlivesPerTimeout) {
         (void)offer({});
     }
 }
@@ -166,8 +166,8 @@ void FileServer::Transfer::on_answer(port::StorageCompletion& completion) {
 }
 
 FileServer::FileServer(const MemberOptions& options, Client& client, archive::StorageHub& storage,
-    std::int32_t stream_id, Duration patience)
-    : options_(options), client_(client), storage_(storage), stream_id_(stream_id), patience_(patience) {}
+    std::int32_t stream_id, Duration timeout)
+    : options_(options), client_(client), storage_(storage), stream_id_(stream_id), timeout_(timeout) {}
 
 FileServer::~FileServer() = default;
 
@@ -188,7 +188,7 @@ void FileServer::start(raft::MemberId to, std::int32_t session_id, const std::st
         publication.ask(client_, snapshot_channel(options_, address->catchup, session_id), stream_id_);
     if (asked) {
         transfers_.push_back(std::make_unique<Transfer>(
-            storage_, to, session_id, name, std::move(growing), patience_, std::move(publication)));
+            storage_, to, session_id, name, std::move(growing), timeout_, std::move(publication)));
     } else if (options_.on_error) {
         options_.on_error(asked.error());
     }

@@ -18,9 +18,9 @@ namespace fulmar::cluster {
 
 class FileServer {
   public:
-    /// A transfer ends when it has not moved for `patience`.
+    /// A transfer ends when it has not moved for `timeout`.
     FileServer(const MemberOptions& options, Client& client, archive::StorageHub& storage,
-        std::int32_t stream_id, Duration patience);
+        std::int32_t stream_id, Duration timeout);
     ~FileServer();
 
     /// A member has one transfer at a time, so the one before ends.
@@ -37,7 +37,7 @@ class FileServer {
     Client& client_;
     archive::StorageHub& storage_;
     const std::int32_t stream_id_;
-    const Duration patience_;
+    const Duration timeout_;
     std::vector<std::unique_ptr<Transfer>> transfers_;
 };
 

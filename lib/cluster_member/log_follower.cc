@@ -15,7 +15,7 @@ namespace {
 /// A running leader repairs a loss in far less than this. If it does not, its stream has left us behind.
 constexpr Duration kLivePatience = milliseconds(30);
 /// The same when no packet is known to be missing. The leader then probably waits for a window.
-constexpr Duration kUnprovenPatience = milliseconds(500);
+constexpr Duration kUnprovenTimeout = milliseconds(500);
 /// Of a catch-up, which waits for the leader's disk.
 constexpr Duration kCatchupPatience = milliseconds(500);
 constexpr Duration kAskAgain = milliseconds(20);
@@ -158,7 +158,7 @@ bool LogFollower::is_left_behind(const Image& live) {
     if (unheard <= kLivePatience / 2 && has_missed_packets(live)) {
         evidence_.missed = evidence_.missed + step;
     }
-    return evidence_.missed >= kLivePatience || evidence_.leader_ran >= kUnprovenPatience;
+    return evidence_.missed >= kLivePatience || evidence_.leader_ran >= kUnprovenTimeout;
 }
 
 Image* LogFollower::source(std::int64_t end, Instant now) {

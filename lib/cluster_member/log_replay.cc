@@ -8,9 +8,9 @@ namespace {
 /// Two such pieces are read ahead, also for a reader that wants a single message.
 constexpr std::int32_t kReadLength = 512 * 1024;
 /// To come: the reader's driver may need long to set the stream up.
-constexpr Duration kReplayConnectPatience = seconds(2);
+constexpr Duration kReplayConnectTimeout = seconds(2);
 /// To read on.
-constexpr Duration kReplayReaderPatience = seconds(1);
+constexpr Duration kReplayReaderTimeout = seconds(1);
 
 }  // namespace
 
@@ -31,7 +31,7 @@ void LogReplay::begin(Instant now) {
     init.live = log_.written;
     init.publication = publication_.get();
     init.read_length = kReadLength;
-    init.connect_timeout = kReplayConnectPatience;
+    init.connect_timeout = kReplayConnectTimeout;
     init.now = now;
     session_ = std::make_unique<archive::ReplaySession>(std::move(init), storage_);
 }
@@ -43,7 +43,7 @@ void LogReplay::watch(Instant now) {
         session_->state() != archive::ReplaySession::State::kReplaying) {
         reached_ = session_->position();
         moved_ = now;
-    } else if (now - moved_ > kReplayReaderPatience) {
+    } else if (now - moved_ > kReplayReaderTimeout) {
         session_->stop();
     }
 }

@@ -13,7 +13,7 @@ constexpr std::size_t kStepBytes = 64 * 1024;
 /// How often others hear what is here, and it is looked for what they have.
 constexpr Duration kTellHeldInterval = milliseconds(100);
 /// For who asked to take a snapshot.
-constexpr Duration kSnapshotReaderPatience = seconds(2);
+constexpr Duration kSnapshotReaderTimeout = seconds(2);
 
 }  // namespace
 
@@ -29,7 +29,7 @@ SnapshotKeeper::SnapshotKeeper(const Parts& parts, MemberOpening& opening, std::
       shelf_(storage_, opening.snapshots()),
       last_action_(opening.log().facts().commit),
       end_at_opening_(opening.log().facts().end),
-      server_(options_, parts.client, storage_, options_.snapshot_stream_id, kSnapshotReaderPatience),
+      server_(options_, parts.client, storage_, options_.snapshot_stream_id, kSnapshotReaderTimeout),
       fetch_(options_, parts.client, storage_, links_, seed) {
     if (opening.snapshot()) {
         loading_ = std::make_unique<SnapshotInput>(storage_, snapshot_name(opening.snapshot()->position),

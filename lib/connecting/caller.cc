@@ -147,8 +147,8 @@ bool Caller::poll(Subscription& subscription, Instant now, bool is_waiting) {
         return settle(subscription);
     }
     const bool may_be_redirected = now < redirect_until_;
-    const Duration patience = newest_image_ < 0 || may_be_redirected ? kCallAfter : kCallAfterSilence;
-    if (!is_calling_ && now - waiting_since_.value_or(now) >= patience) {
+    const Duration delay = newest_image_ < 0 || may_be_redirected ? kCallAfter : kCallAfterSilence;
+    if (!is_calling_ && now - waiting_since_.value_or(now) >= delay) {
         is_calling_ = true;
         is_trial_ = may_be_redirected;
     }

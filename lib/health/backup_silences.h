@@ -40,7 +40,7 @@ class BackupSilences {
             const auto found = heard_.find(claim.name);
             const Heard heard =
                 found != heard_.end() ? found->second : Heard{now - nanoseconds(time_ns - claim.time_ns)};
-            if (now - heard.at > heard.patience) {
+            if (now - heard.at > heard.timeout) {
                 silent[claim.name] = now - heard.at;
             }
         }
@@ -50,7 +50,7 @@ class BackupSilences {
   private:
     struct Heard {
         Instant at;
-        Duration patience = kClaimAgeMax;
+        Duration timeout = kClaimAgeMax;
     };
 
     std::map<std::string, Heard> heard_;

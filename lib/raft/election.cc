@@ -15,7 +15,7 @@ void Node::take_place() {
                (member.id == successor_ || member.id < options_.id);
     });
     place_ += campaigns_last_ ? voters : 0;
-    patience_ = options_.election_timeout + options_.election_timeout * place_ / (2 * voters);
+    silence_timeout_ = options_.election_timeout + options_.election_timeout * place_ / (2 * voters);
 }
 
 void Node::on_successor(MemberId from, Term term, MemberId successor) {
@@ -150,7 +150,7 @@ void Node::on(const VoteReply& reply, const Message& message, Instant now) {
     if (reply.is_granted && role_ == asking && message.term == asked && is_voter(message)) {
         count_vote(message.from, now);
     } else if (reply.is_pre && !reply.is_granted && role_ == Role::kPreCandidate && leader_ != kNobody &&
-               now < leader_heard_ + patience_ + options_.heartbeat_interval) {
+               now < leader_heard_ + silence_timeout_ + options_.heartbeat_interval) {
         // The other may have heard the leader a moment longer than this member has.
         election_due_ = std::min(election_due_, now + options_.heartbeat_interval / 16);
     }

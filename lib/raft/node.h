@@ -260,7 +260,7 @@ class Node {
     [[nodiscard]] Instant leader_silent_at() const { return leader_heard_ + options_.heartbeat_interval * 2; }
     void take_place();
     /// When the leader was heard.
-    void await_leader(Instant now) { election_due_ = now + patience_; }
+    void await_leader(Instant now) { election_due_ = now + silence_timeout_; }
     void restart_election_timer(Instant now);
     void ask_for_votes(bool pre, bool transfer, Instant now);
     void count_vote(MemberId id, Instant now);
@@ -332,7 +332,7 @@ class Node {
     bool campaigns_last_ = false;
     MemberId successor_ = kNobody;  // as the leader has named it
     std::int64_t place_ = 0;        // so many followers campaign before this one
-    Duration patience_{};           // with the leader's silence, at that place
+    Duration silence_timeout_{};    // with the leader's silence, at that place
 
     // A candidate's.
     std::vector<MemberId> votes_;

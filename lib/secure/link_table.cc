@@ -123,7 +123,7 @@ std::optional<LinkRefusal> LinkTable::add(Instant now, Agreement& agreement) {
     link.address = agreement.address;
     link.used = now;
     link.keys.push_back(
-        {agreement.own_number, agreement.rank, agreement.certificate, now + kConfirmationPatience});
+        {agreement.own_number, agreement.rank, agreement.certificate, now + kConfirmationTimeout});
     numbers_[agreement.own_number] = agreement.run;
     for (const Side side : kSides) {
         posts_[index_of(side)].to_sealer.post(AddKeys{link.facts, std::move(keys[index_of(side)])});
@@ -151,7 +151,7 @@ std::optional<RunId> LinkTable::confirm(Instant now, std::uint32_t key_number) {
         link.renewed = now;
         // One end asks a little earlier, so that handshakes do not cross.
         link.renew_at = now + options_.key_lifetime - (run_ < run ? options_.key_lifetime / 16 : Duration{});
-        confirmed.drop_at = now + options_.key_lifetime + kRenewalPatience;
+        confirmed.drop_at = now + options_.key_lifetime + kRenewalTimeout;
     }
     for (KeySet& keys : link.keys) {
         if (keys.is_confirmed && keys.rank < *link.sealing) {
@@ -189,7 +189,7 @@ void LinkTable::renew_all(Instant now, bool must) {
         if (must) {
             drop_keys(link, [](const KeySet& keys) { return !keys.is_confirmed; });
             for (KeySet& keys : link.keys) {
-                keys.drop_at = earlier(keys.drop_at, now + kRenewalPatience);
+                keys.drop_at = earlier(keys.drop_at, now + kRenewalTimeout);
             }
         }
     }

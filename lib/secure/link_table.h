@@ -38,10 +38,10 @@ class LinkTable {
     /// Replaced keys open packets for so long.
     static constexpr Duration kOverlap = seconds(2);
     /// A link ends if its keys are overdue for so long.
-    static constexpr Duration kRenewalPatience = seconds(30);
+    static constexpr Duration kRenewalTimeout = seconds(30);
     static constexpr Duration kIdleTime = seconds(60);
     /// Keys are dropped if the peer does not show in this time that it has them.
-    static constexpr Duration kConfirmationPatience = seconds(10);
+    static constexpr Duration kConfirmationTimeout = seconds(10);
 
     LinkTable(const LinkOptions& options, const RunId& run, Crypto& crypto, Roles roles, Posts& posts,
         Journal& journal);

@@ -290,8 +290,8 @@ void Image::report_loss(Instant now, std::int64_t begin, std::int64_t end) {
         Gap& gap = gaps_[gaps_.size() - 1];
         if (gap.begin == begin) {
             gap.opened = now;
-            gap.next_nak = gap.next_nak + reordering_.patience();
-            gap.is_unreported = reordering_.patience() > Duration{};
+            gap.next_nak = gap.next_nak + reordering_.gap_timeout();
+            gap.is_unreported = reordering_.gap_timeout() > Duration{};
         }
         may_be_late = gap.is_unreported;
     }

@@ -4,24 +4,24 @@
 
 namespace fulmar::transport {
 namespace {
-/// The patience is longer than the lateness that was seen, by one part in so many.
-constexpr std::int64_t kPatienceMarginShare = 4;
+/// The gap timeout is longer than the lateness that was seen, by one part in so many.
+constexpr std::int64_t kGapTimeoutMarginShare = 4;
 /// It fades by one part in so many with each packet that fills a gap.
-constexpr std::int64_t kPatienceFadeShare = 16;
+constexpr std::int64_t kGapTimeoutFadeShare = 16;
 }  // namespace
 
 void Reordering::limit_to(Duration longest) {
     longest_ = longest;
-    patience_ = std::min(patience_, longest);
+    gap_timeout_ = std::min(gap_timeout_, longest);
 }
 
 void Reordering::fade() {
-    patience_ = patience_ * (kPatienceFadeShare - 1) / kPatienceFadeShare;
+    gap_timeout_ = gap_timeout_ * (kGapTimeoutFadeShare - 1) / kGapTimeoutFadeShare;
 }
 
 void Reordering::on_late(Duration age) {
     fade();
-    patience_ = std::clamp(age + age / kPatienceMarginShare, patience_, longest_);
+    gap_timeout_ = std::clamp(age + age / kGapTimeoutMarginShare, gap_timeout_, longest_);
 }
 
 void Reordering::on_repair(std::int64_t begin, std::int64_t end, Duration age) {

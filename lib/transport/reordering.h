@@ -17,8 +17,8 @@ class Reordering {
     static constexpr std::size_t kRepairsMax = 64;
 
     /// How long a new gap waits for its first NAK. It is 0 on a path that keeps the order.
-    [[nodiscard]] Duration patience() const { return patience_; }
-    /// The patience stays below `longest` from now on.
+    [[nodiscard]] Duration gap_timeout() const { return gap_timeout_; }
+    /// The gap timeout stays below `longest` from now on.
     void limit_to(Duration longest);
 
     /// A packet that cannot be a repair has filled a gap of that age.
@@ -38,7 +38,7 @@ class Reordering {
 
     void fade();
 
-    Duration patience_;
+    Duration gap_timeout_;
     Duration longest_;
     std::size_t next_ = 0;
     std::array<Repair, kRepairsMax> repairs_{};

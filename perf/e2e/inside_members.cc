@@ -18,7 +18,7 @@ constexpr int kPort = 20'000;
 constexpr Duration kElectionTimeout = seconds(10);
 /// One thread does the work of all machines here, and its first rounds touch new memory. An election would
 /// end the measurement, since the client of a memif reaches the leader alone.
-constexpr Duration kLeaderPatience = milliseconds(400);
+constexpr Duration kLeaderTimeout = milliseconds(400);
 /// Memory that nobody has touched yet costs more than what is measured. Terms are short, and so many messages
 /// go before the measured ones that they have filled each term once.
 constexpr std::int32_t kLogTermLength = 4 << 20;
@@ -193,7 +193,7 @@ drivers::NodeOptions InsideMembers::options_of(int id) const {
     node.member.durability = options_.durability;
     node.is_sequencer = options_.is_sequencer;
     node.member.snapshot_interval = options_.snapshot_interval;
-    node.member.election_timeout = kLeaderPatience;
+    node.member.election_timeout = kLeaderTimeout;
     node.member.log_term_length = kLogTermLength;
     node.member.on_error = node.driver.on_error = [id](const Error& error) {
         fmt::print(stderr, "fulmar-perf: member {}: {}\n", id, error.message);

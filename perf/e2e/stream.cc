@@ -12,7 +12,7 @@
 #include "perf/e2e/channels.h"
 #include "perf/e2e/node.h"
 #include "perf/e2e/pacing.h"
-#include "perf/e2e/patience.h"
+#include "perf/e2e/peer_timeout.h"
 #include "perf/e2e/port_counters.h"
 #include "perf/e2e/report.h"
 #include "wire/frame.h"
@@ -156,15 +156,15 @@ class Publisher {
         BodyHeader mark;
         mark.sequence = sequence_;
         mark.reserved = kEndMark;
-        Patience patience(options_.timeout_s);
-        patience.renew(Node::clock_now());
+        PeerTimeout peer_timeout(options_.timeout_s);
+        peer_timeout.renew(Node::clock_now());
         bool offered = false;
         while (publication_.is_connected()) {
             node_.poll();
             if (!offered) {
                 offered = publication_.offer(std::as_bytes(std::span(&mark, 1))).is_ok();
             }
-            if (patience.has_run_out(node_.now())) {
+            if (peer_timeout.has_run_out(node_.now())) {
                 fmt::print(stderr,
                     "fulmar-perf: the subscriber has not finished {} s after the last message was offered; "
                     "--timeout waits longer\n",
@@ -207,7 +207,7 @@ class Subscriber {
     int run() {
         const double epoch = Node::epoch_s();
         Progress progress(Node::clock_now(), "messages received", options_.json);
-        Patience patience(options_.timeout_s);
+        PeerTimeout peer_timeout(options_.timeout_s);
         while (!ended_ && !stop_requested() &&
                (options_.messages == 0 || reader_.counts().messages < options_.messages)) {
             node_.poll();
@@ -215,8 +215,8 @@ class Subscriber {
             if (fragments > 0) {
                 last_ = node_.now();
                 started_ = started_ == Instant{} ? last_ : started_;
-                patience.renew(last_);
-            } else if (started_ != Instant{} && patience.has_run_out(node_.now())) {
+                peer_timeout.renew(last_);
+            } else if (started_ != Instant{} && peer_timeout.has_run_out(node_.now())) {
                 fmt::print(stderr, "fulmar-perf: no message for {} s, and {}\n", options_.timeout_s,
                     subscription_.images().empty() ? "the stream has ended"
                                                    : "the stream is still open; --timeout waits longer");

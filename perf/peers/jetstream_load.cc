@@ -101,10 +101,10 @@ class Publisher {
             pacing.sent();
             ++sent;
         }
-        jsPubOptions patience;
-        must(jsPubOptions_Init(&patience));
-        patience.MaxWait = 60'000;
-        must(js_PublishAsyncComplete(context_, &patience));
+        jsPubOptions publish_options;
+        must(jsPubOptions_Init(&publish_options));
+        publish_options.MaxWait = 60'000;
+        must(js_PublishAsyncComplete(context_, &publish_options));
         // The last handler may still run.
         for (std::int64_t ended = 0; (ended = ended_.load()) < sent;) {
             ended_.wait(ended);

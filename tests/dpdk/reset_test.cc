@@ -192,8 +192,8 @@ TEST_CASE("dpdk reset: once both queues have stopped, the device gets back all t
     poll_until({&sender, &receiver}, [&] { return collect(first) && port.is_link_up(); });
 
     ask_for_reset("net_null81");
-    const auto patience = test::monotonic_now() + milliseconds(50);  // five times as long as the sender needs
-    poll_until({&sender}, [&] { return test::monotonic_now() > patience; });
+    const auto deadline = test::monotonic_now() + milliseconds(50);  // five times as long as the sender needs
+    poll_until({&sender}, [&] { return test::monotonic_now() > deadline; });
     CHECK(told().resets == 0);
 
     std::vector<std::string> again;

@@ -22,7 +22,7 @@
 namespace {
 
 constexpr std::int64_t kSecond_ns = 1'000'000'000;
-constexpr std::int64_t kPatience_ns = 10 * kSecond_ns;
+constexpr std::int64_t kReceiveTimeout_ns = 10 * kSecond_ns;
 /// So many messages fit into any socket's buffer.
 constexpr int kUnderWayMax = 64;
 
@@ -133,7 +133,7 @@ void send_round(
     for (int sent = 0, heard = 0; heard < options.count;) {
         const bool may_send = sent < options.count && sent - heard < kUnderWayMax;
         Message message{.due_ns = start_ns + sent * kSecond_ns / options.rate};
-        const std::int64_t wait_ns = may_send ? message.due_ns - now_ns() : kPatience_ns;
+        const std::int64_t wait_ns = may_send ? message.due_ns - now_ns() : kReceiveTimeout_ns;
         if (wait_ns <= 0) {
             pass_on(own, first, message);
             ++sent;

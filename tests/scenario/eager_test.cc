@@ -176,7 +176,7 @@ TEST_CASE_FIXTURE(EagerScene, "eager: a request and its answer share one sync") 
     }
 }
 
-TEST_CASE_FIXTURE(EagerScene, "eager: a replica that stands still costs one request the leader's patience") {
+TEST_CASE_FIXTURE(EagerScene, "eager: a replica that stands still costs one request the leader's timeout") {
     const Started eager = add_replica(leader(), true);
     (void)add_replica(follower(), true);
     (void)time_until(&Asker::answered);
@@ -184,9 +184,9 @@ TEST_CASE_FIXTURE(EagerScene, "eager: a replica that stands still costs one requ
     const Duration first = time_until(&Asker::sequenced);
     REQUIRE(run_until([this] { return asker().answered == asker().sent; }, kSync * 2));
     const Duration second = time_until(&Asker::sequenced);
-    CHECK(first.ns > (kSync + sequencer::EagerReplicas::kPatience).ns);
-    CHECK(first.ns < (kSync + sequencer::EagerReplicas::kPatience * 2).ns);
-    CHECK(second.ns < (kSync + sequencer::EagerReplicas::kPatience).ns);
+    CHECK(first.ns > (kSync + sequencer::EagerReplicas::kAnswerTimeout).ns);
+    CHECK(first.ns < (kSync + sequencer::EagerReplicas::kAnswerTimeout * 2).ns);
+    CHECK(second.ns < (kSync + sequencer::EagerReplicas::kAnswerTimeout).ns);
 
     run_for(milliseconds(300));
     CHECK(median_round_trip().ns < milliseconds(12).ns);
@@ -213,7 +213,7 @@ TEST_CASE_FIXTURE(EagerScene, "eager: a replica that has diverged costs no reque
     (void)time_until(&Asker::answered);
     for (int request = 0; request < 3; ++request) {
         run_for(milliseconds(200));
-        CHECK(time_until(&Asker::sequenced).ns < (kSync + sequencer::EagerReplicas::kPatience).ns);
+        CHECK(time_until(&Asker::sequenced).ns < (kSync + sequencer::EagerReplicas::kAnswerTimeout).ns);
     }
     CHECK(replica(eager).core.services().host.replicas().front()->divergence().has_value());
 }

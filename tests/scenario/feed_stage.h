@@ -265,7 +265,7 @@ class FeedStage {
             node.driver.publication_connection_timeout = silence;
             node.driver.image_liveness_timeout = std::max(silence, plan_.driver.image_liveness_timeout);
             if (const agent::DriverOptions usual; silence > usual.publication_connection_timeout) {
-                // Such patience is for slow links, which the short intervals would fill.
+                // Such a long timeout is for slow links, which the short intervals would fill.
                 node.driver.heartbeat_interval = usual.heartbeat_interval;
                 node.driver.status_message_timeout = usual.status_message_timeout;
             }

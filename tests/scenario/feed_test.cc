@@ -276,7 +276,7 @@ TEST_CASE("feed: a reader of a member's memory that stands still is cut off, and
 }
 
 TEST_CASE("feed: a reader that stands still holds the feed up once, and for 50 ms at most") {
-    // A real driver's timer is far slower than the feed's patience, too.
+    // A real driver's timer is far slower than the feed's timeout, too.
     FeedStage stage(1, 4 * 1024 * 1024, seconds(5), milliseconds(300));
     FeedAudience& audience = read_beside_first(stage, 1'000);
     stage.run_for(milliseconds(500));

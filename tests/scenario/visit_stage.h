@@ -100,8 +100,8 @@ class VisitingProcess final : public sim::Actor {
         return *result;
     }
     cluster_client::VisitResult call(cluster_client::VisitTarget target, std::string_view request = "?",
-        Duration patience = cluster_client::Visitor::kPatience) {
-        return await(visitor->ask(target, as_vector(request), patience));
+        Duration timeout = cluster_client::Visitor::kRequestTimeout) {
+        return await(visitor->ask(target, as_vector(request), timeout));
     }
 
     std::unique_ptr<Client> client;

@@ -29,7 +29,7 @@ class ClosedPort {
 
   private:
     static constexpr Duration kStep = milliseconds(10);
-    static constexpr Duration kPatience = seconds(8);
+    static constexpr Duration kRecoveryTimeout = seconds(8);
     static constexpr Duration kStoppedWithin = seconds(10);
     /// The drivers' timeouts have passed by then, so commits that still flow will go on.
     static constexpr Duration kSettles = seconds(1);
@@ -63,7 +63,7 @@ class ClosedPort {
     }
     template <class Done>
     bool await(Done&& is_done) {
-        for (const Instant end = now() + kPatience; now() < end && !stage_.verdict.failed();) {
+        for (const Instant end = now() + kRecoveryTimeout; now() < end && !stage_.verdict.failed();) {
             if (is_done()) {
                 return true;
             }

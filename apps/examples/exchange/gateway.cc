@@ -17,7 +17,7 @@ using fulmar::drivers::print_line;
 
 namespace {
 
-constexpr fulmar::Duration kPatience = fulmar::seconds(60);
+constexpr fulmar::Duration kRequestTimeout = fulmar::seconds(60);
 /// It notices Ctrl-C within this time.
 constexpr fulmar::Duration kWaitMax = fulmar::milliseconds(100);
 
@@ -35,7 +35,7 @@ class OrderDesk {
             print_line(std::to_string(answer.index) + ": " + text);
             hear(answer.bytes);
         };
-        if (const fulmar::Status taken = requester.request(*request, kPatience, on_answer); !taken) {
+        if (const fulmar::Status taken = requester.request(*request, kRequestTimeout, on_answer); !taken) {
             print_line(taken.error().message);
         }
     }

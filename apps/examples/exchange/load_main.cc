@@ -35,7 +35,7 @@ int main(int argc, char** argv) {
     exchange::Load::Options options;
     std::string name = "load";
     std::string out;
-    std::uint32_t patience_s = 30;
+    std::uint32_t answer_timeout_s = 30;
     CommandLine command("Sends random orders to an exchange and checks that each is answered once.");
     flags.add_to(command);
     command.add("--name", name, "Of this gateway; a later one of the same name takes its place");
@@ -44,8 +44,8 @@ int main(int argc, char** argv) {
     command.add(
         "--open", options.open, "Fills the books with so many orders first, and keeps that number open");
     command.add("--seed", options.seed, "Seed of the random orders");
-    command.add_time(
-        "--patience", patience_s, fulmar::seconds(1), "Seconds without an answer after which it gives up");
+    command.add_time("--patience", answer_timeout_s, fulmar::seconds(1),
+        "Seconds without an answer after which it gives up");
     command.add("--out", out, "File for the exchange's answers: index, number of the request, text");
     command.parse(argc, argv);
     stop_on_signal();
@@ -64,7 +64,8 @@ int main(int argc, char** argv) {
     if (!client) {
         return failed(client.error());
     }
-    flags.sequencer.connect_timeout = std::max(flags.sequencer.connect_timeout, fulmar::seconds(patience_s));
+    flags.sequencer.connect_timeout =
+        std::max(flags.sequencer.connect_timeout, fulmar::seconds(answer_timeout_s));
     auto gateway = fulmar::Gateway::open(**client, {.sequencer = flags.sequencer, .name = name});
     if (!gateway) {
         return failed(gateway.error());
@@ -86,7 +87,7 @@ int main(int argc, char** argv) {
     (void)::prctl(PR_SET_TIMERSLACK, 1000);
     fulmar::Waiter waiter(**client);
     while (running && !load.is_answered() && !(*gateway)->error() &&
-           now - load.last_answer() < fulmar::seconds(patience_s)) {
+           now - load.last_answer() < fulmar::seconds(answer_timeout_s)) {
         now = (*client)->now();
         int work = load.send_due(now, send);
         work += (*gateway)->poll(now, hear);

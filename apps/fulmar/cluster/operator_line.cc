@@ -26,7 +26,7 @@ namespace {
 /// A member that was started a moment ago has this long to make its directory.
 constexpr double kMemberStart_s = 10;
 /// The leader says itself when replicas take too long, and its answer may take this much longer.
-constexpr Duration kOutcomePatience = seconds(2);
+constexpr Duration kOutcomeTimeout = seconds(2);
 
 Unexpected<Error> no_member_in(const std::string& dir) {
     return fail(ErrorCode::kGeneric,
@@ -247,7 +247,7 @@ Status OperatorLine::command(sequencer::ControlVerb verb, std::string_view name,
         request.data<"name">(name);
         request.data<"replica">(replica);
         FULMAR_TRY_VOID(send(correlation_id, with_author(*request.finish())));
-        FULMAR_TRY(outcome, await_outcome(correlation_id, before->get<"term">(), end + kOutcomePatience));
+        FULMAR_TRY(outcome, await_outcome(correlation_id, before->get<"term">(), end + kOutcomeTimeout));
         const bool is_over = now() > end || stop_requested();
         if (outcome && (is_over || !is_worth_repeating(**outcome))) {
             return status_of(**outcome);

@@ -26,7 +26,7 @@ using cluster_client::IngressMember;
 /// A member that restarts, or that has too many visitors, loses a request.
 constexpr Duration kAskAgainAfter = seconds(1);
 /// After the first answer, the leader has this long to answer too.
-constexpr Duration kLeaderPatience = seconds(2);
+constexpr Duration kFindLeaderTimeout = seconds(2);
 /// A member that takes clients for this long, but no questions, is of an older version.
 constexpr Duration kOlderAfter = seconds(2);
 constexpr std::int32_t kQuestionTermLength = 64 * 1024;
@@ -262,7 +262,7 @@ Status RemoteLine::choose_member() {
             }
             continue;
         }
-        end = std::min(end, now + kLeaderPatience);
+        end = std::min(end, now + kFindLeaderTimeout);
         const auto& [id, best] = *std::ranges::max_element(found, {}, rank);
         if (is_over || best->get<"isServing">() != 0 || found.size() == members_->members().size()) {
             chosen_ = id;

@@ -33,7 +33,7 @@ using sequencer::ControlVerb;
 
 constexpr std::size_t kSourceNameMax = 255;
 /// The leader says itself when replicas take too long. Who hears nothing for so much longer has no leader.
-constexpr Duration kAnswerPatience = seconds(2);
+constexpr Duration kControlAnswerTimeout = seconds(2);
 
 struct ControlOptions {
     Common common;
@@ -124,7 +124,7 @@ Status command_as_admin(const ControlOptions& options, ControlVerb verb) {
     FULMAR_TRY(client, ToolClient::open(options.common, "sequencer"));
     FULMAR_TRY(session, open_session(*client, options));
     ControlCall call(*client, *session, verb, options);
-    const Instant end = client->now() + options.login.timeout() + kAnswerPatience;
+    const Instant end = client->now() + options.login.timeout() + kControlAnswerTimeout;
     Waiter waiter(*client);
     DriverCheck driver;
     while (!call.refusal()) {

@@ -196,7 +196,7 @@ Run add_sequencer_log(CLI::App& sequencer) {
     return [options, verb] {
         options->live.has_timeout = verb->count("--timeout") > 0;
         if (options->live.has_timeout) {
-            options->live.leader_patience = options->live.login.timeout();
+            options->live.leader_timeout = options->live.login.timeout();
         }
         for (const Status& valid : {check_export_source(*options), complete_selection(*options)}) {
             if (!valid) {

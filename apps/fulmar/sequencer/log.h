@@ -41,8 +41,8 @@ struct LiveSource {
     Common common;
     MemberLogin login;
     bool ends_when_live = false;
-    bool has_timeout = false;               ///< Otherwise it waits for ever for members that are silent.
-    Duration leader_patience = seconds(5);  ///< the wait for a leader to confirm the end
+    bool has_timeout = false;              ///< Otherwise it waits for ever for members that are silent.
+    Duration leader_timeout = seconds(5);  ///< the wait for a leader to confirm the end
 };
 
 [[nodiscard]] Status export_from_members(const LiveSource& source, OrderExport& out, ExportConsole& console);

@@ -158,7 +158,7 @@ class LiveExport {
             note_life();
             return is_last;
         }
-        if (is_last && seems_at_end && !end_->is_answered() && end_->waited() > source_.leader_patience) {
+        if (is_last && seems_at_end && !end_->is_answered() && end_->waited() > source_.leader_timeout) {
             return fail(
                 ErrorCode::kGeneric, "the export may lack later events, since " + end_->why_waiting());
         }

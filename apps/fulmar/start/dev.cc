@@ -31,8 +31,8 @@ using namespace std::chrono_literals;
 
 constexpr std::array kReplicaNames{"a", "b"};
 constexpr auto kRestartPause = 1000ms;
-constexpr auto kReplayPatience = 5s;
-constexpr auto kEndPatience = 5s;
+constexpr auto kReplayTimeout = 5s;
+constexpr auto kEndTimeout = 5s;
 constexpr std::size_t kEarlyLinesMax = 1000;
 /// Only the former build can compute the state, so it must run during the hand-over.
 constexpr std::string_view kHowToHandOver =
@@ -92,7 +92,7 @@ Status check_against_log(const Program& program, const DevFolder& folder) {
     FULMAR_TRY_VOID(replay.start());
     std::optional<int> status;
     std::string why;
-    for (auto tell_at = DevClock::now() + kReplayPatience; !status && !stop_requested();) {
+    for (auto tell_at = DevClock::now() + kReplayTimeout; !status && !stop_requested();) {
         pollfd output{replay.descriptor(), POLLIN, 0};
         (void)::poll(&output, 1, 10);
         status = replay.reap();
@@ -383,7 +383,7 @@ class DevCluster {
         for (const Process& each : processes_) {
             each.child.signal(is_left(each) ? SIGTERM : 0);
         }
-        for (const auto end = DevClock::now() + kEndPatience;
+        for (const auto end = DevClock::now() + kEndTimeout;
              std::ranges::any_of(processes_, is_left) && DevClock::now() < end;) {
             await_output(10ms);
             for (Process& each : processes_) {

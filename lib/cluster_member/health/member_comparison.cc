@@ -13,7 +13,7 @@ constexpr Duration kIntroduceInterval = seconds(1);
 constexpr Duration kHashInterval = milliseconds(250);
 constexpr Duration kLookInterval = milliseconds(250);
 /// Members that start do not reach each other at once, and say so later still.
-constexpr Duration kPatience = seconds(3);
+constexpr Duration kDifferenceGracePeriod = seconds(3);
 /// Who asks for a session asks every 10 ms.
 constexpr Duration kStillAsks = milliseconds(500);
 
@@ -234,7 +234,7 @@ void MemberComparison::find_differences(Instant now) {
     });
     differences_.clear();
     for (const std::string& line : passing) {
-        if (now >= lasting_.try_emplace(line, now).first->second + kPatience) {
+        if (now >= lasting_.try_emplace(line, now).first->second + kDifferenceGracePeriod) {
             differences_.push_back(line);
         }
     }

@@ -12,7 +12,7 @@ namespace {
 
 constexpr Duration kRivalReportInterval = milliseconds(50);
 /// A member that has to end sends no report after this time.
-constexpr Duration kTwinPatience = milliseconds(250);
+constexpr Duration kTwinTimeout = milliseconds(250);
 
 std::string given_up_text(raft::MemberId by) {
     return "member " + std::to_string(by) +
@@ -157,7 +157,7 @@ void Supersession::on_given_up(raft::MemberId by, Instant now) {
     if (must_end && !parts_.former.hears(by) && parts_.options.id < by) {
         // Both were recovered. If they have started together, the other one ends.
         twin_ = by;
-        twin_ends_by_ = now + kTwinPatience;
+        twin_ends_by_ = now + kTwinTimeout;
     } else if (must_end) {
         end(by);
     } else if (!branch && (had_leader_ || parts_.histories.report_of(by) != nullptr) &&
@@ -175,7 +175,7 @@ void Supersession::end_if_outlasted(raft::MemberId by) {
     }
     twin_.reset();
     // A much later report comes from a restart.
-    if (report->heard < twin_ends_by_ + kTwinPatience * 2 && !parts_.former.hears(by)) {
+    if (report->heard < twin_ends_by_ + kTwinTimeout * 2 && !parts_.former.hears(by)) {
         end(by);
     }
 }

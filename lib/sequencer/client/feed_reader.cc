@@ -18,7 +18,7 @@ constexpr std::size_t kFrameLengthMax = std::size_t{64} * 1024;
 constexpr std::int32_t kSkippedAtOnce = 1 << 20;
 constexpr std::int32_t kRequestTermLength = 64 * 1024;
 /// An error about a purged position waits this long for a member to name its oldest index.
-constexpr Duration kOldestPatience = seconds(1);
+constexpr Duration kOldestTimeout = seconds(1);
 
 /// A member's feed endpoint, derived from its ingress endpoint. Empty if the port is missing or too high.
 std::string feed_endpoint(const std::string& ingress) {
@@ -166,7 +166,7 @@ void FeedReader::poll_visits(Instant now) {
         error_.emplace(EndReason::kInvalidOptions, conflict);
     } else if (!replay_->refusal().empty()) {
         error_.emplace(EndReason::kAuthenticationRejected, std::string(replay_->refusal()));
-    } else if (oldest_ && (oldest_->poll(now) || now - purged_at_ > kOldestPatience)) {
+    } else if (oldest_ && (oldest_->poll(now) || now - purged_at_ > kOldestTimeout)) {
         end_as_purged();
     }
 }

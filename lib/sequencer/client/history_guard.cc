@@ -14,7 +14,7 @@ namespace {
 /// A tick is overdue. The check that starts now is usually answered before the silence holds the reader.
 constexpr Duration kCheckAfterSilence = FeedTiming::kTick * 5 / 4;
 /// The wait for a member to explain a mismatch.
-constexpr Duration kExplanationPatience = seconds(2);
+constexpr Duration kExplanationTimeout = seconds(2);
 /// The pause after a check that a member has refused.
 constexpr Duration kCheckRetry = milliseconds(250);
 
@@ -87,7 +87,7 @@ void HistoryGuard::poll(Instant now, std::int64_t position) {
         set_hold(Hold::kDoubt);
     }
     if (hold_ == Hold::kMismatch) {
-        give_up_at_ = std::min(give_up_at_, now + kExplanationPatience);
+        give_up_at_ = std::min(give_up_at_, now + kExplanationTimeout);
         if (now >= give_up_at_) {
             return end_for_mismatch(position);
         }

@@ -7,7 +7,7 @@ namespace fulmar::sequencer {
 namespace {
 
 constexpr Duration kNewsInterval = milliseconds(100);
-constexpr Duration kNewsPatience = milliseconds(500);
+constexpr Duration kNewsTimeout = milliseconds(500);
 
 }  // namespace
 
@@ -37,7 +37,7 @@ void MemberNews::greet(Instant now) {
     }
     hello_ = ids.empty() ? 0
                          : visitor_.ask(cluster_client::VisitTarget::member(ids[turn_++ % ids.size()]), hello,
-                               kNewsPatience);
+                               kNewsTimeout);
 }
 
 }  // namespace fulmar::sequencer

@@ -118,7 +118,7 @@ bool EagerReplicas::append(std::span<const std::byte> head, std::span<const std:
         }
     }
     if (may_begin_wait) {
-        release_at_ = std::ranges::any_of(tails_, &Replica::awaited) ? now + kPatience : now;
+        release_at_ = std::ranges::any_of(tails_, &Replica::awaited) ? now + kAnswerTimeout : now;
     }
     return true;
 }
@@ -131,7 +131,7 @@ int EagerReplicas::give_up() {
     if (log_.release()) {
         return 1;
     }
-    release_at_ = release_at_ + kPatience;
+    release_at_ = release_at_ + kAnswerTimeout;
     return 0;
 }
 

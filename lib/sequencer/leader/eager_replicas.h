@@ -22,7 +22,7 @@ namespace fulmar::sequencer {
 class EagerReplicas {
   public:
     /// The longest time for which an entry is deferred.
-    static constexpr Duration kPatience = milliseconds(1);
+    static constexpr Duration kAnswerTimeout = milliseconds(1);
 
     /// All three outlive it.
     EagerReplicas(cluster::ClientSessions& sessions, cluster::LogAppender& log, const OrderState& applied)

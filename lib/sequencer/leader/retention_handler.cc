@@ -14,7 +14,7 @@ namespace fulmar::sequencer {
 namespace {
 
 /// After this time the replica hears why its registration waits, and repeats the request.
-constexpr Duration kRegistrationPatience = seconds(1);
+constexpr Duration kRegistrationTimeout = seconds(1);
 
 }  // namespace
 
@@ -47,7 +47,7 @@ void RetentionHandler::on_visit(cluster::Visit& visit) {
     }
     const Principal principal = principal_of(visit);
     Waiting request{*std::move(heartbeat), {principal.begin(), principal.end()}, visit.defer(),
-        waiting_.size() < kWaitingMax ? now_ + kRegistrationPatience : now_};
+        waiting_.size() < kWaitingMax ? now_ + kRegistrationTimeout : now_};
     if (!answer(request)) {
         waiting_.push_back(std::move(request));
     }

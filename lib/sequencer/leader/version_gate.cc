@@ -81,7 +81,7 @@ bool VersionGate::is_outdated(const SourceState& application, std::int64_t sessi
     known.undeclared_since = known.undeclared_reports == 0 ? now : known.undeclared_since;
     known.undeclared_reports = std::min(known.undeclared_reports + 1, kUndeclaredReportsMax);
     return known.undeclared_reports == kUndeclaredReportsMax &&
-           now - known.undeclared_since >= kDeclarationPatience;
+           now - known.undeclared_since >= kDeclarationTimeout;
 }
 
 }  // namespace fulmar::sequencer

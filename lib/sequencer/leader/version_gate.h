@@ -40,7 +40,7 @@ class VersionGate {
 
   private:
     /// A replica that knows ActsAs sends it many times within this time and this number of reports.
-    static constexpr Duration kDeclarationPatience = seconds(2);
+    static constexpr Duration kDeclarationTimeout = seconds(2);
     static constexpr int kUndeclaredReportsMax = 10;
 
     struct Session {

@@ -19,13 +19,13 @@ constexpr base::Backoff kStubBackoff(seconds(30), seconds(600));
 /// Only a replica that was heard this recently is asked.
 constexpr Duration kFreshMax = seconds(1);
 /// A replica must confirm an ask within this time.
-constexpr Duration kBeginPatience = seconds(10);
+constexpr Duration kBeginTimeout = seconds(10);
 /// One call of take_snapshot may silence a writer. Asking the next one meanwhile would stop the application.
 constexpr Duration kWriterSilenceMax = seconds(10);
 /// A snapshot keeps the other replicas from being asked for this long, and for the shorter time if the log is
 /// filling up.
-constexpr Duration kTakingPatience = seconds(600);
-constexpr Duration kUrgentPatience = seconds(60);
+constexpr Duration kTakingTimeout = seconds(600);
+constexpr Duration kUrgentTimeout = seconds(60);
 
 const Writer* writer_of(
     const RetentionInputs& inputs, const ClaimedApplication& application, std::string_view replica) {
@@ -61,7 +61,7 @@ bool is_awaited(
     const RetentionInputs& inputs, const ClaimedApplication& application, const RegisteredReplica& replica) {
     const bool is_urgent = backlog_of(inputs, application, replica.said.version) >= inputs.limits.claims / 2;
     if (replica.said.is_taking &&
-        inputs.now - replica.taking_since > (is_urgent ? kUrgentPatience : kTakingPatience)) {
+        inputs.now - replica.taking_since > (is_urgent ? kUrgentTimeout : kTakingTimeout)) {
         return false;
     }
     const bool is_connected = writer_of(inputs, application, replica.said.replica) != nullptr &&
@@ -158,7 +158,7 @@ bool SnapshotAsks::settle(
     } else if (has_diverged(inputs, application, replica->said.replica)) {
         failure = "it has diverged, so start it again";
     } else if (!is_awaited(inputs, application, *replica) ||
-               (!replica->said.is_taking && inputs.now - state.ask->since > kBeginPatience)) {
+               (!replica->said.is_taking && inputs.now - state.ask->since > kBeginTimeout)) {
         failure =
             replica->is_present(inputs.now)
                 ? "it takes too long"

@@ -14,7 +14,7 @@ namespace {
 using FetchState = cluster::FileFetch::State;
 
 /// A transfer may stand still for so long. A large file is expensive to begin again, and disks stall.
-constexpr Duration kCopyPatience = seconds(10);
+constexpr Duration kCopyTimeout = seconds(10);
 constexpr base::Backoff kCopyBackoff(milliseconds(20), seconds(2));
 /// After a whole transfer in vain, or a failure of this member's disk.
 constexpr base::Backoff kCopyErrorBackoff(milliseconds(250), seconds(30));
@@ -29,9 +29,9 @@ Copies::Copies(
       files_(files),
       uploads_(uploads),
       peers_(peers),
-      server_(member.options, member.client, member.storage, kCopyStreamId, kCopyPatience),
+      server_(member.options, member.client, member.storage, kCopyStreamId, kCopyTimeout),
       fetch_(member.options, member.client, member.storage,
-          {kCopyStreamId, unfinished_file_name("fetched"), kCopyPatience, member.seed,
+          {kCopyStreamId, unfinished_file_name("fetched"), kCopyTimeout, member.seed,
               [this](std::span<const std::byte> bytes) { checksum_.add(bytes); }}) {}
 
 int Copies::poll(Instant now) {

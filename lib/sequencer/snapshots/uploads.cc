@@ -20,7 +20,7 @@ constexpr std::size_t kRememberedMax = 256;
 /// Of parts whose answers wait for the disk.
 constexpr std::size_t kWaitingPartsMax = 256;
 /// A quorum has this long to fetch a snapshot, and a second more for each kSpreadBytesPerSecond.
-constexpr Duration kSpreadPatience = seconds(60);
+constexpr Duration kSpreadTimeout = seconds(60);
 constexpr std::uint64_t kSpreadBytesPerSecond = 2 * 1024 * 1024;
 
 Uploads::Answer not_kept(const std::string& why) {
@@ -269,7 +269,7 @@ void Uploads::log(Upload& upload, Instant now) {
         obstacle = allowed ? "the log has had no room for its entry" : allowed.error().message;
     }
     const auto more_seconds = static_cast<std::int64_t>(upload.snapshot.length / kSpreadBytesPerSecond);
-    if (now - upload.since > kSpreadPatience + seconds(more_seconds)) {
+    if (now - upload.since > kSpreadTimeout + seconds(more_seconds)) {
         end(upload, not_kept(obstacle));
     }
 }

@@ -34,7 +34,7 @@ class Sequencer {
 
     /// The former gateway stays open.
     void open(Options options) { REQUIRE_OK(fulmar_gateway_open(client.handle, options.get(), &gateway)); }
-    [[nodiscard]] Kept call(std::string_view text, std::int64_t timeout_ns = kPatience) const {
+    [[nodiscard]] Kept call(std::string_view text, std::int64_t timeout_ns = kTestTimeout_ns) const {
         const fulmar_message* end = nullptr;
         REQUIRE_OK(fulmar_gateway_call(gateway, text.data(), text.size(), timeout_ns, &end));
         return Kept(*end);
@@ -95,7 +95,7 @@ TEST_CASE_FIXTURE(Sequencer, "c gateway: each message ends once, in its own way"
 
     fulmar_client_wake(client.handle);
     const fulmar_message* end = nullptr;
-    CHECK(fulmar_gateway_call(gateway, "late", 4, kPatience, &end) == FULMAR_INTERRUPTED);
+    CHECK(fulmar_gateway_call(gateway, "late", 4, kTestTimeout_ns, &end) == FULMAR_INTERRUPTED);
     CHECK(take(1)[0].text == "late");
 }
 

@@ -13,7 +13,7 @@
 
 namespace c_test {
 
-inline constexpr std::int64_t kPatience = 30'000'000'000;
+inline constexpr std::int64_t kTestTimeout_ns = 30'000'000'000;
 
 inline std::string last_text() {
     return fulmar_last_error()->text;

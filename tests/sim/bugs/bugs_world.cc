@@ -17,7 +17,7 @@ BugsWorld::BugsWorld(std::uint64_t seed, bool verbose)
               .connect_timeout = SequencerOptions{}.connect_timeout,
               .thinning = 3,
               .has_tallies = false,
-              .patience = seconds(30),
+              .timeout = seconds(30),
               .hash_cost = aims_at_slow_hashes(seed) ? kSlowHash : Duration{}}),
       aims_at_diverged_throw_(aims_at_diverged_throw(seed)),
       aims_at_cut_hand_over_(hands_over_ && aims_at_cut_hand_over(seed)),

@@ -279,8 +279,8 @@ void HistoryWorld::await(const std::string& what, const std::function<bool()>& i
     // Troubles go on for the first half of the wait.
     const bool had_trouble = has_trouble_;
     for (const Instant began = time_.now; !verdict_.failed() && !is_done(); step()) {
-        has_trouble_ = had_trouble && time_.now - began < shape_.patience / 2;
-        if (time_.now - began > shape_.patience) {
+        has_trouble_ = had_trouble && time_.now - began < shape_.timeout / 2;
+        if (time_.now - began > shape_.timeout) {
             note_members();
             verdict_.fail("the world waits in vain until " + what + "; " + missing());
         }

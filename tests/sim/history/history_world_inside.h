@@ -25,10 +25,10 @@ class HistoryWorld {
         Duration connect_timeout = seconds(2);
         /// Drivers send so many times fewer heartbeats, and the gateway fewer and longer messages.
         int thinning = 1;
-        bool has_tallies = true;          ///< Otherwise a derived world adds the replicas.
-        Duration patience = seconds(12);  ///< of await()
-        Duration hash_cost{};             ///< of the replicas' state_hash
-        SealedCounts* sealed = nullptr;   ///< null: packets are plain
+        bool has_tallies = true;         ///< Otherwise a derived world adds the replicas.
+        Duration timeout = seconds(12);  ///< of await()
+        Duration hash_cost{};            ///< of the replicas' state_hash
+        SealedCounts* sealed = nullptr;  ///< null: packets are plain
     };
 
     HistoryWorld(std::uint64_t seed, bool verbose, const Shape& shape);

@@ -11,7 +11,7 @@ using sequencer::ControlVerb;
 namespace {
 
 /// The leader says itself when a command takes too long. Who hears nothing for so much longer gives it again.
-constexpr Duration kAnswerPatience = milliseconds(200);
+constexpr Duration kControlAnswerTimeout = milliseconds(200);
 
 }  // namespace
 
@@ -78,7 +78,7 @@ void OperatorLife::begin(Instant now) {
     }
     command_.committed = oracle_.committed();
     timeout_ns_ = milliseconds(draws_.between(20, command_.verb == ControlVerb::kSwitch ? 600 : 200)).ns;
-    give_up_at_ = now + nanoseconds(timeout_ns_) + kAnswerPatience;
+    give_up_at_ = now + nanoseconds(timeout_ns_) + kControlAnswerTimeout;
     ++number_;
     oracle_.note("the operator gives command " + std::to_string(static_cast<int>(command_.verb)) + " to '" +
                  command_.replica + "'");

@@ -6,7 +6,7 @@
 namespace fulmar::cluster::test {
 namespace {
 
-MemberOptions impatient() {
+MemberOptions with_short_timeouts() {
     MemberOptions options;
     options.session_timeout = milliseconds(400);
     return options;
@@ -49,7 +49,7 @@ TEST_CASE("client sessions: each of many is told who leads, and times out once")
 }
 
 TEST_CASE("client sessions: a client whose command waits hears that the leader lives, until it dies") {
-    SessionScene at(impatient());
+    SessionScene at(with_short_timeouts());
     const SessionId ours = at.connect();
     const SessionId stock = at.connect();
     at.is_suspended = true;
@@ -69,7 +69,7 @@ TEST_CASE("client sessions: a client whose command waits hears that the leader l
 }
 
 TEST_CASE("client sessions: time in which the leader stood still is no silence") {
-    SessionScene at(impatient());
+    SessionScene at(with_short_timeouts());
     const SessionId session = at.connect();
     at.freeze(seconds(1));
     at.run(milliseconds(200));
@@ -103,7 +103,7 @@ TEST_CASE("client sessions: a reply that is too long fails its request and keeps
 }
 
 TEST_CASE("client sessions: a leader has lost its clients when the last ones time out") {
-    SessionScene at(impatient());
+    SessionScene at(with_short_timeouts());
     CHECK_FALSE(at.sessions().has_lost_clients());
     const SessionId first = at.connect();
     const SessionId second = at.connect();

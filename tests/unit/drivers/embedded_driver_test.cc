@@ -134,7 +134,7 @@ TEST_CASE("embedded driver: its receivers hear the end of the stream") {
         while (listener.in->image_count() > 0 && !listener.in->images()[0]->is_end_of_stream()) {
             (void)listener.read_rest();
         }
-    }) < drivers::kDrainPatience);
+    }) < drivers::kDrainTimeout);
 }
 
 TEST_CASE("embedded driver: it waits for another program's subscriber of IPC") {
@@ -156,7 +156,7 @@ TEST_CASE("embedded driver: it gives up on a subscriber that takes nothing, and 
     const Listener listener(*far.client);
     Embedder near;
     near.offer(listener.channel());
-    CHECK(time_of([&] { near.driver->close(); }) >= drivers::kDrainPatience);
+    CHECK(time_of([&] { near.driver->close(); }) >= drivers::kDrainTimeout);
     const std::int64_t left = near.driver->drain();
     CHECK(left >= kOffered * 128 - 16 * 1024);
     CHECK(near.errors.find(std::to_string(left) + " bytes") != std::string::npos);
@@ -184,7 +184,7 @@ TEST_CASE("embedded driver: it waits for nobody who will not read") {
         Listener remote(*far.client);
         far.offer("aeron:ipc");
         far.offer(remote.channel());
-        CHECK(time_of([&] { (void)far.driver->drain(); }) < drivers::kDrainPatience);
+        CHECK(time_of([&] { (void)far.driver->drain(); }) < drivers::kDrainTimeout);
     }
     SUBCASE("a subscriber that has read all, and has closed its driver at once") {
         Listener listener(*far.client);
@@ -198,7 +198,7 @@ TEST_CASE("embedded driver: it waits for nobody who will not read") {
         const Listener listener(*far.client);
         Embedder near(DriverThreads::kShared, true);
         near.offer(listener.channel());
-        CHECK(time_of([&] { near.driver->close(); }) < drivers::kDrainPatience);
+        CHECK(time_of([&] { near.driver->close(); }) < drivers::kDrainTimeout);
     }
 }
 

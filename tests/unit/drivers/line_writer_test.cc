@@ -14,7 +14,7 @@ using drivers::LineWriter;
 
 namespace {
 
-constexpr Duration kPatience = seconds(30);
+constexpr Duration kFlushTimeout = seconds(30);
 
 struct Pipe {
     Pipe() { REQUIRE(::pipe(ends.data()) == 0); }
@@ -63,11 +63,11 @@ TEST_CASE("line writer: a full pipe keeps nobody waiting, and the lines that did
     CHECK(dropped == 0);
 
     CHECK(pipe.read(filled + 21).substr(filled) == "line 0\nline 1\nline 2\n");
-    CHECK(writer.flush(kPatience) == 0);
+    CHECK(writer.flush(kFlushTimeout) == 0);
     CHECK(dropped == 7);
     writer.write("later");
     CHECK(pipe.read(6) == "later\n");
-    CHECK(writer.flush(kPatience) == 0);
+    CHECK(writer.flush(kFlushTimeout) == 0);
 }
 
 TEST_CASE("line writer: a closed pipe raises no signal") {
@@ -76,5 +76,5 @@ TEST_CASE("line writer: a closed pipe raises no signal") {
     LineWriter writer(pipe.ends[1], 100, [](std::uint64_t) {});
     writer.write("one");
     writer.write("two");
-    CHECK(writer.flush(kPatience) == 2);
+    CHECK(writer.flush(kFlushTimeout) == 2);
 }

@@ -28,7 +28,7 @@ using namespace fulmar;
 namespace {
 
 using Threading = MediaDriverOptions::Threading;
-constexpr Duration kPatience = seconds(30);
+constexpr Duration kWakeTimeout = seconds(30);
 constexpr std::array<std::byte, 32> kMessage{};
 constexpr std::int32_t kOut = 1;
 constexpr std::int32_t kBack = 2;
@@ -86,7 +86,7 @@ std::unique_ptr<Client> connect_to(const std::string& dir, bool own_thread) {
     ClientOptions options;
     options.dir = dir;
     options.own_thread = own_thread;
-    options.driver_timeout = kPatience;
+    options.driver_timeout = kWakeTimeout;
     return Client::connect(options).value();
 }
 
@@ -140,7 +140,7 @@ struct Ping {
     }
 
     bool patiently(const std::function<bool()>& attempt) {
-        return waiter.wait_until(waiter.now() + kPatience, [&] { return attempt() ? 1 : 0; }) > 0;
+        return waiter.wait_until(waiter.now() + kWakeTimeout, [&] { return attempt() ? 1 : 0; }) > 0;
     }
     Duration round_trip() {
         const Instant start = waiter.now();
@@ -214,7 +214,7 @@ TEST_CASE("sleep: a pipe takes any number of writes without a reader, and has on
     owner = pipes->take(0);
     REQUIRE(owner != nullptr);
     std::array seen{port::Readable{owner->descriptor()}};
-    CHECK(system.make_blocker()->block(seen, kPatience));
+    CHECK(system.make_blocker()->block(seen, kWakeTimeout));
     CHECK(seen[0].is_ready);
 }
 

@@ -172,7 +172,7 @@ TEST_CASE("secure: a link ends within half a minute if its peer's authority is d
     const Instant began = rig.now;
     while (rig.now - began < seconds(60) && rig.reaches(0, 1)) {
     }
-    CHECK(rig.now - began < LinkTable::kRenewalPatience + seconds(1));
+    CHECK(rig.now - began < LinkTable::kRenewalTimeout + seconds(1));
     CHECK_FALSE(rig.reaches(0, 1, seconds(2)));
     CHECK(rig[1].refused(LinkRefusal::kForeign) > 0);
 }

@@ -241,9 +241,9 @@ struct Rig {
         }
     }
     /// Repeats a packet as a stream does its setup. Returns whether it has arrived in time.
-    [[nodiscard]] bool reaches(int from, int to, Duration patience = milliseconds(100)) {
+    [[nodiscard]] bool reaches(int from, int to, Duration timeout = milliseconds(100)) {
         constexpr std::string_view kKnock = "a packet that is long enough for a challenge";
-        for (const Instant end = now + patience; now < end;) {
+        for (const Instant end = now + timeout; now < end;) {
             (*this)[from].send(to, kKnock);
             run(milliseconds(50), milliseconds(5));
             if ((*this)[to].take().find(kKnock) != std::string::npos) {

@@ -16,7 +16,7 @@ using namespace fulmar;
 
 namespace {
 
-constexpr std::int64_t kPatience_ns = 50'000;
+constexpr std::int64_t kTimerDelay_ns = 50'000;
 
 /// Adds up what each session sends, tells it the sum, and once more a while later.
 class Sums final : public ClusterService {
@@ -26,7 +26,7 @@ class Sums final : public ClusterService {
         sum += message.bytes.size();
         total_ += message.bytes.size();
         context.reply(bytes_of(sum));
-        context.schedule_timer(message.session.id, context.time_ns() + kPatience_ns);
+        context.schedule_timer(message.session.id, context.time_ns() + kTimerDelay_ns);
     }
     void on_timer(std::int64_t correlation_id, ClusterServiceContext& context) override {
         reminded_ += context.send(correlation_id, bytes_of(sums_[correlation_id])) ? 1 : 0;
@@ -105,7 +105,7 @@ TEST_CASE("service_application: a service's running hash is the application's, w
 TEST_CASE("service_application: the running hash changes when the service only sets a timer") {
     struct Alarms final : ClusterService {
         void on_message(const ClusterMessage& message, ClusterServiceContext& context) override {
-            context.schedule_timer(message.position, context.time_ns() + kPatience_ns);
+            context.schedule_timer(message.position, context.time_ns() + kTimerDelay_ns);
         }
         [[nodiscard]] bool take_snapshot(SnapshotWriter& writer, std::size_t /*bytes_wanted*/) override {
             writer.write(bytes_of(state));

@@ -77,7 +77,7 @@ TEST_CASE("batch sender: all that the order may not have leaves again to a new l
     CHECK(at.send(true) == "6-9 10-10");
 }
 
-TEST_CASE("batch sender: goes back to what the leader misses, more and more patiently") {
+TEST_CASE("batch sender: goes back to what the leader misses, at longer and longer intervals") {
     Sending at;
     at.add(12);
     CHECK(at.send(true) == "1-4 5-8 9-12");
@@ -85,7 +85,7 @@ TEST_CASE("batch sender: goes back to what the leader misses, more and more pati
     CHECK(at.send_after(milliseconds(99)) == "");
     CHECK(at.send_after(milliseconds(1)) == "5-8 9-12");
     CHECK(at.send_after(milliseconds(199)) == "");
-    at.sender.on_progress(5, 0, at.now);  // nothing new, so that patience does not begin anew
+    at.sender.on_progress(5, 0, at.now);  // nothing new, so that the back-off does not begin again
     CHECK(at.send_after(milliseconds(1)) == "5-8 9-12");
     at.sender.on_progress(13, 4, at.now);
     CHECK(at.send_after(milliseconds(99)) == "");

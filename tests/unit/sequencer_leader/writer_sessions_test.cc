@@ -4,7 +4,7 @@
 namespace fulmar::sequencer::test {
 namespace {
 
-MemberOptions impatient() {
+MemberOptions with_short_timeouts() {
     MemberOptions options;
     options.session_timeout = milliseconds(400);
     return options;
@@ -13,7 +13,7 @@ MemberOptions impatient() {
 }  // namespace
 
 TEST_CASE("writer sessions: a gateway that sends only messages is not silent") {
-    LeaderScene at(impatient());
+    LeaderScene at(with_short_timeouts());
     const TestWriter gateway = at.open("gate");
     for (std::uint64_t sequence = 1; sequence <= 10; ++sequence) {
         at.offer(gateway, sequence, "order");
@@ -25,7 +25,7 @@ TEST_CASE("writer sessions: a gateway that sends only messages is not silent") {
 }
 
 TEST_CASE("writer sessions: a suspension ends only the gateways that are dead") {
-    LeaderScene at(impatient());
+    LeaderScene at(with_short_timeouts());
     const TestWriter living = at.open("living");
     const TestWriter dying = at.open("dying");
     at.is_suspended = true;
@@ -46,7 +46,7 @@ TEST_CASE("writer sessions: a suspension ends only the gateways that are dead") 
 }
 
 TEST_CASE("writer sessions: a dead gateway is noticed while an application holds it back") {
-    LeaderScene at(impatient());
+    LeaderScene at(with_short_timeouts());
     at.leader_options.away_max = seconds(60);
     const TestWriter replica = at.open("engine", SourceKind::kGroup, "a");
     at.write(replica, 1, {"first"});

@@ -105,7 +105,7 @@ TEST_CASE("snapshot flow: followers have half of a file before the leader has al
     REQUIRE(scene.send(one, 0, kFlowLength / 2));
     scene.await([&] { return scene.at_followers() == kFlowLength / 2; });
 
-    SUBCASE("they wait for a sender that pauses for longer than their patience") {
+    SUBCASE("they wait for a sender that pauses for longer than their timeout") {
         scene.turn_time = milliseconds(4);
         for (int pauses = 0; pauses < 6; ++pauses) {
             scene.offer(one);

@@ -179,9 +179,9 @@ TEST_CASE("image: a forged packet from far beyond does not end the image of an i
 TEST_CASE(
     "image: one that a sender has left behind by itself ends soon, although it hears nothing but SETUPs") {
     StreamPair pair;
-    const Duration patience = pair.image->options().liveness_timeout / 2;
+    const Duration timeout = pair.image->options().liveness_timeout / 2;
     const Instant start = pair.now;
-    while (pair.now - start < patience) {
+    while (pair.now - start < timeout) {
         pair.image->on_setup(pair.now, {nullptr, pair.sender_address}, 3 * kTerm);
         pair.now = pair.now + milliseconds(100);
         pair.image->on_timer(pair.now);

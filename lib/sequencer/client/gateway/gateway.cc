@@ -178,7 +178,7 @@ void Gateway::Core::await_delivery() {
     }
     Waiter waiter(client_);
     for (Instant progress_at = client_.now();
-         outbox_.size() > 0 && !error() && client_.now() - progress_at < kDeliveryPatience;) {
+         outbox_.size() > 0 && !error() && client_.now() - progress_at < kDeliveryTimeout;) {
         pause(waiter);
         (void)writer_.poll(client_.now());
         progress_at = writer_.sequenced() >= outbox_.first() ? client_.now() : progress_at;

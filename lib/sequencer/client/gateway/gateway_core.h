@@ -71,7 +71,7 @@ class Gateway::Core {
     /// The feed has a tick every second. A publication that hears nothing takes messages for 5 s, so the
     /// complaint must leave sooner. A pause of this process counts as one interval.
     static constexpr std::int64_t kSilentIntervalsMax = seconds(3).ns / kShowInterval.ns;
-    static constexpr Duration kDeliveryPatience = seconds(5);
+    static constexpr Duration kDeliveryTimeout = seconds(5);
 
     /// One round of a wait.
     void pause(Waiter& waiter);

@@ -8,9 +8,8 @@ bool HangWatch::look(Instant now) {
     const EventMark present = mark_.copy();
     lasted_ = std::exchange(seen_, present) == present ? lasted_ + step : Duration{};
     const Fault call = seen_.call();
-    const bool hangs =
-        call && seen_.application() < subject_.applications.size() &&
-        lasted_ >= (call.callback >= Callback::kLoadSnapshot ? kStatePatience : kEventPatience);
+    const bool hangs = call && seen_.application() < subject_.applications.size() &&
+                       lasted_ >= (call.callback >= Callback::kLoadSnapshot ? kStateTimeout : kEventTimeout);
     if (!hangs) {
         heartbeats_.reset();
         visitor_.reset();

@@ -14,9 +14,9 @@ namespace fulmar::sequencer {
 class HangWatch {
   public:
     static constexpr Duration kLookInterval = milliseconds(500);
-    static constexpr Duration kEventPatience = seconds(5);
+    static constexpr Duration kEventTimeout = seconds(5);
     /// It applies to the calls that go through the whole state.
-    static constexpr Duration kStatePatience = seconds(30);
+    static constexpr Duration kStateTimeout = seconds(30);
 
     struct Subject {
         std::vector<std::string> applications;  ///< by their numbers in the mark

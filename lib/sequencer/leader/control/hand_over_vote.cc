@@ -52,7 +52,7 @@ void HandOverVote::take(const ReplicaHeartbeat& replica, Instant now) {
 
 void HandOverVote::on_reached(Instant now) {
     // A replica is silent while it hashes its state, and the first one shows how long that may take.
-    patient_until_ = earlier(patient_until_, now + std::max(kPatience, now - begun_at_));
+    wait_until_ = earlier(wait_until_, now + std::max(kVoteTimeout, now - begun_at_));
 }
 
 void HandOverVote::drop_absent(const SwitchFacts& facts, const RegisteredReplicas& replicas, Instant now) {
@@ -69,7 +69,7 @@ void HandOverVote::drop_absent(const SwitchFacts& facts, const RegisteredReplica
         if (is_silent && voter.writes && facts.source != nullptr) {
             return std::ranges::count(facts.source->writers, voter.name, &Writer::replica) == 0;
         }
-        return !is_silent || now >= patient_until_;
+        return !is_silent || now >= wait_until_;
     });
 }
 

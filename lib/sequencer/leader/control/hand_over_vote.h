@@ -15,7 +15,7 @@ namespace fulmar::sequencer {
 class HandOverVote {
   public:
     /// The leader waits at least this long for a silent voter that has no session.
-    static constexpr Duration kPatience = seconds(5);
+    static constexpr Duration kVoteTimeout = seconds(5);
 
     /// The voters are the outgoing replicas that are live or parked at the place. A silent writer counts
     /// until its session ends, because it may only have paused.
@@ -58,7 +58,7 @@ class HandOverVote {
 
     RuleChange begun_;
     Instant begun_at_;
-    Instant patient_until_ = Instant::never();
+    Instant wait_until_ = Instant::never();
     std::vector<Voter> voters_;
 };
 

@@ -15,7 +15,7 @@ namespace {
 
 constexpr Duration kLoggingTimeoutMax = seconds(3600);
 /// A hand-over is cancelled at its deadline, and the answer waits for that entry.
-constexpr Duration kCancelPatience = seconds(1);
+constexpr Duration kCancelTimeout = seconds(1);
 
 std::optional<std::uint64_t> decimal_in(const std::string& text) {
     std::uint64_t number = 0;
@@ -63,7 +63,7 @@ void OperatorCommands::log(const ReplicaInstructions::Step& wanted, Duration tim
     } else if (!number || (wanted.verb != ControlVerb::kSkip && *number > UINT32_MAX)) {
         done({"a version or an index must be a number: `fulmar sequencer status` shows them"});
     } else {
-        pending_.push_back({std::move(done), wanted, member_.leadership.term, deadline + kCancelPatience,
+        pending_.push_back({std::move(done), wanted, member_.leadership.term, deadline + kCancelTimeout,
             std::nullopt, SwitchHandler::Command{wanted.verb, wanted.application, *number, now, deadline}});
     }
 }

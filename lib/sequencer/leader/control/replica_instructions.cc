@@ -172,7 +172,7 @@ void ReplicaInstructions::begin(const Step& wanted, Requester requester, Duratio
         .deadline = now + std::clamp(timeout, Duration{}, kTimeoutMax),
         .steps = *std::move(steps),
         .is_planned = !is_early,
-        .patient_until = now + std::clamp(nanoseconds(timeout.ns / 2), Duration{}, kReplicaSilenceMax)};
+        .wait_until = now + std::clamp(nanoseconds(timeout.ns / 2), Duration{}, kReplicaSilenceMax)};
     if (const SourceState* source = applied_.find(wanted.application)) {
         for (const Writer& writer : source->writers) {
             command.writers.push_back(writer.open_id);
@@ -372,7 +372,7 @@ bool ReplicaInstructions::accept(Command& command, Instant now) const {
     const SourceState& source = *applied_.find(step.application);
     const std::optional<Acceptances::Outcome> outcome =
         acceptances_ == nullptr ? Acceptances::Outcome{}
-                                : acceptances_->accept(source, command.given, now < command.patient_until);
+                                : acceptances_->accept(source, command.given, now < command.wait_until);
     if (!outcome) {
         return false;
     }

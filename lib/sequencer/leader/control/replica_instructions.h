@@ -93,7 +93,7 @@ class ReplicaInstructions {
         bool is_planned = true;  ///< If not, `steps` holds only what the operator has asked for.
         std::string failures;    ///< a clause for each replica that has taken no snapshot
         std::string successes;   ///< a clause for each replica that has stored one
-        Instant patient_until;   ///< `continue` waits so long for writers that have not registered.
+        Instant wait_until;      ///< `continue` waits so long for writers that have not registered.
         std::optional<std::uint64_t> accepted_after;  ///< the applied index when `continue` decided
         std::string explanation;                      ///< the answer to a `continue` that succeeds
 

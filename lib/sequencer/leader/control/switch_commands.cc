@@ -55,7 +55,7 @@ std::optional<Status> SwitchHandler::advance(Command& command) {
 
 std::optional<Status> SwitchHandler::refuse(const Command& command, const Error& why) const {
     const bool may_pass = why.code == ErrorCode::kResourceTemporarilyUnavailable &&
-                          now_ < earlier(command.given + kReplicasPatience, command.deadline);
+                          now_ < earlier(command.given + kReplicasTimeout, command.deadline);
     return may_pass ? std::nullopt : std::optional<Status>(Unexpected{why});
 }
 
@@ -154,7 +154,7 @@ std::optional<Status> SwitchHandler::confirm_switch(
                                              ": `fulmar sequencer status` says what helps");
     }
     const bool is_late =
-        now_ >= earlier(command.switched.value_or(now_) + kReplicasPatience, command.deadline);
+        now_ >= earlier(command.switched.value_or(now_) + kReplicasTimeout, command.deadline);
     return is_late ? std::optional<Status>(Done{}) : std::nullopt;
 }
 

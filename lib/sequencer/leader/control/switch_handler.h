@@ -64,7 +64,7 @@ class SwitchHandler {
   private:
     static constexpr Duration kWatchInterval = milliseconds(2);
     /// After this time the leader knows which replicas run.
-    static constexpr Duration kReplicasPatience = milliseconds(2'500);
+    static constexpr Duration kReplicasTimeout = milliseconds(2'500);
 
     static constexpr std::string_view kLeaderChanged = "the leader has changed";
 

@@ -65,7 +65,7 @@ std::optional<Result<RuleChange>> SwitchHandler::try_way_out(
     auto way = find_way_out(way_out_facts(usual), static_cast<std::uint32_t>(command.number));
     // Without a known fault, the active version may be about to become live.
     const bool is_early =
-        now_ < earlier(command.given + kReplicasPatience - kHeartbeatInterval, command.deadline) &&
+        now_ < earlier(command.given + kReplicasTimeout - kHeartbeatInterval, command.deadline) &&
         faults_of(usual.application).stop.empty() && !is_active_served(usual);
     // An entry that is not applied yet may release log, or keep or drop a snapshot.
     if (way && (is_early || !retention_.knows_replicas() || !retention_.is_settled())) {

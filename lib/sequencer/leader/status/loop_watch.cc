@@ -17,7 +17,7 @@ constexpr std::uint32_t kGrowingDepths = 3;
 constexpr std::uint64_t kFloodMessages = 100'000;
 /// A probe ends after this time without an answer, or without a return.
 constexpr Duration kProbeSilence = seconds(1);
-constexpr Duration kProbePatience = seconds(30);
+constexpr Duration kProbeTimeout = seconds(30);
 /// A timer's output has whichever message made it due as its cause. Reports of deadlines are 10 ms apart.
 constexpr Duration kTimerNear = milliseconds(20);
 
@@ -36,7 +36,7 @@ void LoopWatch::clear() {
 void LoopWatch::check(Instant now) {
     now_ = now;
     const Duration silence_max = returned_at_ - began_at_ >= kProbeSilence ? kLoopTime : kProbeSilence;
-    if (now - answered_at_ < silence_max && now - returned_at_ < kProbePatience) {
+    if (now - answered_at_ < silence_max && now - returned_at_ < kProbeTimeout) {
         return;
     }
     clear();

@@ -9,9 +9,9 @@
 
 namespace fulmar::perf {
 
-class Patience {
+class PeerTimeout {
   public:
-    explicit Patience(double timeout_s) : timeout_{static_cast<std::int64_t>(timeout_s * 1e9)} {}
+    explicit PeerTimeout(double timeout_s) : timeout_{static_cast<std::int64_t>(timeout_s * 1e9)} {}
 
     /// The other end has done something.
     void renew(Instant now) {

@@ -6,7 +6,7 @@
 using namespace fulmar;
 using namespace fulmar::archive_server::test;
 
-TEST_CASE("archive patience: a replay waits for a slow disk, and then for its subscriber") {
+TEST_CASE("archive timeouts: a replay waits for a slow disk, and then for its subscriber") {
     RecordedRig at;
     const std::int64_t id = at.record(0, RecordedRig::kFrame);
     ArchiveClientOptions options = at.session_options();
@@ -23,7 +23,7 @@ TEST_CASE("archive patience: a replay waits for a slow disk, and then for its su
     CHECK(at.errors.empty());
 }
 
-TEST_CASE("archive patience: a replication waits for a slow disk") {
+TEST_CASE("archive timeouts: a replication waits for a slow disk") {
     RecordedRig at;
     const std::int64_t id = at.record(0, RecordedRig::kFrame);
     at.storage().is_stalled = true;
@@ -34,7 +34,7 @@ TEST_CASE("archive patience: a replication waits for a slow disk") {
     CHECK(at.errors.empty());
 }
 
-TEST_CASE("archive patience: a client that does not poll for a long time keeps its session") {
+TEST_CASE("archive timeouts: a client that does not poll for a long time keeps its session") {
     Rig at;
     at.options.session_liveness_interval = milliseconds(1);  // so that pings would fill the window soon
     at.options.connect_timeout = seconds(1);
@@ -50,7 +50,7 @@ TEST_CASE("archive patience: a client that does not poll for a long time keeps i
 }
 
 // Without the fix this reads freed memory, which only the address sanitizer is sure to notice.
-TEST_CASE("archive patience: a persistent subscription survives a pause in which its image is freed") {
+TEST_CASE("archive timeouts: a persistent subscription survives a pause in which its image is freed") {
     RecordedRig at;
     auto publication = at.publish(0);
     const std::int64_t id = at.begin(*publication);
@@ -88,7 +88,7 @@ TEST_CASE("archive patience: a persistent subscription survives a pause in which
 }
 
 // As above, only the address sanitizer is sure to notice the use of the freed image.
-TEST_CASE("archive patience: a replay merge fails with a reason after a pause in which its image is freed") {
+TEST_CASE("archive timeouts: a replay merge fails with a reason after a pause in which its image is freed") {
     RecordedRig at;
     const auto publication = at.publish(0);
     const std::int64_t id = at.begin(*publication);
