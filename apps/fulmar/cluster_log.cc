@@ -98,11 +98,11 @@ class LogText {
                    payload);
     }
     static std::string member_record_text(const cluster::MemberRecord& record) {
-        const char* const part = record.role == cluster::MemberRole::kVoter     ? "vote"
+        const char* const role = record.role == cluster::MemberRole::kVoter     ? "vote"
                                  : record.role == cluster::MemberRole::kLearner ? "stay a learner"
                                                                                 : "be removed";
         return fmt::format(
-            "member {}{}{} is to {}", record.id, record.address.empty() ? "" : " at ", record.address, part);
+            "member {}{}{} is to {}", record.id, record.address.empty() ? "" : " at ", record.address, role);
     }
     static std::string members_text(const raft::Membership& membership) {
         std::string text;

@@ -5,7 +5,7 @@
 /// such work is kept here, and carried out when the work is done. Requests for one recording keep their
 /// order.
 /// threads: the conductor's.
-/// bounds: kRequestsMax requests, each for kWaitTimeout; beyond either a request is carried out, and so refused.
+/// bounds: kRequestsMax requests, each for kWaitTimeout. Beyond either, a request is carried out and refused.
 #pragma once
 
 #include <cstddef>

@@ -31,10 +31,9 @@ enum class OperatorVerb : std::uint8_t {
     kStandbys = 9,    ///< the standbys that a sequencer's leader has heard of
     kUpgrade = 10,    ///< raises the cluster's level to the newest that the leader knows
     kRetention = 11,  ///< what a sequencer keeps; memberId: the first item to tell of
-    kAdd = 20,      ///< the member named becomes a learner; a SeatWanted (member_record_schema.h) follows the
-                    ///< request
-    kPromote = 21,  ///< the learner named is to vote
-    kDemote = 22,   ///< the member named is to stay a learner
+    kAdd = 20,        ///< the member becomes a learner; a SeatWanted (member_record_schema.h) follows
+    kPromote = 21,    ///< the learner named is to vote
+    kDemote = 22,     ///< the member named is to stay a learner
 };
 /// Whether a verb only asks how things are.
 [[nodiscard]] constexpr bool is_question(OperatorVerb verb) {

@@ -86,8 +86,7 @@ enum class VisitStep : std::uint8_t {
     kChallenge = 3,    ///< to a VisitLogin; bytes: what the authenticator wants answered
     kTicket = 4,       ///< to a VisitLogin; bytes: the ticket
     kRejected = 5,     ///< to a VisitLogin; bytes: the reason as text
-    kMembers =
-        6,  ///< before an answer, when the members have changed; bytes: a MembersNow (member_record_schema.h)
+    kMembers = 6,  ///< before an answer if the members changed; bytes: a MembersNow (member_record_schema.h)
     kHistory = 7,  ///< before the first answer, and that to each VisitHello; bytes: a HistoryNotice
 };
 

@@ -91,8 +91,7 @@ class LogAppender {
     /// Returns the end of this term's last BackupRetired, or 0.
     [[nodiscard]] std::int64_t backups_retired_until() const { return backups_retired_until_; }
 
-    /// Appends a member record or an entry of the layer, given in pieces. A member that does not know it ends
-    /// there.
+    /// Appends a member record or a layer's entry, given in pieces. A member ends at an unknown one.
     [[nodiscard]] bool append_event(std::span<const std::span<const std::byte>> pieces);
 
     /// The same, but the entry may stay out of the stream until release(), or until another kind of append.

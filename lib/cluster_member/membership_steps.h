@@ -6,8 +6,7 @@
 /// - Such a one, when an operator says so (or by itself where nothing survives a restart anyway), is taken in
 ///   again: as a learner first, as a voter when it has caught up and has all that the layer keeps. Clients
 ///   are slowed for one that cannot catch up, if the cluster bears no further failure.
-/// - A member whose record (cluster/member_record.h) says so gets no vote, loses it, or leaves the
-/// membership.
+/// - A member whose record (cluster/member_record.h) says so gets no vote, loses it, or is removed.
 /// threads: the member's.
 #pragma once
 

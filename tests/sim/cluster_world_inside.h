@@ -16,7 +16,7 @@ namespace fulmar::sim {
 
 class ClusterWorld {
   public:
-    /// workload: null: only clients of the key-value service use it.
+    /// Without a workload, only clients of the key-value service use it.
     ClusterWorld(std::uint64_t seed, bool verbose, SealedCounts* sealed,
         std::unique_ptr<ClusterWorkload> workload = nullptr);
     ~ClusterWorld();

@@ -1,5 +1,5 @@
-/// Checks the operators' commands that change the members, and logs them as member records
-/// (cluster/member_record.h). MembershipSteps carries the records out, also under the next leader.
+/// Checks the operators' commands that change the members, and logs each as a MemberRecord.
+/// MembershipSteps carries the records out, also under the next leader.
 /// threads: the member's, while it leads and serves.
 /// errors: one line saying why not; kResourceTemporarilyUnavailable if the same command may succeed in a moment.
 #pragma once

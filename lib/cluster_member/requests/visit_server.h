@@ -3,8 +3,8 @@
 /// Every member does this, also without a leader. A visit writes nothing into the log. Requests come on a
 /// stream of their own, and do not wait behind clients.
 /// threads: the member's.  errors: error(), which stays.
-/// bounds: kClientsMax normal and kBulkClientsMax bulk visitors. One more takes the place of the one that has been
-/// silent longest, whose next request opens its way back again.
+/// bounds: kClientsMax normal and kBulkClientsMax bulk visitors. One more takes the place of the one that
+/// has been silent longest, whose next request opens its way back again.
 #pragma once
 
 #include <cstddef>

@@ -114,8 +114,8 @@ class Replica final : private Turn {
     /// A rehearsal keeps its version, unless this is called.
     void rehearse_switches() { rehearses_switches_ = true; }
     void on_change(ApplicationId application, const RuleChange& change, std::uint64_t index);
-    /// Applies the switches that the leader has told of ahead of the log. `at` is the place of the host,
-    /// which takes no snapshot now.
+    /// Applies the switches that it cannot wait to read, as the leader tells them. `at` is the place of the
+    /// host, which takes no snapshot now.
     void learn_switches(const Rules& rules, const Place& at);
     /// The host calls it before each entry while foresight() has a switch ahead.
     void reach(std::int64_t position, std::uint64_t index);

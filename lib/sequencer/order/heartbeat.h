@@ -132,9 +132,8 @@ struct HeartbeatAnswer {
     bool is_forbidden = false;  ///< The application's replicas differ, so none may take a snapshot.
     std::optional<std::uint32_t> active{};  ///< the active version; empty below Level::kFast
     Rules rules{};
-    std::optional<ParkingInstructions>
-        parking{};            ///< It is empty below Level::kFast, and from an older leader.
-    std::uint32_t level = 0;  ///< the cluster::Level; 0 if `parking` is empty
+    std::optional<ParkingInstructions> parking{};  ///< empty below Level::kFast, and from an older leader
+    std::uint32_t level = 0;                       ///< the cluster::Level; 0 if `parking` is empty
     // These three are empty if `parking` is.
     std::optional<StateVote> majority{};  ///< the result of the last hand-over's vote
     std::int64_t tied_in = 0;             ///< the entry of that hand-over if its vote was a tie, or 0

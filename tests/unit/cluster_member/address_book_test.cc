@@ -1,5 +1,4 @@
-// Which address a member tells its clients, where its configuration and a member record in the log both name
-// one.
+// Which address a member tells its clients, where its configuration and its record in the log both name one.
 #include "cluster_member/membership/address_book.h"
 
 #include "tests/unit/cluster_member/cluster_scene.h"

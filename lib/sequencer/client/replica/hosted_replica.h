@@ -70,8 +70,7 @@ class HostedReplica {
     void on_retired();
     /// The leader refuses a request from between a cut and the next history, however often it is repeated.
     void on_new_history() { restart_heartbeats(); }
-    /// Applies the switches that the leader has told of. Call it between snapshots, and before the next
-    /// entry.
+    /// Applies the switches that the leader has told of. Call it between snapshots, before the next entry.
     void learn_switches();
     [[nodiscard]] bool approaches_hand_over() const { return switches_.approaches_hand_over(); }
     /// It has no effect on a replica that writes or has written.

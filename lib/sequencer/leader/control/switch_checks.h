@@ -18,9 +18,8 @@ namespace fulmar::sequencer {
 /// One application as the leader sees it. It refers to the member's state, so it lasts for one call.
 struct SwitchFacts {
     const ClaimedApplication& application;
-    const SourceState* source = nullptr;  ///< null if it has never had a writer
-    std::vector<const ReplicaHeartbeat*>
-        running{};  ///< the replicas that are present and have a state, or get one
+    const SourceState* source = nullptr;             ///< null if it has never had a writer
+    std::vector<const ReplicaHeartbeat*> running{};  ///< the present replicas that have a state, or get one
     std::vector<const ReplicaHeartbeat*> waiting{};  ///< those that stay empty until a hand-over
     std::string unheard{};  ///< a writer that reports but sends no heartbeat, if there is one
     std::int64_t log_begin = 0;

@@ -76,7 +76,7 @@ class SwitchHandler {
         std::optional<std::uint64_t> incoming_hash;  ///< of the first state that it has brought
         bool has_switched = false;  ///< A live replica has survived the last switch in place.
         std::optional<RegisteredReplica>
-            ended{};  ///< the last replica that has failed outside an entry of the log
+            ended{};  ///< the last one that has failed outside an entry of the log
         std::vector<std::pair<std::uint64_t, Fault>>
             retries{};           ///< the instances that are to try a call again
         Instant explained_at{};  ///< when a replica was last live, or has said why it is not
