@@ -65,6 +65,8 @@ URING_ROOMS = ('drivers/storage_file', 'perf/micro/socket_relay.cc')
 IO_HEADERS = re.compile(r'^(sys/socket|sys/mman|fcntl|unistd|pthread|netinet/.*|arpa/.*)\.h$|^(thread|fstream|iostream|chrono)$')
 # Only start_thread() keeps the program's signals away from a new thread.
 THREAD_START = re.compile(r'std::j?thread( \w+)?[({]|thread_\(\s*\[|pthread_create|std::async')
+# Each of these folders may include the rest of sequencer/client, which includes neither.
+CLIENT_SIDES = ('sequencer/client/gateway/', 'sequencer/client/replica/')
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]', re.M)
 
 
@@ -95,6 +97,8 @@ def violations(root: pathlib.Path):
             if header == 'base/plant.h' and path.suffix == '.h':
                 yield f'{relative}: includes {header}; only .cc files may, as the simulator compiles those once more'
             module = module_of('/'.join(parts[1:]))
+            if module == 'sequencer/client' and any(header.startswith(side) and side not in relative for side in CLIENT_SIDES):
+                yield f'{relative}: includes {header}; what gateways and replicas share belongs in sequencer/client itself'
             if IO_HEADERS.match(header):
                 yield f'{relative}: includes {header}; lib/ has no sockets, files, threads or clocks'
             if kind == '"' and '/' in header:
@@ -114,9 +118,11 @@ def self_test() -> bool:
             (root / 'lib' / module).mkdir(parents=True)
             if module.startswith('cluster'):
                 (root / 'lib' / module / 'a.h').write_text('#include "sequencer/order/schema.h"\n')
+        (root / 'lib/sequencer/client').mkdir()
+        (root / 'lib/sequencer/client/a.h').write_text('#include "sequencer/client/replica/a.h"\n')
         (root / 'drivers').mkdir()
         (root / 'drivers/a.cc').write_text('auto thread = std::thread(run);\n')
-        return len(list(violations(root))) == 9
+        return len(list(violations(root))) == 10
 
 
 def main() -> int:
