@@ -1,4 +1,4 @@
--- With EAGER, replica 1 may read messages before they are committed (client/tail_reader.cc, leader/eager_replicas.cc).
+-- With EAGER, replica 1 may read messages before they are committed (client/replica/tail_reader.cc, leader/eager_replicas.cc).
 --
 -- It may do so under any leader, and sends its outputs to any leader at any time. So the leader's check of the term in
 -- takes_outputs() is all that keeps an answer to a lost message out of the log.

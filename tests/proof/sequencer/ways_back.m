@@ -1,4 +1,4 @@
--- The two ways out of a version that fails. Both change the rules of log that is written already (leader/ways_out.cc).
+-- The two ways out of a version that fails. Both change the rules of log that is written already (leader/control/ways_out.cc).
 
 -- FromParked: replica 1 has the failing version. It may park anywhere, even before a message that it has answered in an earlier
 -- life. The entry Begun names that place.
