@@ -67,7 +67,7 @@ class ReplicaObject final : public Object {
             return status_;
         }
         status_ = program_.poll();
-        if (!status_ && observer_.abandoned != FULMAR_OK && has_reported_end()) {
+        if (!status_ && observer_.abandoned != FULMAR_OK && had_time_to_report()) {
             drivers::print_error_line("the application '" + factory_.name +
                                       "' has run out of memory or was interrupted, so this replica ends");
             status_ = 1;
@@ -86,7 +86,7 @@ class ReplicaObject final : public Object {
 
   private:
     /// A replica tells the leader, and ends by itself. But it would outlive a failed snapshot or hash.
-    [[nodiscard]] bool has_reported_end() {
+    [[nodiscard]] bool had_time_to_report() {
         end_at_ = earlier(end_at_, program_.now() + seconds(2));
         return observer_.abandoned == FULMAR_INTERRUPTED || program_.now() >= end_at_;
     }
