@@ -4,6 +4,8 @@ known_leaks = environment({'LSAN_OPTIONS': 'suppressions=' + meson.current_sourc
 quick_link_dep = declare_dependency(link_args: cxx.get_supported_link_arguments('-fuse-ld=mold'))
 # Runs a Python test in namespaces of its own.
 isolated = find_program('system/isolated')
+# The PYTHONPATH that finds the package tests/harness. `isolated` adds it by itself.
+harness_path = meson.current_source_dir()
 # How a system test shares the machine. One that spins, pins threads, uses hugepages or asserts a time runs
 # alone. One that mostly waits runs beside others: always if it is patient, otherwise where there are namespaces.
 alone = {'suite': 'system', 'is_parallel': false}

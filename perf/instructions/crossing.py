@@ -15,11 +15,9 @@ import shutil
 import sys
 import tempfile
 
+import languages
 from count import output_under_callgrind
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / 'tests/lab'))
-import languages  # noqa: E402
-from harness import FULMAR  # noqa: E402
+from harness import FULMAR
 
 LIMITS = {'c': 100, 'python': 2000}
 MESSAGES = 10_000

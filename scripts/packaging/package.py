@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Makes Debian packages of this checkout, for this release of Debian and its processors.
 
 fulmar                the programs, their services, scripts that make a server ready, manual pages and the shell's completion
@@ -23,12 +22,10 @@ import sys
 import tempfile
 import zipfile
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(ROOT / 'scripts/packaging'))
-from manuals import completion, manual  # noqa: E402
-from tarball import copy_machine_scripts, write_tarball  # noqa: E402
+from manuals import completion, manual
+from tarball import copy_machine_scripts, write_tarball
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = ROOT / 'build'
 DAEMONS = ['fulmard', 'fulmar-archive', 'fulmar-node']
 PROGRAMS = ['fulmar', *DAEMONS, 'fulmar-perf']

@@ -1,10 +1,6 @@
 """Sealed streams between two drivers on poll-mode ports: memif and af_packet, each with one queue pair and with two."""
-import os
-import sys
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'lab'))
-from sealing import HANDSHAKES, LINKS_UP, PLAIN_PACKETS, SEALING, Links  # noqa: E402
-from harness import IS_ROOT, PERF, SystemTest, await_that, json_lines, main, netns_pair  # noqa: E402
+from harness import IS_ROOT, PERF, SystemTest, await_that, json_lines, main, netns_pair
+from harness.sealing import HANDSHAKES, LINKS_UP, PLAIN_PACKETS, SEALING, Links
 
 ADDRESSES = ('10.77.0.1', '10.77.0.2')
 MESSAGES = 3000

@@ -1,8 +1,8 @@
-"""A sequencer with the application and the gateway of book.cc, whose first lines list the bugs.
+"""A sequencer with the application and the gateway of tests/system/own_bugs/book.cc, whose first lines list the bugs.
 
 To run one test by hand, build fulmard, fulmar, fulmar-node and tests/system/own_bugs/book. Then, from the repository's root:
 
-    PYTHONPATH=tests/system python3 -B tests/system/own_bugs/FILE.py [CLASS.TEST]
+    tests/system/isolated tests/system/own_bugs/FILE.py [CLASS.TEST]
 
 FULMARD, FULMAR, FULMAR_NODE and BOOK name other programs than those in build/.
 """
@@ -13,8 +13,8 @@ import signal
 import subprocess
 
 from harness import FULMAR, Process, await_that, run
-from sequencer_rig import SequencerTest
-from cluster import PATIENT  # sequencer_rig has put it on the path
+from harness.cluster import PATIENT
+from harness.sequencer_rig import SequencerTest
 
 BOOK = os.environ.get('BOOK', 'build/tests/system/own_bugs/book')
 SMALL_LOG = {'log-term-length': '256k', 'segment-length': '256k'}

@@ -1,14 +1,11 @@
 """Members of a cluster on loopback, each a `fulmar-node` with a driver inside, for tests that end, damage and
 replace them."""
 import os
-import sys
 import tomllib
 
 from harness import FULMAR, SystemTest, await_that, run
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'lab'))
-from cluster import LOAD, PATIENT, Cluster  # noqa: E402
-from network import Loopback  # noqa: E402
+from harness.cluster import LOAD, PATIENT, Cluster
+from harness.network import Loopback
 
 MEMBERS = (0, 1, 2)
 SEGMENT = 256 * 1024

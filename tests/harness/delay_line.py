@@ -1,7 +1,7 @@
 """A long cable, for kernels without netem. It makes two tun devices, and passes packets between them with delay and random loss.
 The share LATE of them takes LATE_MS longer.
 
-usage: networks_delay.py DEVICE DEVICE DELAY_MS LOSS LATE LATE_MS"""
+usage: delay_line.py DEVICE DEVICE DELAY_MS LOSS LATE LATE_MS"""
 import contextlib
 import fcntl
 import heapq

@@ -1,4 +1,4 @@
-"""A sequencer with the replicas and gateways of tally.cc, in each language.
+"""A sequencer with the replicas and gateways of tests/bindings/judge/tally.cc, in each language.
 
 TALLY_CPP, TALLY_C, TALLY_PYTHON and TALLY_JAVA hold the commands, with tabs between their words. A language whose
 binding is not built has none.
@@ -15,8 +15,8 @@ import subprocess
 import threading
 
 from harness import FULMAR, await_that, json_lines, run
-from sequencer_rig import SequencerTest
-from cluster import PATIENT  # sequencer_rig has put it on the path
+from harness.cluster import PATIENT
+from harness.sequencer_rig import SequencerTest
 
 COMMANDS = {language: os.environ[variable].split('\t') for language in ('cpp', 'c', 'python', 'java')
             if (variable := f'TALLY_{language.upper()}') in os.environ}

@@ -1,7 +1,7 @@
 """A switch whose hosts can also stand behind NAT."""
 import subprocess
 
-from network import Host, Switch
+from harness.network import Host, Switch
 
 PRIVATE = '172.17.0'
 

@@ -1,16 +1,13 @@
 """A lab's `--secure`: each driver gets a name and a role of its own, and the drivers' counters prove that the run was sealed."""
 import atexit
 import collections
-import os
 import shutil
-import sys
 import tempfile
 import threading
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'system'))
-from certificates import Authority  # noqa: E402
-from driver_files import Cnc  # noqa: E402
-from harness import Driver, await_that  # noqa: E402
+from harness import Driver, await_that
+from harness.certificates import Authority
+from harness.driver_files import Cnc
 
 # Types of counters (lib/layout/link_counters.h).
 MODE, LINKS_UP, HANDSHAKES, REFUSALS, EXPIRY, PLAIN_PACKETS = 7500, 7501, 7502, 7503, 7505, 7507

@@ -1,13 +1,10 @@
 """Members of a sequencer, and gateways and applications on them, for system tests."""
 import json
 import os
-import sys
 
 from harness import FULMAR, SystemTest, run
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'lab'))
-from cluster import Cluster  # noqa: E402
-from network import Loopback  # noqa: E402
+from harness.cluster import Cluster
+from harness.network import Loopback
 
 PEER = os.environ.get('SEQUENCER_PEER', 'build/tests/system/sequencer_peer')
 

@@ -9,10 +9,10 @@ import sys
 import tempfile
 
 from harness import Process
-from network import Switch, _run
-from sealing import SEALING
+from harness.network import Switch, _run
+from harness.sealing import SEALING
 
-DELAY_LINE = os.path.join(os.path.dirname(os.path.abspath(__file__)), 'networks_delay.py')
+DELAY_LINE = os.path.join(os.path.dirname(os.path.abspath(__file__)), 'delay_line.py')
 LATE_MS = 5  # A late packet takes so much longer than the others.
 
 

@@ -3,12 +3,9 @@ import glob
 import os
 import pathlib
 import shutil
-import sys
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../system'))
-
-from harness import SystemTest, main, run  # noqa: E402
+from harness import SystemTest, main, run
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 USER = os.path.join(HERE, 'user')

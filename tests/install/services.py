@@ -6,12 +6,9 @@ import os
 import shutil
 import signal
 import socket
-import sys
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../system'))
-
-from harness import FULMARD, SystemTest, limit, main, run, udp_port, udp_ports  # noqa: E402
+from harness import FULMARD, SystemTest, limit, main, run, udp_port, udp_ports
 
 UNITS = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../scripts/packaging')
 

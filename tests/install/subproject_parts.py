@@ -2,11 +2,8 @@
 import os
 import pathlib
 import re
-import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../system'))
-
-from harness import SystemTest, main, run  # noqa: E402
+from harness import SystemTest, main, run
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CLIENT = {'drivers/client_runtime', 'drivers/memory_map', 'lib/archive_client', 'lib/base', 'lib/client', 'lib/cluster_client',

@@ -3,14 +3,10 @@ import os
 import pathlib
 import re
 import socket
-import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / 'tests/system'), str(ROOT / 'scripts/packaging')]
-
-from harness import FULMAR, FULMARD, SystemTest, main, run, udp_ports  # noqa: E402
-from tarball import write_tarball  # noqa: E402
+from harness import FULMAR, FULMARD, SystemTest, main, run, udp_ports
+from tarball import write_tarball
 
 
 class Unpacked(SystemTest):

@@ -17,8 +17,8 @@ import re
 import struct
 
 from bench import await_that, need
-from driver_files import Log, RawClient
 from harness import udp_port
+from harness.driver_files import Log, RawClient
 
 EVENTS = {0x0F01: 'ERROR', 0x0F02: 'AVAILABLE', 0x0F03: 'PUBLICATION', 0x0F04: 'SUCCESS', 0x0F05: 'UNAVAILABLE',
           0x0F06: 'EXCLUSIVE', 0x0F07: 'SUBSCRIPTION', 0x0F08: 'COUNTER', 0x0F09: 'NO COUNTER', 0x0F0A: 'TIMEOUT',

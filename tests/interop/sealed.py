@@ -1,12 +1,9 @@
 """Unmodified stock clients on two drivers of ours whose links are sealed."""
 import os
-import sys
 
-from bench import HERE, await_that, need, udp_port
+from bench import await_that, need, udp_port
+from harness.sealing import Links, Sealing
 from samples import rates_of
-
-sys.path.append(os.path.join(HERE, '..', 'lab'))
-from sealing import Links, Sealing  # noqa: E402
 
 
 def sealed_drivers(bench, *ports):

@@ -8,8 +8,8 @@ import unittest
 
 import harness
 from bench import Skipped, await_that, need, ping_pong
-from driver_files import Cnc
 from harness import FULMAR, PERF, Process, run
+from harness.driver_files import Cnc
 
 IP_STOCK, IP_OURS = '10.77.0.1', '10.77.0.2'
 WIRE_PORTS = (40123, 40124)

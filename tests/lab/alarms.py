@@ -13,8 +13,8 @@ from alarms_host import OtherHost
 from alarms_recorder import Recorder
 from alarms_troubles import TROUBLES
 from alarms_world import World
-from browser import CHROMIUM, Browser
 from harness import FULMAR, IS_ROOT, limit, run
+from harness.browser import CHROMIUM, Browser
 
 SHOWN_WITHIN = 10
 GREEN_WITHIN = 30

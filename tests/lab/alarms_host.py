@@ -3,7 +3,7 @@ import os
 import subprocess
 
 from harness import Process, run
-from network import Host, Loopback
+from harness.network import Host, Loopback
 
 LAB_ADDRESS = '10.77.0.1'
 

@@ -10,8 +10,8 @@ import time
 from unittest import mock
 
 from alarms_recorder import fetch
-from cluster import Cluster
 from harness import FULMAR, Driver, Process, limit, run, udp_port
+from harness.cluster import Cluster
 
 ARCHIVE = os.environ.get('FULMAR_ARCHIVE', 'build/bin/fulmar-archive')
 PEER = os.environ.get('SEQUENCER_PEER', 'build/tests/system/sequencer_peer')

@@ -13,8 +13,8 @@ import lab
 from bad_builds_audit import audit
 from bad_builds_operator import Operator
 from bad_builds_site import Site
-from book_rig import Gateway
 from harness import await_that, json_lines, limit
+from harness.book_rig import Gateway
 
 # All of these are seconds.
 NAMED_WITHIN = 10

@@ -2,19 +2,15 @@
 import contextlib
 import dataclasses
 import json
-import os
 import random
-import sys
 import threading
 import time
 
-from cluster import PATIENT, Cluster
 from harness import FULMAR, Process, await_that, limit, run
-from network import Loopback
-from sealing import SEALING
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'system', 'own_bugs'))
-from book_rig import SMALL_LOG, Gateway, Replica  # noqa: E402
+from harness.book_rig import SMALL_LOG, Gateway, Replica
+from harness.cluster import PATIENT, Cluster
+from harness.network import Loopback
+from harness.sealing import SEALING
 
 TICK = 0.2  # seconds between two batches of a gateway
 BATCH = 10

@@ -5,12 +5,9 @@ import os
 import pathlib
 import re
 import subprocess
-import sys
 
 from harness import FULMAR, await_that, limit, run
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'system/bypass'))
-from bypass_rig import BANK, CPUS, LOAD, NODE, assert_one_thread_on  # noqa: E402
+from harness.bypass_rig import BANK, CPUS, LOAD, NODE, assert_one_thread_on
 
 HOSTS = range(3)
 GATEWAY = 3

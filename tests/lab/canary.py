@@ -11,10 +11,10 @@ import time
 
 import lab
 from alarms_recorder import Recorder, fetch
-from cluster import PATIENT, Cluster
 from harness import FULMAR, Process, await_that, json_lines, run
-from network import Loopback
-from sealing import SEALING
+from harness.cluster import PATIENT, Cluster
+from harness.network import Loopback
+from harness.sealing import SEALING
 
 PEER = os.environ.get('SEQUENCER_PEER', 'build/tests/system/sequencer_peer')
 COMPARE_INTERVAL = 1 << 20  # indexes between two state hashes

@@ -7,10 +7,9 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'system'))
-from driver_files import Cnc  # noqa: E402
-from harness import FULMAR, SLOW, Process, await_that, run, udp_ports  # noqa: E402
-from sealing import SEALING  # noqa: E402
+from harness import FULMAR, SLOW, Process, await_that, run, udp_ports
+from harness.driver_files import Cnc
+from harness.sealing import SEALING
 
 NODE = os.environ.get('FULMAR_NODE', 'build/apps/fulmar-node/fulmar-node')
 LOAD = os.environ.get('CLUSTER_LOAD', 'build/tests/lab/cluster_load')

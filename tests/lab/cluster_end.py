@@ -3,8 +3,8 @@
 import signal
 
 import lab
-from cluster import Cluster
-from network import open_network
+from harness.cluster import Cluster
+from harness.network import open_network
 
 
 def play(run):

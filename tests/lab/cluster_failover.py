@@ -10,9 +10,9 @@ import signal
 import time
 
 import lab
-from cluster import TERM, Cluster, now_ns
 from harness import await_that
-from network import open_network
+from harness.cluster import TERM, Cluster, now_ns
+from harness.network import open_network
 
 IN_FLIGHT = 4
 # Answers that show that a client is served again, beyond what may have been on its way.

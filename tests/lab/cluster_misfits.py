@@ -7,9 +7,9 @@ import shutil
 import subprocess
 
 import lab
-from cluster import NODE, Cluster
 from harness import PERF, Process, copy_while_running
-from network import Loopback
+from harness.cluster import NODE, Cluster
+from harness.network import Loopback
 
 # Little disks fill up soon; each segment is made before it is needed.
 SETTINGS = {'log-term-length': '256k', 'segment-length': '256k'}

@@ -4,9 +4,9 @@ import signal
 import time
 import unittest
 
-from cluster import TERM, Cluster
 from harness import FULMAR, main, run
-from network import open_network
+from harness.cluster import TERM, Cluster
+from harness.network import open_network
 
 ELECTION_TIMEOUT_S = 2
 

@@ -5,8 +5,8 @@ import os
 import time
 
 import lab
-from cluster import FULMAR, LEADS, LOAD, NODE, ROLE, TERM, Cluster
-from network import Loopback, Memif
+from harness.cluster import FULMAR, LEADS, LOAD, NODE, ROLE, TERM, Cluster
+from harness.network import Loopback, Memif
 
 
 def tell(cluster):

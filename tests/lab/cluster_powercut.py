@@ -8,9 +8,9 @@ import re
 import signal
 
 import lab
-from cluster import DURABLE, WRITTEN, Cluster
 from harness import FULMAR, await_that, run as run_tool
-from network import Loopback
+from harness.cluster import DURABLE, WRITTEN, Cluster
+from harness.network import Loopback
 
 MORE_ANSWERS = 20
 RING_FORMAT = 103

@@ -5,10 +5,10 @@ import json
 import os
 
 import lab
-from cluster import Cluster
 from harness import Process
-from network import Loopback, Memif
-from sealing import SEALING
+from harness.cluster import Cluster
+from harness.network import Loopback, Memif
+from harness.sealing import SEALING
 
 PERF = os.environ.get('FULMAR_PERF', 'build/perf/e2e/fulmar-perf')
 

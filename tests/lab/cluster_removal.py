@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Removes a follower under load and takes it in again: the leader sends it no log meanwhile, and its log live afterwards."""
 import lab
-from cluster import WRITTEN, Cluster
-from network import open_network
+from harness.cluster import WRITTEN, Cluster
+from harness.network import open_network
 
 
 def play(run):

@@ -8,13 +8,11 @@ import json
 import os
 
 import lab
-import release
-from cluster import NODE, REFUSED, Cluster
 from cluster_failover import MORE_ANSWERS, States
 from cluster_rolling_sequencer import is_at_newest_level, play_sequencer, raise_level
-from harness import FULMAR, SLOW, await_that
-from harness import run as run_program
-from network import Loopback
+from harness import FULMAR, SLOW, await_that, release, run as run_program
+from harness.cluster import NODE, REFUSED, Cluster
+from harness.network import Loopback
 
 # Short files and frequent snapshots, so that each build starts from those of the other one.
 SETTINGS = {'log-term-length': '256k', 'segment-length': '256k', 'snapshot-interval': '256k'}

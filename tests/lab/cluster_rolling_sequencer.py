@@ -5,9 +5,9 @@ import json
 import os
 import tempfile
 
-from cluster import NODE, Cluster, Member
 from harness import FULMAR, FULMARD, SLOW, Process, await_that, limit, run
-from network import Loopback
+from harness.cluster import NODE, Cluster, Member
+from harness.network import Loopback
 
 ENGINE = os.environ.get('EXCHANGE_PROGRAMS', 'build/apps/examples/exchange') + '/exchange_engine_both'
 SETTINGS = {'services': [], 'sequencer': {'enabled': True}, 'log-term-length': '256k', 'segment-length': '256k',

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Loads a cluster with all it can take, for minutes: nobody stands for election meanwhile."""
 import lab
-from cluster import Cluster
-from network import open_network
+from harness.cluster import Cluster
+from harness.network import open_network
 
 
 def play(run):

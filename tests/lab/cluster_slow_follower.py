@@ -4,9 +4,9 @@ has caught up within half a minute, while the load goes on."""
 import signal
 
 import lab
-from cluster import WRITTEN, Cluster, now_ns
 from harness import await_that
-from network import open_network
+from harness.cluster import WRITTEN, Cluster, now_ns
+from harness.network import open_network
 
 RATE_MIN = 0.9  # of that without a third member
 LAG_MAX = 1 << 20

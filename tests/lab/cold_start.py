@@ -10,10 +10,10 @@ import struct
 import time
 
 import lab
-from cluster import COMMIT, Cluster
 from harness import FULMAR, Process, await_that, json_lines, run
-from network import Loopback
-from sealing import SEALING
+from harness.cluster import COMMIT, Cluster
+from harness.network import Loopback
+from harness.sealing import SEALING
 
 PROGRAMS = os.environ.get('EXCHANGE_PROGRAMS', 'build/apps/examples/exchange')
 COMPARE_INTERVAL = 1 << 20  # indexes between two state hashes

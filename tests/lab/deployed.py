@@ -7,10 +7,8 @@ import sys
 
 import lab
 from harness import await_that
-from networks_sites import Sites
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../system/operators'))
-from measured_site import MeasuredSite  # noqa: E402
+from harness.measured_site import MeasuredSite
+from harness.sites import Sites
 
 DELAY_MS = 25
 TOLERANCE = 0.1

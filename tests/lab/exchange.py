@@ -10,11 +10,11 @@ import tempfile
 import time
 
 import lab
-from cluster import Cluster
 from eager import EagerReplicas
 from harness import FULMAR, Process, await_that, limit
-from network import Loopback
-from sealing import SEALING
+from harness.cluster import Cluster
+from harness.network import Loopback
+from harness.sealing import SEALING
 
 PROGRAMS = os.environ.get('EXCHANGE_PROGRAMS', 'build/apps/examples/exchange')
 KINDS = ('engine', 'gateway', 'leader', 'member')

@@ -11,10 +11,10 @@ import struct
 import time
 
 import lab
-from cluster import COMMIT, Cluster
 from harness import FULMAR, Process, await_that, json_lines, run
-from network import Loopback
-from sealing import SEALING
+from harness.cluster import COMMIT, Cluster
+from harness.network import Loopback
+from harness.sealing import SEALING
 
 PEER = os.environ.get('PLACE_PEER', 'build/tests/lab/place_peer')
 READ_MAX = 4_000_000

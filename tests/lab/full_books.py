@@ -7,8 +7,8 @@ import os
 import time
 
 import lab
-from cluster import COMMIT
 from harness import FULMAR, Process, await_that, json_lines, run
+from harness.cluster import COMMIT
 from separate_processes import Exchange, text_of
 
 # An engine holds 1,000,000 orders, and rejects further ones. This leaves room for those that are on their way.

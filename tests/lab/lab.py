@@ -8,10 +8,8 @@ import sys
 import time
 import traceback
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-sys.path.insert(1, os.path.join(sys.path[0], '..', 'system'))
-from harness import REPORTS  # noqa: E402
-from sealing import SEALING  # noqa: E402
+from harness import REPORTS
+from harness.sealing import SEALING
 
 
 class Run:

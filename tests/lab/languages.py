@@ -12,11 +12,11 @@ import subprocess
 import tempfile
 
 import lab
-from cluster import PATIENT, Cluster
 from harness import Process, await_that
-from network import Loopback
+from harness.cluster import PATIENT, Cluster
+from harness.network import Loopback
+from harness.sealing import SEALING
 from parties import seconds_of
-from sealing import SEALING
 
 # perf/languages/meson.build writes the command of each language that is built.
 PROGRAMS = pathlib.Path(os.environ.get('ECHO_PROGRAMS', 'build/perf/languages/programs.json'))

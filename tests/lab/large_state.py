@@ -10,10 +10,10 @@ import threading
 import time
 
 import lab
-from cluster import TERM, Cluster
 from harness import FULMAR, Process, limit, run
-from network import Loopback
-from sealing import SEALING
+from harness.cluster import TERM, Cluster
+from harness.network import Loopback
+from harness.sealing import SEALING
 
 PEER = os.environ.get('STATE_PEER', 'build/tests/lab/state_peer')
 EXTRA_MB_MAX = 64

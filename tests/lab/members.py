@@ -10,9 +10,9 @@ import tempfile
 import time
 
 import lab
-from cluster import PATIENT, Cluster
 from harness import FULMAR, Process, await_that, run
-from network import Loopback
+from harness.cluster import PATIENT, Cluster
+from harness.network import Loopback
 from sequencer_powercut import Readers, judge
 
 STEPS = (('add', 3), ('promote', 3), ('add', 4), ('promote', 4), ('demote', 0), ('remove', 0),

@@ -9,9 +9,9 @@ from functools import partial
 
 import lab
 from harness import IS_ROOT
+from harness.sealing import SEALING
 from networks_clusters import catch_up, dead_machines, distant_learner
 from networks_streams import bad_path, beside_tcp, bottleneck
-from sealing import SEALING
 
 
 def behind_nat(_out):

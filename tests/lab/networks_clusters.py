@@ -6,10 +6,10 @@ import pathlib
 import time
 from unittest import mock
 
-from cluster import COMMIT, LEADS, ROLE, TERM, TIMEOUTS, WRITTEN, Cluster
 from harness import FULMAR, await_that, run
+from harness.cluster import COMMIT, LEADS, ROLE, TERM, TIMEOUTS, WRITTEN, Cluster
+from harness.sites import Sites, bytes_sent, ip
 from large_state import PEER
-from networks_sites import Sites, bytes_sent, ip
 from separate_processes import PROGRAMS
 
 SMALL_BUFFERS = os.path.abspath(os.environ.get('SMALL_BUFFERS', 'build/tests/lab/small_buffers.so'))

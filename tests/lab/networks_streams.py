@@ -5,10 +5,10 @@ import socket
 import threading
 import time
 
-from driver_files import Cnc
 from harness import await_that
-from networks_sites import Sites, bytes_sent, inside
-from sealing import SEALING, SEALING_BYTES
+from harness.driver_files import Cnc
+from harness.sealing import SEALING, SEALING_BYTES
+from harness.sites import Sites, bytes_sent, inside
 
 MANY_STREAMS = os.environ.get('MANY_STREAMS', 'build/tests/system/many_streams')
 LINK_MBIT = 100

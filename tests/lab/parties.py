@@ -16,10 +16,10 @@ import tempfile
 import time
 
 import lab
-from cluster import COMMIT, PATIENT, TERM, Cluster
 from harness import FULMAR, Process, await_that
-from network import Loopback, Memif
-from sealing import SEALING
+from harness.cluster import COMMIT, PATIENT, TERM, Cluster
+from harness.network import Loopback, Memif
+from harness.sealing import SEALING
 
 PEER = os.environ.get('PARTY_PEER', 'build/tests/lab/party_peer')
 # What the members write after the last answer are idle entries, which a backup keeps back.

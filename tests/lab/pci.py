@@ -11,7 +11,8 @@ import os
 import lab
 from vm import Machine, limit
 
-GUEST = os.path.join(os.path.dirname(os.path.abspath(__file__)), 'pci_guest.py')
+TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+GUEST = os.path.join(TESTS, 'lab', 'pci_guest.py')
 PROGRAMS = {'FULMARD': 'build/apps/fulmard/fulmard', 'FULMAR': 'build/apps/fulmar/fulmar',
             'FULMAR_PERF': 'build/perf/e2e/fulmar-perf', 'ASK_RESET': 'build/tests/dpdk/ask_reset.so',
             'FULMAR_NODE': 'build/apps/fulmar-node/fulmar-node', 'SEQUENCER_PEER': 'build/tests/system/sequencer_peer',
@@ -66,7 +67,7 @@ def play_machine(run, kinds, part, results, has_iommu=False, settings='', **more
     """part: of what the guest can play. Returns the arguments that the kernel is to have at the next start."""
     devices, pairs = cables(kinds, has_iommu)
     environment = {name: os.path.abspath(os.environ.get(name, path)) for name, path in PROGRAMS.items()}
-    program = ['/usr/bin/env', f'FULMAR_TEST_SLOW={limit(10):.0f}', 'PYTHONDONTWRITEBYTECODE=1',
+    program = ['/usr/bin/env', f'FULMAR_TEST_SLOW={limit(10):.0f}', 'PYTHONDONTWRITEBYTECODE=1', f'PYTHONPATH={TESTS}',
                *(f'{name}={path}' for name, path in environment.items()), '/usr/bin/python3', GUEST]
     own_network = ['unshare', '--map-root-user', '--net', 'sh', '-c', TAPS, 'sh'] if 'virtio-4' in kinds else []
     where = 'with an IOMMU' if has_iommu else 'without an IOMMU'

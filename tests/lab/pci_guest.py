@@ -7,15 +7,12 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import tty
 
-from pci_commands import TOP, command, nics, script
-
-sys.path.insert(0, os.path.join(TOP, 'tests', 'system'))
-from harness import FULMAR, FULMARD, PERF, Driver, Process, await_that, json_lines, run  # noqa: E402
-from pci_scenarios import play_scenario  # noqa: E402
+from harness import FULMAR, FULMARD, PERF, Driver, Process, await_that, json_lines, run
+from pci_commands import command, nics, script
+from pci_scenarios import play_scenario
 
 PORT = '/dev/ttyS1'
 ASK_RESET = os.environ['ASK_RESET']

@@ -7,9 +7,9 @@ import tempfile
 
 import lab
 from canary import COMPARE_INTERVAL, PEER, fulmar, progress, replay
-from cluster import Cluster
 from harness import Process, await_that
-from network import Loopback
+from harness.cluster import Cluster
+from harness.network import Loopback
 
 
 def record(run_, backup, inputs):

@@ -9,10 +9,10 @@ import random
 import tempfile
 
 import lab
-from cluster import PATIENT, Cluster
 from harness import FULMAR, Driver, Process, await_that, json_lines, run
-from network import Loopback
-from sealing import SEALING
+from harness.cluster import PATIENT, Cluster
+from harness.network import Loopback
+from harness.sealing import SEALING
 
 PEER = os.environ.get('RESTORE_PEER', 'build/tests/lab/restore_peer')
 SETTINGS = {'services': [], 'log-term-length': '256k', 'segment-length': '256k', 'idle': 'sleep',

@@ -8,11 +8,11 @@ import tempfile
 import time
 
 import lab
-from certificates import ROLES, Authority, replace
-from cluster import PATIENT, TERM, Cluster
 from harness import FULMAR, Driver, Process, await_that, json_lines, run
-from network import Loopback
-from sealing import EXPIRY, HANDSHAKES, LINKS_UP, PLAIN_PACKETS, Links
+from harness.certificates import ROLES, Authority, replace
+from harness.cluster import PATIENT, TERM, Cluster
+from harness.network import Loopback
+from harness.sealing import EXPIRY, HANDSHAKES, LINKS_UP, PLAIN_PACKETS, Links
 
 PEER = os.environ.get('SEQUENCER_PEER', 'build/tests/system/sequencer_peer')
 SETTINGS = {'services': [], 'sequencer': {'enabled': True}, 'idle': 'sleep', 'log-term-length': '1m', 'segment-length': '1m',

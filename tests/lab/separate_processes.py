@@ -12,10 +12,10 @@ import tempfile
 import time
 
 import lab
-from cluster import Cluster
 from harness import Process, run
-from network import Loopback
-from sealing import SEALING
+from harness.cluster import Cluster
+from harness.network import Loopback
+from harness.sealing import SEALING
 
 PROGRAMS = os.environ.get('EXCHANGE_PROGRAMS', 'build/apps/examples/exchange')
 BARE_CHAIN = os.environ.get('BARE_CHAIN', 'build/tests/lab/bare_chain')

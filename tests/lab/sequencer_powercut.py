@@ -7,12 +7,12 @@ import shutil
 import tempfile
 
 import lab
-from cluster import Cluster
 from cluster_powercut import Disks, add_torn
 from eager import EagerReplicas
 from harness import FULMAR, Process, await_that
-from network import Loopback
-from sealing import SEALING
+from harness.cluster import Cluster
+from harness.network import Loopback
+from harness.sealing import SEALING
 
 PEER = os.environ.get('SEQUENCER_PEER', 'build/tests/system/sequencer_peer')
 GATEWAYS = ('north', 'south')

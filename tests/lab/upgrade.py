@@ -13,10 +13,10 @@ import tempfile
 import time
 
 import lab
-from cluster import PATIENT, Cluster
 from exchange import GATEWAYS, Exchange, Judge, finish
 from harness import FULMAR, Process, await_that, run
-from network import Loopback
+from harness.cluster import PATIENT, Cluster
+from harness.network import Loopback
 
 PEER = os.environ.get('SEQUENCER_PEER', 'build/tests/system/sequencer_peer')
 SETTINGS = {'services': [], **PATIENT, 'sequencer': {'enabled': True, 'away-max': '60s'}}

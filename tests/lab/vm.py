@@ -7,11 +7,9 @@ import os
 import shutil
 import socket
 import subprocess
-import sys
 import tempfile
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'system'))
-from harness import Process, limit  # noqa: E402
+from harness import Process, limit
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 # What it takes to see the files of the machine around it, or those of a disk.

@@ -9,10 +9,10 @@ import shutil
 import threading
 import time
 
-from cluster import PATIENT, Cluster
 from harness import FULMAR, Process, await_that, run
-from network import Loopback
-from sealing import SEALING
+from harness.cluster import PATIENT, Cluster
+from harness.network import Loopback
+from harness.sealing import SEALING
 
 APPLICATION = os.environ.get('YEAR_APPLICATION', 'build/tests/lab/year_application')
 GATEWAY = os.environ.get('YEAR_GATEWAY', 'build/tests/lab/year_gateway')

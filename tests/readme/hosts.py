@@ -1,12 +1,7 @@
 """A script and a jar reach three hosts, run there as services, and get new builds."""
-import pathlib
-import sys
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / 'readme'))
-
-import guide  # noqa: E402
-from pages import BUILD, TRAP, PageTest  # noqa: E402
-from harness import IS_ROOT, main  # noqa: E402
+import guide
+from harness import IS_ROOT, main
+from pages import BUILD, TRAP, PageTest
 
 JOURNALS = "trap 'tail -n 20 $HOME/*.log >&2' EXIT\n"
 SCRIPT = f'''PATH={BUILD}/apps/fulmar:$PATH

@@ -1,7 +1,8 @@
 # The commands of the pages build, install and run everything, so they need a complete build.
 if get_option('b_sanitize') == 'none'
     readme_options = {
-        'env': {'FULMAR_BUILD': meson.project_build_root(), 'PYTHONDONTWRITEBYTECODE': '1'},
+        'env': {'FULMAR_BUILD': meson.project_build_root(), 'PYTHONDONTWRITEBYTECODE': '1',
+            'PYTHONPATH': ':'.join(harness_path, meson.project_source_root() / 'scripts/packaging')},
         'depends': [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, fulmar_perf_exe, simulate, exchange_exes],
         'suite': 'system',
         'timeout': 1900,

@@ -4,13 +4,10 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../system'))
-
-from harness import IS_ROOT, SystemTest  # noqa: E402
+from harness import IS_ROOT, SystemTest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = os.environ.get('FULMAR_BUILD', str(ROOT / 'build'))
@@ -87,7 +84,8 @@ class PageTest(SystemTest):
 
     def run_script(self, script, timeout=300):
         shell = self.start([*ALONE, 'bash', '-c', f'{PREPARE}cd {self.folder}\n{script}'], env={
-            'HOME': self.folder, 'CCACHE_DIR': os.environ.get('CCACHE_DIR', os.path.expanduser('~/.cache/ccache'))})
+            'HOME': self.folder, 'PYTHONPATH': '',
+            'CCACHE_DIR': os.environ.get('CCACHE_DIR', os.path.expanduser('~/.cache/ccache'))})
         self.assertEqual(shell.wait(timeout), 0, shell.output())
         return shell
 

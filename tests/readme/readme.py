@@ -3,15 +3,11 @@ the errors that they quote. guide.py runs the guide."""
 import os
 import pathlib
 import re
-import sys
 import unittest
 
-from pages import BUILD, GUIDE, INSTALL, ROOT, STREAM_GUIDE, TRAP, PageTest, all_pages, blocks, commands, fenced, table, text_of
+import reference
 from harness import IS_ROOT, main
-
-sys.path.insert(0, str(ROOT / 'scripts/packaging'))
-
-import reference  # noqa: E402
+from pages import BUILD, GUIDE, INSTALL, ROOT, STREAM_GUIDE, TRAP, PageTest, all_pages, blocks, commands, fenced, table, text_of
 
 # The pages leave the election timeout at its default, which is too short beside other tests.
 PROGRAMS = f'PATH={BUILD}/bin:$PATH\nexport FULMAR_NODE_ELECTION_TIMEOUT=1s\n'

@@ -4,8 +4,8 @@ import pathlib
 
 import guide
 from capture import CAPTURE, EVERYTHING, leaks
-from pages import BUILD, ROOT, TRAP, PageTest, blocks
 from harness import IS_ROOT, main
+from pages import BUILD, ROOT, TRAP, PageTest, blocks
 
 SECURITY = 'apps/manual/guide/security.md'
 PREPARE = f'''PATH={BUILD}/apps/fulmar:$PATH
@@ -38,7 +38,7 @@ prod/deploy > again
 if grep restarted again; then exit 1; fi
 '''
 # The guide's three steps to a firm's authority, with new names.
-FIRM = f'''firm() {{ PYTHONPATH={ROOT}/tests/system python3 -B -c "import certificates, pathlib; $1"; }}
+FIRM = f'''firm() {{ PYTHONPATH={ROOT}/tests python3 -B -c "import pathlib; from harness import certificates; $1"; }}
 firm "firm = certificates.Authority('.', 'firm')
 for each in pathlib.Path('prod').rglob('*.secure'):
     role = dict(teller='gateway', backup='reader').get(each.stem, 'member')

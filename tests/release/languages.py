@@ -2,18 +2,13 @@
 
 The C program is compiled with that release's header, and the Java classes were compiled with its jar."""
 import json
-import os
 import pathlib
 import shutil
-import sys
 
+from harness import FULMAR, await_that, main, run
+from harness.judge_rig import COMMANDS, GATEWAYS, LANGUAGES, JudgeTest
 from samples import pack
 from surface import RELEASES
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../bindings/judge'))
-
-from harness import FULMAR, await_that, main, run  # noqa: E402
-from judge_rig import COMMANDS, GATEWAYS, LANGUAGES, JudgeTest  # noqa: E402
 
 SAMPLE = pathlib.Path(RELEASES['725b6284'], 'tally.tar.xz')
 

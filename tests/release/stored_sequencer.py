@@ -1,10 +1,9 @@
 """The sequencer's log and the applications' snapshots that the release 579fdcf wrote, opened by today's programs."""
 import os
 
-from surface import RELEASES
-
-import sequencer_stored
 from harness import main
+from surface import RELEASES
+from system import sequencer_stored
 
 
 class SecondSequencer(sequencer_stored.StoredSequencer):

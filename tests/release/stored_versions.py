@@ -3,11 +3,10 @@ import json
 import pathlib
 import shutil
 
+from harness import FULMAR, await_that, json_lines, main, run
+from harness.sequencer_rig import PEER, SequencerTest
 from samples import pack
 from surface import RELEASES
-
-from harness import FULMAR, await_that, json_lines, main, run
-from sequencer_rig import PEER, SequencerTest
 
 SETTINGS = {'log-term-length': '256k', 'segment-length': '256k'}
 

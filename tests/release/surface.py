@@ -5,11 +5,8 @@ Each function asks running programs, never our source, so that it asks today's a
 import json
 import os
 import re
-import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../system'))
-
-from harness import FULMAR, FULMARD, PERF, run  # noqa: E402
+from harness import FULMAR, FULMARD, PERF, run
 
 ARCHIVE = os.environ['FULMAR_ARCHIVE']
 NODE = os.environ['FULMAR_NODE']

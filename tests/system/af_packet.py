@@ -2,8 +2,8 @@
 import subprocess
 import time
 
-from driver_files import Cnc
 from harness import FULMAR, IS_ROOT, PERF, SystemTest, await_that, json_lines, main, netns_pair
+from harness.driver_files import Cnc
 
 IP_A, IP_B = '10.77.0.1', '10.77.0.2'
 CHANNEL = f'aeron:udp?endpoint={IP_B}:40123'

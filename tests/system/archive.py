@@ -11,8 +11,8 @@ import threading
 import time
 import unittest
 
-from frames import data, setup
 from harness import FULMAR, IS_ROOT, SystemTest, await_that, json_lines, limit, main, run, udp_port
+from harness.frames import data, setup
 
 ARCHIVE = os.environ['FULMAR_ARCHIVE']
 PEER = os.environ['ARCHIVE_PEER']

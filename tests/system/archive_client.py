@@ -6,8 +6,8 @@ import signal
 import subprocess
 import unittest
 
-from archive_harness import ARCHIVE, SMALL, ArchiveTest
 from harness import FULMAR, IS_ROOT, Process, await_that, json_lines, main, netns_pair, run, udp_port
+from harness.archive_rig import ARCHIVE, SMALL, ArchiveTest
 
 PEER = os.environ['ARCHIVE_PEER']
 

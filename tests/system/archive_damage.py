@@ -4,8 +4,8 @@ import re
 import shutil
 import signal
 
-from archive_harness import ARCHIVE, ArchiveTest
 from harness import FULMAR, Process, await_that, copy_while_running, main, run
+from harness.archive_rig import ARCHIVE, ArchiveTest
 
 FRAME = 64  # of a line of up to 32 characters
 

@@ -2,8 +2,8 @@
 import os
 import struct
 
-from archive_harness import ArchiveTest
 from harness import FULMAR, Process, await_that, main, run, udp_port
+from harness.archive_rig import ArchiveTest
 
 FRAME = 64  # of a line of up to 32 characters
 # stopPosition of the first entry: behind the headers of catalog and entry, at 48 of its descriptor.

@@ -1,9 +1,9 @@
 """Archives with sealed links, and a driver for each role: the cases of tests/archive_peer/roles_test.cc, and the tool."""
 import os
 
-from archive_harness import ArchiveTest
-from certificates import Authority
 from harness import FULMAR, main, run
+from harness.archive_rig import ArchiveTest
+from harness.certificates import Authority
 
 CLIENTS = ['ann.reader.test', 'teller.gateway.test', 'till.gateway.test', 'night.operator.test', 'm0.member.test']
 

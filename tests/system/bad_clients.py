@@ -5,8 +5,8 @@ import random
 import shutil
 import struct
 
-from driver_files import Cnc, Log, RawClient
 from harness import FULMAR, PERF, SystemTest, await_that, json_lines, limit, main, run, udp_port
+from harness.driver_files import Cnc, Log, RawClient
 
 # The driver gives up on the dead within seconds, so that a test need not wait for a quarter of a minute; but not
 # so soon that a living client looks dead on a busy machine.

@@ -3,9 +3,9 @@ import random
 import socket
 import struct
 
-from driver_files import Cnc
-from frames import ERR, RES, RSP_SETUP, RTTM, data, header, nak, setup, status
 from harness import PERF, SystemTest, await_that, json_lines, main, udp_port
+from harness.driver_files import Cnc
+from harness.frames import ERR, RES, RSP_SETUP, RTTM, data, header, nak, setup, status
 
 INVALID_PACKETS = 14
 

@@ -3,8 +3,8 @@ import os
 import time
 import unittest
 
-from driver_files import Cnc
 from harness import FULMAR, SystemTest, await_that, main, run, udp_port, udp_ports
+from harness.driver_files import Cnc
 
 SHIFT = os.environ.get('CLOCK_SHIFT', '')
 ARCHIVE = os.environ['FULMAR_ARCHIVE']

@@ -1,8 +1,8 @@
 """Clients that use the driver of a member, and what a member answers to a stock client's wish."""
 import os
 
-from cluster_nodes import MEMBERS, ClusterTest
 from harness import await_that, main, run, udp_port
+from harness.cluster_rig import MEMBERS, ClusterTest
 
 CLUSTER_PEER = os.environ['CLUSTER_PEER']
 

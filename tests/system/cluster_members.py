@@ -2,13 +2,10 @@
 services, in the state that these have come to. Each difference is named by a member's log, its errors, its status and a
 counter, and clients are told the truth."""
 import os
-import sys
 
 from harness import FULMAR, SystemTest, await_that, main, run
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'lab'))
-from cluster import Cluster  # noqa: E402
-from network import Loopback  # noqa: E402
+from harness.cluster import Cluster
+from harness.network import Loopback
 
 CLIENT = os.environ['COUNTER_CLIENT']
 SERVICE = os.environ['STEP_SERVICE']

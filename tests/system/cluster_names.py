@@ -1,12 +1,7 @@
 """Clients of a cluster that are reached by names, when nobody tells any more what these mean."""
-import os
-import sys
-
-import private_names
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'lab'))
-from cluster import Cluster, Load  # noqa: E402
-from network import Host, Loopback  # noqa: E402
+from harness import private_names
+from harness.cluster import Cluster, Load
+from harness.network import Host, Loopback
 
 
 class ClusterNames(private_names.NamesTest):

@@ -5,9 +5,8 @@ import os
 import shutil
 import time
 
-from cluster_nodes import MEMBERS, ClusterTest
 from harness import FULMAR, await_that, main, run
-
+from harness.cluster_rig import MEMBERS, ClusterTest
 
 SERVICES = [os.environ['TODAY_SERVICE']]
 

@@ -1,8 +1,8 @@
 """Services as shared objects: of the release, of today, and of a version that the member does not know."""
 import os
 
-from cluster_nodes import ClusterTest
 from harness import main
+from harness.cluster_rig import ClusterTest
 
 LATER_SERVICE = os.environ['LATER_SERVICE']
 

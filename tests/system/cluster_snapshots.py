@@ -1,8 +1,8 @@
 """Three `fulmar-node` on loopback: snapshots, the log that goes before them, and members that come back."""
 import shutil
 
-from cluster_nodes import MEMBERS, ClusterTest
 from harness import await_that, main
+from harness.cluster_rig import MEMBERS, ClusterTest
 
 
 class ClusterSnapshots(ClusterTest):

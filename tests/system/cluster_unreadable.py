@@ -2,8 +2,8 @@
 import os
 import re
 
-from cluster_nodes import MEMBERS, ClusterTest
 from harness import FULMAR, await_that, json_lines, main, run
+from harness.cluster_rig import MEMBERS, ClusterTest
 
 VERSION_AT = 8
 BODY_AT = 200

@@ -1,6 +1,6 @@
 """fulmar fault: a running driver's network made bad and good again, and nothing lost either way."""
-from driver_files import Cnc
 from harness import FULMAR, PERF, SystemTest, await_that, json_lines, main, run, udp_port
+from harness.driver_files import Cnc
 
 NAKS_SENT = 5
 RETRANSMITS = 11

@@ -23,6 +23,9 @@ import threading
 import time
 import unittest
 
+# tests/harness/__init__.py is a link to this file. The scripts beside it import it first, and need the same package.
+__path__ = [os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), 'harness')]
+
 FULMARD = os.environ.get('FULMARD', 'build/bin/fulmard')
 FULMAR = os.environ.get('FULMAR', 'build/bin/fulmar')
 PERF = os.environ.get('FULMAR_PERF', 'build/bin/fulmar-perf')

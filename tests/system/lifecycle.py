@@ -2,8 +2,8 @@
 import os
 import signal
 
-from driver_files import Cnc
 from harness import FULMAR, FULMARD, Driver, SystemTest, await_that, main, run
+from harness.driver_files import Cnc
 
 
 class Lifecycle(SystemTest):

@@ -5,7 +5,6 @@ system_env = environment({
     'FULMAR': fulmar_exe.full_path(),
     'FULMAR_PERF': fulmar_perf_exe.full_path(),
     'PYTHONDONTWRITEBYTECODE': '1',
-    'PYTHONPATH': meson.current_source_dir(),
     # A sanitizer's processes are several times slower.
     'FULMAR_TEST_SLOW': get_option('b_sanitize') == 'none' ? '1' : '5',
 })

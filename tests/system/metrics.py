@@ -1,43 +1,15 @@
 """`fulmar metrics` and `fulmar top`: what a monitoring system and people read of a driver, and of one that is gone."""
 import json
 import os
-import re
 import shutil
 import signal
 import subprocess
-import urllib.error
-import urllib.request
 from http.client import HTTPConnection
 
 from harness import FULMAR, SystemTest, await_that, json_lines, main, udp_port, udp_ports
+from harness.metrics import read, samples
 
 CHANNEL = 'aeron:udp?endpoint=localhost:40123|alias=a"b\\c'
-SAMPLE = re.compile(r'([a-z_]+)(\{(?:[a-z]+="(?:[^"\\\n]|\\["\\n])*",?)*\})? (-?[0-9.e+-]+)')
-
-
-def samples(text):
-    """By name and labels. A line that is no sample, a second one of a name, or one without a type is an error."""
-    found, types = {}, {}
-    for line in text.splitlines():
-        if line.startswith('# TYPE '):
-            _, _, name, kind = line.split(' ')
-            assert name not in types, line
-            types[name] = kind
-        elif not line.startswith('# HELP '):
-            sample = SAMPLE.fullmatch(line)
-            assert sample and sample.group(1, 2) not in found, line
-            assert sample[1] in types or types.get(sample[1].rpartition('_')[0]) == 'histogram', line
-            found[sample.group(1, 2)] = float(sample[3])
-    return found
-
-
-def read(url, token=None):
-    request = urllib.request.Request(url, headers={'Authorization': f'Bearer {token}'} if token else {})
-    try:
-        with urllib.request.urlopen(request, timeout=10) as answer:
-            return answer.status, answer.read().decode()
-    except urllib.error.HTTPError as refused:
-        return refused.code, refused.read().decode()
 
 
 class Metrics(SystemTest):

@@ -3,8 +3,7 @@ and a mount namespace of its own, where it says what names mean."""
 import os
 import subprocess
 
-import private_names
-from harness import FULMAR, await_that, run, udp_port
+from harness import FULMAR, await_that, private_names, run, udp_port
 
 
 class Names(private_names.NamesTest):

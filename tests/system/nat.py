@@ -6,13 +6,11 @@ import re
 import shutil
 import sys
 
-from archive_harness import ARCHIVE, SMALL, ArchiveTest
 from harness import FULMAR, IS_ROOT, await_that, json_lines, main, run
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'lab'))
-from cluster import PATIENT, Cluster  # noqa: E402
-from nat_network import NatSwitch  # noqa: E402
-from sealing import SEALING  # noqa: E402
+from harness.archive_rig import ARCHIVE, SMALL, ArchiveTest
+from harness.cluster import PATIENT, Cluster
+from harness.nat_network import NatSwitch
+from harness.sealing import SEALING
 
 PEER = os.environ.get('SEQUENCER_PEER', 'build/tests/system/sequencer_peer')
 CONNECT_PEER = os.environ.get('CONNECT_PEER', 'build/tests/system/writers/connect_peer')

@@ -8,8 +8,7 @@ import struct
 import subprocess
 import time
 
-import frames
-from harness import FULMAR, SystemTest, await_that, json_lines, limit, main, netns_pair, udp_port
+from harness import FULMAR, SystemTest, await_that, frames, json_lines, limit, main, netns_pair, udp_port
 
 NO_PRIVILEGE = ['setpriv', '--bounding-set=-all', '--inh-caps=-all']
 MANUAL = 'aeron:udp?control-mode=manual'

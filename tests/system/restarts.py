@@ -5,8 +5,8 @@ import threading
 import time
 import unittest
 
-from driver_files import Cnc
 from harness import FULMAR, IS_ROOT, Driver, SystemTest, await_that, main, udp_port, udp_ports
+from harness.driver_files import Cnc
 
 ARCHIVE = os.environ['FULMAR_ARCHIVE']
 NODE = os.environ['FULMAR_NODE']

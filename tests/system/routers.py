@@ -2,14 +2,11 @@
 import os
 import shutil
 import subprocess
-import sys
 from unittest import mock
 
 from harness import FULMAR, IS_ROOT, SystemTest, await_that, main
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'lab'))
-from network import Switch  # noqa: E402
-from networks_sites import Sites, bytes_sent, ip  # noqa: E402
+from harness.network import Switch
+from harness.sites import Sites, bytes_sent, ip
 
 
 class Routers(SystemTest):

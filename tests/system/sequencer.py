@@ -2,13 +2,10 @@
 message is in the order once and answered once."""
 import json
 import os
-import sys
 
 from harness import SystemTest, await_that, main, run
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'lab'))
-from cluster import Cluster  # noqa: E402
-from network import Loopback  # noqa: E402
+from harness.cluster import Cluster
+from harness.network import Loopback
 
 PEER = os.environ['SEQUENCER_PEER']
 

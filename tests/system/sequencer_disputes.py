@@ -2,7 +2,7 @@
 import json
 
 from harness import FULMAR, await_that, main, run
-from sequencer_rig import SequencerTest
+from harness.sequencer_rig import SequencerTest
 
 
 class SequencerDisputes(SequencerTest):

@@ -2,13 +2,10 @@
 message of the log, once and in order, while leaders die."""
 import json
 import os
-import sys
 
 from harness import FULMAR, SystemTest, await_that, json_lines, main, run
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'lab'))
-from cluster import Cluster  # noqa: E402
-from network import Loopback  # noqa: E402
+from harness.cluster import Cluster
+from harness.network import Loopback
 
 PEER = os.environ['SEQUENCER_PEER']
 FEED_PORT = 4  # behind the member's own

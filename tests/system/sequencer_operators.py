@@ -4,7 +4,7 @@ import os
 import signal
 
 from harness import FULMAR, await_that, main, run
-from sequencer_rig import SequencerTest
+from harness.sequencer_rig import SequencerTest
 
 
 class SequencerOperators(SequencerTest):

@@ -6,7 +6,7 @@ import signal
 import tarfile
 
 from harness import FULMAR, await_that, json_lines, main, run
-from sequencer_rig import PEER, SequencerTest
+from harness.sequencer_rig import PEER, SequencerTest
 
 
 def damage(path):

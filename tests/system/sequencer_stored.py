@@ -5,8 +5,8 @@ import shutil
 import tarfile
 
 from harness import await_that, json_lines, main
-from sequencer_rig import SequencerTest
-from sequencer_samples import SETTINGS, Files
+from harness.sequencer_rig import SequencerTest
+from harness.stored_files import SETTINGS, Files
 
 GOLDEN = os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'golden', 'sequencer')
 

@@ -6,7 +6,7 @@ import signal
 import tarfile
 
 from harness import FULMAR, await_that, main, run
-from sequencer_rig import PEER, SequencerTest
+from harness.sequencer_rig import PEER, SequencerTest
 
 RESTART = 75
 SAMPLE = pathlib.Path(__file__).parent.parent / 'golden/rules/member.tar.xz'

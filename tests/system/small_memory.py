@@ -4,8 +4,8 @@ import struct
 import subprocess
 import threading
 
-from driver_files import RawClient
 from harness import FULMAR, IS_ROOT, SystemTest, await_that, main, run, udp_port
+from harness.driver_files import RawClient
 
 ADD_COUNTER, COUNTER_READY, ERROR = 9, 0x0F08, 0x0F01
 

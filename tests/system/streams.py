@@ -3,8 +3,8 @@ import json
 import signal
 import time
 
-from driver_files import Cnc
 from harness import FULMAR, PERF, SystemTest, await_that, json_lines, main, run, udp_port
+from harness.driver_files import Cnc
 
 
 def last_json(process):

@@ -4,10 +4,10 @@ import os
 import signal
 import unittest
 
-from browser import CHROMIUM, Browser
 from harness import FULMAR, await_that, json_lines, main, on_terminal, run, udp_port
-from metrics import read, samples
-from sequencer_rig import SequencerTest
+from harness.browser import CHROMIUM, Browser
+from harness.metrics import read, samples
+from harness.sequencer_rig import SequencerTest
 
 MARKUP = '<img src=x onerror=alert(1)>'
 

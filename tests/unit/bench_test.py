@@ -1,19 +1,16 @@
 """scripts/bench: medians and ratios, rates that were not reached, pages in which names stay text, rows that are published
 one by one, and programs on other machines."""
 import pathlib
-import sys
 import tempfile
 import xml.dom.minidom
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / 'perf' / 'bench'))
-from bench import measure, median_of, rows_of_one_machine  # noqa: E402
-from hosts import Failed, Host, through_ssh  # noqa: E402
-from page import duration, page, power_of_ten  # noqa: E402
-from programs import Programs  # noqa: E402
-from published import BLOCK, SUMMARY, publish  # noqa: E402
-from rows import Ratio, Row, device_rows  # noqa: E402
-from wires import memif  # noqa: E402
+from bench import measure, median_of, rows_of_one_machine
+from hosts import Failed, Host, through_ssh
+from page import duration, page, power_of_ten
+from programs import Programs
+from published import BLOCK, SUMMARY, publish
+from rows import Ratio, Row, device_rows
+from wires import memif
 
 
 def figures(rate, p50, target='max'):

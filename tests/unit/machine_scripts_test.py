@@ -7,13 +7,11 @@ import pathlib
 import runpy
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 from unittest import mock
 
 SCRIPTS = pathlib.Path(__file__).resolve().parents[2] / 'scripts'
-sys.path.insert(0, str(SCRIPTS))
 PAGES = '/sys/devices/system/node/node{}/hugepages/hugepages-2048kB/nr_hugepages'
 DEVICES = '/sys/bus/pci/devices'
 FIRST, SECOND = '0000:03:00.0', '0000:03:00.1'

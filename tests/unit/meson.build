@@ -61,7 +61,9 @@ foreach group, what : unit_groups
     endforeach
 endforeach
 # What the compiler does not say of sources that are compiled as one.
-test('machine scripts', find_program('python3'), args: files('machine_scripts_test.py'), suite: 'unit')
+test('machine scripts', find_program('python3'), args: files('machine_scripts_test.py'), suite: 'unit',
+    env: {'PYTHONPATH': meson.project_source_root() / 'scripts'})
 test('setup without apt', find_program('python3'), args: files('setup_test.py'), suite: 'unit')
-test('bench', find_program('python3'), args: files('bench_test.py'), suite: 'unit')
+test('bench', find_program('python3'), args: ['-B', files('bench_test.py')], suite: 'unit',
+    env: {'PYTHONPATH': ':'.join(harness_path, meson.project_source_root() / 'perf/bench')})
 test('hidden names', find_program('python3'), args: [files('../../scripts/checks/unity.py'), meson.project_build_root()], suite: 'unit')

@@ -7,7 +7,7 @@ import subprocess
 import unittest
 
 from harness import SLOW, SystemTest, await_that, main, run, udp_port
-from sequencer_rig import Cluster, Loopback, SequencerTest
+from harness.sequencer_rig import Cluster, Loopback, SequencerTest
 
 TESTS, LIBRARY = os.environ['C_TESTS'], os.path.dirname(os.path.abspath(os.environ['C_LIBRARY']))
 ROOT = pathlib.Path(__file__).resolve().parents[3]

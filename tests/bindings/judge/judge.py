@@ -4,7 +4,7 @@ import re
 import signal
 
 from harness import FULMAR, await_that, main
-from judge_rig import BINDINGS, COMMANDS, GATEWAYS, LANGUAGES, JudgeTest, cells_of
+from harness.judge_rig import BINDINGS, COMMANDS, GATEWAYS, LANGUAGES, JudgeTest, cells_of
 
 RESTART = 75
 

@@ -33,7 +33,9 @@ endif
 
 # A sanitizer's own instructions and memory would be counted.
 if get_option('b_sanitize') == 'none'
-    test('instructions of a crossing', isolated, args: files('../../../perf/instructions/crossing.py'), env: judge_env,
+    crossing_env = judge_env
+    crossing_env.set('PYTHONPATH', meson.project_source_root() / 'tests/lab')
+    test('instructions of a crossing', isolated, args: files('../../../perf/instructions/crossing.py'), env: crossing_env,
         depends: [judge_needs, echo_programs], suite: 'perf', timeout: 300)
     test('system languages keep their memory', isolated, args: [files('../../lab/languages.py'), '--messages', '10000000'],
         env: judge_env, depends: [judge_needs, echo_programs], suite: ['system', 'long'], timeout: 1800)

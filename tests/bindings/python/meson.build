@@ -4,7 +4,7 @@ endif
 python_test_env = {
     'FULMARD': fulmard_exe.full_path(),
     'FULMAR': fulmar_exe.full_path(), 'FULMAR_NODE': fulmar_node_exe.full_path(), 'FULMAR_TEST_SLOW': '1',
-    'PYTHONPATH': ':'.join(python_path, meson.project_source_root() / 'tests/system'), 'PYTHONDONTWRITEBYTECODE': '1',
+    'PYTHONPATH': python_path, 'PYTHONDONTWRITEBYTECODE': '1',
     'WHEEL': python_wheel.full_path()}
 python_test = {'env': python_test_env, 'timeout': 300}
 foreach name : ['benches', 'gateways', 'replicas', 'sealed', 'streams']

@@ -132,7 +132,6 @@ class Replicas(MemberTest):
         with self.assert_nothing_is_left():
             ended = self.succeed(python('''
                 import fulmar, sys, threading
-                sys.path.append(sys.argv[2])
                 from puppet import Puppet
                 def follow(**options):
                     print("status", fulmar.follow("threaded", 1, Puppet, ["--members", sys.argv[1]], **options))
@@ -146,7 +145,7 @@ class Replicas(MemberTest):
                 first.join()
                 threading.Thread(target=follow, daemon=True).start()
                 live.acquire()
-                ''', self.members, HERE))
+                ''', self.members), env={'PYTHONPATH': f'{os.environ["PYTHONPATH"]}:{HERE}'})
         self.assertIn('status 0', ended.stdout)
 
     def test_the_build_covers_imported_sources(self):

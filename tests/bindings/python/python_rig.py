@@ -9,13 +9,11 @@ import threading
 import time
 
 from harness import FULMAR, Process, SystemTest, run
+from harness.cluster import Cluster
+from harness.network import Loopback
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
-sys.path.append(str(ROOT / 'tests/lab'))
-from cluster import Cluster  # noqa: E402
-from network import Loopback  # noqa: E402
-
 SEQUENCER = {'services': [], 'sequencer': {'enabled': True}}
 # Whoever starts a test in the background ignores it, and children would inherit that.
 signal.signal(signal.SIGINT, signal.default_int_handler)

@@ -3,8 +3,8 @@ import sys
 
 import fulmar
 from harness import FULMAR, await_that, main, run
+from harness.sealed_rig import SealedTest
 from python_rig import ROOT, python
-from sealed_rig import SealedTest
 
 
 class Sealed(SealedTest):

@@ -4,7 +4,7 @@ import pathlib
 import subprocess
 
 from harness import FULMAR, await_that, main, run
-from sequencer_rig import SequencerTest
+from harness.sequencer_rig import SequencerTest
 
 TOTAL, PROBE = os.environ['RUST_TOTAL'], os.environ['RUST_PROBE']
 HEADERS = pathlib.Path(__file__).resolve().parents[3] / 'drivers/bindings/c'

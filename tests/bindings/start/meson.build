@@ -14,6 +14,7 @@ if with_java
         depends: [start_programs, fulmar_jar], timeout: 600, kwargs: patient)
 endif
 if with_python and with_java
-    test('bindings on hosts', python_exe, args: files('hosts.py'), env: {'FULMAR_BUILD': meson.project_build_root()},
+    test('bindings on hosts', python_exe, args: files('../../readme/hosts.py'),
+        env: {'FULMAR_BUILD': meson.project_build_root(), 'PYTHONPATH': harness_path},
         depends: [start_programs, python_package, fulmar_jar], suite: 'long', timeout: 1000)
 endif

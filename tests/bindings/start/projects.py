@@ -3,12 +3,9 @@ import json
 import os
 import pathlib
 import shlex
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / 'system/first_steps'))
-
-from dev_rig import TOOL, DevTest  # noqa: E402
-from harness import json_lines, main, run  # noqa: E402
+from harness import json_lines, main, run
+from harness.dev_rig import TOOL, DevTest
 
 JAR = {'FULMAR_JAR': os.environ.get('FULMAR_JAR', '')}
 

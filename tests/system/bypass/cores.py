@@ -1,8 +1,8 @@
 """The setting `cpu` of members, replicas and archives, and what the status and the doctor say of it."""
 import unittest
 
-from bypass_rig import ARCHIVE, BANK, CPUS, BankTest, affinities, assert_one_thread_on
 from harness import FULMAR, await_that, main, run
+from harness.bypass_rig import ARCHIVE, BANK, CPUS, BankTest, affinities, assert_one_thread_on
 
 CPU = CPUS[-1]
 

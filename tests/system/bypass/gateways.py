@@ -4,8 +4,8 @@ import pathlib
 import signal
 import subprocess
 
-from bypass_rig import CPUS, LOAD, LOAD_WITHOUT_DRIVER, PEER, TELLER, BankTest, assert_one_thread_on
 from harness import await_that, main, run
+from harness.bypass_rig import CPUS, LOAD, LOAD_WITHOUT_DRIVER, PEER, TELLER, BankTest, assert_one_thread_on
 
 
 class Gateways(BankTest):

@@ -1,8 +1,8 @@
 """The same programs, written in the short form, on each kind of driver."""
 import os
 
-from bypass_rig import CPUS, PEER, PUBLISHER, SUBSCRIBER, assert_one_thread_on
 from harness import SystemTest, await_that, main, run, udp_port
+from harness.bypass_rig import CPUS, PEER, PUBLISHER, SUBSCRIBER, assert_one_thread_on
 
 QUOTES = ''.join(f'quote {number}: ACME at {1000 + number}\n' for number in range(1, 6))
 

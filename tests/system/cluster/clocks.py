@@ -1,16 +1,13 @@
 """The cluster's time is true: while the members' clocks agree, after they are set, and while one is wrong."""
 import os
 import re
-import sys
 import time
 import unittest
 from unittest import mock
 
 from harness import SLOW, SystemTest, await_that, main, run
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', '..', 'lab'))
-from cluster import Cluster  # noqa: E402
-from network import Loopback  # noqa: E402
+from harness.cluster import Cluster
+from harness.network import Loopback
 
 DAY = 24 * 3600
 SECOND_NS = 10 ** 9

@@ -1,9 +1,9 @@
 """A query or a snapshot that fails ends no member."""
 import os
 
-from cluster_nodes import MEMBERS, ClusterTest
-from driver_files import Cnc
 from harness import await_that, main
+from harness.cluster_rig import MEMBERS, ClusterTest
+from harness.driver_files import Cnc
 
 # Types of counters (lib/cluster_member/member_counters.h).
 SNAPSHOT_AGE, SNAPSHOT_FAILING, FAILED_QUERIES = 7240, 7241, 7242

@@ -1,13 +1,10 @@
 """A forked child that destroys what it has inherited leaves its parent's objects working."""
 import os
-import sys
 
-from archive_harness import ArchiveTest
 from harness import main, run
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', '..', 'lab'))
-from cluster import Cluster  # noqa: E402
-from network import Loopback  # noqa: E402
+from harness.archive_rig import ArchiveTest
+from harness.cluster import Cluster
+from harness.network import Loopback
 
 
 class Forks(ArchiveTest):

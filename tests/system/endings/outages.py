@@ -3,9 +3,9 @@ import contextlib
 import resource
 import subprocess
 
-from archive_harness import ARCHIVE, ArchiveTest
-from driver_files import Cnc
 from harness import FULMAR, await_that, json_lines, main, udp_port
+from harness.archive_rig import ARCHIVE, ArchiveTest
+from harness.driver_files import Cnc
 
 SENDER_POSITION, RECORDED_POSITION = 2, 100  # types of counters
 

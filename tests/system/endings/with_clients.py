@@ -6,13 +6,11 @@ import subprocess
 import sys
 import unittest
 
-from archive_harness import ArchiveTest
-from driver_files import Cnc
 from harness import FULMAR, REPORTS, Process, await_that, main, run, udp_port
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', '..', 'lab'))
-from cluster import Cluster  # noqa: E402
-from network import Loopback  # noqa: E402
+from harness.archive_rig import ArchiveTest
+from harness.cluster import Cluster
+from harness.driver_files import Cnc
+from harness.network import Loopback
 
 LONG = 'x' * 7000  # five frames
 SUBSCRIBER_POSITION = 4  # the counter's type

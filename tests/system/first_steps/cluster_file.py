@@ -3,8 +3,8 @@ import os
 import pathlib
 import unittest
 
-from dev_rig import BANK, TELLER, TOOL, DevTest
 from harness import IS_ROOT, main, run
+from harness.dev_rig import BANK, TELLER, TOOL, DevTest
 
 STATUS = [TOOL, 'sequencer', 'status']
 

@@ -7,8 +7,8 @@ import socket
 import sys
 import urllib.request
 
-from dev_rig import BANK, BOOK, TELLER, TOOL, DevTest
 from harness import await_that, json_lines, main, run
+from harness.dev_rig import BANK, BOOK, TELLER, TOOL, DevTest
 
 
 def is_running(pid):

@@ -4,9 +4,9 @@ import shutil
 import signal
 import subprocess
 
-from dev_rig import BANK, TELLER
 from harness import FULMAR, SLOW, await_that, main, run
-from sequencer_rig import SequencerTest
+from harness.dev_rig import BANK, TELLER
+from harness.sequencer_rig import SequencerTest
 
 LOAD = os.environ.get('TELLER_LOAD', 'build/tests/system/first_steps/teller_load')
 

@@ -1,7 +1,7 @@
 """The tool and C++ programs that are told to use sealed links never use a driver that seals less."""
-from dev_rig import BANK, TELLER, TOOL
 from harness import main, run
-from sealed_rig import SealedTest
+from harness.dev_rig import BANK, TELLER, TOOL
+from harness.sealed_rig import SealedTest
 
 
 class Sealed(SealedTest):

@@ -6,8 +6,8 @@ import re
 import signal
 import subprocess
 
-from dev_rig import BANK, BOOK, TOOL, DevTest
 from harness import await_that, json_lines, limit, main, run
+from harness.dev_rig import BANK, BOOK, TOOL, DevTest
 
 GOLDEN = pathlib.Path(__file__).resolve().parents[2] / 'golden/sbe'
 

@@ -5,9 +5,9 @@ import struct
 import subprocess
 import tarfile
 
-from dev_rig import EXAMPLES, TOOL
 from harness import main, run
-from sequencer_rig import SequencerTest
+from harness.dev_rig import EXAMPLES, TOOL
+from harness.sequencer_rig import SequencerTest
 
 SAMPLE = pathlib.Path(__file__).resolve().parents[2] / 'golden/rules/timers.tar.xz'
 ENGINE = f'{EXAMPLES}/exchange/exchange_engine'

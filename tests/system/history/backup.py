@@ -5,17 +5,14 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import urllib.error
 import urllib.request
 
 from harness import FULMAR, IS_ROOT, SystemTest, await_that, json_lines, main, run, udp_ports
+from harness.cluster import Cluster
+from harness.network import Loopback
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path.append(str(ROOT / 'tests/lab'))
-from cluster import Cluster  # noqa: E402
-from network import Loopback  # noqa: E402
-
 PEER = os.environ['STATE_PEER']
 GOLDEN = ROOT / 'tests/golden/backup'
 PAGE = (ROOT / 'apps/manual/reference/backup.md').read_text(encoding='utf-8')

@@ -3,13 +3,10 @@ import glob
 import json
 import os
 import re
-import sys
 
 from harness import FULMAR, SystemTest, await_that, main, run
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', '..', 'lab'))
-from cluster import Cluster  # noqa: E402
-from network import Loopback  # noqa: E402
+from harness.cluster import Cluster
+from harness.network import Loopback
 
 PEER = os.environ['STATE_PEER']
 LOG_MAX, SEGMENT = 2 << 20, 256 << 10

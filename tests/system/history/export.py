@@ -7,7 +7,7 @@ import random
 import re
 
 from harness import FULMAR, await_that, json_lines, main, run
-from sequencer_rig import SequencerTest
+from harness.sequencer_rig import SequencerTest
 
 PEER = os.environ['RESTORE_PEER']
 

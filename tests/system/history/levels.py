@@ -2,8 +2,8 @@
 import json
 import shutil
 
-from cluster_nodes import MEMBERS, ClusterTest
 from harness import FULMAR, await_that, json_lines, main, run
+from harness.cluster_rig import MEMBERS, ClusterTest
 
 
 class Levels(ClusterTest):

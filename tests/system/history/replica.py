@@ -4,13 +4,10 @@ import json
 import os
 import re
 import signal
-import sys
 
 from harness import FULMAR, SystemTest, await_that, main, run
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', '..', 'lab'))
-from cluster import Cluster  # noqa: E402
-from network import Loopback  # noqa: E402
+from harness.cluster import Cluster
+from harness.network import Loopback
 
 PEER = os.environ['STATE_PEER']
 RESTART_STATUS = 75

@@ -3,8 +3,8 @@ import datetime
 import json
 import os
 
-from cluster_nodes import ClusterTest
 from harness import FULMAR, main, run
+from harness.cluster_rig import ClusterTest
 
 
 class Restore(ClusterTest):

@@ -11,8 +11,8 @@ import sys
 import unittest
 
 from harness import FULMAR, await_that, json_lines, run
-from sequencer_rig import SequencerTest
-from sequencer_samples import LOG_SCHEMAS, Files, as_lines, pack
+from harness.sequencer_rig import SequencerTest
+from harness.stored_files import LOG_SCHEMAS, Files, as_lines, pack
 
 SETTINGS = {'idle': 'sleep', 'log-term-length': '256k', 'segment-length': '256k', 'snapshot-interval': '0'}
 

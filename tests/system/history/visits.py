@@ -3,9 +3,9 @@ import json
 import os
 import pathlib
 
-from cluster_nodes import MEMBERS, SEGMENT, ClusterTest
 from harness import await_that, main, run
-from sequencer_rig import SequencerTest
+from harness.cluster_rig import MEMBERS, SEGMENT, ClusterTest
+from harness.sequencer_rig import SequencerTest
 
 VISITOR = os.environ['VISITS_PEER']
 

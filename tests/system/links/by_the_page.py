@@ -4,9 +4,8 @@ import re
 import struct
 import unittest
 
-import frames
 import link_format as link
-from harness import main, udp_port
+from harness import frames, main, udp_port
 from links_rig import STREAM, LinksTest
 from openssl_peer import OpensslPeer
 

@@ -6,8 +6,8 @@ import signal
 import subprocess
 import unittest
 
-from certificates import Authority
 from harness import FULMARD, SLOW, SMALL, SystemTest, main
+from harness.certificates import Authority
 
 PATTERN = pathlib.Path('/proc/sys/kernel/core_pattern').read_text(encoding='ascii')
 LIMIT = 1 << 20

@@ -2,8 +2,8 @@
 import os
 import shutil
 
-from certificates import ROLES, Authority, replace
 from harness import FULMARD, SMALL, await_that, main, run
+from harness.certificates import ROLES, Authority, replace
 from links_rig import FILES_REJECTED, LinksTest
 
 PEM_FILES = ('key.pem', 'certificate.pem', 'authority.pem')

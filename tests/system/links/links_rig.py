@@ -5,9 +5,9 @@ import pathlib
 import ssl
 import subprocess
 
-from certificates import Authority, replace
-from driver_files import Cnc
 from harness import FULMAR, SLOW, Driver, SystemTest, await_that, udp_port
+from harness.certificates import Authority, replace
+from harness.driver_files import Cnc
 
 LAST_REFUSAL, FILES_REJECTED, STREAM = 7504, 7506, 1001
 

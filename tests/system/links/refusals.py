@@ -2,13 +2,11 @@
 import socket
 import ssl
 
+import link_format as link
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature, encode_dss_signature
-
-import frames
-import link_format as link
-from certificates import ROLES, Authority, replace
-from harness import await_that, limit, main, udp_port
+from harness import await_that, frames, limit, main, udp_port
+from harness.certificates import ROLES, Authority, replace
 from links_rig import LAST_REFUSAL, STREAM, LinksTest, fingerprint
 from openssl_peer import OpensslPeer
 

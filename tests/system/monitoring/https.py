@@ -6,8 +6,8 @@ import socket
 import ssl
 import time
 
-from certificates import Authority, replace
 from harness import FULMAR, SystemTest, await_that, limit, main, udp_port
+from harness.certificates import Authority, replace
 
 NAME = 'm0.member.test'
 OPEN_MAX = 64

@@ -1,16 +1,12 @@
 """Each trouble of sealed links appears at real drivers, is named to an operator on another machine, and ends."""
 import json
-import os
 import pathlib
 import socket
-import sys
 
-from certificates import ROLES, Authority, age, replace
 from harness import FULMAR, SystemTest, await_that, json_lines, main, run
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', '..', 'lab'))
-from cluster import Cluster  # noqa: E402
-from network import Loopback  # noqa: E402
+from harness.certificates import ROLES, Authority, age, replace
+from harness.cluster import Cluster
+from harness.network import Loopback
 
 
 def name_of(member):

@@ -10,8 +10,8 @@ import termios
 import time
 
 from harness import FULMAR, await_that, json_lines, limit, main, run
-from metrics import samples
-from sequencer_rig import SequencerTest
+from harness.metrics import samples
+from harness.sequencer_rig import SequencerTest
 
 STYLE = re.compile(r'\033\[[\d;]*m')
 CLEAR = '\033[H\033[2J'

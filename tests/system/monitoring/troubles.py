@@ -7,10 +7,10 @@ import signal
 import unittest
 
 from alert_rules import RULES
-from browser import CHROMIUM, Browser
 from harness import FULMAR, await_that, json_lines, main, run
-from metrics import read
-from sequencer_rig import SequencerTest
+from harness.browser import CHROMIUM, Browser
+from harness.metrics import read
+from harness.sequencer_rig import SequencerTest
 
 PEER = os.environ['TROUBLE_PEER']
 ODD_NAME = "-it's `a` $name {it}"

@@ -5,13 +5,10 @@ import pathlib
 import re
 import shlex
 import signal
-import sys
 
 from harness import FULMAR, await_that, json_lines, main, run, udp_port
-from metrics import read
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'own_bugs'))
-from book_rig import BookTest  # noqa: E402
+from harness.book_rig import BookTest
+from harness.metrics import read
 
 STAMP = r'\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z'
 

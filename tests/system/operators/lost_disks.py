@@ -9,8 +9,8 @@ import urllib.error
 import urllib.request
 
 from advice import follow
-from cluster_nodes import MEMBERS, SEGMENT, ClusterTest
 from harness import FULMAR, await_that, copy_while_running, main, run
+from harness.cluster_rig import MEMBERS, SEGMENT, ClusterTest
 
 
 class LostDisks(ClusterTest):

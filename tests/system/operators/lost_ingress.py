@@ -4,8 +4,8 @@ import subprocess
 import sys
 import time
 
-from cluster_nodes import MEMBERS, ClusterTest
 from harness import FULMAR, await_that, main, run
+from harness.cluster_rig import MEMBERS, ClusterTest
 
 OWN_NETWORK = 'FULMAR_TEST_OWN_NETWORK'
 HAND_OVER_S = 3  # twice the time after which a leader gives way

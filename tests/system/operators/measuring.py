@@ -7,7 +7,7 @@ import signal
 import tomllib
 
 from harness import SystemTest, await_that, main, run
-from measured_site import BANK, MeasuredSite
+from harness.measured_site import BANK, MeasuredSite
 
 QUICK = '--duration', 0.3, '--machines', 'none'
 

@@ -5,8 +5,8 @@ import shutil
 import tempfile
 
 from advice import follow
-from cluster_nodes import MEMBERS, ClusterTest
 from harness import FULMAR, await_that, main, run
+from harness.cluster_rig import MEMBERS, ClusterTest
 
 
 class MemberCommands(ClusterTest):

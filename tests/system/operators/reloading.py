@@ -3,10 +3,10 @@ import json
 import os
 import signal
 
-from archive_harness import ARCHIVE, SMALL
 from harness import FULMAR, await_that, main, run, udp_port
-from sequencer_rig import SequencerTest
-from cluster import REFUSED, TERM
+from harness.archive_rig import ARCHIVE, SMALL
+from harness.cluster import REFUSED, TERM
+from harness.sequencer_rig import SequencerTest
 
 LOGINS = 'operator secret\ntrader secret\n'
 

@@ -5,7 +5,7 @@ import shlex
 import signal
 
 from harness import FULMAR, await_that, json_lines, main, run
-from sequencer_rig import SequencerTest
+from harness.sequencer_rig import SequencerTest
 
 ALLOWED = {'remote-commands': True}
 

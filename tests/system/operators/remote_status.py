@@ -2,8 +2,8 @@
 import json
 import os
 
-from cluster_nodes import MEMBERS, ClusterTest
 from harness import FULMAR, await_that, main, run
+from harness.cluster_rig import MEMBERS, ClusterTest
 
 
 class RemoteStatus(ClusterTest):

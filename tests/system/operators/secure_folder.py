@@ -10,9 +10,9 @@ import shutil
 import tempfile
 import tomllib
 
-from certificates import ROLES, Authority, age, openssl, replace
-from cluster_nodes import MEMBERS, ClusterTest
 from harness import FULMAR, SystemTest, await_that, main, run, udp_port
+from harness.certificates import ROLES, Authority, age, openssl, replace
+from harness.cluster_rig import MEMBERS, ClusterTest
 
 DAY = 24 * 3600
 

@@ -4,7 +4,7 @@ import os
 
 from advice import follow
 from harness import FULMAR, await_that, main, run
-from sequencer_rig import PEER, SequencerTest
+from harness.sequencer_rig import PEER, SequencerTest
 
 SETTINGS = {'idle': 'sleep', 'heartbeat-interval': '50ms', 'session-timeout': '2s',
             'sequencer': {'enabled': True, 'away-max': '200ms'}}

@@ -3,7 +3,7 @@ import os
 import pathlib
 
 from harness import FULMAR, await_that, main, run
-from sequencer_rig import PEER, SequencerTest
+from harness.sequencer_rig import PEER, SequencerTest
 
 
 class Supervised(SequencerTest):

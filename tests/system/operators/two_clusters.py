@@ -6,7 +6,7 @@ import time
 
 from advice import follow
 from harness import FULMAR, await_that, main, run
-from sequencer_rig import SequencerTest
+from harness.sequencer_rig import SequencerTest
 
 
 class TwoClusters(SequencerTest):

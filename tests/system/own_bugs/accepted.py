@@ -2,7 +2,7 @@
 import json
 
 from harness import FULMAR, await_that, main, run
-from book_rig import BookTest
+from harness.book_rig import BookTest
 
 
 class Accepted(BookTest):

@@ -1,8 +1,8 @@
 """One application does not hurt another: gateways for one application, the list of applications, and loops."""
 import json
 
-from book_rig import BookTest
 from harness import FULMAR, await_that, json_lines, main, run
+from harness.book_rig import BookTest
 
 SOON = {'away-max': '200ms'}
 

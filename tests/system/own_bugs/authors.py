@@ -5,7 +5,7 @@ import pwd
 import socket
 
 from harness import FULMAR, await_that, main, run
-from book_rig import BookTest
+from harness.book_rig import BookTest
 
 USER = f'user:{pwd.getpwuid(os.getuid()).pw_name}@{socket.gethostname()}'
 

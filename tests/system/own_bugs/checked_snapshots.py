@@ -6,8 +6,8 @@ import shutil
 import signal
 import tempfile
 
-from book_rig import BOOK, BookTest
 from harness import FULMAR, SLOW, await_that, main, run
+from harness.book_rig import BOOK, BookTest
 
 FORGETS = 'forgets a part of the state; start a corrected build'
 UNCHECKED = '--no-check-snapshots'

@@ -7,7 +7,7 @@ import shlex
 import signal
 
 from harness import FULMAR, await_that, main, run
-from book_rig import BOOK, BookTest
+from harness.book_rig import BOOK, BookTest
 
 PAIR = os.environ.get('PAIR', 'build/tests/system/own_bugs/pair')
 RESTART = 75

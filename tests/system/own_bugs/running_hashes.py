@@ -3,8 +3,8 @@ import json
 import pathlib
 import tarfile
 
-from book_rig import BOOK, BookTest
 from harness import FULMAR, await_that, json_lines, main, run
+from harness.book_rig import BOOK, BookTest
 
 SAMPLE = pathlib.Path(__file__).resolve().parents[2] / 'golden/rules/running.tar.xz'
 

@@ -3,8 +3,8 @@ import os
 import pathlib
 import tarfile
 
-from book_rig import BookTest
 from harness import FULMAR, await_that, main, run
+from harness.book_rig import BookTest
 
 SAMPLE = pathlib.Path(__file__).resolve().parents[2] / 'golden/rules/repairs.tar.xz'
 

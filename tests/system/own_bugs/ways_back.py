@@ -3,8 +3,8 @@ import json
 import os
 import signal
 
-from book_rig import BOOK, BookTest
 from harness import FULMAR, await_that, main, run
+from harness.book_rig import BOOK, BookTest
 
 RESTART = 75
 UNDOING = 'by undoing the last switch'

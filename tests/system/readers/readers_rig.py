@@ -1,12 +1,9 @@
 """A sequencer, and the programs of peer.cc on it."""
 import os
-import sys
 
 from harness import SystemTest, await_that
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', '..', 'lab'))
-from cluster import Cluster  # noqa: E402
-from network import Loopback  # noqa: E402
+from harness.cluster import Cluster
+from harness.network import Loopback
 
 PEER = os.environ['READERS_PEER']
 

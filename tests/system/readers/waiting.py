@@ -3,8 +3,8 @@ import os
 import signal
 
 from harness import IS_ROOT, SLOW, await_that, json_lines, main, udp_ports
+from harness.network import Loopback, Switch  # the rig has put the labs on the path
 from readers_rig import ReadersTest
-from network import Loopback, Switch  # the rig has put the labs on the path
 
 
 class OutsideIngress(Loopback):

@@ -4,12 +4,10 @@ Given a release's commit, one gateway and one replica are of that release, which
 import json
 import sys
 
+from harness import release, run
+from harness.archive_rig import ARCHIVE, SMALL
 from roles_rig import (CLUSTER, FEED, FEED_PORT, FULMAR, HANDSHAKES, PEER, ROLES_PEER, RawClient, RolesTest, await_that,
                        counter, main, message, udp_port)
-
-import release
-from archive_harness import ARCHIVE, SMALL
-from harness import run
 
 RELEASE = sys.argv.pop() if len(sys.argv) > 1 else None
 

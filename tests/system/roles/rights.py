@@ -2,10 +2,9 @@
 import pathlib
 import struct
 
+from harness.certificates import ROLES, replace
 from roles_rig import (CLUSTER, FEED, FULMAR, INGRESS, PEER, SEQUENCER, TRANSFERS, VISIT_ANSWERS, VISIT_REQUESTS, VISITS,
                        RawClient, RolesTest, await_that, connect_request, main, message, udp_port)
-
-from certificates import ROLES, replace
 
 SESSION, WRITE, COMMAND = 'open a session', 'write', 'give commands'
 # For each action, what a role is told that it may not do. A role that is not named succeeds.

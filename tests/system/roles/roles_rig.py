@@ -2,15 +2,12 @@
 import os
 import struct
 import subprocess
-import sys
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, '..'), os.path.join(HERE, '..', '..', 'lab')]
-from certificates import Authority  # noqa: E402
-from cluster import PATIENT, Cluster  # noqa: E402
-from driver_files import Cnc  # noqa: E402
-from harness import FULMAR, SystemTest, await_that, json_lines, main, udp_port  # noqa: E402
-from network import Loopback  # noqa: E402
+from harness import FULMAR, SystemTest, await_that, json_lines, main, udp_port
+from harness.certificates import Authority
+from harness.cluster import PATIENT, Cluster
+from harness.driver_files import Cnc
+from harness.network import Loopback
 
 __all__ = ['FULMAR', 'await_that', 'main', 'udp_port']
 

@@ -1,8 +1,7 @@
 """What a member with a secure-dir checks before it starts."""
-from roles_rig import RolesTest, main
-
-from cluster import NODE
 from harness import IS_ROOT, netns_pair, run
+from harness.cluster import NODE
+from roles_rig import RolesTest, main
 
 
 class Starting(RolesTest):

@@ -2,10 +2,9 @@
 import json
 import shutil
 
-from roles_rig import RolesTest, main
-
 from harness import IS_ROOT
-from nat_network import NatSwitch
+from harness.nat_network import NatSwitch
+from roles_rig import RolesTest, main
 
 
 class ThroughNat(RolesTest):

@@ -6,8 +6,8 @@ import os
 import shutil
 import struct
 
-from driver_files import RawClient
 from harness import FULMAR, await_that, main, run
+from harness.driver_files import RawClient
 from lone_member import LoneMemberTest
 
 ADD_COUNTER, ON_ERROR = 0x09, 0x0F01

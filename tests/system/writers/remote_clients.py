@@ -2,10 +2,10 @@
 import contextlib
 import os
 
-from archive_harness import ARCHIVE, SMALL, ArchiveTest
 from harness import netns_pair, run
-from private_names import NamesTest, main_alone
-from sequencer_rig import Cluster
+from harness.archive_rig import ARCHIVE, SMALL, ArchiveTest
+from harness.private_names import NamesTest, main_alone
+from harness.sequencer_rig import Cluster
 from writers import InNamespace
 
 PEER = os.environ['CONNECT_PEER']

@@ -2,9 +2,9 @@
 import json
 import os
 
-from driver_files import Cnc
 from harness import FULMAR, await_that, main, netns_pair, run
-from sequencer_rig import Cluster, Loopback, SequencerTest
+from harness.driver_files import Cnc
+from harness.sequencer_rig import Cluster, Loopback, SequencerTest
 
 COUNTER_CLIENT, COUNTER_SERVICE = os.environ['COUNTER_CLIENT'], os.environ['TODAY_SERVICE']
 # From lib/sequencer/leader/status/counters.h.

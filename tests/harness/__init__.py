@@ -1,0 +1,1 @@
+../system/harness.py

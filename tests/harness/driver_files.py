@@ -1,0 +1,1 @@
+../system/driver_files.py
