@@ -8,6 +8,7 @@ import functools
 import os
 from collections.abc import Callable, Iterator, Sequence
 
+from harness.config import config_text
 from hosts import Failed, Host
 from programs import PERF, Figures, Programs
 from rows import Ratio, Row, perf
@@ -58,8 +59,8 @@ def _place(host: Host) -> Iterator[tuple[str, str, Callable[[Sequence[str]], Non
         yield folders[0], folders[1], start
 
 
-def _write(host: Host, path: str, *lines: str) -> str:
-    host.ask('sh', '-c', r'printf "%s\n" "$@" >"$0"', path, *lines)
+def _write(host: Host, path: str, text: str) -> str:
+    host.ask('sh', '-c', 'printf %s "$1" >"$0"', path, text)
     return path
 
 
@@ -73,11 +74,12 @@ def _ours(programs: Programs, test: str, is_synced: bool) -> list[Figures]:
     with _place(host) as (disk, memory, start):
         for number in range(3):
             # Aeron waits ten seconds for a leader, and NATS four.
-            start([host.program('apps/fulmar-node/fulmar-node'), '--config', _write(
-                host, f'{disk}/{number}.toml', f'id = {number}', f'dir = "{disk}/{number}"', f'driver-dir = "{memory}/{number}"',
-                f'durability = "{"quorum" if is_synced else "memory"}"', 'election-timeout = "1s"', 'services = ["echo"]',
-                '[members]', *(f'{other} = "{address}:20000"' for other, address in enumerate(ADDRESSES)),
-                '[sequencer]', f'enabled = {"true" if test == "sequencer" else "false"}')])
+            config = config_text({
+                'id': number, 'dir': f'{disk}/{number}', 'driver-dir': f'{memory}/{number}',
+                'durability': 'quorum' if is_synced else 'memory', 'election-timeout': '1s', 'services': ['echo'],
+                'members': {other: f'{address}:20000' for other, address in enumerate(ADDRESSES)},
+                'sequencer': {'enabled': test == 'sequencer'}})
+            start([host.program('apps/fulmar-node/fulmar-node'), '--config', _write(host, f'{disk}/{number}.toml', config)])
         figures = programs.run_series([host.program(PERF), *_arguments(programs, test), '--json'])
     return figures
 

@@ -29,12 +29,12 @@ class ClusterTest(SystemTest):
     def directory(self, member):
         return self.cluster.members[member].dir
 
-    def launch(self, member, interval=0, services=('kv',), members=MEMBERS, more=''):
-        """Starts a member that may refuse to. `more` has further lines of its configuration."""
+    def launch(self, member, interval=0, services=('kv',), members=MEMBERS, more='', **settings):
+        """Starts a member that may refuse to. `more` has further lines of its configuration, and `settings` further keys."""
         node = self.cluster.members[member]
         addresses = {other: self.cluster.members[other].address for other in members}
         self.cluster.begin_start(node, services=services, members=addresses,
-                                 **{'snapshot-interval': str(interval), **tomllib.loads(more)})
+                                 **{'snapshot-interval': str(interval), **tomllib.loads(more)}, **settings)
         self.nodes[member] = node.process
         return node.process
 

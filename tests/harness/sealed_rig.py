@@ -3,6 +3,7 @@ import os
 import pathlib
 
 from harness import FULMAR, SystemTest, run, udp_ports
+from harness.config import write_config
 
 
 class SealedTest(SystemTest):
@@ -22,9 +23,8 @@ class SealedTest(SystemTest):
         return {'FULMAR_SECURE_DIR': f'{self.top}/{driver}.secure'}
 
     def cluster_file(self, driver):
-        file = self.top / f'{driver}.toml'
-        file.write_text(f'name = "orders"\nsecure-dir = "{driver}.secure"\n[members]\n0 = "{self.address}"\n')
-        return file
+        return write_config(self.top / f'{driver}.toml',
+                            {'name': 'orders', 'secure-dir': f'{driver}.secure', 'members': {0: self.address}})
 
     def output_of(self, command, **options):
         ended = run(command, 60, **options)

@@ -9,6 +9,7 @@ import socket
 import unittest
 
 from harness import FULMARD, SystemTest, limit, main, run, udp_port, udp_ports
+from harness.config import write_config
 
 UNITS = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../scripts/packaging')
 
@@ -81,10 +82,9 @@ class Services(SystemTest):
                      '--control-channel', f'aeron:udp?endpoint=localhost:{udp_port()}'])
 
     def test_member(self):
-        with open(f'{self.scratch}/node.toml', 'w', encoding='ascii') as file:
-            file.write(f'id = 0\ndir = "{self.scratch}/node"\ndriver-dir = "{self.dir}"\n'
-                       f'[members]\n0 = "127.0.0.1:{udp_ports(4)}"\n')
-        self.follow([os.environ['FULMAR_NODE'], '--config', f'{self.scratch}/node.toml'])
+        config = write_config(f'{self.scratch}/node.toml', {
+            'id': 0, 'dir': f'{self.scratch}/node', 'driver-dir': self.dir, 'members': {0: f'127.0.0.1:{udp_ports(4)}'}})
+        self.follow([os.environ['FULMAR_NODE'], '--config', config])
 
     def test_units_wait_for_disks_and_never_give_up(self):
         for name in ('fulmard', 'fulmar-archive', 'fulmar-node', 'fulmar-backup'):

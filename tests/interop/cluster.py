@@ -6,6 +6,7 @@ import os
 from archives import SETTINGS
 from bench import await_that, need, our_program
 from harness import Process
+from harness.config import write_config
 from multi import java_program
 
 # Each member has an address of the loopback net to itself, so that every port there is free.
@@ -17,11 +18,9 @@ class OurMember(Process):
     LEADS = 'leads in term'
 
     def __init__(self, bench, member):
-        config = os.path.join(bench.scratch, f'member-{member}.toml')
-        with open(config, 'w', encoding='ascii') as file:
-            file.write(f'id = {member}\ndir = "{bench.scratch}/member-{member}"\nservices = ["echo"]\n'
-                       f'driver-dir = "{bench.scratch}/driver-{member}"\n[members]\n')
-            file.writelines(f'{other} = "{endpoint}"\n' for other, endpoint in ENDPOINTS.items())
+        config = write_config(os.path.join(bench.scratch, f'member-{member}.toml'), {
+            'id': member, 'dir': f'{bench.scratch}/member-{member}', 'services': ['echo'],
+            'driver-dir': f'{bench.scratch}/driver-{member}', 'members': ENDPOINTS})
         super().__init__([our_program('fulmar-node', 'apps/fulmar-node'), '--config', config])
 
 

@@ -8,6 +8,7 @@ import tempfile
 import time
 
 from harness import FULMAR, SLOW, Process, await_that, run, udp_ports
+from harness.config import write_config
 from harness.driver_files import Cnc
 from harness.sealing import SEALING
 
@@ -22,16 +23,6 @@ PORTS_OF_MEMBER = 5  # of a sequencer; others leave one free
 # A lab that is started by hand has the product's default, unless it asks for this.
 PATIENT = {'election-timeout': f'{max(1000, 100 * SLOW):.0f}ms'}
 TIMEOUTS = PATIENT if 'FULMAR_TEST_SLOW' in os.environ else {}
-
-
-def _toml(keys):
-    """Tables come last."""
-    for name, value in sorted(keys.items(), key=lambda key: isinstance(key[1], dict)):
-        if isinstance(value, dict):
-            yield f'[{name}]\n'
-            yield from _toml(value)
-        else:
-            yield f'{name} = {json.dumps(value)}\n'
 
 
 class Member:
@@ -148,10 +139,7 @@ class Cluster:
         """Writes a member's configuration, and returns its path."""
         keys = {'id': member.id, 'dir': member.dir, 'driver-dir': member.driver_dir, **self.settings,
                 **self.network.settings(member, self.members), **settings}
-        config = os.path.join(self.dir, f'node{member.id}.toml')
-        with open(config, 'w') as file:
-            file.writelines(_toml(keys))
-        return config
+        return write_config(os.path.join(self.dir, f'node{member.id}.toml'), keys)
 
     def start_all(self, **settings):
         for member in self.members:

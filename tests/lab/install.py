@@ -11,6 +11,7 @@ import sys
 
 import lab
 from debian import ROOT, Debian, command, own_release, packages
+from harness.config import config_text
 from install_languages import play_languages
 from install_services import play_services
 from install_site import play_site
@@ -46,15 +47,10 @@ wait $!
 kill $driver
 wait $driver
 '''
-MEMBER = AS_USER + '''
+CONFIG = {'id': 0, 'dir': 'node', 'services': ['kv'], 'driver-dir': '/dev/shm/member', 'members': {0: '127.0.0.1:20000'}}
+MEMBER = AS_USER + f'''
 cat >node.toml <<END
-id = 0
-dir = "node"
-services = ["kv"]
-driver-dir = "/dev/shm/member"
-[members]
-0 = "127.0.0.1:20000"
-END
+{config_text(CONFIG)}END
 fulmar-node --config node.toml >said &
 until grep -q "leads in term" said; do kill -0 $!; sleep 0.1; done
 fulmar cluster status --dir /dev/shm/member

@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 
 import install_card as card
+from harness.config import config_text
 from server import Server, make_disk
 from vm import install_modules
 
@@ -28,17 +29,12 @@ restarted() {{
     done
 }}
 '''
-START = '''
+CONFIG = {'id': 0, 'dir': 'log', 'services': ['kv'], 'election-timeout': '5s', 'heartbeat-interval': '1s',
+          'members': {0: '127.0.0.1:20000'}}
+START = f'''
 useradd --groups fulmar trader
 cat >/etc/fulmar/fulmar-node-0.toml <<END
-id = 0
-dir = "log"
-services = ["kv"]
-election-timeout = "5s"
-heartbeat-interval = "1s"
-[members]
-0 = "127.0.0.1:20000"
-END
+{config_text(CONFIG)}END
 echo "# a setting of this machine
 term-buffer-length = \\"1m\\"" >>/etc/fulmar/fulmard-main.toml
 systemctl enable --now $units

@@ -2,25 +2,16 @@
 service as its object was made then, from the headers that tests/golden/release/include and release-579fdcf/include keep."""
 import os
 
+from harness import SystemTest, main, run, udp_port, udp_ports
+from harness.config import write_config
 from samples import ARCHIVE_ARGS, member_ports
 from surface import ARCHIVE, NODE
-
-from harness import SystemTest, main, run, udp_port, udp_ports
 
 PROGRAMS = os.environ['RELEASE_PROGRAMS']
 SERVICES = {'today': os.environ['RELEASE_SERVICE'], 'release': os.environ['RELEASE_SERVICE_OBJECT'],
             '579fdcf': os.environ['SECOND_SERVICE_OBJECT']}
-MEMBER = '''\
-id = 0
-dir = "{dir}/node"
-driver-dir = "{dir}/driver"
-services = ["kv", "{service}?welcome"]
-log-term-length = "1m"
-segment-length = "1m"
-driver-settings = ["counters-buffer-length=1m", "dir-delete-on-start=true"]
-[members]
-0 = "127.0.0.1:{port}"
-'''
+MEMBER = {'log-term-length': '1m', 'segment-length': '1m',
+          'driver-settings': ['counters-buffer-length=1m', 'dir-delete-on-start=true']}
 
 
 class Programs(SystemTest):
@@ -62,9 +53,9 @@ class Programs(SystemTest):
         for built, service in SERVICES.items():
             with self.subTest(built=built):
                 port = member_ports(1)[0]
-                config = os.path.join(self.scratch, 'node.toml')
-                with open(config, 'w', encoding='ascii') as file:
-                    file.write(MEMBER.format(dir=os.path.join(self.scratch, built), service=service, port=port))
+                config = write_config(f'{self.scratch}/node.toml', {
+                    'id': 0, 'dir': f'{self.scratch}/{built}/node', 'driver-dir': f'{self.scratch}/{built}/driver',
+                    'services': ['kv', f'{service}?welcome'], **MEMBER, 'members': {0: f'127.0.0.1:{port}'}})
                 environment = {'FULMAR_DIR': os.path.join(self.scratch, built, 'driver'),
                                'CLUSTER_MEMBERS': f'0=127.0.0.1:{port}'}
                 for _ in range(2):  # the second one loads what the first one kept

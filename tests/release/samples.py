@@ -14,30 +14,18 @@ import sys
 import tarfile
 import tempfile
 
-from surface import ARCHIVE, NODE
-
 from harness import FULMAR, Process, await_that, json_lines, run, udp_port
+from harness.config import write_config
+from surface import ARCHIVE, NODE
 
 PROGRAMS = os.environ['RELEASE_PROGRAMS']
 # Small files, so that a few messages make several.
 ARCHIVE_ARGS = ['--segment-file-length', '64k', '--low-storage-space-threshold', '1m', '--driver',
                 'term-buffer-length=64k', '--driver', 'ipc-term-buffer-length=64k', '--driver',
                 'counters-buffer-length=1m']
-MEMBER = '''\
-id = {id}
-dir = "{dir}/node{id}"
-driver-dir = "{driver}/driver{id}"
-services = ["kv"]
-log-term-length = "256k"
-segment-length = "256k"
-session-timeout = "86400s"
-snapshot-interval = "0"
-election-timeout = "2s"
-heartbeat-interval = "200ms"
-driver-settings = ["counters-buffer-length=1m", "dir-delete-on-start=true"]
-[members]
-{members}
-'''
+MEMBER = {'services': ['kv'], 'log-term-length': '256k', 'segment-length': '256k', 'session-timeout': '86400s',
+          'snapshot-interval': '0', 'election-timeout': '2s', 'heartbeat-interval': '200ms',
+          'driver-settings': ['counters-buffer-length=1m', 'dir-delete-on-start=true']}
 
 
 def start(command, **options):
@@ -146,12 +134,12 @@ class Members:
     def __init__(self, directory, driver, ports):
         self.driver = driver
         self.ingress = ','.join(f'{number}=127.0.0.1:{port}' for number, port in enumerate(ports))
-        members = '\n'.join(f'{number} = "127.0.0.1:{port}"' for number, port in enumerate(ports))
+        members = {number: f'127.0.0.1:{port}' for number, port in enumerate(ports)}
         self.processes = []
         for number in range(3):
-            config = os.path.join(driver, f'node{number}.toml')
-            with open(config, 'w', encoding='ascii') as file:
-                file.write(MEMBER.format(id=number, dir=directory, driver=driver, members=members))
+            config = write_config(f'{driver}/node{number}.toml', {
+                'id': number, 'dir': f'{directory}/node{number}', 'driver-dir': f'{driver}/driver{number}', **MEMBER,
+                'members': members})
             self.processes.append(start([NODE, '--config', config]))
         for process in self.processes:
             process.await_line('ready: member', 30)

@@ -4,33 +4,16 @@ import re
 import subprocess
 import urllib.request
 
+from harness import FULMAR, await_that, run, udp_port, udp_ports
+from harness.config import write_config
 from samples import Archive, numbers, start
 from surface import NODE, json_keys
-
-from harness import FULMAR, await_that, run, udp_port, udp_ports
 
 PEER = os.environ['SEQUENCER_PEER']
 ROUTES = ('/', '/healthz', '/readyz', '/metrics', '/api/overview', '/api/streams', '/api/members', '/api/recordings',
           '/api/applications')
-MEMBER = '''\
-id = {id}
-dir = "{dir}/sequencer{id}"
-driver-dir = "{dir}/sequencer-driver{id}"
-credentials-file = "{dir}/login"
-admins = ["operator"]
-log-term-length = "256k"
-segment-length = "256k"
-election-timeout = "2s"
-heartbeat-interval = "200ms"
-idle = "sleep"
-http = "127.0.0.1:0"
-[members]
-0 = "127.0.0.1:{ports[0]}"
-1 = "127.0.0.1:{ports[1]}"
-2 = "127.0.0.1:{ports[2]}"
-[sequencer]
-enabled = true
-'''
+MEMBER = {'admins': ['operator'], 'log-term-length': '256k', 'segment-length': '256k', 'election-timeout': '2s',
+          'heartbeat-interval': '200ms', 'idle': 'sleep', 'http': '127.0.0.1:0', 'sequencer': {'enabled': True}}
 
 
 def metric_names(text):
@@ -88,9 +71,10 @@ class Watched:
         ports = [udp_ports(5) for _ in range(3)]
         members = []
         for number in range(3):
-            config = f'{self.scratch}/sequencer{number}.toml'
-            with open(config, 'w', encoding='ascii') as file:
-                file.write(MEMBER.format(id=number, dir=self.scratch, ports=ports))
+            config = write_config(f'{self.scratch}/sequencer{number}.toml', {
+                'id': number, 'dir': f'{self.scratch}/sequencer{number}',
+                'driver-dir': f'{self.scratch}/sequencer-driver{number}', 'credentials-file': f'{self.scratch}/login',
+                'members': {other: f'127.0.0.1:{port}' for other, port in enumerate(ports)}, **MEMBER})
             # It begins as the release's clusters did. The release would refuse this setting in its file.
             members.append(start([NODE, '--config', config], env={'FULMAR_NODE_LEVEL': '1'}))
         leader = await_that(lambda: next((member for member in members if 'leads' in member.stdout), None), 'a leader', 30)

@@ -4,6 +4,7 @@ import time
 import unittest
 
 from harness import FULMAR, SystemTest, await_that, main, run, udp_port, udp_ports
+from harness.config import write_config
 from harness.driver_files import Cnc
 
 SHIFT = os.environ.get('CLOCK_SHIFT', '')
@@ -61,10 +62,9 @@ class ClockSteps(SystemTest):
         self.assertIsNone(first.poll())
 
     def test_a_member_serves_through_steps(self):
-        config = os.path.join(self.scratch, 'node.toml')
-        with open(config, 'w', encoding='ascii') as file:
-            file.write(f'id = 0\ndir = "{self.scratch}/node"\nservices = ["kv"]\ndriver-dir = "{self.dir}"\n'
-                       f'log-term-length = "256k"\n[members]\n0 = "127.0.0.1:{udp_ports(4)}"\n')
+        config = write_config(f'{self.scratch}/node.toml', {
+            'id': 0, 'dir': f'{self.scratch}/node', 'services': ['kv'], 'driver-dir': self.dir, 'log-term-length': '256k',
+            'members': {0: f'127.0.0.1:{udp_ports(4)}'}})
         node = self.start([NODE, '--config', config], env=self.env)
         node.await_line('ready: ', 30)
         for seconds in (MINUTE, -HOUR):

@@ -6,6 +6,7 @@ import time
 import unittest
 
 from harness import FULMAR, IS_ROOT, Driver, SystemTest, await_that, main, udp_port, udp_ports
+from harness.config import write_config
 from harness.driver_files import Cnc
 
 ARCHIVE = os.environ['FULMAR_ARCHIVE']
@@ -48,10 +49,9 @@ class Restarts(SystemTest):
         self.assert_back_within(9, self.archive)
 
     def test_a_killed_member_is_back_within_seconds(self):
-        config = os.path.join(self.scratch, 'node.toml')
-        with open(config, 'w', encoding='ascii') as file:
-            file.write(f'id = 0\ndir = "{self.scratch}/node"\nservices = ["kv"]\ndriver-dir = "{self.dir}"\n'
-                       f'log-term-length = "256k"\n[members]\n0 = "127.0.0.1:{udp_ports(4)}"\n')
+        config = write_config(f'{self.scratch}/node.toml', {
+            'id': 0, 'dir': f'{self.scratch}/node', 'services': ['kv'], 'driver-dir': self.dir, 'log-term-length': '256k',
+            'members': {0: f'127.0.0.1:{udp_ports(4)}'}})
 
         def member():
             node = self.start([NODE, '--config', config])

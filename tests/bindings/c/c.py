@@ -7,6 +7,7 @@ import subprocess
 import unittest
 
 from harness import SLOW, SystemTest, await_that, main, run, udp_port
+from harness.config import write_config
 from harness.sequencer_rig import Cluster, Loopback, SequencerTest
 
 TESTS, LIBRARY = os.environ['C_TESTS'], os.path.dirname(os.path.abspath(os.environ['C_LIBRARY']))
@@ -46,9 +47,8 @@ class C(SequencerTest):
                             f'-I{ROOT}/drivers/bindings/c', f'-L{LIBRARY}', f'-Wl,-rpath,{LIBRARY}', '-lfulmar_c'],
                            input=text, text=True, check=True)
         self.members(**{'session-timeout': '600s'})
-        cluster = pathlib.Path(self.scratch, 'cluster.toml')
-        cluster.write_text('name = "c"\n[members]\n0 = "%s"\n' % self.cluster.ingress().partition('=')[2])
-        env = {**ALONE, 'FULMAR_CLUSTER': str(cluster)}
+        cluster = write_config(f'{self.scratch}/cluster.toml', {'name': 'c', 'members': {0: self.leader.address}})
+        env = {**ALONE, 'FULMAR_CLUSTER': cluster}
         replica = self.start([total], env=env)
         replica.await_line('live')
         asked = run([adder, '5', 'five', '-2'], env=env)

@@ -1,11 +1,11 @@
 """A Requester whose driver runs in its own process."""
 import os
-import pathlib
 import signal
 import subprocess
 
 from harness import await_that, main, run
 from harness.bypass_rig import CPUS, LOAD, LOAD_WITHOUT_DRIVER, PEER, TELLER, BankTest, assert_one_thread_on
+from harness.config import write_config
 
 
 class Gateways(BankTest):
@@ -15,9 +15,8 @@ class Gateways(BankTest):
         self.replica()
 
     def test_it_polls_a_port_and_outlives_a_long_pause(self):
-        file = pathlib.Path(self.scratch, 'teller.toml')
-        file.write_text(f'name = "a"\ndriver-dir = "{self.dir}"\nport = "udp"\ncpu = {CPUS[-1]}\n'
-                        f'[members]\n0 = "{self.members[1][2:]}"\n', encoding='ascii')
+        file = write_config(f'{self.scratch}/teller.toml', {
+            'name': 'a', 'driver-dir': self.dir, 'port': 'udp', 'cpu': CPUS[-1], 'members': {0: self.members[1][2:]}})
         load = self.start([LOAD, '--cluster', file, '--fulmar-idle', 'wake', 'alice', 20000], stdin=subprocess.PIPE)
         load.send('10000\n')
         load.await_line('ended 1000\n', 60)

@@ -7,6 +7,7 @@ import signal
 import subprocess
 
 from harness import await_that, json_lines, limit, main, run
+from harness.config import write_config
 from harness.dev_rig import BANK, BOOK, TOOL, DevTest
 
 GOLDEN = pathlib.Path(__file__).resolve().parents[2] / 'golden/sbe'
@@ -95,7 +96,7 @@ class Send(DevTest):
                          ['000003000700000005000000', '000003000700000000000000'])
 
     def test_bad_json_is_not_sent(self):
-        pathlib.Path('cluster.toml').write_text('name = "none"\n[members]\n0 = "127.0.0.1:1"\n')
+        write_config('cluster.toml', {'name': 'none', 'members': {0: '127.0.0.1:1'}})
         for text, words in (('{', 'no JSON'), ('{"fields":{"a":1,"a":2}}', 'has two'),
                             ('{"message":"Nope"}', 'Fields, Nested'), ('{"message":"Nested"}', "'orderId' needs"),
                             ('{"message":"Nested","fields":{"orderId":-1}}', 'uint64'),

@@ -8,6 +8,7 @@ import signal
 
 from harness import FULMAR, await_that, json_lines, main, run, udp_port
 from harness.book_rig import BookTest
+from harness.config import write_config
 from harness.metrics import read
 
 STAMP = r'\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z'
@@ -128,8 +129,8 @@ class Verdict(BookTest):
         self.assertEqual(len(re.findall(r'replica +[ab] +is parked', self.do('status'))), 2)
 
         cluster_file = pathlib.Path(self.scratch, 'my cluster.toml')
-        cluster_file.write_text('name = "prod"\ncredentials-file = "operator"\n[members]\n' +
-                                ''.join(f'{each.id} = "{each.address}"\n' for each in self.cluster.members))
+        write_config(cluster_file, {'name': 'prod', 'credentials-file': 'operator',
+                                    'members': {each.id: each.address for each in self.cluster.members}})
         screen = run([FULMAR, 'status'], env={'FULMAR_CLUSTER': str(cluster_file)}).stdout
         self.assertIn(f'`fulmar sequencer skip book {index}`', screen)
         self.paste('--cluster', cluster_file)
@@ -181,8 +182,7 @@ class Verdict(BookTest):
         files['key'].unlink()
         self.assertEqual(run([self.leader.program, '--config', self.cluster.configure(self.leader)]).returncode, 1)
         cluster_file = pathlib.Path(self.scratch, 'cluster.toml')
-        cluster_file.write_text(f'name = "prod"\ndriver-dir = "{self.leader.driver_dir}"\n'
-                                f'[members]\n0 = "{self.leader.address}"\n')
+        write_config(cluster_file, {'name': 'prod', 'driver-dir': self.leader.driver_dir, 'members': {0: self.leader.address}})
         down = report('down', '--cluster', cluster_file, '--timeout', '300ms')
         self.assertEqual(down['status']['verdict']['cause']['name'], 'no_answer')
         self.assertIn(str(files['key']), down['driver']['last_failure'])

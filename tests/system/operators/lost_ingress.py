@@ -26,9 +26,9 @@ class LostIngress(ClusterTest):
             self.addCleanup(ip, f'link del in{member}')
             ip(f'link set switch{member} up')
 
-    def start_member(self, member, more=''):
-        table = ''.join(f'{each} = "10.9.{each}.1:20000"\n' for each in MEMBERS)
-        self.start_node(member, more=f'idle = "sleep"\n{more}\n[sequencer]\nenabled = true\n[ingress]\n{table}')
+    def start_member(self, member, **settings):
+        ingress = {each: f'10.9.{each}.1:20000' for each in MEMBERS}
+        self.start_node(member, idle='sleep', sequencer={'enabled': True}, ingress=ingress, **settings)
 
     def start_on_sockets(self, members=MEMBERS):
         for member in members:
@@ -97,7 +97,7 @@ class LostIngress(ClusterTest):
 
     def test_a_port_without_a_link_counts_too(self):
         socket = f'{self.scratch}/memif'
-        self.start_member(0, f'port = ["udp", "memif:server:{socket},ip=10.9.0.1/24"]')
+        self.start_member(0, port=['udp', f'memif:server:{socket},ip=10.9.0.1/24'])
         clients = self.driver('--port', f'memif:client:{socket},ip=10.9.0.2/24')
         self.start_on_sockets((1, 2))
         self.verb(0, 'transfer', 0)

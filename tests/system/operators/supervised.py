@@ -3,6 +3,7 @@ import os
 import pathlib
 
 from harness import FULMAR, await_that, main, run
+from harness.config import write_config
 from harness.sequencer_rig import PEER, SequencerTest
 
 
@@ -11,8 +12,7 @@ class Supervised(SequencerTest):
         super().setUp()
         self.members(idle='sleep')
         self.file = pathlib.Path(self.scratch, 'cluster.toml')
-        self.file.write_text(f'name = "test"\ndriver-dir = "{self.clients.dir}"\n'
-                             f'[members]\n0 = "{self.cluster.ingress().split("=")[1]}"\n')
+        write_config(self.file, {'name': 'test', 'driver-dir': self.clients.dir, 'members': {0: self.leader.address}})
 
     def replica(self, name, *args, versions='1,1'):
         return self.start([PEER, 'build', versions, '--cluster', self.file, '--replica', name, *args])

@@ -2,6 +2,7 @@
 import os
 
 from harness import SystemTest, udp_ports
+from harness.config import config_text
 
 NODE = os.environ.get('FULMAR_NODE', 'build/bin/fulmar-node')
 ARCHIVE = os.environ.get('FULMAR_ARCHIVE', 'build/bin/fulmar-archive')
@@ -24,8 +25,8 @@ class LoneMemberTest(SystemTest):
         keys = {'id': 0, 'dir': f'{self.scratch}/data', 'driver_dir': f'{self.scratch}/member', 'idle': 'sleep',
                 'services': 'kv', 'log_term_length': '64k', 'segment_length': '64k',
                 'driver_settings': 'counters-buffer-length=1m', **keys}
-        lines = [f'{key.replace("_", "-")} = {value!r}' for key, value in keys.items() if value is not None]
-        text = '\n'.join([*lines, '[members]', f'0 = "{self.address}"', ''])
+        settings = {key.replace('_', '-'): value for key, value in keys.items() if value is not None}
+        text = config_text({**settings, 'members': {0: self.address}})
         return [NODE, '--config', self.write('node.toml', text.encode())]
 
     def member(self, **keys):
