@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """Checks new lines of scripts: new since the commit in scripts/checks/lint_base.
 
-The checks of the bindings read whole files.
+The checks of imports and of the bindings read whole files.
 
-usage: lint.py shell|python|types|package|java|rust
+usage: lint.py shell|python|imports|types|package|java|rust
   shell    shellcheck on changed lines of shell scripts
   python   flake8 on changed lines of Python
+  imports  no Python file edits sys.path, and tests/system, tests/lab and tests/harness share code only through the harness
   types    mypy on new Python files outside tests, all of whose functions are annotated
   package  mypy --strict and flake8 on the Python package, with its stubs
   java     javac -Xlint:all -Werror on the binding, its examples and its tests
@@ -14,7 +15,9 @@ exit status: 0 nothing found, 1 findings, 77 a tool or the commit is missing
 """
 from __future__ import annotations
 
+import os
 import pathlib
+import re
 import shlex
 import subprocess
 import sys
@@ -25,6 +28,8 @@ from new_lines import ROOT, Changes, Unavailable, base_commit, changes, git, is_
 LINE_LENGTH = 130
 PYTHON_PACKAGE = 'drivers/bindings/python/fulmar'
 JAVA_LIBRARY = 'drivers/bindings/java/'
+PATH_EDIT = re.compile(r'\bsys\.path(\.(append|extend|insert|pop|remove)\b|(\[.*?\])? *\+?=[^=])|\bsite\.addsitedir\b')
+FOLDER_IMPORT = re.compile(r'^ *(from (system|lab)\.|from system |import system\b|import lab\.)')
 
 
 def scripts_of(program: str, suffix: str) -> Changes:
@@ -72,6 +77,35 @@ def files(pattern: str) -> list[str]:
     return git('ls-files', '--cached', '--others', '--exclude-standard', pattern).splitlines()
 
 
+def import_findings(file: str, text: str) -> list[str]:
+    found = []
+    for number, line in enumerate(text.splitlines(), 1):
+        if PATH_EDIT.search(line):
+            found.append(f'{file}:{number}: it edits sys.path: move shared code to tests/harness, or set PYTHONPATH')
+        if file.startswith(('tests/harness/', 'tests/lab/', 'tests/system/')) and FOLDER_IMPORT.search(line):
+            found.append(f'{file}:{number}: it imports another folder of tests: move the shared code to tests/harness')
+    return found
+
+
+def finds_planted_imports() -> bool:
+    edits = [f'sys.path{edit}' for edit in ('.insert(0, a)', '.append(a)', '[:0] = [a]', ' += [a]')]
+    wrong = [*edits, 'from system.nat import a', 'from lab.vm import a']
+    right = ['a = sys.path[0]', 'assert sys.path == a', 'import lab', 'from harness.cluster import a']
+    return [line for line in wrong + right if import_findings('tests/lab/a.py', line)] == wrong
+
+
+def imports() -> int:
+    if not finds_planted_imports():
+        print('imports: the check does not find its own planted lines')
+        return 1
+    # The package's test bench starts a child, and hands it the path of the user's program.
+    scripts = [file for file in files('*') if not file.startswith(PYTHON_PACKAGE) and (ROOT / file).is_file()
+               and (file.endswith('.py') or os.access(ROOT / file, os.X_OK))]
+    found = [line for file in scripts for line in import_findings(file, (ROOT / file).read_text('utf-8', 'replace'))]
+    print('\n'.join(found) or 'imports: ok')
+    return 1 if found else 0
+
+
 def types() -> int:
     need('mypy')
     old = set(git('ls-tree', '-r', '--name-only', base_commit()).splitlines())
@@ -114,7 +148,8 @@ def rust() -> int:
 
 
 def main() -> int:
-    checks = {'shell': shell, 'python': python, 'types': types, 'package': package, 'java': java, 'rust': rust}
+    checks = {'shell': shell, 'python': python, 'imports': imports, 'types': types, 'package': package, 'java': java,
+              'rust': rust}
     arguments = sys.argv[1:]
     if not arguments or arguments[0] in ('-h', '--help'):
         print(__doc__)

@@ -3,7 +3,7 @@ lint_env = {'PYTHONDONTWRITEBYTECODE': '1'}
 test('lint tidy', find_program('python3'), args: [files('../../scripts/checks/tidy.py'), meson.project_build_root()],
     env: lint_env, suite: 'lint', timeout: 1200, priority: 1)
 test('lint format', find_program('../../scripts/format'), args: '--check', suite: 'lint', timeout: 300)
-foreach rule : ['shell', 'python', 'types', 'package', 'java', 'rust']
+foreach rule : ['shell', 'python', 'imports', 'types', 'package', 'java', 'rust']
     test('lint ' + rule, find_program('python3'), args: [files('../../scripts/checks/lint.py'), rule],
         env: lint_env, suite: 'lint', timeout: 300)
 endforeach
