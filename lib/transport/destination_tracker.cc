@@ -49,6 +49,7 @@ bool DestinationTracker::on_status_message(
 
 void DestinationTracker::add(Instant now, const port::Endpoint& address, port::Binding* binding,
     std::int64_t registration_id, bool has_name) {
+    FULMAR_SIM_ASSERT(mode_ == Mode::kManual, "commands name only the destinations of a manual publication");
     const std::size_t at = binding == nullptr ? sharing_ : destinations_.size();
     destinations_.insert(destinations_.begin() + static_cast<std::ptrdiff_t>(at),
         {address, binding, registration_id, 0, false, has_name, now});
@@ -84,6 +85,7 @@ std::int64_t DestinationTracker::registration_of(
 }
 
 void DestinationTracker::expire(Instant now) {
+    FULMAR_SIM_ASSERT(mode_ == Mode::kDynamic, "a destination that a command has named never expires");
     const std::size_t gone = std::erase_if(
         destinations_, [now](const Destination& known) { return now - known.heard > kTimeout; });
     if (gone > 0) {
@@ -110,6 +112,8 @@ void DestinationTracker::forgive(Duration silence) {
 void DestinationTracker::on_change() {
     const auto shares = [](const Destination& known) { return known.binding == nullptr; };
     sharing_ = static_cast<std::size_t>(std::count_if(destinations_.begin(), destinations_.end(), shares));
+    FULMAR_SIM_ASSERT(
+        std::ranges::all_of(sharing(), shares), "destinations that share the binding come first");
     count_.set_release(static_cast<std::int64_t>(destinations_.size()));
 }
 

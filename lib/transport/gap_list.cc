@@ -31,6 +31,9 @@ const Gap* GapList::find(std::int64_t position) const {
 }
 
 bool GapList::push_back(Gap gap) {
+    FULMAR_SIM_ASSERT(gap.begin < gap.end, "no gap is empty");
+    FULMAR_SIM_ASSERT(
+        count_ == 0 || gaps_[count_ - 1].end <= gap.begin, "gaps are in order, and do not overlap");
     if (count_ == kGapsMax) {
         return false;
     }
@@ -46,6 +49,7 @@ void GapList::erase(std::size_t index) {
 }
 
 bool GapList::arrive(std::int64_t begin, std::int64_t end, Instant first_nak) {
+    FULMAR_SIM_ASSERT(begin < end, "a packet covers some of the stream");
     if (begin >= hwm_) {
         if (begin > hwm_ && !FULMAR_PLANTED(kGapOverrun) && !push_back({hwm_, begin, first_nak, 0})) {
             return false;
@@ -83,6 +87,9 @@ bool GapList::arrive(std::int64_t begin, std::int64_t end, Instant first_nak) {
         }
     }
     hwm_ = std::max(hwm_, end);
+    FULMAR_SIM_ASSERT(!is_missing(begin) && !is_missing(end - 1), "what has arrived is not missing");
+    FULMAR_SIM_ASSERT(
+        count_ == 0 || gaps_[count_ - 1].end <= hwm_, "no gap lies beyond the highest position");
     return true;
 }
 

@@ -21,6 +21,8 @@ std::int64_t GroupFlowControl::lowest() const {
 }
 
 std::int64_t GroupFlowControl::lowest_of_quorum() const {
+    FULMAR_SIM_ASSERT(
+        options_.size_min > 0 && has_required_receivers(), "only a complete quorum sets the limit");
     std::array<std::int64_t, kReceiversMax> limits;
     const auto end = std::transform(receivers_.begin(), receivers_.begin() + count_, limits.begin(),
         [](const Receiver& receiver) { return receiver.limit; });
@@ -68,6 +70,7 @@ std::int64_t GroupFlowControl::on_status_message(
             receivers_[index].limit = std::max(receivers_[index].limit, receiver_limit);
             receivers_[index].heard = now;
         } else if (may_join(position, message.receiver_window)) {
+            FULMAR_SIM_ASSERT(count_ < kReceiversMax, "no receiver joins a full group");
             receivers_[count_++] = {message.receiver_id, position, receiver_limit, now};
             options_.receivers.set_release(static_cast<std::int64_t>(count_));
             setup_limit_.reset();

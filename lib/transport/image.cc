@@ -37,6 +37,10 @@ Image::Image(const ImageOptions& options, layout::LogBuffer log, const ImageCoun
       sm_deadline_(options.created),
       last_packet_(options.created),
       consumed_(options.initial_position) {
+    FULMAR_SIM_ASSERT(base::is_aligned<std::int64_t>(options.initial_position, wire::kFrameAlignment),
+        "an image begins at a frame");
+    FULMAR_SIM_ASSERT(options.mtu <= options.window_length && options.window_length <= log_.term_length() / 2,
+        "the window holds a packet, and at most half a term");
     if (options.peer != nullptr) {
         owners_.claim(options.binding, options.peer);
     }
@@ -106,6 +110,7 @@ void Image::remove_subscriber(std::int32_t counter_id) {
     rest_subscriber(counter_id);
     const std::size_t index = find_subscriber(counter_id);
     if (index < subscriber_count_) {
+        FULMAR_SIM_ASSERT(index >= reader_count_, "a subscriber rests before it is removed");
         subscribers_[index] = subscribers_[--subscriber_count_];
     }
 }
@@ -129,6 +134,7 @@ void Image::reject(std::string_view reason) {
 }
 
 std::int64_t Image::min_subscriber_position() const {
+    FULMAR_SIM_ASSERT(reader_count_ <= subscriber_count_, "each reader is a subscriber");
     // Positions are shared memory: what a client wrote counts only between what was already consumed and
     // what has arrived.
     const std::int64_t arrived = gaps_.contiguous();
@@ -152,6 +158,7 @@ bool Image::subscribers_at(std::int64_t position) const {
 }
 
 void Image::start_draining(Instant now) {
+    FULMAR_SIM_ASSERT(state() == State::kActive, "an image begins to drain once");
     drain_started_ = now;
     sm_due_ = true;
     state_.store(State::kDraining, std::memory_order_release);

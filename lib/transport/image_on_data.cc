@@ -112,6 +112,8 @@ void Image::on_data(Instant now, const PacketOrigin& origin, const std::byte* pa
         return;
     }
     const std::int64_t end = position + extent;
+    FULMAR_SIM_ASSERT(length <= extent && term_offset + extent <= log_.term_length(),
+        "a checked packet lies within its term");
     // A window counts what travels: padding that begins in it may take the stream beyond its end.
     if (position + length > window_end()) {
         system_[SystemCounter::kFlowControlOverRuns].increment_relaxed();
@@ -126,6 +128,8 @@ void Image::on_data(Instant now, const PacketOrigin& origin, const std::byte* pa
     }
     switch (position >= gaps_.hwm() ? GapList::Fit::kNew : fit_old(now, position, end)) {
         case GapList::Fit::kNew: {
+            FULMAR_SIM_ASSERT(
+                position >= gaps_.contiguous(), "nothing is inserted where subscribers may read");
             const std::int64_t hwm = gaps_.hwm();
             if (gaps_.arrive(position, end, now + nak_delay_)) {
                 stop_readers_at(end);
@@ -186,6 +190,8 @@ bool Image::is_next(const std::byte* packet, std::uint32_t length) {
 void Image::on_next(Instant now, const PacketOrigin& origin, const std::byte* packet, std::int32_t length) {
     const std::int64_t position = gaps_.hwm();
     const std::int64_t end = position + length;
+    FULMAR_SIM_ASSERT(
+        gaps_.size() == 0 && end <= window_end(), "the next frame follows no gap, and lies in the window");
     heard(now, origin);
     last_data_ = now;
     (void)gaps_.arrive(position, end, now);
@@ -207,6 +213,9 @@ void Image::check_for_missed_start(Instant now, const PacketOrigin& origin, std:
 /// What lies behind the end of a run of frames is of an earlier lap, and readers stop where a length is zero.
 /// Before the frames in front of it: their first length is released, and takes this store along.
 void Image::stop_readers_at(std::int64_t position) {
+    FULMAR_SIM_ASSERT(
+        position <= gaps_.hwm() && base::is_aligned<std::int64_t>(position, wire::kFrameAlignment),
+        "readers stop at the end of a frame that has arrived");
     if (gaps_.is_missing(position) && !FULMAR_PLANTED(kImageEndLeftDirty)) {
         base::store_relaxed<std::uint64_t>(log_.at(position), 0, 0);
     }
@@ -274,6 +283,10 @@ void Image::on_heartbeat(Instant now, const PacketOrigin& origin, std::int64_t p
 }
 
 void Image::publish_positions() {
+    FULMAR_SIM_ASSERT(consumed_position_ <= gaps_.contiguous() && gaps_.contiguous() <= gaps_.hwm(),
+        "consumed <= contiguous <= highest position");
+    FULMAR_SIM_ASSERT(gaps_.hwm() - consumed_position_ <= std::int64_t{2} * log_.term_length(),
+        "the stream never laps its slowest subscriber");
     if (counters_.receiver_hwm.get_relaxed() != gaps_.hwm()) {
         counters_.receiver_hwm.set_release(gaps_.hwm());
     }
@@ -284,6 +297,7 @@ void Image::publish_positions() {
 
 /// [begin, end) has just become the last gap, or the end of it.
 void Image::report_loss(Instant now, std::int64_t begin, std::int64_t end) {
+    FULMAR_SIM_ASSERT(begin < end && end <= gaps_.hwm(), "only what is known to exist is lost");
     const std::int64_t bytes = end - begin;
     bool may_be_late = false;
     if (gaps_.size() > 0) {

@@ -1,5 +1,7 @@
 #include "transport/image_paths.h"
 
+#include "base/plant.h"
+
 namespace fulmar::transport {
 
 ImagePaths::Path* ImagePaths::find(const port::Binding* binding) {
@@ -12,6 +14,7 @@ ImagePaths::Path* ImagePaths::find(const port::Binding* binding) {
 }
 
 bool ImagePaths::heard(Instant now, const PacketOrigin& origin) {
+    FULMAR_SIM_ASSERT(!is_settled_ || count_ == 1, "only a single path is settled");
     if (Path* known = find(origin.binding)) {
         known->heard = now;
         return false;

@@ -81,6 +81,8 @@ std::int64_t Image::repairs_max() const {
 }
 
 void Image::ask_for(Instant now, Gap& gap, std::int64_t ahead, TransmitBatch& batch) {
+    FULMAR_SIM_ASSERT(options_.reliable, "an unreliable image sends no NAK");
+    FULMAR_SIM_ASSERT(gap.begin >= consumed_position_, "no NAK asks for what was consumed");
     if (std::exchange(gap.is_unreported, false) && loss_ != nullptr) {
         loss_->on_loss(options_.correlation_id, gap.end - gap.begin);
     }
@@ -105,6 +107,8 @@ void Image::ask_for(Instant now, Gap& gap, std::int64_t ahead, TransmitBatch& ba
         nak.term_id = base::compute_term_id(begin, log_.shift(), options_.initial_term_id);
         nak.term_offset = base::compute_term_offset(begin, log_.term_length());
         nak.length = static_cast<std::int32_t>(end - begin);
+        FULMAR_SIM_ASSERT(nak.length > 0 && nak.length <= log_.term_length() - nak.term_offset,
+            "a sender refuses a NAK that leaves its term");
         for (const ImagePaths::Path& path : paths_.all()) {
             wire::write_nak(batch.add_control(wire::kNakLength, path.binding, path.control), nak);
         }

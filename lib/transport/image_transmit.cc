@@ -1,6 +1,7 @@
 // Receiver agent: what goes back to the sender, and the window behind it.
 #include <algorithm>
 
+#include "base/plant.h"
 #include "base/position.h"
 #include "term/gap.h"
 #include "transport/image.h"
@@ -53,6 +54,8 @@ void Image::poll_transmit(Instant now, TransmitBatch& batch) {
 
 void Image::move_window() {
     const std::int64_t consumed = min_subscriber_position();
+    FULMAR_SIM_ASSERT(consumed_position_ <= consumed && consumed <= gaps_.contiguous(),
+        "consumption only grows, and never passes what has arrived");
     if (consumed != consumed_position_) {
         consumed_position_ = consumed;
         // SYNC(image.consumed): release; pairs with the conductor's acquire where a subscriber joins.
@@ -103,6 +106,8 @@ void Image::send_status_message(Instant now, TransmitBatch& batch, std::uint8_t 
         base::compute_term_id(consumed_position_, log_.shift(), options_.initial_term_id);
     message.consumption_term_offset = base::compute_term_offset(consumed_position_, log_.term_length());
     const std::int64_t limit = window_.limit(consumed_position_, gaps_.arrived());
+    FULMAR_SIM_ASSERT(consumed_position_ < limit && limit - consumed_position_ <= log_.term_length() / 2,
+        "the window is open, and a sender refuses more than half a term");
     message.receiver_window = static_cast<std::int32_t>(limit - consumed_position_);
     message.receiver_id = options_.receiver_id;
     message.has_group_tag = options_.group_tag.has_value();
@@ -116,6 +121,7 @@ void Image::send_status_message(Instant now, TransmitBatch& batch, std::uint8_t 
         wire::write_status_message(batch.add_control(length, path.binding, path.control), message);
         system_[SystemCounter::kStatusMessagesSent].increment_relaxed();
     }
+    FULMAR_SIM_ASSERT(last_sm_position_ <= consumed_position_, "no status message takes consumption back");
     last_sm_position_ = consumed_position_;
     invited_ = std::max(invited_, limit);
     plan_status_message();
@@ -156,6 +162,7 @@ void Image::on_transmitted(const TransmitBatch& batch, std::size_t taken) {
 
 /// Unreliable streams: what is missing after the delay becomes padding, so that readers go on.
 void Image::fill_gaps(Instant now) {
+    FULMAR_SIM_ASSERT(!options_.reliable, "a reliable stream is never padded over");
     while (gaps_.size() > 0 && now >= gaps_[0].next_nak) {
         const std::int64_t begin = gaps_[0].begin;
         const std::int64_t term_end = (begin | (log_.term_length() - 1)) + 1;

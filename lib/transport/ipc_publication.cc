@@ -70,6 +70,10 @@ int IpcPublication::update_publisher_limit() {
     if (state_ != State::kActive) {
         return 0;
     }
+    FULMAR_SIM_ASSERT(FULMAR_PLANTED(kIpcIgnoresSlowest) || clean_position_ <= join_position(),
+        "nothing is zeroed that a subscriber has yet to read");
+    FULMAR_SIM_ASSERT(limit_ - clean_position_ <= std::int64_t{2} * log_.term_length(),
+        "producers write only into zeroed memory");
     const std::int64_t producer_position = log_.producer_position();
     if (producer_position != last_producer_position_) {
         last_producer_position_ = producer_position;
@@ -197,6 +201,8 @@ void IpcPublication::revoke(Instant now) {
 }
 
 void IpcPublication::enter_linger(Instant now) {
+    FULMAR_SIM_ASSERT(
+        state_ == State::kActive || state_ == State::kDraining, "a publication begins to linger once");
     log_.set_connected(false);
     state_ = State::kLinger;
     linger_since_ = now;

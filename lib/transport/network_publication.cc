@@ -22,6 +22,11 @@ NetworkPublication::NetworkPublication(const NetworkPublicationOptions& options,
       pages_(std::move(pages)),
       clean_position_(options.initial_position),
       last_limit_(options.initial_position) {
+    FULMAR_SIM_ASSERT(base::is_aligned<std::int64_t>(options.initial_position, wire::kFrameAlignment),
+        "a publication begins at a frame");
+    FULMAR_SIM_ASSERT(
+        options.mtu <= options.term_window_length && options.term_window_length <= log_.term_length() / 2,
+        "the window holds a packet, and at most half a term");
     if (options.group_flow_control) {
         group_.emplace(*options.group_flow_control);
     }

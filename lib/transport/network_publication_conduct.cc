@@ -108,6 +108,9 @@ int NetworkPublication::raise_limit(std::int64_t wanted, std::int64_t consumed) 
     // Memory is reused three terms later.
     const std::int64_t lap = std::int64_t{layout::kPartitionCount} * log_.term_length();
     const std::int64_t reserve = claim_overshoot_;
+    FULMAR_SIM_ASSERT(FULMAR_PLANTED(kPublisherLimitWide) || FULMAR_PLANTED(kSpiesForgotten) ||
+                          wanted + reserve - lap <= consumed - log_.term_length() * std::int64_t{3} / 2,
+        "the cleaner leaves one and a half terms for retransmissions");
     int work = clean_to(FULMAR_PLANTED(kPublicationCleansUnsent) ? consumed : wanted + reserve - lap);
     const std::int64_t limit = std::min(wanted, clean_position_ + lap - reserve);
     if (limit > last_limit_) {
@@ -115,6 +118,8 @@ int NetworkPublication::raise_limit(std::int64_t wanted, std::int64_t consumed) 
         counters_.publisher_limit.set_release(limit);
         ++work;
     }
+    FULMAR_SIM_ASSERT(
+        last_limit_ + reserve <= clean_position_ + lap, "producers write only into zeroed memory");
     return work;
 }
 
@@ -183,6 +188,7 @@ void NetworkPublication::revoke(Instant now) {
 }
 
 void NetworkPublication::announce_end() {
+    FULMAR_SIM_ASSERT(state_ != State::kActive, "an open publication has no end");
     // SYNC(publication.eos): release; pairs with the sender's acquire before a heartbeat.
     end_of_stream_.store(true, std::memory_order_release);
 }

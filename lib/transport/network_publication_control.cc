@@ -106,6 +106,8 @@ void NetworkPublication::on_nak(Instant now, const wire::Nak& nak) {
     }
     const std::int64_t length = std::min<std::int64_t>(
         {nak.length, sender_position_ - position, std::int64_t{options_.flow_window_max}});
+    FULMAR_SIM_ASSERT(
+        length > 0 && position + length <= sender_position_, "only what was sent is sent again");
     const auto verdict = retransmits_.on_nak(now, position, static_cast<std::int32_t>(length));
     if (verdict == RetransmitHandler::Verdict::kOverflow) {
         system_[SystemCounter::kRetransmitOverflow].increment_relaxed();

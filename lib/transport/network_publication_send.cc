@@ -27,6 +27,8 @@ constexpr Duration kJoining = milliseconds(250);
 }  // namespace
 
 void NetworkPublication::poll_transmit(Instant now, TransmitBatch& batch) {
+    FULMAR_SIM_ASSERT(
+        next_frame_ == log_.at(sender_position_), "the cached frame is at the sender's position");
     if (options_.spies_simulate_connection) {
         follow_spies();
     }
@@ -175,6 +177,11 @@ void NetworkPublication::add_data(Instant now, TransmitBatch& batch) {
             at_window_end = scan.blocked;
             break;
         }
+        FULMAR_SIM_ASSERT(FULMAR_PLANTED(kWindowUnbounded) || FULMAR_PLANTED(kScanIgnoresLimit) ||
+                              position + scan.bytes <= sender_limit_,
+            "the sender never passes the receiver's limit");
+        FULMAR_SIM_ASSERT(
+            offset + scan.bytes + scan.padding <= log_.term_length(), "a packet lies within its term");
         const std::int32_t advance = scan.bytes + scan.padding;
         batch.add(term + offset, scan.bytes, options_.binding, destination_,
             {position, advance, TransmitBatch::Kind::kData});
@@ -208,6 +215,9 @@ port::TxPacket NetworkPublication::next_frame() const {
 }
 
 void NetworkPublication::on_frame_sent(Instant now, std::uint32_t length) {
+    FULMAR_SIM_ASSERT(FULMAR_PLANTED(kAnswerBeyondWindow) || sender_position_ + length <= sender_limit_,
+        "the sender never passes the receiver's limit");
+    FULMAR_SIM_ASSERT(retransmits_.idle(), "a frame leaves at once only if no retransmission waits");
     flow_limited_ = false;
     restart_heartbeats(now);
     sender_position_ += length;
@@ -325,6 +335,8 @@ void NetworkPublication::add_retransmits(Instant now, TransmitBatch& batch) {
         if (range == nullptr) {
             return;
         }
+        FULMAR_SIM_ASSERT(range->next < range->end && range->end <= sender_position_,
+            "a range that is due has a rest, which was sent before");
         const std::int32_t offset = base::compute_term_offset(range->next, log_.term_length());
         const std::byte* term = log_.term(base::partition_of_position(range->next, log_.shift()));
         const bool is_there = range->next >= retransmit_floor() && is_frame_at(term + offset, range->next);
@@ -348,6 +360,9 @@ void NetworkPublication::add_retransmits(Instant now, TransmitBatch& batch) {
             continue;
         }
         const std::int64_t position = std::exchange(range->next, range->next + scan.bytes + scan.padding);
+        FULMAR_SIM_ASSERT(FULMAR_PLANTED(kRetransmitBeyondSent) || FULMAR_PLANTED(kScanIgnoresLimit) ||
+                              position + scan.bytes <= sender_position_,
+            "only what was sent is sent again");
         const bool is_last = range->next >= range->end;
         batch.add(term + offset, scan.bytes, options_.binding, destination_,
             {position, scan.bytes + scan.padding,
@@ -359,10 +374,13 @@ void NetworkPublication::add_retransmits(Instant now, TransmitBatch& batch) {
 }
 
 void NetworkPublication::on_transmitted(Instant now, const TransmitBatch& batch, std::size_t taken) {
+    FULMAR_SIM_ASSERT(taken <= batch.size(), "a port takes no more than it is given");
     std::int64_t position = sender_position_;
     for (std::size_t i = 0; i < batch.size(); ++i) {
         const TransmitBatch::Note& note = batch.note(i);
         const bool gone = i < taken || FULMAR_PLANTED(kUnsentRestForgotten);
+        FULMAR_SIM_ASSERT(!gone || note.kind != TransmitBatch::Kind::kData || note.position == position,
+            "new data leaves in order, and without a gap");
         switch (note.kind) {
             case TransmitBatch::Kind::kData: position = gone ? note.position + note.advance : position; break;
             case TransmitBatch::Kind::kHeartbeat:

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/plant.h"
+
 namespace fulmar::transport {
 namespace {
 
@@ -77,6 +79,7 @@ void ReceiveWindow::account(std::int64_t bytes, double lost_share) {
 }
 
 void ReceiveWindow::count_arrivals(std::int64_t arrived) {
+    FULMAR_SIM_ASSERT(arrived >= arrived_, "what has arrived only grows");
     const std::int64_t bytes = arrived - std::exchange(arrived_, arrived);
     account(bytes, 0);
     if (!is_cut_ && flight_ < doubles_below_) {
@@ -87,6 +90,8 @@ void ReceiveWindow::count_arrivals(std::int64_t arrived) {
         flight_ += std::min(haste * mtu_ / 2, flight_ / kGrowthShare);
     }
     flight_ = std::min(flight_, ceiling_);
+    FULMAR_SIM_ASSERT(flight_ > 0 && flight_ <= std::max<std::int64_t>(usual_, options_.flight_max),
+        "the flight stays open, and within its maximum");
     small_cuts_ = loss_rate_ > kBearableLossRate / 2 ? small_cuts_ : 0;
     if (round_left_ <= 0) {
         begin_round();
@@ -114,6 +119,7 @@ bool ReceiveWindow::on_queueing(Instant now, Duration delay) {
 }
 
 void ReceiveWindow::on_loss(std::int64_t arrived, std::int64_t bytes) {
+    FULMAR_SIM_ASSERT(bytes > 0, "no loss is empty");
     count_arrivals(arrived);
     account(bytes, 1);
     round_lost_ += bytes;

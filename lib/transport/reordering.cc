@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/plant.h"
+
 namespace fulmar::transport {
 namespace {
 /// The gap timeout is longer than the lateness that was seen, by one part in so many.
@@ -20,6 +22,7 @@ void Reordering::fade() {
 }
 
 void Reordering::on_late(Duration age) {
+    FULMAR_SIM_ASSERT(gap_timeout_ <= longest_, "the gap timeout stays within its limit");
     fade();
     gap_timeout_ = std::clamp(age + age / kGapTimeoutMarginShare, gap_timeout_, longest_);
 }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/plant.h"
+
 namespace fulmar::transport {
 
 using State = RetransmitHandler::Range::State;
@@ -44,16 +46,23 @@ RetransmitHandler::Range* RetransmitHandler::due(Instant now) {
 }
 
 void RetransmitHandler::sent(Range& range, Instant now) {
+    FULMAR_SIM_ASSERT(range.state == State::kSending && range.next >= range.end,
+        "a range lingers only when all of it was sent");
     range.state = State::kLinger;
     range.deadline = now + options_.linger;
 }
 
 void RetransmitHandler::drop(Range& range) {
+    FULMAR_SIM_ASSERT(range.state != State::kFree && active_ > 0, "a range is freed once");
     range.state = State::kFree;
     --active_;
 }
 
 void RetransmitHandler::untake(std::int64_t position) {
+    FULMAR_SIM_ASSERT(
+        active_ + static_cast<std::size_t>(std::ranges::count(ranges_, State::kFree, &Range::state)) ==
+            kSlotsMax,
+        "each range is either free or counted");
     for (std::size_t i = 0; i < slots(); ++i) {
         Range& range = ranges_[i];
         if (range.state != State::kFree && position >= range.begin && position < range.end) {
