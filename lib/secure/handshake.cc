@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.h"
 #include "base/plant.h"
 
 namespace fulmar::secure {
@@ -91,6 +92,7 @@ Greeting Handshake::new_greeting() const {
 }
 
 std::optional<LinkRefusal> Handshake::add_keys(Instant now, const Certificate& peer, const Greeting& theirs) {
+    FULMAR_ASSERT(!has_unconfirmed_keys_, "a second export of the same secrets would repeat nonces");
     Agreement agreement{start_.run, peer, start_.place.address, own_.key_number, theirs.key_number,
         {std::max(own_.generation, theirs.generation), start_.number}};
     if (!tls_->export_secrets(kExporterLabel, agreement.secrets)) {
@@ -110,6 +112,7 @@ std::optional<std::uint32_t> Handshake::take_confirmed() {
     if (!has_unconfirmed_keys_ || (start_.is_server && !stream_.is_acknowledged())) {
         return std::nullopt;
     }
+    FULMAR_SIM_ASSERT(is_finished() && own_.key_number != 0, "only a finished handshake has keys");
     has_unconfirmed_keys_ = false;
     return own_.key_number;
 }

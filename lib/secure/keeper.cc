@@ -4,6 +4,8 @@
 #include <functional>
 #include <variant>
 
+#include "base/plant.h"
+
 namespace fulmar::secure {
 namespace {
 
@@ -207,6 +209,8 @@ bool Keeper::make_room(Instant now, const port::IpAddress& host) {
             most = std::max(most, ++opened[host_of(each)]);
         }
     }
+    FULMAR_SIM_ASSERT(total <= kHandshakesMax && handshakes_.size() <= kHandshakesMax * kFinishedPerOpen,
+        "strangers cannot make the table of handshakes grow");
     const auto oldest = [&](auto is_candidate) {
         return std::ranges::min_element(handshakes_, {},
             [&](const auto& each) { return is_candidate(each) ? each.second.began : Instant::never(); });
@@ -228,6 +232,7 @@ bool Keeper::make_room(Instant now, const port::IpAddress& host) {
 }
 
 Keeper::Open* Keeper::begin(Instant now, const Handshake::Start& start) {
+    FULMAR_SIM_ASSERT(start.run != context_.run, "a driver's link to itself has no handshake");
     if (!make_room(now, start.place.address.ip)) {
         journal_.refuse(now, start.place.address, {LinkRefusal::kBusy});
         return nullptr;

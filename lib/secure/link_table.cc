@@ -45,6 +45,7 @@ std::uint32_t LinkTable::new_number() {
 
 std::uint64_t LinkTable::generation(const RunId& run) const {
     const auto found = links_.find(run);
+    FULMAR_SIM_ASSERT(found == links_.end() || !found->second.keys.empty(), "a link ends with its last keys");
     return found == links_.end() ? 0
                                  : std::ranges::max(found->second.keys, {}, &KeySet::rank).rank.generation;
 }
@@ -101,6 +102,8 @@ bool LinkTable::make_room(const LinkPeer* peer) {
 }
 
 std::optional<LinkRefusal> LinkTable::add(Instant now, Agreement& agreement) {
+    FULMAR_SIM_ASSERT(agreement.own_number != 0 && agreement.own_number <= word::kKeyNumber,
+        "a key's number fits into a datagram's header");
     std::array keys{make_keys(agreement, Side::kSender), make_keys(agreement, Side::kReceiver)};
     crypto_.wipe(agreement.secrets);
     const auto role = roles_.judge(agreement.certificate);
@@ -125,6 +128,7 @@ std::optional<LinkRefusal> LinkTable::add(Instant now, Agreement& agreement) {
     link.keys.push_back(
         {agreement.own_number, agreement.rank, agreement.certificate, now + kConfirmationTimeout});
     numbers_[agreement.own_number] = agreement.run;
+    FULMAR_SIM_ASSERT(links_.size() <= kLinksMax, "a new link in a full table replaces another");
     for (const Side side : kSides) {
         posts_[index_of(side)].to_sealer.post(AddKeys{link.facts, std::move(keys[index_of(side)])});
     }
@@ -139,6 +143,8 @@ std::optional<RunId> LinkTable::confirm(Instant now, std::uint32_t key_number) {
     }
     const RunId run = found->second;
     Entry& link = links_.at(run);
+    FULMAR_SIM_ASSERT(std::ranges::count(link.keys, key_number, &KeySet::number) == 1,
+        "a number in use names one set of keys");
     KeySet& confirmed = *std::ranges::find(link.keys, key_number, &KeySet::number);
     if (std::exchange(confirmed.is_confirmed, true)) {
         return std::nullopt;
@@ -209,6 +215,7 @@ void LinkTable::drop_keys(Entry& link, Predicate is_over) {
         if (!is_over(keys)) {
             return false;
         }
+        FULMAR_SIM_ASSERT(numbers_.contains(keys.number), "keys are dropped once");
         numbers_.erase(keys.number);
         tell_sealers(DropKeys{keys.number});
         return true;

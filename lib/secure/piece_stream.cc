@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/plant.h"
+
 namespace fulmar::secure {
 
 void PieceStream::write(Instant now, Bytes bytes) {
@@ -21,6 +23,8 @@ Bytes PieceStream::receive(Instant now, const LinkPacket& piece) {
         repeat_at_ = is_acknowledged() ? Instant::never() : now + backoff_.wait();
         progress_ = now;
     }
+    FULMAR_SIM_ASSERT(
+        acknowledged_ <= sent_ && sent_ <= pieces_.size(), "acknowledged <= sent <= written pieces");
     owes_acknowledgement_ = owes_acknowledgement_ || !piece.data.empty();
     if (piece.data.empty() || piece.index != received_ || is_overrun()) {
         return {};

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/plant.h"
 
 namespace fulmar::secure {
 namespace {
@@ -84,6 +85,9 @@ inline std::size_t SealedQueue::open_all(Instant now, std::size_t count, std::sp
     FULMAR_ASSERT(burst.lent == 0, "receive before the last burst was released");
     std::byte* next = align_opened(burst.bytes.data());
     for (const port::RxPacket& arrived : std::span(received_).first(count)) {
+        FULMAR_SIM_ASSERT(
+            burst.lent < out.size() && next + payload_max_ <= burst.bytes.data() + burst.bytes.size(),
+            "a burst has room for each packet that it opens");
         Station& station = Station::of(*arrived.binding);
         port::RxPacket& packet = out[burst.lent];
         packet = arrived;
@@ -101,6 +105,8 @@ inline std::size_t SealedQueue::open_all(Instant now, std::size_t count, std::sp
 
 void SealedQueue::release(std::span<const port::RxPacket> packets) {
     for (const port::RxPacket& packet : packets) {
+        FULMAR_SIM_ASSERT(
+            static_cast<Burst::Note*>(packet.handle)->burst->lent > 0, "a packet is released once");
         --static_cast<Burst::Note*>(packet.handle)->burst->lent;
     }
     release_below();

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <utility>
 
+#include "base/assert.h"
 #include "base/plant.h"
 
 namespace fulmar::secure {
@@ -29,6 +30,8 @@ Sealer::Sealer(
       journal_(journal) {}
 
 void Sealer::add(Station& station, port::PacketQueue& queue) {
+    FULMAR_SIM_ASSERT(&station.sealer == this && !stations_.contains(station.number),
+        "a station is added once, to its own agent's sealer");
     station.number = ++last_station_;
     station.queue = &queue;
     stations_[station.number] = &station;
@@ -36,6 +39,7 @@ void Sealer::add(Station& station, port::PacketQueue& queue) {
 
 /// Another thread destroys the station, so it must not keep a link.
 void Sealer::remove(Station& station) {
+    FULMAR_SIM_ASSERT(stations_.contains(station.number), "only a station that was added is removed");
     stations_.erase(station.number);
     station.recent = nullptr;
     station.paths.clear();
@@ -48,6 +52,8 @@ void Sealer::remove(Station& station) {
     if (keys == nullptr) [[unlikely]] {
         return send_without_keys(now, station, packet);
     }
+    FULMAR_SIM_ASSERT(keys->is_confirmed && keys->link == path->link,
+        "a path seals with keys of its link that the peer has too");
     path->idle_sweeps = 0;
     if (path->link->wants_keys || (station.request.dials && now - path->heard > kSilence)) [[unlikely]] {
         ask(now, station, packet.destination, *path);
@@ -74,10 +80,14 @@ std::size_t Sealer::seal_with(Keys& keys, Side to, std::uint32_t flags, const St
     if (owner_.is_ancestor()) [[unlikely]] {
         return 0;  // A forked child would use its parent's next counters.
     }
+    FULMAR_SIM_ASSERT(keys.peer_number != 0 && keys.peer_number <= word::kKeyNumber,
+        "a key's number sets none of the header's flags");
     const bool dials = station.request.dials;
     const std::uint32_t first = word::kMark | flags | keys.peer_number | (dials ? 0 : word::kAnswers) |
                                 (side_ == Side::kReceiver ? word::kFromReceiver : 0);
     const std::uint32_t counter = key.counter++;
+    FULMAR_SIM_ASSERT(counter < key.counter && key.counter <= options_.key_packets_max,
+        "a counter never wraps, so no nonce is used twice");
     key.bytes += plain.size();
     last_sealed_ = &key;
     const Covered covered = covered_bytes(first, counter, dials ? address.port : station.port);
@@ -135,6 +145,8 @@ inline bool Sealer::open_sealed(Instant now, Station& station, port::RxPacket& p
         post_.to_keeper.offer(Confirm{keys->own_number});
         confirm(now, *keys);
     }
+    FULMAR_SIM_ASSERT(
+        FULMAR_PLANTED(kWindowMovedEarly) || key.window.is_fresh(counter), "a packet is accepted once");
     const std::size_t length = sealed.size() - kTagBytes;
     if ((first & word::kSignal) != 0) [[unlikely]] {
         key.window.add(counter);
@@ -147,6 +159,8 @@ inline bool Sealer::open_sealed(Instant now, Station& station, port::RxPacket& p
         challenge(now, station, packet, *keys, side);
         return false;
     }
+    FULMAR_SIM_ASSERT(
+        station.request.peer.admits(*peer), "a path leads only to a peer that its channel admits");
     key.window.add(counter);  // Only now, or a copy from another address would spoil its original.
     path->second.heard = now;
     path->second.idle_sweeps = 0;
@@ -234,12 +248,14 @@ void Sealer::read(Instant now, Piece& piece) {
 
 void Sealer::read(Instant /*now*/, AddKeys& added) {
     std::shared_ptr<Link>& link = links_[added.link->run];
+    FULMAR_SIM_ASSERT(link == nullptr || link->facts == added.link, "a run has one link at a time");
     if (link == nullptr) {
         link = std::make_shared<Link>(Link{.facts = std::move(added.link)});
     }
     ++link->keys;
     added.keys->link = link;
     const std::uint32_t number = added.keys->own_number;
+    FULMAR_ASSERT(!keys_.contains(number), "the keeper drops keys before it gives their number to others");
     keys_[number] = std::move(added.keys);
 }
 
@@ -266,6 +282,7 @@ void Sealer::read(Instant /*now*/, DropKeys& dropped) {
     }
     Link& link = *keys->link;
     link.sealing = link.sealing == keys ? nullptr : link.sealing;
+    FULMAR_SIM_ASSERT(link.keys > (link.sealing != nullptr ? 1 : 0), "a link counts all its keys");
     if (--link.keys == 0) {
         links_.erase(link.facts->run);
     }

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/plant.h"
 #include "secure/sealer.h"
 
 namespace fulmar::secure {
@@ -84,6 +85,7 @@ void Sealer::signal(Instant now, Station& station, const port::Endpoint& address
     }
     if (packet.length <= kHeldBytesMax) {
         Held& held = held_.emplace_back(Held{station.number, packet.destination, now, packet.length});
+        FULMAR_SIM_ASSERT(held_.size() <= kHeldMax, "old packets make room for new ones");
         std::memcpy(held.bytes.data(), packet.bytes, packet.length);
     }
     return {};
@@ -190,6 +192,7 @@ void Sealer::on_answer(
 void Sealer::join(
     Instant now, Station& station, const port::Endpoint& address, Path& path, const Path::Answer& answer) {
     const auto link = find_link(answer.run);
+    FULMAR_SIM_ASSERT(station.request.dials, "an answering binding knows an address only from a proof");
     if (!station.request.peer.admits(*link->facts->peer)) {
         if (!station.is_tentative) {
             refuse(now, LinkRefusal::kWrongPeer, address, link->facts->peer,
@@ -226,6 +229,7 @@ void Sealer::join_awaiting(Instant now) {
 
 void Sealer::send_held(Instant now, Station& station, const port::Endpoint& address) {
     const Path& path = *station.find(address);
+    FULMAR_SIM_ASSERT(path.keys() != nullptr, "held packets wait until their path has keys");
     std::erase_if(held_, [&](const Held& held) {
         if (held.station != station.number || held.address != address) {
             return false;
@@ -295,6 +299,7 @@ void Sealer::on_proof(Instant now, Station& station, const port::Endpoint& sourc
             return refuse(now, LinkRefusal::kBusy, source, peer);
         }
         path = &station.paths[source];
+        FULMAR_SIM_ASSERT(station.paths.size() <= kPathsMax, "peers cannot make the table of paths grow");
     }
     if (path == nullptr || (path->link != nullptr && !has_same_name(*path->link, *keys.link))) {
         return refuse(now, LinkRefusal::kWrongAddress, source, peer);
