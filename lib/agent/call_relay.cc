@@ -1,5 +1,6 @@
 #include "agent/call_relay.h"
 
+#include "base/plant.h"
 #include "config/call_tag.h"
 #include "wire/frame.h"
 
@@ -54,6 +55,7 @@ void CallRelay::forget(const ReceiveTransport& transport) {
 }
 
 bool CallRelay::post(const CallPath& path, const port::TxPacket& packet) {
+    FULMAR_SIM_ASSERT(is_open(), "only a caller gets packets through the relay");
     return write(*posted_, layout::Topic::kReceiver, path, {packet.bytes, packet.length});
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/plant.h"
 #include "ring/shm_record.h"
 
 namespace fulmar::agent {
@@ -58,6 +59,7 @@ void ClientEvents::transmit(layout::EventType type, std::size_t length) {
 
 int ClientEvents::flush(Instant now) {
     if (allowance_bytes_ == burst_bytes_) {
+        FULMAR_SIM_ASSERT(waiting_.empty(), "no event waits while the whole allowance is left");
         last_refill_ = now;
         return 0;
     }

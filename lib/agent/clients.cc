@@ -41,6 +41,7 @@ Status Clients::admit(std::int64_t client_id) {
 /// The event that follows wakes the clients, so that they see the change too.
 void Clients::count_without_bell(int change) {
     without_bell_ += change;
+    FULMAR_SIM_ASSERT(without_bell_ >= 0, "a client without a bell is forgotten once");
     services_.bells->file().show_silent_client(without_bell_ > 0);
     services_.bells->tell(layout::Topic::kSender);
     services_.bells->tell(layout::Topic::kReceiver);
@@ -57,6 +58,9 @@ void Clients::on_close(std::int64_t client_id) {
         client->heartbeat.set_release(0);
         client->is_closed = true;
         ++closed_;
+        FULMAR_SIM_ASSERT(
+            closed_ == static_cast<std::size_t>(std::ranges::count(clients_, true, &Client::is_closed)),
+            "each closed client is counted until it is released");
     }
 }
 

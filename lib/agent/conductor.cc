@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/plant.h"
 #include "base/printable.h"
 
 namespace fulmar::agent {
@@ -282,6 +283,7 @@ void Conductor::check_for_blocked_command(Instant now) {
 
 void Conductor::on_sender_event(std::int32_t type, std::span<const std::byte> record) {
     const auto take = [&record]<class Event>(Event event) {
+        FULMAR_SIM_ASSERT(record.size() >= sizeof event, "the sender writes whole events");
         std::memcpy(&event, record.data(), sizeof event);
         record = record.subspan(sizeof event);
         return event;

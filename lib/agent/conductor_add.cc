@@ -5,11 +5,13 @@
 
 #include "agent/conductor.h"
 #include "agent/publication_setup.h"
+#include "base/plant.h"
 #include "transport/claim_room.h"
 
 namespace fulmar::agent {
 
 void Conductor::advance_add(PendingAdd& add) {
+    FULMAR_SIM_ASSERT(add.task_id == 0, "an add takes no step while it waits for the resource agent");
     if (shutting_down_) {
         finish_add(add, fail(ErrorCode::kResourceTemporarilyUnavailable, "the driver is shutting down"));
         return;
@@ -23,6 +25,8 @@ void Conductor::advance_add(PendingAdd& add) {
 }
 
 void Conductor::on_add_result(PendingAdd& add, ResourceTask& task) {
+    FULMAR_SIM_ASSERT(task.binding == nullptr || add.binding == nullptr, "an add opens one binding");
+    FULMAR_SIM_ASSERT(task.mapping == nullptr || add.log.mapping == nullptr, "an add creates one log");
     add.task_id = 0;
     switch (task.kind) {
         case ResourceTask::Kind::kResolve: add.take_address(task.address); break;
@@ -46,6 +50,7 @@ void Conductor::on_add_result(PendingAdd& add, ResourceTask& task) {
 }
 
 void Conductor::finish_add(const PendingAdd& finished, Status status) {
+    FULMAR_SIM_ASSERT(finished.task_id == 0, "no result comes for an add that is finished");
     PendingAdd add = pending_.finish(finished);
     if (!status) {
         Error error = std::move(status).error();

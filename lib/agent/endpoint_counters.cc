@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "base/assert.h"
+#include "base/plant.h"
 #include "layout/counter_keys.h"
 #include "layout/dpdk_counters.h"
 
@@ -88,6 +90,9 @@ void free_address_counters(ConductorServices& services, const Transport& transpo
 }
 
 void close_transport(ConductorServices& services, Transport& transport) {
+    FULMAR_ASSERT(transport.released.load() || transport.endpoint.released.load(),
+        "a binding is closed only after its agent has released it");
+    FULMAR_SIM_ASSERT(transport.binding != nullptr, "a binding is closed once");
     free_address_counters(services, transport);
     auto task = std::make_unique<ResourceTask>();
     task->kind = ResourceTask::Kind::kCloseBinding;

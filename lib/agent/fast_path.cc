@@ -28,6 +28,7 @@ int FastPath::on_burst(std::size_t count) {
 }
 
 bool FastPath::hold(const port::RxPacket& packet) {
+    FULMAR_SIM_ASSERT(held_ == nullptr && lane_->is_idle(), "one packet is lent at a time");
     Transport& transport = Transport::of(*packet.binding);
     if (transport.kind != EndpointKind::kReceive) {
         return false;
@@ -97,6 +98,7 @@ void FastPath::settle(bool was_read) {
 }
 
 void FastPath::insert_held(bool was_read) {
+    FULMAR_SIM_ASSERT(held_ != nullptr, "a held packet is inserted once");
     if (reply_ != nullptr && !reply_->turn.is_resting) {
         reply_->show_resting(false);
     }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "agent/driver_state.h"
+#include "base/plant.h"
 #include "layout/loss_report.h"
 
 namespace fulmar::agent {
@@ -31,6 +32,7 @@ void FinalLosses::on_end(const ImageState& image, std::int64_t reader) {
     if (ends_.insert_or_assign(session, known_end).second) {
         oldest_first_.push_back(session);
     }
+    FULMAR_SIM_ASSERT(oldest_first_.size() == ends_.size(), "each end is listed once");
     if (oldest_first_.size() > kEndsMax) {
         ends_.erase(oldest_first_.front());
         oldest_first_.pop_front();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/endpoint_table.h"
+#include "base/assert.h"
 #include "base/plant.h"
 #include "base/position.h"
 #include "layout/counter_keys.h"
@@ -217,6 +218,8 @@ bool Images::on_log_created(Instant now, ResourceTask& task) {
     }
     const PendingImage pending = *awaiting;
     pending_.erase(awaiting);
+    FULMAR_SIM_ASSERT(pending.transport->images_awaited > 0 && pending.endpoint->references > 0,
+        "an image that waits for its log holds its transport and its endpoint");
     --pending.transport->images_awaited;
     ReceiveChannelEndpoint& endpoint = *pending.endpoint;
     LogFile log = LogFiles::take(task);
@@ -241,6 +244,9 @@ void Images::create(Instant now, const PendingImage& pending, LogFile log_file) 
     ReceiveChannelEndpoint& endpoint = *pending.endpoint;
     const SubscriptionState& subscription =
         *subscriptions_.find_reader(endpoint, setup.stream_id, setup.session_id);
+    FULMAR_SIM_ASSERT(!endpoint.closing && !pending.transport->removing,
+        "no image is made for an address that is being closed");
+    FULMAR_SIM_ASSERT(!has_image(endpoint, setup), "a session has one image at a time");
     auto owned = std::make_unique<ImageState>();
     ImageState& image = *owned;
     image.correlation_id = pending.correlation_id;
@@ -388,6 +394,7 @@ void Images::reject(ImageState& image, std::string_view reason) {
 }
 
 void Images::release(ImageState& image) {
+    FULMAR_ASSERT(image.phase == ImageState::Phase::kActive, "the receiver is told once to remove an image");
     image.phase = ImageState::Phase::kReleasing;
     active_by_stream_.remove(image);
     active_by_session_.remove(image);
@@ -425,6 +432,8 @@ bool Images::advance(Instant now, ImageState& image) {
                     command.session_id = image.session_id;
                     services_.to_receiver.send(command);
                 }
+                FULMAR_SIM_ASSERT(image.endpoint->references > 0 && !image.endpoint->closing,
+                    "an image keeps its endpoint open");
                 --image.endpoint->references;
                 image.endpoint = nullptr;
             }
@@ -444,6 +453,10 @@ int Images::reap(Instant now) {
         if (!advance(now, image)) {
             return;
         }
+        FULMAR_ASSERT(image.core->released_by_receiver.load(),
+            "an image is freed only after the receiver has released it");
+        FULMAR_SIM_ASSERT(links_.oldest_reader(SubscribedStream(image)) == nullptr,
+            "no subscriber's link outlives its image");
         reported_.erase(image.correlation_id);
         services_.free_counters(image.counter_ids);
         services_.logs.remove(image.log);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/publication_setup.h"
+#include "base/plant.h"
 #include "base/printable.h"
 #include "layout/counter_keys.h"
 
@@ -100,6 +101,8 @@ int IpcPublications::reap(Instant now) {
             ++work;
         }
         if (state == IpcPublication::State::kDone && publication.references == 0) {
+            FULMAR_SIM_ASSERT(links_.oldest_reader(SubscribedStream(publication)) == nullptr,
+                "no subscriber's link outlives its publication");
             services_.free_counters(publication.counter_ids);
             services_.logs.remove(publication.log);
             limits_.remove(publication);

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "agent/publication_setup.h"
+#include "base/assert.h"
+#include "base/plant.h"
 #include "layout/counter_keys.h"
 #include "layout/log_buffer.h"
 
@@ -140,6 +142,9 @@ std::int32_t NetworkPublications::retransmit_max(const PendingAdd& add, std::int
 }
 
 Result<NetworkPublicationState*> NetworkPublications::create(PendingAdd& add, SendChannelEndpoint& endpoint) {
+    FULMAR_SIM_ASSERT(!endpoint.closing, "no publication is made on an endpoint that is being closed");
+    FULMAR_SIM_ASSERT(!uses_session(endpoint, add.stream_id, add.session_id),
+        "a session has one publication on an endpoint");
     const DriverOptions& options = services_.options;
     const std::int32_t length = term_length(add);
     const std::int32_t mtu = add.params.mtu.value_or(options.mtu);
@@ -232,6 +237,7 @@ void NetworkPublications::on_conductor_stall() {
 }
 
 void NetworkPublications::tell_sender(NetworkPublicationState& publication, SenderCommand::Kind kind) {
+    FULMAR_ASSERT(!publication.removing, "no command names a publication after its removal");
     publication.removing = publication.removing || kind == SenderCommand::Kind::kRemovePublication;
     SenderCommand command;
     command.kind = kind;
@@ -270,6 +276,10 @@ int NetworkPublications::reap(Instant now) {
             return;
         }
         abandoned_ += abandoned_by(publication);  // It reads the sender's state, so not before the release.
+        FULMAR_SIM_ASSERT(spies_.oldest_reader(SubscribedStream(publication)) == nullptr,
+            "no spy's link outlives its publication");
+        FULMAR_SIM_ASSERT(publication.endpoint->references > 0 && !publication.endpoint->closing,
+            "a publication keeps its endpoint open");
         services_.free_counters(publication.counter_ids);
         services_.logs.remove(publication.log);
         limits_.remove(publication);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/plant.h"
 #include "layout/commands.h"
 
 namespace fulmar::agent {
@@ -79,6 +80,7 @@ PendingAdd PendingCommands::finish(const PendingAdd& add) {
 }
 
 Status PendingCommands::defer(std::int64_t client_id, std::int32_t type, std::span<const std::byte> record) {
+    FULMAR_SIM_ASSERT(has(client_id), "a command waits only for its own client's earlier ones");
     Client& client = *find(client_id);
     if (client.waiting_bytes + record.size() > kWaitingMax) {
         return fail(ErrorCode::kResourceTemporarilyUnavailable,
@@ -95,6 +97,8 @@ std::optional<PendingCommands::Command> PendingCommands::next() {
         if (!client->waiting.empty() && client->lets_pass(client->waiting.front().type)) {
             Command command = std::move(client->waiting.front());
             client->waiting.pop_front();
+            FULMAR_SIM_ASSERT(
+                client->waiting_bytes >= command.record.size(), "each waiting command is counted");
             client->waiting_bytes -= command.record.size();
             return command;
         }

@@ -1,5 +1,7 @@
 #include "agent/publication_links.h"
 
+#include "base/plant.h"
+
 namespace fulmar::agent {
 
 void PublicationLinks::add(const PendingAdd& add, NetworkPublicationState& publication) {
@@ -50,6 +52,7 @@ void PublicationLinks::release(Instant now, std::int64_t client_id) {
 void PublicationLinks::remove(Instant now, const Link& link, bool revoke) {
     std::visit(
         [&](auto* publication) {
+            FULMAR_SIM_ASSERT(publication->references > 0, "each link holds a reference");
             if (--publication->references > 0) {
                 return;
             }

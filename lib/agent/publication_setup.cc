@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "agent/endpoint_table.h"
+#include "base/plant.h"
 #include "base/position.h"
 #include "layout/counter_keys.h"
 
@@ -62,6 +63,8 @@ Result<std::int32_t> publication_window(
 }
 
 void describe_publication(ConductorServices& services, PendingAdd& add, PublicationState& publication) {
+    FULMAR_SIM_ASSERT(add.session_chosen && add.log.mapping != nullptr,
+        "a publication is made when its add has a session and a log");
     publication.channel = add.channel;
     publication.params = add.params;
     publication.registration_id = add.correlation_id;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "agent/endpoint_counters.h"
+#include "base/plant.h"
 #include "transport/image.h"
 
 namespace fulmar::agent {
@@ -102,6 +103,8 @@ Result<AddStep> ReceiveEndpoints::open_binding_of(PendingAdd& add, std::int32_t 
 }
 
 void ReceiveEndpoints::start(ReceiveTransport& transport, PendingAdd& add) {
+    FULMAR_SIM_ASSERT(
+        !transport.endpoint.closing, "no transport is added to an endpoint that is being closed");
     transport.attach(std::move(add.binding), add.port->queue(port::PacketPort::Role::kReceiver));
     transport.control = add.control;
     transport.ttl = add.is_multicast() ? add.ttl(services_.options) : 0;
@@ -243,6 +246,8 @@ int ReceiveEndpoints::reap(Instant now) {
         if (requests_.size_approx() != 0) {
             return false;  // The receiver's last requests may still name the endpoint.
         }
+        FULMAR_SIM_ASSERT(
+            endpoint.polled.empty(), "the receiver polls no transport of an endpoint that it has released");
         if (endpoint.last_removal && endpoint.transports.empty()) {
             services_.events.operation_success(*endpoint.last_removal);
         } else if (endpoint.last_removal) {

@@ -160,6 +160,7 @@ inline void Receiver::on_packet(Instant now, const port::RxPacket& packet) {
         !image->is_next(packet.bytes, packet.length)) {
         return on_datagram(now, transport, packet);
     }
+    FULMAR_SIM_ASSERT(!image->released_by_receiver.load(), "no transport expects a released image");
     transport.on_heard(now);
     images_.wake(*image);
     image->on_next(now, origin_of(transport, packet), packet.bytes, static_cast<std::int32_t>(packet.length));
@@ -197,6 +198,7 @@ int Receiver::transmit(Instant now) {
         }
         work += transmit(now, *image);
         if (const Instant next = end_turn(now, *image); next > now) {
+            FULMAR_SIM_ASSERT(at_rest_.size() < at_rest_.capacity(), "a duty cycle does not allocate");
             at_rest_.emplace_back(image, next);
         }
     }
@@ -226,6 +228,7 @@ int Receiver::transmit(Instant now) {
 }
 
 int Receiver::transmit(Instant now, transport::Image& image) {
+    FULMAR_SIM_ASSERT(!image.released_by_receiver.load(), "a released image gets no turn");
     batch_.clear();
     if (image.options().reliable) [[likely]] {
         image.poll_transmit(now, batch_);

@@ -7,6 +7,7 @@
 #include "agent/receiver.h"
 #include "agent/receiver_detail.h"
 #include "base/assert.h"
+#include "base/plant.h"
 #include "transport/image.h"
 
 namespace fulmar::agent {
@@ -15,6 +16,12 @@ using layout::SystemCounter;
 
 void Receiver::execute(Instant now, const ReceiverCommand& command) {
     using Kind = ReceiverCommand::Kind;
+    FULMAR_SIM_ASSERT(command.endpoint == nullptr || !command.endpoint->released.load(),
+        "no command names an endpoint after its removal");
+    FULMAR_SIM_ASSERT(command.transport == nullptr || !command.transport->released.load(),
+        "no command names a transport after its removal");
+    FULMAR_SIM_ASSERT(command.image == nullptr || !command.image->released_by_receiver.load(),
+        "no command names an image after its removal");
     if (command.image != nullptr && command.kind != Kind::kAddImage) {
         images_.wake(*command.image);
     }
@@ -67,6 +74,8 @@ void Receiver::add_transport(Instant now, ReceiveTransport& transport) {
 
 void Receiver::remove_transport(ReceiveTransport& transport) {
     ReceiveChannelEndpoint& endpoint = receive_endpoint_of(transport);
+    FULMAR_SIM_ASSERT(
+        std::ranges::count(endpoint.polled, &transport) == 1, "only a transport that was added is removed");
     std::erase(endpoint.polled, &transport);
     if (is_called_) {
         context_.relay->forget(transport);
@@ -128,6 +137,7 @@ void Receiver::remove_interest(const ReceiverCommand& command) {
             stream.sessions.erase(key_of(command.session_id));
         }
     } else {
+        FULMAR_SIM_ASSERT(stream.any_session > 0, "only an interest that was added is removed");
         --stream.any_session;
     }
     if (stream.any_session == 0 && stream.sessions.empty() && stream.images == 0) {
@@ -156,6 +166,8 @@ void Receiver::add_image(ReceiveChannelEndpoint& endpoint, transport::Image& ima
 void Receiver::remove_image(ReceiveChannelEndpoint& endpoint, transport::Image& image) {
     if (auto* stream = endpoint.streams.find(key_of(image.stream_id()))) {
         SessionEntry* entry = (*stream)->entries.find(key_of(image.session_id()));
+        FULMAR_SIM_ASSERT(entry != nullptr && entry->image == &image && (*stream)->images > 0,
+            "an image keeps its session's entry until it is removed");
         if (entry != nullptr && entry->image == &image) {
             *entry = {nullptr, SessionState::kCoolDown, Instant::never()};
             --(*stream)->images;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/plant.h"
 
 namespace fulmar::agent {
 
@@ -144,6 +145,9 @@ void Resource::await_files() {
 }
 
 void Resource::answer(std::unique_ptr<ResourceTask> task) {
+    FULMAR_SIM_ASSERT(
+        task->kind != ResourceTask::Kind::kCreateLog || task->error.has_value() == (task->mapping == nullptr),
+        "a new log comes with either a mapping or an error");
     if (task->first_pages && task->mapping != nullptr && context_.workers != nullptr) {
         pages_.add(task->mapping.get(), task->pages);
     }
@@ -279,6 +283,10 @@ std::uint64_t ResourceClient::submit(std::unique_ptr<ResourceTask> task) {
 
 void ResourceClient::on_log_created(std::int64_t client_id) {
     ClientLogs& logs = logs_.at(client_id);
+    FULMAR_SIM_ASSERT(logs.on_the_way > 0 && logs.on_the_way <= kLogsPerClient,
+        "each of a client's logs is counted until its result");
+    FULMAR_SIM_ASSERT(logs.held.empty() || logs.on_the_way == kLogsPerClient,
+        "a log is held back only while its client has its share");
     if (!logs.held.empty()) {
         waiting_.push_back(std::move(logs.held.front()));
         logs.held.pop_front();

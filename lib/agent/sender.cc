@@ -8,6 +8,7 @@
 
 #include "agent/plain_links.h"
 #include "agent/receiver.h"
+#include "base/plant.h"
 #include "secure/sealer.h"
 #include "transport/network_publication.h"
 
@@ -132,6 +133,9 @@ inline int Sender::drain_commands(Instant now) {
 void Sender::execute(Instant now, const SenderCommand& command) {
     using Kind = SenderCommand::Kind;
     SendChannelEndpoint& endpoint = *command.endpoint;
+    FULMAR_SIM_ASSERT(!endpoint.released.load(), "no command names an endpoint after its removal");
+    FULMAR_SIM_ASSERT(command.publication == nullptr || !command.publication->released_by_sender.load(),
+        "no command names a publication after its removal");
     switch (command.kind) {
         case Kind::kAddEndpoint:
             endpoint.transport.queue->add(*endpoint.transport.binding);
@@ -141,6 +145,7 @@ void Sender::execute(Instant now, const SenderCommand& command) {
             }
             break;
         case Kind::kRemoveEndpoint:
+            FULMAR_SIM_ASSERT(endpoint.publications.empty(), "an endpoint is removed after its publications");
             calls_.remove(endpoint);
             endpoint.transport.queue->remove(*endpoint.transport.binding);
             if (endpoint.destinations != nullptr) {
@@ -154,6 +159,9 @@ void Sender::execute(Instant now, const SenderCommand& command) {
             break;
         case Kind::kAddPublication: {
             transport::NetworkPublication& publication = *command.publication;
+            FULMAR_SIM_ASSERT(endpoint.publications.find(
+                                  stream_key(publication.session_id(), publication.stream_id())) == nullptr,
+                "a session has one publication on an endpoint");
             endpoint.publications.at(stream_key(publication.session_id(), publication.stream_id())) =
                 &publication;
             calls_.add_stream(endpoint, stream_key(publication.session_id(), publication.stream_id()));
@@ -166,6 +174,9 @@ void Sender::execute(Instant now, const SenderCommand& command) {
         }
         case Kind::kRemovePublication: {
             transport::NetworkPublication& publication = *command.publication;
+            FULMAR_SIM_ASSERT(endpoint.publications.find(
+                                  stream_key(publication.session_id(), publication.stream_id())) != nullptr,
+                "only a publication that was added is removed");
             endpoint.publications.erase(stream_key(publication.session_id(), publication.stream_id()));
             calls_.remove_stream(endpoint, stream_key(publication.session_id(), publication.stream_id()));
             publications_.remove(publication);
@@ -196,6 +207,7 @@ int Sender::transmit(Instant now) {
         }
         work += transmit(now, publication);
         if (const Instant next = end_turn(now, publication); next > now) {
+            FULMAR_SIM_ASSERT(at_rest_.size() < at_rest_.capacity(), "a duty cycle does not allocate");
             at_rest_.emplace_back(&publication, next);
         }
     }
@@ -230,6 +242,7 @@ inline void Sender::rest(Instant now, transport::NetworkPublication& publication
 }
 
 int Sender::transmit(Instant now, transport::NetworkPublication& publication) {
+    FULMAR_SIM_ASSERT(!publication.released_by_sender.load(), "a released publication gets no turn");
     batch_.clear();
     const std::int64_t position = publication.sender_position();
     publication.poll_transmit(now, batch_);
@@ -277,6 +290,7 @@ bool Sender::send_expected(Instant now) {
     if (expected_ == nullptr) {
         return false;
     }
+    FULMAR_SIM_ASSERT(!expected_->released_by_sender.load(), "the sender expects no released publication");
     const port::TxPacket packet = expected_->next_frame();
     if (packet.length == 0 || Transport::of(*packet.binding).queue->send(now, {&packet, 1}) == 0) {
         return false;
@@ -341,6 +355,7 @@ int Sender::poll_queues(Instant now) {
 [[gnu::noinline]] int Sender::poll_calls(Instant now) {
     return relay_.poll_taken([&](const CallPath& path, std::span<const std::byte> bytes) {
         alignas(wire::kFrameAlignment) std::array<std::byte, CallRelay::kFrameMax> frame;
+        FULMAR_SIM_ASSERT(bytes.size() <= frame.size(), "the receiver relays only frames that fit");
         std::ranges::copy(bytes, frame.begin());
         if (SendChannelEndpoint* endpoint = calls_.on_frame(now, path, frame.data())) {
             on_datagram(now, *endpoint,

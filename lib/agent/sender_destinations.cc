@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "agent/sender.h"
+#include "base/plant.h"
 #include "transport/network_publication.h"
 
 namespace fulmar::agent {
@@ -13,6 +14,8 @@ constexpr Duration kPortPatience = milliseconds(1);
 }  // namespace
 
 void Sender::add_destination(Instant now, const SenderCommand& command) {
+    FULMAR_SIM_ASSERT(
+        command.endpoint->destinations != nullptr, "only a multi-destination endpoint gets destinations");
     port::Binding* binding = nullptr;
     if (command.transport != nullptr) {
         binding = command.transport->binding.get();

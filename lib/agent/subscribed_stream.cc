@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/assert.h"
 #include "base/plant.h"
 
 namespace fulmar::agent {
@@ -29,6 +30,7 @@ std::int64_t join_position_of(const ImageState& image, const ImageReaders& reade
 
 void tell_receiver(ConductorServices& services, ReceiverCommand::Kind kind, const ImageState& image,
     const observe::Counter& position) {
+    FULMAR_ASSERT(image.phase == ImageState::Phase::kActive, "no command names an image after its removal");
     ReceiverCommand command;
     command.kind = kind;
     command.endpoint = image.endpoint;

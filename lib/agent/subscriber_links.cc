@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "agent/sweep.h"
+#include "base/plant.h"
 #include "layout/counter_keys.h"
 #include "layout/loss_report.h"
 
@@ -51,6 +52,9 @@ void SubscriberLinks::add_waiting() {
 
 /// False: there is no counter, or the stream has its maximum of readers.
 bool SubscriberLinks::try_add(SubscriptionState& subscription, const SubscribedStream& stream) {
+    FULMAR_SIM_ASSERT(by_stream_.oldest(stream.key(),
+                          [&](const Link& known) { return known.subscription == &subscription; }) == nullptr,
+        "a subscription reads a stream once");
     const ImageReaders readers = readers_of(stream);
     const SubscribedStream::Description described = stream.describe();
     const observe::Counter position =

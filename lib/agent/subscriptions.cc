@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "agent/endpoint_table.h"
+#include "base/plant.h"
 
 namespace fulmar::agent {
 
@@ -56,6 +57,7 @@ SubscriptionState& Subscriptions::add(const PendingAdd& add, ReceiveChannelEndpo
     }
     index(subscription);
     if (endpoint != nullptr) {
+        FULMAR_SIM_ASSERT(!endpoint->closing, "no subscription is made on an endpoint that is being closed");
         ++endpoint->references;
         if (const auto removal = std::exchange(endpoint->last_removal, std::nullopt)) {
             services_.events.operation_success(*removal);
@@ -86,6 +88,8 @@ void Subscriptions::index(SubscriptionState& subscription) {
 }
 
 void Subscriptions::add_interest(const SubscriptionState& subscription) {
+    FULMAR_SIM_ASSERT(subscription.endpoint != nullptr && !subscription.awaits_response,
+        "the receiver hears of a subscription when its session is known");
     ReceiverCommand command;
     command.kind = ReceiverCommand::Kind::kAddSubscription;
     command.endpoint = subscription.endpoint;
@@ -155,6 +159,8 @@ void Subscriptions::remove(const SubscriptionState& subscription) {
             command.session_id = subscription.params.session_id.value_or(0);
             services_.to_receiver.send(command);
         }
+        FULMAR_SIM_ASSERT(
+            endpoint->references > 0 && !endpoint->closing, "a subscription keeps its endpoint open");
         --endpoint->references;
     }
     by_id_.remove(subscription);
