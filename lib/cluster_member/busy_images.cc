@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/plant.h"
 #include "base/position.h"
 #include "wire/frame.h"
 
@@ -37,6 +38,7 @@ void BusyImages::forget(const Image& image) {
         return;
     }
     const std::size_t place = found->second.place;
+    FULMAR_SIM_ASSERT(place < all_.size() && all_[place] == &found->second, "an entry knows its place");
     all_[place] = all_.back();
     all_[place]->place = place;
     all_.pop_back();
@@ -89,6 +91,8 @@ void BusyImages::make_busy(Entry& entry) {
         busy_.erase(busy_.begin());
         sweep_all();
     }
+    FULMAR_SIM_ASSERT(busy_.size() < kBusyMax && std::ranges::count(busy_, &entry) == 0,
+        "the busy list is bounded, and has an image once");
     entry.is_busy = true;
     busy_.push_back(&entry);
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/plant.h"
 #include "cluster_member/channels.h"
 #include "cluster_member/peers.h"
 
@@ -15,6 +16,7 @@ constexpr Duration kReadTermsAgain = seconds(1);
 }  // namespace
 
 void CatchupServer::start(raft::MemberId follower, std::int32_t session_id, std::int64_t position, Log log) {
+    FULMAR_SIM_ASSERT(position >= log.start_position, "a replay begins in log that is kept");
     const MemberAddress* address = options_.find(follower);
     if (address == nullptr) {
         return;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/plant.h"
 #include "cluster_member/peers.h"
 
 namespace fulmar::cluster {
@@ -88,6 +89,8 @@ void ClientConnects::on_leadership() {
 }
 
 void ClientConnects::authenticate(Pending& pending, Instant now) {
+    FULMAR_SIM_ASSERT(pending.state == State::kNew || pending.state == State::kChallenged,
+        "only an undecided request is authenticated");
     if (options_.authenticator == nullptr) {
         pending.state = State::kAuthenticated;
         return;
@@ -120,6 +123,7 @@ void ClientConnects::authenticate(Pending& pending, Instant now) {
 
 void ClientConnects::answer(
     Pending& pending, const Leadership& leadership, EventCode code, const std::string& detail) {
+    FULMAR_SIM_ASSERT(pending.state != State::kAnswered, "a request is refused or redirected once");
     pending.egress->post<SessionEvent>([&](auto& event) {
         event.template set<"clusterSessionId">(-1)
             .template set<"correlationId">(pending.correlation_id)
@@ -134,6 +138,8 @@ void ClientConnects::answer(
 
 /// Into the log, from where take_opened has it.
 bool ClientConnects::open(Pending& pending) {
+    FULMAR_SIM_ASSERT(pending.state == State::kAuthenticated && pending.role_refusal.empty(),
+        "only an accepted client gets a session");
     const SessionId id = next_session_id_;
     const bool was_taken = log_.append<SessionOpenEvent>([&](auto& event) {
         event.template set<"correlationId">(pending.correlation_id)

@@ -1,5 +1,6 @@
 #include "cluster_member/client_service.h"
 
+#include "base/plant.h"
 #include "cluster/end_schema.h"
 #include "cluster_member/health/health_watch.h"
 
@@ -17,6 +18,8 @@ ClientService::ClientService(const Parts& parts)
 
 void ClientService::on_change(const Leadership& leadership, Instant now) {
     if (leadership.is_ours) {
+        FULMAR_SIM_ASSERT(!leadership_.is_ours, "a leader stops serving before it serves in another term");
+        FULMAR_SIM_ASSERT(leadership.leader == options_.id, "only the leader serves clients");
         health_.time().go_on_from(state_.time_ns(), now);
         appender_.set_time(health_.time().at(now));
         state_.forget_taken_timers();

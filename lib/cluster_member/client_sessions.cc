@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/plant.h"
 #include "cluster/session_details.h"
 
 namespace fulmar::cluster {
@@ -85,6 +86,7 @@ void ClientSessions::prepare(const SessionTable& open, Instant now) {
 }
 
 void ClientSessions::lead(raft::Term term, const SessionTable& open, Instant now) {
+    FULMAR_SIM_ASSERT(term >= term_, "terms only grow");
     endpoints_ = ingress_endpoints(options_);
     term_ = term;
     std::erase_if(sessions_, [&open](const auto& prepared) { return !is_listed(open, prepared.first); });
@@ -254,6 +256,8 @@ void ClientSessions::check(Instant now) {
         discount_pause(now - next_check_, now);
     }
     next_check_ = now + kCheckInterval;
+    FULMAR_SIM_ASSERT(unchecked_ <= checked_.size() && sessions_.size() <= checked_.size(),
+        "each session has its turn to time out");
     unchecked_ = unchecked_ > 0 ? unchecked_ : checked_.size();
     for (std::size_t n = std::min(unchecked_, kSessionsPerCheck); n > 0; --n) {
         SessionId& id = checked_[--unchecked_];
@@ -273,6 +277,7 @@ void ClientSessions::check(Instant now) {
 }
 
 int ClientSessions::poll(Instant now) {
+    FULMAR_SIM_ASSERT(term_ == log_.term(), "clients are told the term in which the leader appends");
     if (now >= next_check_) {
         check(now);
     }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/plant.h"
 #include "client/offer_again.h"
 #include "cluster/command_schema.h"
 #include "cluster/messages.h"
@@ -21,6 +22,7 @@ int Egress::poll() {
         waiting_.pop_front();
         ++work;
     }
+    FULMAR_SIM_ASSERT(!waiting_.empty() || waiting_bytes_ == 0, "only bytes that wait are counted");
     return work;
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/plant.h"
 #include "cluster_member/channels.h"
 
 namespace fulmar::cluster {
@@ -26,6 +27,8 @@ FileFetch::FileFetch(
 }
 
 std::int32_t FileFetch::start(Instant now, std::optional<std::int64_t> length) {
+    FULMAR_SIM_ASSERT(
+        state_ == State::kIdle && output_ == nullptr && received_ == 0, "one file is fetched at a time");
     session_id_ = -1 - static_cast<std::int32_t>(draws_.below(0x7fff'fff0));
     moved_ = now;
     expected_ = length;
@@ -70,6 +73,8 @@ int FileFetch::receive(Instant now) {
     if (fragments > 0 || !has_room) {
         moved_ = now;
     }
+    FULMAR_SIM_ASSERT(
+        length_ <= 0 || received_ <= length_, "no more is written than the sender has announced");
     const Duration timeout = length_ < 0 ? options_.election_timeout * kBeginsWithin : subject_.timeout;
     if (length_ == 0 || failure_ || now - moved_ > timeout) {
         cancel();
@@ -110,6 +115,8 @@ void FileFetch::cancel() {
 }
 
 void FileFetch::reset() {
+    FULMAR_SIM_ASSERT((state_ == State::kWhole || state_ == State::kFailed) && output_ == nullptr,
+        "a transfer is reset only after its file is closed");
     state_ = State::kIdle;
     received_ = 0;
     failure_.reset();

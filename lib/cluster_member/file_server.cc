@@ -7,6 +7,7 @@
 
 #include "archive/storage_task.h"
 #include "base/bytes.h"
+#include "base/plant.h"
 #include "client/offer_again.h"
 #include "client/requested.h"
 #include "cluster_member/channels.h"
@@ -118,6 +119,7 @@ void FileServer::Transfer::send() {
         sent_ += message.size();
         left_ = left_.subspan(message.size());
     }
+    FULMAR_SIM_ASSERT(sent_ + left_.size() == read_, "each byte that was read is sent once");
     const std::uint64_t readable = growing_ != nullptr ? growing_->written : length_;
     if (sent_ == length_) {
         state_ = State::kClose;

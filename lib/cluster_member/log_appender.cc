@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/plant.h"
 #include "client/offer_again.h"
 #include "cluster/history_entries.h"
 #include "cluster/membership_message.h"
@@ -24,6 +25,7 @@ bool LogAppender::defer_event(std::span<const std::span<const std::byte>> pieces
 }
 
 bool LogAppender::release() {
+    FULMAR_SIM_ASSERT(!has_deferred() || is_open(), "deferred entries do not outlive their term's stream");
     if (has_deferred() && deferred_.offer(*publication_) > 0) {
         end_ = publication_->position();
     }
@@ -40,6 +42,7 @@ bool LogAppender::append_message(std::int64_t session_id, std::span<const std::b
     if (!takes()) {
         return false;
     }
+    FULMAR_SIM_ASSERT(!has_deferred() && owed_.empty(), "a message overtakes no deferred entry or record");
     std::array<std::byte, sbe::encoded_length<SessionMessageHeader>> head;
     sbe::Encoder<SessionMessageHeader> header(head);
     header.set<"leadershipTermId">(term_).set<"clusterSessionId">(session_id).set<"timestamp">(time_ns_);
@@ -51,6 +54,7 @@ bool LogAppender::append_command(const sbe::Decoder<Command>& command, std::span
     if (!takes()) {
         return false;
     }
+    FULMAR_SIM_ASSERT(!has_deferred() && owed_.empty(), "a command overtakes no deferred entry or record");
     std::array<std::byte, sbe::encoded_length<Command>> head;
     sbe::Encoder<Command> header(head);
     header.set<"leadershipTermId">(term_)

@@ -1,4 +1,5 @@
 // How a leader records who has given a command (lib/decisions/0090).
+#include "base/plant.h"
 #include "client/offer_again.h"
 #include "cluster_member/log_appender.h"
 
@@ -14,6 +15,7 @@ bool LogAppender::pass_records() {
         append_owed();
         return false;
     }
+    FULMAR_SIM_ASSERT(acting_ != nullptr, "a record comes first only if it is owed, or a command acts");
     begin(*acting_);
     return !acting_->has_begun();
 }

@@ -46,6 +46,9 @@ int LogFollower::poll() {
 }
 
 void LogFollower::follow(raft::Term term, raft::MemberId leader, Instant now) {
+    FULMAR_SIM_ASSERT(
+        leader_ == raft::kNobody && !is_catching_up(), "a follower stops before it follows another leader");
+    FULMAR_SIM_ASSERT(leader != options_.id, "a member does not follow itself");
     term_ = term;
     leader_ = leader;
     leader_end_ = 0;
@@ -114,6 +117,7 @@ Image* LogFollower::join_live(std::int64_t end) {
 }
 
 Duration LogFollower::silence(std::int64_t end, Instant now) {
+    FULMAR_SIM_ASSERT(end >= end_seen_, "the log only grows while one leader is followed");
     watched_ = watched_ + std::min(now - looked_at_, kLookMax);
     looked_at_ = now;
     if (end != end_seen_ || leader_end_ <= end) {
@@ -202,6 +206,7 @@ Image* LogFollower::source(std::int64_t end, Instant now) {
 }
 
 void LogFollower::ask_for_catchup(std::int64_t end, Instant now) {
+    FULMAR_SIM_ASSERT(!is_catching_up(), "a follower has one catch-up at a time");
     catchup_session_ = -1 - static_cast<std::int32_t>(draws_.below(0x7fff'fff0));
     end_moved_ = watched_;
     ++counts_.catchups;
@@ -209,6 +214,7 @@ void LogFollower::ask_for_catchup(std::int64_t end, Instant now) {
 }
 
 void LogFollower::send_request(std::int64_t end, Instant now) {
+    FULMAR_SIM_ASSERT(catchup_session_ < 0, "a catch-up's session id cannot be taken for a term's");
     catchup_asked_ = now;
     links_.send<CatchupRequest>(leader_, [&](auto& request) {
         request.template set<"term">(term_).template set<"position">(end).template set<"sessionId">(

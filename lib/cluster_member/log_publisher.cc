@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "base/plant.h"
 #include "cluster_member/channels.h"
 
 namespace fulmar::cluster {
@@ -91,6 +92,7 @@ bool LogPublisher::sends_to(raft::MemberId member) const {
 }
 
 void LogPublisher::choose_destinations() {
+    FULMAR_SIM_ASSERT(is_started(), "a stream gets destinations only after the election");
     const auto is_gone = [this](const Destination& destination) { return !sends_to(destination.member); };
     for (const Destination& destination : destinations_) {
         if (is_gone(destination) && destination.request != -1) {
@@ -113,6 +115,7 @@ void LogPublisher::open_destination(Destination& destination, Instant now) {
     }
     Status status = Done{};
     if (destination.request == -1) {
+        FULMAR_SIM_ASSERT(options_.find(destination.member) != nullptr, "each destination has an address");
         const std::string channel = listen_channel(options_.find(destination.member)->log);
         auto request = publication_->async_add_destination(channel);
         request ? void(destination.request = *request) : void(status = Unexpected{request.error()});
@@ -132,6 +135,7 @@ void LogPublisher::open_destination(Destination& destination, Instant now) {
 
 void LogPublisher::poll(Instant now) {
     if (prepared_) [[unlikely]] {
+        FULMAR_SIM_ASSERT(!is_started() && destinations_.empty(), "a prepared stream sends nothing");
         (void)publication_.look();
         (void)spy_.look();
         return;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/plant.h"
 #include "wire/frame.h"
 
 namespace fulmar::cluster {
@@ -16,6 +17,7 @@ LogStreams::LogStreams(const Parts& parts, std::uint64_t seed)
 
 void LogStreams::execute(const raft::Order& order, std::int64_t published, Instant now) {
     using Kind = raft::Order::Kind;
+    FULMAR_SIM_ASSERT(!is_order_open_, "the consensus gives an order only after the answer to the last one");
     const bool has_led = is_leading();
     order_ = order;
     switch (order.kind) {
@@ -32,10 +34,12 @@ void LogStreams::execute(const raft::Order& order, std::int64_t published, Insta
             log_.truncate(order.position);
             break;
         case Kind::kLead:
+            FULMAR_SIM_ASSERT(order.position == log_.end(), "a leader publishes from the end of its log");
             log_.begin();
             publisher_.start(order.term, order.position, node_.membership());
             break;
         case Kind::kFollow:
+            FULMAR_SIM_ASSERT(order.position == log_.end(), "a follower goes on from the end of its log");
             log_.begin();
             follower_.follow(order.term, order.leader, now);
             break;
@@ -54,6 +58,8 @@ void LogStreams::stop(bool has_led) {
 
 void LogStreams::finish_order() {
     if (tail_end_ != 0) {
+        FULMAR_SIM_ASSERT(
+            publisher_.is_started(), "a former leader keeps its stream until it has recorded the tail");
         if (log_.end() < tail_end_) {
             source_ = publisher_.image();
             return;
@@ -64,6 +70,7 @@ void LogStreams::finish_order() {
     if (!log_.is_still()) {
         return;
     }
+    FULMAR_SIM_ASSERT(log_.durable() == log_.end(), "an order is answered when all of the log is durable");
     const bool is_stop = order_.kind == raft::Order::Kind::kStop;
     if (const auto update = log_.update(); update && is_stop) {
         node_.on_log(*update);

@@ -342,6 +342,11 @@ int Member::run_consensus() {
             obey(*ready_.order);
         }
     }
+    FULMAR_SIM_ASSERT(node_.commit() <= node_.log_end() && node_.commit() <= log_->end(),
+        "what is committed is in the log");
+    FULMAR_SIM_ASSERT(!streams_.is_leading() ||
+                          (node_.role() == raft::Role::kLeader && streams_.order().term == node_.term()),
+        "only the leader of the present term publishes the log");
     if (is_serving()) {
         health_.counters().commit_times().watch(node_.log_end(), node_.commit(), now_);
     }
@@ -372,6 +377,8 @@ int Member::apply(std::int64_t limit) {
 
 /// The stream may use its memory again as far as the files have the log, and all readers have read it.
 void Member::after_applying() {
+    FULMAR_SIM_ASSERT(FULMAR_PLANTED(kApplyBeyondCommit) || reader_.position() <= node_.commit(),
+        "only what is committed is applied");
     comparison_.on_applied(state_.position(), state_.hash());
     if (Image* source = streams_.source(); source != nullptr && source->position() < log_->written()) {
         log_->release(*source, std::min(reader_.position(), layer_ ? layer_->read_until() : INT64_MAX));

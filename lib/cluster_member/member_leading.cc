@@ -1,4 +1,5 @@
 // How a member begins to lead, serves clients, and stops.
+#include "base/plant.h"
 #include "cluster_member/member.h"
 
 namespace fulmar::cluster {
@@ -7,6 +8,8 @@ void Member::obey(const raft::Order& order) {
     const bool has_led = streams_.is_leading();
     streams_.execute(order, appender_.end(), now_);
     if (order.kind == raft::Order::Kind::kLead) {
+        FULMAR_SIM_ASSERT(
+            !appender_.is_open() && !is_serving(), "a leader's last term has ended before its next begins");
         has_begun_term_ = false;
     } else if (order.kind == raft::Order::Kind::kTruncate) {
         membership_.histories.on_truncate(order.position);
@@ -35,6 +38,8 @@ void Member::begin_term() {
     }
     appender_.set_time(health_.time().at(now_));
     has_begun_term_ = appender_.append_new_term(options_.id, streams_.order().position);
+    FULMAR_SIM_ASSERT(!has_begun_term_ || appender_.end() > streams_.order().position,
+        "a term's first event follows the log of earlier terms");
 }
 
 /// A leader serves clients after it has applied the first event of its term, unless it differs from a quorum.
@@ -48,6 +53,7 @@ void Member::update_leadership() {
     const bool serves = node_.role() == raft::Role::kLeader && has_begun_term_ && streams_.is_leading() &&
                         state_.position() > streams_.order().position && !comparison_.is_apart() &&
                         (is_serving() || membership_.levels.settle_first_level());
+    FULMAR_SIM_ASSERT(!serves || appender_.term() == node_.term(), "a leader appends in its present term");
     if (serves && !is_serving()) {
         health_.counters().commit_times().forget();
     }

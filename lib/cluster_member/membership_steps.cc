@@ -72,6 +72,8 @@ bool MembershipSteps::propose(const Membership& next) {
     }
     proposed_in_ = node_.term();
     proposed_end_ = log_.position();
+    FULMAR_SIM_ASSERT(log_.term() == proposed_in_ && is_step_on_its_way(),
+        "no second change is proposed until the consensus has heard of this one");
     return true;
 }
 
@@ -264,6 +266,7 @@ Status MembershipSteps::replace(raft::MemberId member) {
 }
 
 Status MembershipSteps::add(raft::MemberId member, const raft::DiskId& disk) {
+    FULMAR_SIM_ASSERT(node_.membership().find(member) == nullptr, "a membership lists a member once");
     on_heard(member, disk);
     Membership next = node_.membership();
     next.members.push_back({member, disk, false});
@@ -271,6 +274,8 @@ Status MembershipSteps::add(raft::MemberId member, const raft::DiskId& disk) {
 }
 
 Status MembershipSteps::dismiss(raft::MemberId member, MemberRole role) {
+    FULMAR_SIM_ASSERT(role != MemberRole::kVoter && node_.membership().find(member) != nullptr,
+        "only a listed member is demoted or removed");
     Membership next = node_.membership();
     if (role == MemberRole::kRemoved) {
         std::erase_if(next.members, [member](const raft::Member& other) { return other.id == member; });
@@ -328,6 +333,7 @@ Status MembershipSteps::log_record(MemberRecord& record) {
     }
     recorded_in_ = node_.term();
     recorded_end_ = log_.end();
+    FULMAR_SIM_ASSERT(recorded_end_ > record.position, "a record ends after the position that it names");
     return Done{};
 }
 

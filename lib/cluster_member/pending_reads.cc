@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/plant.h"
 #include "cluster/end_schema.h"
 #include "cluster_member/health/health_watch.h"
 
@@ -34,6 +35,7 @@ void tell_end(VisitReply& visitor, const StateMachine& state, bool leads) {
 }  // namespace
 
 void PendingReads::add(SessionId session, std::int64_t correlation_id, std::span<const std::byte> question) {
+    FULMAR_SIM_ASSERT(!is_full(), "the caller refuses a read that finds no room");
     reads_.push_back({.id = ++last_id_,
         .session = session,
         .correlation_id = correlation_id,
@@ -41,6 +43,7 @@ void PendingReads::add(SessionId session, std::int64_t correlation_id, std::span
 }
 
 void PendingReads::add(VisitReply visitor) {
+    FULMAR_SIM_ASSERT(!is_full(), "the caller refuses a read that finds no room");
     reads_.push_back({.id = ++last_id_, .visitor = std::move(visitor)});
 }
 
@@ -48,6 +51,8 @@ void PendingReads::ask(raft::Node& node, std::int64_t published) {
     if (reads_.empty()) {
         return;
     }
+    FULMAR_SIM_ASSERT(reads_.back().id == last_id_ && last_id_ - reads_.front().id + 1 == reads_.size(),
+        "the ids of waiting reads are consecutive");
     last_asked_ = std::max(last_asked_, reads_.front().id - 1);  // Earlier ones were cleared.
     while (last_asked_ < reads_.back().id) {
         node.read(++last_asked_, published);
@@ -67,6 +72,7 @@ void PendingReads::answer(
     const StateMachine& state, raft::Term term, ClientSessions& sessions, HealthWatch& health) {
     while (!reads_.empty() && reads_.front().is_confirmed && state.position() >= reads_.front().position) {
         Pending& read = reads_.front();
+        FULMAR_SIM_ASSERT(read.id <= last_asked_, "a read is answered only after the consensus was asked");
         if (read.visitor) {
             tell_end(*read.visitor, state, read.position >= 0);
             reads_.pop_front();

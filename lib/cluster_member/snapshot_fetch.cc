@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "base/plant.h"
 #include "cluster/snapshot_search.h"
 
 namespace fulmar::cluster {
@@ -21,6 +22,7 @@ SnapshotFetch::SnapshotFetch(const MemberOptions& options, Client& client, archi
           {options.snapshot_stream_id, unfinished_snapshot_name("fetched"), kFetchPatience, seed}) {}
 
 void SnapshotFetch::start(raft::MemberId from, Instant now, std::optional<std::int64_t> position) {
+    FULMAR_SIM_ASSERT(check_ == nullptr && !is_judged_, "each fetched snapshot gets a check of its own");
     from_ = from;
     const std::int32_t session_id = file_.start(now);
     if (position) {

@@ -109,6 +109,8 @@ void SnapshotKeeper::load() {
 // ---- taking
 
 void SnapshotKeeper::on_action(std::int64_t position) {
+    FULMAR_SIM_ASSERT(loading_ == nullptr && encoder_ == nullptr,
+        "nothing is applied while the state is loaded or written");
     last_action_ = position;
     action_time_ns_ = state_.time_ns();
     const bool has_others = node_.membership().voters() > 1;
@@ -116,6 +118,10 @@ void SnapshotKeeper::on_action(std::int64_t position) {
 }
 
 void SnapshotKeeper::begin_to_take() {
+    FULMAR_SIM_ASSERT(encoder_ == nullptr && loading_ == nullptr, "one snapshot holds the state at a time");
+    FULMAR_SIM_ASSERT(FULMAR_PLANTED(kApplyBeyondCommit) || FULMAR_PLANTED(kSnapshotMisplaced) ||
+                          state_.position() <= node_.commit(),
+        "a snapshot holds only what is committed");
     is_wished_ = false;
     taken_ = FULMAR_PLANTED(kSnapshotMisplaced) ? last_action_ : state_.position();
     output_ = std::make_unique<SnapshotOutput>(storage_, unfinished_snapshot_name("taken"));
@@ -128,6 +134,8 @@ void SnapshotKeeper::begin_to_take() {
 /// taken all the same, to its end.
 void SnapshotKeeper::take() {
     if (encoder_ != nullptr && output_->has_room()) {
+        FULMAR_SIM_ASSERT(FULMAR_PLANTED(kSnapshotMisplaced) || state_.position() == taken_,
+            "the state stays at the position that its snapshot names");
         bool is_whole = false;
         if (const Status taken = state_.take_snapshot(*encoder_, kStepBytes, is_whole); !taken) {
             output_->abandon(taken.error());

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/backoff.h"
+#include "base/plant.h"
 #include "cluster_member/snapshot_keeper.h"
 #include "fulmar/sbe/dispatch.h"
 
@@ -169,6 +170,8 @@ void SnapshotKeeper::use_fetched(const SnapshotHead& head, bool is_ordered) {
 
 /// What is not known to be committed goes before the snapshot counts, since it may be another log's.
 void SnapshotKeeper::install() {
+    FULMAR_SIM_ASSERT(
+        installing_ > node_.commit(), "a snapshot replaces the log only if it is ahead of the commit");
     if (install_ == Install::kStopping) {
         if (log_.is_taking()) {
             log_.stop();
@@ -179,6 +182,8 @@ void SnapshotKeeper::install() {
             install_ = Install::kCutting;
         }
     } else if (install_ == Install::kCutting && log_.is_still() && !shelf_.is_busy()) {
+        FULMAR_SIM_ASSERT(fetch_.whole() != nullptr && log_.end() < installing_,
+            "an installed snapshot was checked, and the old log ends before it");
         shelf_.put(fetch_.file_name(), installing_);
         install_ = Install::kNaming;
     } else if (install_ == Install::kNaming && !shelf_.is_busy()) {

@@ -3,6 +3,7 @@
 #include <functional>
 #include <string>
 
+#include "base/assert.h"
 #include "base/plant.h"
 #include "cluster_member/snapshot_keeper.h"
 
@@ -130,6 +131,9 @@ void SnapshotKeeper::purge(std::int64_t position, Instant now) {
     if (position <= before || log_.is_closed()) {
         return;
     }
+    FULMAR_ASSERT(position <= shelf_.newest() && position <= state_.position(),
+        "only log that is applied and that a snapshot covers is purged");
+    FULMAR_SIM_ASSERT(position <= claimed_from(), "claimed log is kept");
     log_.purge(position);
     if (const std::int64_t begin = log_.begin_position(); begin > before && options_.on_notice) {
         options_.on_notice("member " + std::to_string(options_.id) + " purged " +

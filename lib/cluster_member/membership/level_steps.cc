@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/bytes.h"
+#include "base/plant.h"
 #include "cluster/export_advice.h"
 #include "cluster/level_schema.h"
 #include "cluster/state_machine.h"
@@ -43,6 +44,8 @@ std::optional<raft::MemberId> LevelSteps::unmatched_member() const {
 }
 
 bool LevelSteps::begin_history(Level level, BranchCause cause) {
+    FULMAR_SIM_ASSERT(
+        appended_in_ != parts_.node.term(), "a second history in one term would have the same id");
     std::array<std::byte, sizeof(raft::Term)> term{};
     base::store_le(term.data(), 0, parts_.node.term());
     const MacKey::Code code = draws_.sign(term);
