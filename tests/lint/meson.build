@@ -15,6 +15,9 @@ test('lint public interface', find_program('python3'), args: files('../../script
 # Pages and the texts that users read avoid a few words that are always wrong.
 test('lint wording', find_program('python3'), args: files('../../scripts/checks/wording.py'), env: lint_env, suite: 'lint',
     timeout: 120)
+# The READMEs list each decision, folder and schema.
+test('lint index', find_program('python3'), args: files('../../scripts/checks/index.py'), env: lint_env, suite: 'lint',
+    timeout: 120)
 # Each test is in a tier, and few run alone.
 test('lint tiers', find_program('python3'), args: [files('../../scripts/checks/tiers.py'), meson.project_build_root()],
     env: lint_env, suite: 'lint')
