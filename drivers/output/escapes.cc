@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/hex.h"
+
 namespace fulmar::drivers {
 
 namespace {
@@ -55,15 +57,6 @@ bool looks_like_formula(std::string_view text, std::string_view ignored = " ") {
 
 }  // namespace
 
-void append_hex(std::string_view bytes, std::string& out) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    for (const char each : bytes) {
-        const auto byte = static_cast<unsigned char>(each);
-        out += kDigits[byte / 16U];
-        out += kDigits[byte % 16U];
-    }
-}
-
 void append_escaped(std::string_view bytes, std::string& out) {
     while (!bytes.empty()) {
         const Utf8Character character = first_character(bytes);
@@ -71,7 +64,7 @@ void append_escaped(std::string_view bytes, std::string& out) {
         const std::string_view taken = bytes.substr(0, is_shown ? character.length : 1);
         if (!is_shown) {
             out += "\\x";
-            append_hex(taken, out);
+            base::append_hex(taken, out);
         } else {
             out += character.code == '\\' ? "\\\\" : taken;
         }
@@ -89,7 +82,7 @@ void append_json_string(std::string_view bytes, std::string& out) {
             const std::array<char, 2> code{
                 static_cast<char>(character.code >> 8U), static_cast<char>(character.code)};
             out += "\\u";
-            append_hex({code.data(), code.size()}, out);
+            base::append_hex({code.data(), code.size()}, out);
         } else {
             out += character.code == '"' || character.code == '\\' ? "\\" : "";
             out += bytes.substr(0, character.length);

@@ -7,9 +7,6 @@
 
 namespace fulmar::drivers {
 
-/// Two lower-case digits for each byte.
-void append_hex(std::string_view bytes, std::string& out);
-
 /// Keeps printable UTF-8. A backslash becomes `\\`, and every other byte becomes `\xNN`, so the result is one
 /// line from which `printf %b` gives the bytes back.
 void append_escaped(std::string_view bytes, std::string& out);

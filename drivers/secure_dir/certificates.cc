@@ -8,6 +8,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
+#include "base/hex.h"
 #include "config/text.h"
 #include "port/peer_rule.h"
 
@@ -118,15 +119,10 @@ std::optional<std::string> name_of(const X509& certificate) {
 }
 
 std::string fingerprint_of(const X509& certificate) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
     std::array<unsigned char, EVP_MAX_MD_SIZE> hash{};
     unsigned length = 0;
     (void)X509_digest(&certificate, EVP_sha256(), hash.data(), &length);
-    std::string text;
-    for (const unsigned char byte : std::span(hash).first(length)) {
-        text += {kDigits[byte / 16], kDigits[byte % 16]};
-    }
-    return text;
+    return base::to_hex(std::as_bytes(std::span(hash).first(length)));
 }
 
 std::optional<secure::Certificate> describe(const STACK_OF(X509) & chain) {

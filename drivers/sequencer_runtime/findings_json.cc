@@ -8,6 +8,7 @@
 #include <sstream>
 #include <string_view>
 
+#include "base/hex.h"
 #include "drivers/output/escapes.h"
 #include "drivers/sequencer_runtime/tool_process.h"
 
@@ -27,7 +28,7 @@ Status decode_all(DecodedMessages& messages, const Decoding& decoding) {
     }
     std::string input;
     for (const auto& each : messages) {
-        append_hex(each.first, input);
+        base::append_hex(each.first, input);
         input += '\n';
     }
     FULMAR_TRY(tool,
@@ -50,7 +51,7 @@ std::string message_json(
     const Findings::Message& message, const std::string& role, const DecodedMessages& decoded) {
     const std::string_view bytes = chars_in(message.bytes);
     std::string json = "{\"" + role + "\":" + std::to_string(message.source) + R"(,"hex":")";
-    append_hex(bytes, json);
+    base::append_hex(bytes, json);
     if (const std::string& fields = decoded.at(bytes); !fields.empty()) {
         return json + R"(","decoded":)" + fields + "}";
     }

@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include <utility>
 
+#include "base/hex.h"
 #include "drivers/memory_map/user_path.h"
 #include "drivers/workers/start_thread.h"
 
@@ -43,10 +44,9 @@ bool is_snapshot_name(std::string_view name) {
         return false;
     }
     const std::size_t after_index = name.find_first_not_of("0123456789", kPrefix.size());
-    return name.size() == kLength
-               ? after_index == std::string_view::npos
-               : after_index == kLength && name[kLength] == '-' &&
-                     name.find_first_not_of("0123456789abcdef", kLength + 1) == std::string_view::npos;
+    return name.size() == kLength ? after_index == std::string_view::npos
+                                  : after_index == kLength && name[kLength] == '-' &&
+                                        base::is_lower_hex(name.substr(kLength + 1));
 }
 
 /// A process of an earlier build does not lock the folder, but it locks the file that it writes.

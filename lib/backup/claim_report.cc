@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "base/hex.h"
 #include "cluster/end_schema.h"
 #include "config/advice.h"
 
@@ -106,7 +107,7 @@ void ClaimReport::take(const ClaimList& list) {
     if (!is_known && !is_inherited) {
         const bool is_empty = parts_.chain.catalog().is_empty();
         error_ = Error{is_empty ? ErrorCode::kResourceTemporarilyUnavailable : ErrorCode::kGeneric,
-            "the members know a backup '" + name + "' whose head " + to_hex(claim->head) +
+            "the members know a backup '" + name + "' whose head " + base::to_hex(claim->head) +
                 " is not in this directory, so it is another backup or " +
                 (is_empty ? "its disk is not mounted yet: mount it, " : "this one has lost its end: ") +
                 "choose another --name, or end that claim with " + retiring_command(parts_, name)};

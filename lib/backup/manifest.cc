@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/hex.h"
+
 namespace fulmar::backup {
 namespace {
 
@@ -19,7 +21,7 @@ std::string padded(std::uint64_t number, std::size_t digits) {
 }
 
 std::string hash_part(const FileEntry& file) {
-    return "-" + to_hex(std::span(file.hash).first(kHashBytesInName));
+    return "-" + base::to_hex(std::span(file.hash).first(kHashBytesInName));
 }
 
 }  // namespace

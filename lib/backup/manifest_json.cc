@@ -8,6 +8,7 @@
 
 #include "backup/manifest.h"
 #include "backup/utc_text.h"
+#include "base/hex.h"
 
 namespace fulmar::backup {
 namespace {
@@ -31,7 +32,7 @@ class KeyWriter {
         to_[key] = value;
     }
     void time(const char* key, std::int64_t time_ns) { to_[key] = utc_text(time_ns); }
-    void hash(const char* key, const Hash& hash) { to_[key] = to_hex(hash); }
+    void hash(const char* key, const Hash& hash) { to_[key] = base::to_hex(hash); }
     /// Many readers of JSON would round such a number.
     void bits(const char* key, std::uint64_t bits) { to_[key] = cluster::to_string({0, bits}).substr(16); }
     void history(const char* key, std::uint64_t high, std::uint64_t low) {

@@ -32,17 +32,6 @@ Hash sha256(std::span<const std::byte> bytes) {
     return sum.value();
 }
 
-std::string to_hex(std::span<const std::byte> bytes) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    std::string text;
-    text.reserve(2 * bytes.size());
-    for (const std::byte byte : bytes) {
-        text += kDigits[std::to_integer<std::size_t>(byte) / 16];
-        text += kDigits[std::to_integer<std::size_t>(byte) % 16];
-    }
-    return text;
-}
-
 std::optional<Hash> parse_hash(std::string_view text) {
     Hash hash;
     if (text.size() != 2 * hash.size()) {

@@ -7,7 +7,6 @@
 #include <openssl/sha.h>
 #include <optional>
 #include <span>
-#include <string>
 #include <string_view>
 
 namespace fulmar::backup {
@@ -28,8 +27,6 @@ class Sha256 {
 
 [[nodiscard]] Hash sha256(std::span<const std::byte> bytes);
 
-/// Returns two lowercase hexadecimal digits for each byte.
-[[nodiscard]] std::string to_hex(std::span<const std::byte> bytes);
 /// Returns nothing unless `text` is 64 hexadecimal digits.
 [[nodiscard]] std::optional<Hash> parse_hash(std::string_view text);
 

@@ -6,15 +6,16 @@
 #include <string>
 #include <string_view>
 
+#include "base/hex.h"
+
 namespace fulmar::base {
 
 /// Replaces each control character but the tab: ASCII's become `\x1b`, and those from U+0080 to U+009F, which
 /// terminals also obey, become `\u009b`. The result is one line.
 [[nodiscard]] inline std::string printable(std::string_view text) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
     std::string out;
     for (std::size_t at = 0; at < text.size(); ++at) {
-        std::size_t byte = static_cast<unsigned char>(text[at]);
+        auto byte = static_cast<unsigned char>(text[at]);
         if (byte == 0xC2 && at + 1 < text.size() && (text[at + 1] & 0xE0) == 0x80) {
             byte = static_cast<unsigned char>(text[++at]);
             out += "\\u00";
@@ -24,8 +25,7 @@ namespace fulmar::base {
             out += text[at];
             continue;
         }
-        out += kDigits[byte / 16];
-        out += kDigits[byte % 16];
+        append_hex(byte, out);
     }
     return out;
 }

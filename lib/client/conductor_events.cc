@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/hex.h"
 #include "client/conductor.h"
 #include "client/conductor_scopes.h"
 
@@ -21,11 +22,9 @@ std::string address_text(const layout::PublicationError& event) {
             text.append(i == 0 ? "" : ".").append(std::to_string(octet(i)));
         }
     } else {
-        constexpr char kDigits[] = "0123456789abcdef";
         for (std::size_t i = 0; i < event.source_address.size(); ++i) {
             text.append(i == 0 ? "[" : i % 2 == 0 ? ":" : "");
-            text += kDigits[octet(i) >> 4];
-            text += kDigits[octet(i) & 0xF];
+            base::append_hex(std::to_integer<std::uint8_t>(event.source_address[i]), text);
         }
         text += ']';
     }

@@ -12,6 +12,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/hex.h"
+
 namespace fulmar::cluster {
 
 /// The kinds of entries that the log may hold. A member ends when it meets a level that it does not know.
@@ -35,11 +37,10 @@ struct HistoryId {
 
 /// Returns 32 hexadecimal digits.
 [[nodiscard]] inline std::string to_string(const HistoryId& id) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
     std::string text;
     for (const std::uint64_t half : {id.high, id.low}) {
         for (int shift = 60; shift >= 0; shift -= 4) {
-            text += kDigits[half >> shift & 0xf];
+            text += base::kHexDigits[half >> shift & 0xf];
         }
     }
     return text;

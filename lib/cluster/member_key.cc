@@ -2,11 +2,10 @@
 
 #include <string>
 
+#include "base/hex.h"
+
 namespace fulmar::cluster {
 namespace {
-
-constexpr std::string_view kDigits = "0123456789abcdef";
-constexpr std::string_view kUpperDigits = "0123456789ABCDEF";
 
 Unexpected<Error> refuse(const std::string& why) {
     return fail(ErrorCode::kGeneric,
@@ -25,9 +24,8 @@ Result<MemberKeys> parse_member_keys(std::string_view text) {
         if (in_comment || c == '\n' || c == ' ' || c == '\t' || c == '\r') {
             continue;
         }
-        const std::size_t lower = kDigits.find(c);
-        const std::size_t value = lower != std::string_view::npos ? lower : kUpperDigits.find(c);
-        if (value == std::string_view::npos) {
+        const int value = base::hex_value(c);
+        if (value < 0) {
             return refuse("there is something else after digit " + std::to_string(digits));
         }
         if (digits == keys.size() * kKeyDigits) {

@@ -3,6 +3,7 @@
 /// threads: values, no sharing.
 #pragma once
 
+#include <array>
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
@@ -27,12 +28,12 @@ struct Bookmark {
 /// Returns `HISTORY:INDEX:EPOCH:TERM`. The history has 32 hexadecimal digits, and the others are decimal. An
 /// unknown term is left out.
 [[nodiscard]] inline std::string to_string(const Bookmark& bookmark) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
     std::string text;
     for (const std::uint64_t half : {bookmark.history_high, bookmark.history_low}) {
-        for (int shift = 60; shift >= 0; shift -= 4) {
-            text += kDigits[half >> shift & 0xf];
-        }
+        std::array<char, 16> digits{};
+        char* const end = std::to_chars(digits.data(), digits.data() + digits.size(), half, 16).ptr;
+        const auto length = static_cast<std::size_t>(end - digits.data());
+        text.append(digits.size() - length, '0').append(digits.data(), length);
     }
     return text + ':' + std::to_string(bookmark.index) + ':' + std::to_string(bookmark.epoch) +
            (bookmark.term == 0 ? "" : ':' + std::to_string(bookmark.term));

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <limits>
 
+#include "base/hex.h"
 #include "sbe/schema_text.h"
 
 namespace fulmar::sbe::detail {
@@ -83,7 +84,6 @@ std::string floating_literal(double number, Primitive primitive) {
 }
 
 std::string char_literal(std::int64_t code) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
     const auto byte = static_cast<unsigned char>(code);
     if (byte == '\'' || byte == '\\') {
         return std::string("'\\") + static_cast<char>(byte) + '\'';
@@ -91,7 +91,7 @@ std::string char_literal(std::int64_t code) {
     if (byte >= 0x20 && byte <= 0x7E) {
         return std::string("'") + static_cast<char>(byte) + '\'';
     }
-    return std::string("'\\x") + kDigits[byte >> 4U] + kDigits[byte & 0xFU] + '\'';
+    return "'\\x" + base::to_hex(std::array{std::byte{byte}}) + '\'';
 }
 
 std::string on_one_line(const CppExpression& expression) {

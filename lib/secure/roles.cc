@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/hex.h"
 #include "config/text.h"
 #include "port/peer_rule.h"
 
@@ -40,8 +41,7 @@ bool is_denied_by(std::string_view pattern, std::string_view name) {
 bool is_number(std::string_view word) {
     constexpr std::size_t kSerialDigitsMin = 16;
     return word.find_first_not_of("0123456789.") == std::string_view::npos ||
-           (word.size() >= kSerialDigitsMin &&
-               word.find_first_not_of("0123456789abcdef") == std::string_view::npos);
+           (word.size() >= kSerialDigitsMin && base::is_lower_hex(word));
 }
 
 }  // namespace
@@ -89,8 +89,7 @@ Status Roles::add(std::optional<LinkRole> role, std::string word) {
     const bool has_start = word.starts_with(kFingerprintStart);
     std::string digits = word.substr(has_start ? kFingerprintStart.size() : 0);
     std::erase(digits, ':');
-    const bool is_fingerprint = digits.size() == kFingerprintDigits &&
-                                digits.find_first_not_of("0123456789abcdef") == std::string::npos;
+    const bool is_fingerprint = digits.size() == kFingerprintDigits && base::is_lower_hex(digits);
     if (is_fingerprint && !role) {
         denied_fingerprints_.push_back(std::move(digits));
     } else if (is_fingerprint || is_number(word) || !port::is_peer_pattern(word)) {

@@ -1,23 +1,8 @@
 #include "wire/ethernet.h"
 
+#include "base/hex.h"
+
 namespace fulmar::wire {
-
-namespace {
-
-int hex_value(char c) {
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    if (c >= 'a' && c <= 'f') {
-        return c - 'a' + 10;
-    }
-    if (c >= 'A' && c <= 'F') {
-        return c - 'A' + 10;
-    }
-    return -1;
-}
-
-}  // namespace
 
 std::optional<MacAddress> parse_mac(std::string_view text) {
     constexpr std::size_t kTextLength = 17;
@@ -26,8 +11,8 @@ std::optional<MacAddress> parse_mac(std::string_view text) {
     }
     MacAddress mac;
     for (std::size_t i = 0; i < mac.bytes.size(); ++i) {
-        const int high = hex_value(text[i * 3]);
-        const int low = hex_value(text[i * 3 + 1]);
+        const int high = base::hex_value(text[i * 3]);
+        const int low = base::hex_value(text[i * 3 + 1]);
         if (high < 0 || low < 0 || (i > 0 && text[i * 3 - 1] != ':')) {
             return std::nullopt;
         }
@@ -37,14 +22,12 @@ std::optional<MacAddress> parse_mac(std::string_view text) {
 }
 
 std::string to_string(const MacAddress& mac) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
     std::string text;
     for (const auto byte : mac.bytes) {
         if (!text.empty()) {
             text += ':';
         }
-        text += kDigits[byte >> 4];
-        text += kDigits[byte & 0xF];
+        base::append_hex(byte, text);
     }
     return text;
 }

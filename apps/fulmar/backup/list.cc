@@ -7,6 +7,7 @@
 #include "apps/fulmar/backup/text.h"
 #include "apps/fulmar/backup/verbs.h"
 #include "apps/fulmar/stored/backup_directory.h"
+#include "base/hex.h"
 #include "base/printable.h"
 #include "base/units.h"
 
@@ -51,7 +52,7 @@ void print_list_json(const backup::Catalog& catalog) {
     };
     const auto& cluster = catalog.cluster();
     print_json({{"history", to_string(catalog.history())}, {"sequencer", cluster && cluster->is_sequencer},
-        {"head", backup::to_hex(catalog.head().hash)}, {"first_manifest", catalog.links().front().number},
+        {"head", base::to_hex(catalog.head().hash)}, {"first_manifest", catalog.links().front().number},
         {"last_manifest", catalog.head().number}, {"pieces", catalog.pieces().size()},
         {"bytes", total_length(catalog)}, {"stretches", array_of(catalog.stretches(), stretch_json)},
         {"gaps", array_of(catalog.gaps(),
@@ -126,8 +127,7 @@ void print_list_text(const backup::Catalog& catalog, bool shows_snapshots) {
     if (shows_snapshots) {
         print_snapshots(catalog);
     }
-    fmt::print(
-        "{:<12}{} (manifest {})\n", "head", backup::to_hex(catalog.head().hash), catalog.head().number);
+    fmt::print("{:<12}{} (manifest {})\n", "head", base::to_hex(catalog.head().hash), catalog.head().number);
 }
 
 Status list_backup(const BackupListOptions& options) {

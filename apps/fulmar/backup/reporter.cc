@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "apps/fulmar/backup/text.h"
+#include "base/hex.h"
 #include "base/units.h"
 #include "drivers/output/output.h"
 #include "metrics/backup_exposition.h"
@@ -75,7 +76,7 @@ void BackupReporter::update(const backup::RunStatus& status, const backup::Catal
 
 void BackupReporter::print_status(
     const char* event, const backup::RunStatus& status, const backup::Catalog& catalog) const {
-    const std::string head = backup::to_hex(status.head.hash);
+    const std::string head = base::to_hex(status.head.hash);
     if (options_.json) {
         return print_json_line(
             {{"event", event}, {"end", backup_place_json(status.end)}, {"lag_bytes", status.lag_length},

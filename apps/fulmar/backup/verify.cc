@@ -14,6 +14,7 @@
 #include "apps/fulmar/work_progress.h"
 #include "backup/utc_text.h"
 #include "backup/verification.h"
+#include "base/hex.h"
 #include "base/printable.h"
 #include "base/units.h"
 #include "config/advice.h"
@@ -81,7 +82,7 @@ Result<cluster::BackupClaim> find_members_head(
         return std::ranges::max(claims, {}, number_of);
     }
     const std::string lack =
-        fmt::format("no manifest has the members' head {} of '{}'", backup::to_hex(oldest.head), oldest.name);
+        fmt::format("no manifest has the members' head {} of '{}'", base::to_hex(oldest.head), oldest.name);
     return fail(ErrorCode::kGeneric,
         claims.size() > 1
             ? lack +
@@ -144,7 +145,7 @@ void print_verdict_json(const backup::Catalog& catalog, const BackupVerdict& ver
         damage.push_back({{"file", each.file}, {"text", each.text}});
     }
     print_json({{"ok", verdict.damage.empty()}, {"history", to_string(catalog.history())},
-        {"head", backup::to_hex(catalog.head().hash)}, {"last_manifest", catalog.head().number},
+        {"head", base::to_hex(catalog.head().hash)}, {"last_manifest", catalog.head().number},
         {"confirmed_until", verdict.confirmed_until ? Json(*verdict.confirmed_until) : Json()},
         {"members_head_of", verdict.claim ? Json(verdict.claim->name) : Json()}, {"files", verdict.files},
         {"bytes", verdict.length}, {"gaps", catalog.gaps().size()}, {"damage", damage},
@@ -182,7 +183,7 @@ void print_verdict_text(const backup::Catalog& catalog, const BackupVerdict& ver
     } else {
         fmt::print("only --head or --members can show that the end is not missing or replaced\n");
     }
-    fmt::print("head {} (manifest {})\n", backup::to_hex(catalog.head().hash), catalog.head().number);
+    fmt::print("head {} (manifest {})\n", base::to_hex(catalog.head().hash), catalog.head().number);
 }
 
 Status verify_backup(const BackupVerifyOptions& options) {

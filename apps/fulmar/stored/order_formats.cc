@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "backup/utc_text.h"
+#include "base/hex.h"
 #include "drivers/output/escapes.h"
 
 namespace fulmar::cli {
@@ -207,7 +208,7 @@ void OrderFormatter::write_json(const OrderEvent& event, const Decoded& decoded,
         out += std::to_string(event.bytes->size());
         append_json_text("message", chars_of_message(event), out);
         out += ",\"hex\":\"";
-        drivers::append_hex(chars_of_message(event), out);
+        base::append_hex(chars_of_message(event), out);
         out += '"';
     }
     if (decoded.fields != nullptr) {
@@ -229,7 +230,7 @@ void OrderFormatter::write_csv(const OrderEvent& event, const Decoded& decoded, 
     out += ',';
     drivers::append_csv_text(chars_of_message(event), out);
     out += ",\"";
-    drivers::append_hex(chars_of_message(event), out);
+    base::append_hex(chars_of_message(event), out);
     out += '"';
     if (schemas_.empty()) {
         return;

@@ -4,6 +4,7 @@
 
 #include "backup/utc_text.h"
 #include "backup_rig.h"
+#include "base/hex.h"
 #include "base/prng.h"
 
 namespace fulmar::backup::test {
@@ -26,8 +27,8 @@ std::string replaced(std::string text, std::string_view old_part, std::string_vi
 
 TEST_CASE("SHA-256 is what sha256sum prints") {
     const std::string hex = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
-    CHECK(to_hex(sha256(std::as_bytes(std::span(std::string_view("abc"))))) == hex);
-    CHECK(to_hex(parse_hash(hex).value()) == hex);
+    CHECK(base::to_hex(sha256(std::as_bytes(std::span(std::string_view("abc"))))) == hex);
+    CHECK(base::to_hex(parse_hash(hex).value()) == hex);
     CHECK(!parse_hash(hex.substr(1)));
     CHECK(!parse_hash("-" + hex.substr(1)));
 }

@@ -1,4 +1,4 @@
 unit_groups += {'base': {
-    'files': files('backoff_test.cc', 'heartbeat_watch_test.cc', 'histogram_test.cc', 'position_test.cc', 'prng_test.cc', 'raw_bytes_test.cc', 'result_test.cc'),
+    'files': files('backoff_test.cc', 'heartbeat_watch_test.cc', 'hex_test.cc', 'histogram_test.cc', 'position_test.cc', 'prng_test.cc', 'raw_bytes_test.cc', 'result_test.cc'),
     'deps': [base_dep],
 }}
