@@ -14,11 +14,7 @@ Hangups::Hangups() {
     ::sigemptyset(&signals);
     ::sigaddset(&signals, SIGHUP);
     ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-    fd_ = ::signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
-}
-
-Hangups::~Hangups() {
-    (void)::close(fd_);
+    fd_ = drivers::Descriptor(::signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK));
 }
 
 bool Hangups::take(Instant now) {
@@ -28,7 +24,7 @@ bool Hangups::take(Instant now) {
     }
     look_at_ = now + kLookInterval;
     signalfd_siginfo signal{};
-    return ::read(fd_, &signal, sizeof signal) > 0;
+    return ::read(fd_.get(), &signal, sizeof signal) > 0;
 }
 
 SettingValues values_of(const config::SettingTable& table) {

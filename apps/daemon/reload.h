@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "config/setting_table.h"
+#include "drivers/files/descriptor.h"
 #include "fulmar/time.h"
 
 namespace fulmar::daemon {
@@ -16,15 +17,12 @@ namespace fulmar::daemon {
 class Hangups {
   public:
     Hangups();
-    ~Hangups();
-    Hangups(const Hangups&) = delete;
-    Hangups& operator=(const Hangups&) = delete;
 
     /// Returns whether the signal has come since it last returned true. Most calls make no system call.
     [[nodiscard]] bool take(Instant now);
 
   private:
-    int fd_ = -1;
+    drivers::Descriptor fd_;
     Instant look_at_;
 };
 

@@ -20,6 +20,7 @@
 
 #include "base/bytes.h"
 #include "base/owning_process.h"
+#include "drivers/files/descriptor.h"
 #include "drivers/memory_map/mapped_files.h"
 #include "drivers/memory_map/system_wakeups.h"
 #include "drivers/memory_map/transparent_pages.h"
@@ -40,23 +41,6 @@ Unexpected<Error> fail_errno(const char* what, const std::string& path, int erro
     const auto code = error == ENOSPC || error == EDQUOT ? ErrorCode::kStorageSpace : ErrorCode::kGeneric;
     return fail(code, std::string(what) + " " + path + ": " + std::generic_category().message(error));
 }
-
-class FileDescriptor {
-  public:
-    explicit FileDescriptor(int fd) : fd_(fd) {}
-    ~FileDescriptor() {
-        if (fd_ >= 0) {
-            (void)::close(fd_);
-        }
-    }
-    FileDescriptor(FileDescriptor&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-    FileDescriptor(const FileDescriptor&) = delete;
-    FileDescriptor& operator=(const FileDescriptor&) = delete;
-    [[nodiscard]] int get() const { return fd_; }
-
-  private:
-    int fd_;
-};
 
 /// Takes space now; what is there stays. posix_fallocate would fall back to writing, which hugetlbfs cannot
 /// do.
@@ -99,7 +83,7 @@ class FileMapping final : public port::Mapping {
         Mapping::map_pages(part);
     }
     /// From now on reserve() takes space in the file `fd`.
-    void grow(FileDescriptor fd, const std::string& path, bool maps_reserved) {
+    void grow(Descriptor fd, const std::string& path, bool maps_reserved) {
         growing_.emplace(std::move(fd));
         path_ = path;
         maps_reserved_ = maps_reserved;
@@ -107,7 +91,7 @@ class FileMapping final : public port::Mapping {
 
   private:
     std::span<std::byte> bytes_;
-    std::optional<FileDescriptor> growing_;
+    std::optional<Descriptor> growing_;
     std::string path_;  ///< of a growing file, for errors
     bool maps_reserved_ = false;
 };
@@ -191,7 +175,7 @@ Result<std::unique_ptr<port::Mapping>> FileMemoryMap::create_file(
     if (length <= 0) {
         return fail(ErrorCode::kGeneric, "cannot create " + path + ": length " + std::to_string(length));
     }
-    FileDescriptor fd(::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, kFileMode));
+    Descriptor fd(::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, kFileMode));
     if (fd.get() < 0) {
         return fail_errno("cannot create", path, errno);
     }
@@ -239,7 +223,7 @@ Result<std::unique_ptr<port::Mapping>> FileMemoryMap::create_file(
 }
 
 Result<std::unique_ptr<port::Mapping>> FileMemoryMap::open(const std::string& path, bool writable) {
-    const FileDescriptor fd(::open(path.c_str(), (writable ? O_RDWR : O_RDONLY) | O_CLOEXEC | O_NONBLOCK));
+    const Descriptor fd(::open(path.c_str(), (writable ? O_RDWR : O_RDONLY) | O_CLOEXEC | O_NONBLOCK));
     if (fd.get() < 0) {
         return fail_errno("cannot open", path, errno);
     }
@@ -322,7 +306,7 @@ std::int64_t FileMemoryMap::usable_space(const std::string& path) {
 /// The directory itself is locked, so no file tells of it, and whoever deletes the directory makes a new one.
 Result<port::DirectoryHold> FileMemoryMap::hold_directory(const std::string& path) {
     for (;;) {
-        FileDescriptor fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+        Descriptor fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
         if (fd.get() < 0) {
             return fail_errno("cannot open directory", path, errno);
         }
@@ -333,7 +317,7 @@ Result<port::DirectoryHold> FileMemoryMap::hold_directory(const std::string& pat
         struct stat there {};
         if (::fstat(fd.get(), &locked) == 0 && ::stat(path.c_str(), &there) == 0 &&
             locked.st_ino == there.st_ino && locked.st_dev == there.st_dev) {
-            return port::DirectoryHold(std::make_shared<FileDescriptor>(std::move(fd)));
+            return port::DirectoryHold(std::make_shared<Descriptor>(std::move(fd)));
         }
         // Its last owner deleted it meanwhile.
         FULMAR_TRY_VOID(make_directory(path));

@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include <vector>
 
+#include "drivers/files/descriptor.h"
 #include "drivers/memory_map/system_blocker.h"
 
 namespace fulmar::drivers {
@@ -28,18 +29,15 @@ Unexpected<Error> pipes_failure(const std::string& what, const std::string& path
 class NamedPipe final : public port::Pipe {
   public:
     explicit NamedPipe(int descriptor) : descriptor_(descriptor) {}
-    ~NamedPipe() override { (void)::close(descriptor_); }
-    NamedPipe(const NamedPipe&) = delete;
-    NamedPipe& operator=(const NamedPipe&) = delete;
 
-    [[nodiscard]] int descriptor() const override { return descriptor_; }
+    [[nodiscard]] int descriptor() const override { return descriptor_.get(); }
     void drain() override {
         std::array<char, kPipeBytes> bytes;
-        [[maybe_unused]] const ssize_t count = ::read(descriptor_, bytes.data(), bytes.size());
+        [[maybe_unused]] const ssize_t count = ::read(descriptor_.get(), bytes.data(), bytes.size());
     }
 
   private:
-    int descriptor_;
+    Descriptor descriptor_;
 };
 
 class NamedPipes final : public port::Pipes {

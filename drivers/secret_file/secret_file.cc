@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/text_encoding.h"
+#include "drivers/files/descriptor.h"
 #include "drivers/memory_map/user_path.h"
 
 namespace fulmar::drivers {
@@ -21,45 +22,28 @@ namespace {
 
 constexpr std::size_t kLengthMax = 1 << 20;
 
-class File {
-  public:
-    explicit File(const std::string& path) : fd_(::open(path.c_str(), O_RDONLY | O_CLOEXEC)) {}
-    ~File() {
-        if (fd_ >= 0) {
-            ::close(fd_);
-        }
-    }
-    File(const File&) = delete;
-    File& operator=(const File&) = delete;
-
-    [[nodiscard]] int fd() const { return fd_; }
-
-  private:
-    int fd_;
-};
-
 Unexpected<Error> unreadable(const std::string& path) {
     return fail(ErrorCode::kGeneric, "cannot read " + path + ": " + std::generic_category().message(errno));
 }
 
-bool is_on_read_only_mount(const File& file) {
+bool is_on_read_only_mount(const Descriptor& file) {
     struct statvfs mount {};
-    return ::fstatvfs(file.fd(), &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
+    return ::fstatvfs(file.get(), &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
 }
 
 /// Kubernetes hands a secret to a process through one of the process's groups. systemd uses an access list,
 /// which shows as the permission of root's group. The process cannot write to either file.
-bool is_handed_over(const File& file, const struct stat& facts) {
+bool is_handed_over(const Descriptor& file, const struct stat& facts) {
     const bool is_our_group = facts.st_gid == ::getegid() || ::group_member(facts.st_gid) != 0;
     const bool is_writable =
         (facts.st_mode & S_IWGRP) != 0 || (facts.st_uid == ::geteuid() && (facts.st_mode & S_IWUSR) != 0);
     return (is_our_group || facts.st_gid == 0) && (!is_writable || is_on_read_only_mount(file));
 }
 
-Status check_readers(const File& file, const std::string& path, Readers readers) {
+Status check_readers(const Descriptor& file, const std::string& path, Readers readers) {
     struct stat facts {};
     // Of the file that is open: whatever takes its name meanwhile is another.
-    if (file.fd() < 0 || ::fstat(file.fd(), &facts) != 0) {
+    if (!file.is_open() || ::fstat(file.get(), &facts) != 0) {
         return unreadable(path);
     }
     const auto refuse = [&](const std::string& who, const std::string& change) {
@@ -78,10 +62,10 @@ Status check_readers(const File& file, const std::string& path, Readers readers)
     return Done{};
 }
 
-Result<std::string> read_to_end(const File& file, const std::string& path) {
+Result<std::string> read_to_end(const Descriptor& file, const std::string& path) {
     std::string text;
     for (std::array<char, 4096> part;;) {
-        const ssize_t got = ::read(file.fd(), part.data(), part.size());
+        const ssize_t got = ::read(file.get(), part.data(), part.size());
         if (got == 0) {
             return text;
         }
@@ -108,7 +92,7 @@ void keep_keys_out_of_core_files() {
 
 Result<std::string> read_secret_file(const std::string& path, Readers readers) {
     FULMAR_TRY(expanded, expand_home(path));
-    const File file(expanded);
+    const Descriptor file(::open(expanded.c_str(), O_RDONLY | O_CLOEXEC));
     FULMAR_TRY_VOID(check_readers(file, expanded, readers));
     FULMAR_TRY(bytes, read_to_end(file, expanded));
     auto text = base::marked_to_utf8(bytes);

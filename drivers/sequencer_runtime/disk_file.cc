@@ -60,13 +60,12 @@ DiskFile::~DiskFile() {
     if (is_unfinished_) {
         (void)::unlink(path_.c_str());
     }
-    (void)::close(fd_);
 }
 
 Status DiskFile::append(std::span<const std::byte> bytes) {
     while (!bytes.empty()) {
         const std::uint64_t room = kFlushLength - length_ % kFlushLength;
-        const ssize_t written = ::write(fd_, bytes.data(), std::min<std::uint64_t>(bytes.size(), room));
+        const ssize_t written = ::write(fd_.get(), bytes.data(), std::min<std::uint64_t>(bytes.size(), room));
         if (written < 0 && errno != EINTR) {
             return file_error("write", path_);
         }
@@ -84,7 +83,8 @@ Status DiskFile::flush() const {
     const auto write_out = [this](std::uint64_t end, unsigned int flags) {
         // The kernel reports a lost write only once, so publish() would not hear of it. Other errors mean
         // that the call is not available here.
-        return ::sync_file_range(fd_, static_cast<off_t>(end - kFlushLength), kFlushLength, flags) == 0 ||
+        return ::sync_file_range(fd_.get(), static_cast<off_t>(end - kFlushLength), kFlushLength, flags) ==
+                   0 ||
                errno == ENOSYS || errno == EPERM || errno == EINVAL || errno == EOPNOTSUPP;
     };
     const bool is_written =
@@ -99,7 +99,7 @@ Result<std::size_t> DiskFile::read(std::uint64_t offset, std::span<std::byte> in
     std::size_t done = 0;
     while (done < into.size()) {
         const ssize_t count =
-            ::pread(fd_, into.data() + done, into.size() - done, static_cast<off_t>(offset + done));
+            ::pread(fd_.get(), into.data() + done, into.size() - done, static_cast<off_t>(offset + done));
         if (count == 0) {
             break;
         }
@@ -112,7 +112,7 @@ Result<std::size_t> DiskFile::read(std::uint64_t offset, std::span<std::byte> in
 }
 
 Status DiskFile::publish(const std::string& path) {
-    if (::fsync(fd_) != 0) {
+    if (::fsync(fd_.get()) != 0) {
         return file_error("write", path_);
     }
     if (std::rename(path_.c_str(), path.c_str()) != 0) {

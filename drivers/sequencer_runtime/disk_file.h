@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "drivers/files/descriptor.h"
 #include "sequencer/client/replica/snapshot_store.h"
 
 namespace fulmar::drivers {
@@ -29,7 +30,7 @@ class DiskFile final : public sequencer::SnapshotFile {
     [[nodiscard]] Status append(std::span<const std::byte> bytes) override;
     [[nodiscard]] Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) const override;
     [[nodiscard]] std::uint64_t length() const override { return length_; }
-    [[nodiscard]] int descriptor() const { return fd_; }
+    [[nodiscard]] int descriptor() const { return fd_.get(); }
 
     /// Syncs a file of create(), and renames it. The caller syncs the folder.
     [[nodiscard]] Status publish(const std::string& path);
@@ -38,7 +39,7 @@ class DiskFile final : public sequencer::SnapshotFile {
     /// Starts to write the MiB that has just been completed, and waits for the one before.
     [[nodiscard]] Status flush() const;
 
-    const int fd_;
+    const Descriptor fd_;
     const std::string path_;
     std::uint64_t length_;
     bool is_unfinished_;

@@ -102,9 +102,6 @@ std::unique_ptr<SnapshotFolder> SnapshotFolder::temporary() {
 
 SnapshotFolder::~SnapshotFolder() {
     SnapshotFolder::wait();
-    if (fd_ >= 0) {
-        (void)::close(fd_);
-    }
 }
 
 Result<std::shared_ptr<DiskFile>> SnapshotFolder::create_unfinished() {
@@ -156,7 +153,7 @@ void SnapshotFolder::wait() {
 
 Status SnapshotFolder::publish(DiskFile& file, const std::string& name) const {
     FULMAR_TRY_VOID(file.publish(path_of(name)));
-    return ::fsync(fd_) == 0 ? Status(Done{}) : file_error("sync", path_);
+    return ::fsync(fd_.get()) == 0 ? Status(Done{}) : file_error("sync", path_);
 }
 
 void SnapshotFolder::remove_old(const std::string& newest) const {

@@ -13,6 +13,7 @@
 #include <thread>
 #include <vector>
 
+#include "drivers/files/descriptor.h"
 #include "drivers/sequencer_runtime/disk_file.h"
 #include "sequencer/client/replica/snapshot_store.h"
 
@@ -33,7 +34,7 @@ class SnapshotFolder final : public sequencer::SnapshotStore {
     SnapshotFolder& operator=(const SnapshotFolder&) = delete;
 
     [[nodiscard]] Result<std::shared_ptr<sequencer::SnapshotFile>> create() override;
-    [[nodiscard]] bool has_folder() const override { return fd_ >= 0; }
+    [[nodiscard]] bool has_folder() const override { return fd_.is_open(); }
     /// The lowest index comes first.
     [[nodiscard]] std::vector<std::string> names() const override;
     [[nodiscard]] std::string path_of(const std::string& name) const override { return path_ + "/" + name; }
@@ -56,7 +57,7 @@ class SnapshotFolder final : public sequencer::SnapshotStore {
     void remove_old(const std::string& newest) const;
 
     const std::string path_;
-    const int fd_;
+    const Descriptor fd_;
     std::uint64_t created_ = 0;
     std::thread writer_;
     std::atomic<bool> is_busy_{false};

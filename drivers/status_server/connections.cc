@@ -18,12 +18,6 @@
 
 namespace fulmar::drivers {
 
-Connections::Descriptor::~Descriptor() {
-    if (number_ >= 0) {
-        (void)::close(number_);
-    }
-}
-
 Result<std::unique_ptr<Connections>> Connections::listen(const std::string& host, std::uint16_t port) {
     Descriptor wake_up(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
     if (wake_up.get() < 0) {

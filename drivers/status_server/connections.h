@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "drivers/files/descriptor.h"
 #include "drivers/status_server/folder_secrets.h"
 #include "fulmar/result.h"
 
@@ -53,17 +54,6 @@ class Connections {
 
   private:
     using Clock = std::chrono::steady_clock;
-
-    class Descriptor {
-      public:
-        explicit Descriptor(int number) : number_(number) {}
-        Descriptor(Descriptor&& other) noexcept : number_(std::exchange(other.number_, -1)) {}
-        ~Descriptor();
-        [[nodiscard]] int get() const { return number_; }
-
-      private:
-        int number_;
-    };
 
     struct Connection {
         enum class Stage : std::uint8_t { kReading, kWaiting, kWriting, kEnded };
