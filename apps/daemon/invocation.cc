@@ -1,15 +1,13 @@
 #include "apps/daemon/invocation.h"
 
 #include <cstdio>
-#include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <map>
 #include <string_view>
 #include <vector>
 
 #include "config/text.h"
 #include "drivers/driver_runtime/version.h"
+#include "drivers/files/whole_file.h"
 #include "drivers/flags/flags.h"
 #include "drivers/memory_map/user_path.h"
 #include "drivers/output/output.h"
@@ -69,13 +67,11 @@ void add_options(drivers::Flags& app, const config::SettingTable& table, Command
 
 Result<std::string> read_file(const std::string& written) {
     FULMAR_TRY(path, drivers::expand_home(written));
-    // Opening a directory succeeds, and reading it throws.
-    std::error_code unknown;
-    std::ifstream file(path, std::ios::binary);
-    if (!file || std::filesystem::is_directory(path, unknown)) {
+    auto text = drivers::read_whole_file(path);
+    if (!text) {
         return fail(ErrorCode::kGeneric, "cannot read " + path + ": check the path and its permissions");
     }
-    return std::string{std::istreambuf_iterator<char>(file), {}};
+    return text;
 }
 
 /// Takes the arguments that CLI11 left over. A word names a properties file; for an unknown option the error

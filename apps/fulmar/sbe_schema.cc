@@ -1,13 +1,16 @@
 #include "apps/fulmar/sbe_schema.h"
 
-#include <cstdio>
+#include <unistd.h>
 
+#include "drivers/files/whole_file.h"
 #include "drivers/schema_file/schema_file.h"
 
 namespace fulmar::cli {
 
 Result<std::string> read_whole(const std::string& path) {
-    return path == "-" ? drivers::read_to_end(stdin, path) : drivers::read_to_end(path);
+    const drivers::WholeFileOptions options{.is_interruptible = true};
+    return path == "-" ? drivers::read_to_end(STDIN_FILENO, path, options)
+                       : drivers::read_whole_file(path, options);
 }
 
 Result<sbe::ir::Schema> read_schema(const std::string& path) {

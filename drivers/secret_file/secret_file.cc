@@ -1,8 +1,5 @@
 #include "drivers/secret_file/secret_file.h"
 
-#include <algorithm>
-#include <array>
-#include <cerrno>
 #include <cstddef>
 #include <cstdlib>
 #include <fcntl.h>
@@ -10,21 +7,17 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <system_error>
 #include <unistd.h>
 
 #include "base/text_encoding.h"
 #include "drivers/files/descriptor.h"
+#include "drivers/files/whole_file.h"
 #include "drivers/memory_map/user_path.h"
 
 namespace fulmar::drivers {
 namespace {
 
 constexpr std::size_t kLengthMax = 1 << 20;
-
-Unexpected<Error> unreadable(const std::string& path) {
-    return fail(ErrorCode::kGeneric, "cannot read " + path + ": " + std::generic_category().message(errno));
-}
 
 bool is_on_read_only_mount(const Descriptor& file) {
     struct statvfs mount {};
@@ -44,7 +37,7 @@ Status check_readers(const Descriptor& file, const std::string& path, Readers re
     struct stat facts {};
     // Of the file that is open: whatever takes its name meanwhile is another.
     if (!file.is_open() || ::fstat(file.get(), &facts) != 0) {
-        return unreadable(path);
+        return cannot_read(path);
     }
     const auto refuse = [&](const std::string& who, const std::string& change) {
         return fail(ErrorCode::kGeneric,
@@ -62,24 +55,6 @@ Status check_readers(const Descriptor& file, const std::string& path, Readers re
     return Done{};
 }
 
-Result<std::string> read_to_end(const Descriptor& file, const std::string& path) {
-    std::string text;
-    for (std::array<char, 4096> part;;) {
-        const ssize_t got = ::read(file.get(), part.data(), part.size());
-        if (got == 0) {
-            return text;
-        }
-        if (got < 0 && errno != EINTR) {
-            return unreadable(path);
-        }
-        text.append(part.data(), static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
-        if (text.size() > kLengthMax) {
-            return fail(ErrorCode::kGeneric,
-                path + " has more than " + std::to_string(kLengthMax) + " bytes, too many for such a file");
-        }
-    }
-}
-
 }  // namespace
 
 void keep_keys_out_of_core_files() {
@@ -94,7 +69,11 @@ Result<std::string> read_secret_file(const std::string& path, Readers readers) {
     FULMAR_TRY(expanded, expand_home(path));
     const Descriptor file(::open(expanded.c_str(), O_RDONLY | O_CLOEXEC));
     FULMAR_TRY_VOID(check_readers(file, expanded, readers));
-    FULMAR_TRY(bytes, read_to_end(file, expanded));
+    FULMAR_TRY(bytes, read_to_end(file.get(), expanded, {.limit = kLengthMax}));
+    if (bytes.size() > kLengthMax) {
+        return fail(ErrorCode::kGeneric,
+            expanded + " has more than " + std::to_string(kLengthMax) + " bytes, too many for such a file");
+    }
     auto text = base::marked_to_utf8(bytes);
     if (!text) {
         return fail(ErrorCode::kGeneric, expanded + " " + text.error().message);

@@ -2,8 +2,6 @@
 
 #include <filesystem>
 #include <fmt/format.h>
-#include <fstream>
-#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -18,6 +16,7 @@
 #include "cluster/snapshot_schema.h"
 #include "cluster/snapshot_search.h"
 #include "cluster_log/frame_reader.h"
+#include "drivers/files/whole_file.h"
 #include "fulmar/sbe/dispatch.h"
 #include "wire/frame.h"
 
@@ -169,9 +168,8 @@ Status read_surviving_log(ArchiveStorage& storage, const std::string& dir, Survi
 
 Result<cluster::Promise> read_promise(const std::string& dir) {
     const std::string path = dir + "/" + std::string(cluster::kVoteFileName);
-    std::ifstream file(path, std::ios::binary);
-    const std::string text{std::istreambuf_iterator<char>(file), {}};
-    const auto bytes = std::as_bytes(std::span(text));
+    const auto text = drivers::read_whole_file(path);
+    const auto bytes = text ? std::as_bytes(std::span(*text)) : std::span<const std::byte>();
     std::optional<cluster::Promise> latest;
     for (const std::size_t at : {std::size_t{0}, std::size_t{cluster::kVoteSlotSpacing}}) {
         const auto promise = at < bytes.size() ? cluster::decode_promise(bytes.subspan(at)) : std::nullopt;

@@ -50,7 +50,7 @@ bool identify(std::vector<std::string> command, Executable& executable) {
 }  // namespace
 
 Result<Executable> read_executable(const std::string& path, const Folder& site) {
-    FULMAR_TRY(bytes, read_whole_file(path));
+    FULMAR_TRY(bytes, read_regular_file(path));
     Executable executable{(bytes.starts_with("#!") ? "" : std::string(launcher_of(path))) + bytes};
     const auto ask = [&](std::vector<std::string> command) -> Status {
         if (identify(std::move(command), executable)) {

@@ -5,8 +5,6 @@
 #include <cstdio>
 #include <cstdlib>
 #include <fcntl.h>
-#include <fstream>
-#include <iterator>
 #include <set>
 #include <system_error>
 #include <unistd.h>
@@ -14,6 +12,7 @@
 
 #include "apps/fulmar/site/keyring.h"
 #include "apps/fulmar/site/steps.h"
+#include "drivers/files/whole_file.h"
 
 namespace fulmar::site {
 namespace {
@@ -59,17 +58,13 @@ int turn_of(const std::string& name) {
 
 }  // namespace
 
-Result<std::string> read_whole_file(const fs::path& path) {
+Result<std::string> read_regular_file(const fs::path& path) {
     std::error_code failed;
     if (!fs::is_regular_file(path, failed)) {
         return failed ? cannot("read", path, failed.value())
                       : fail(ErrorCode::kGeneric, path.string() + " is no file");
     }
-    std::ifstream file(path, std::ios::binary);
-    if (!file) {
-        return cannot("read", path);
-    }
-    return std::string{std::istreambuf_iterator<char>(file), {}};
+    return drivers::read_whole_file(path);
 }
 
 bool Folder::is_removed(const std::string& path) const {
@@ -91,7 +86,8 @@ bool Folder::has(const std::string& path) const {
 
 Result<std::string> Folder::read(const std::string& path) const {
     const auto found = written_.find(path);
-    return found != written_.end() ? Result<std::string>(found->second.bytes) : read_whole_file(root_ / path);
+    return found != written_.end() ? Result<std::string>(found->second.bytes)
+                                   : read_regular_file(root_ / path);
 }
 
 std::vector<std::string> Folder::names_in(const std::string& path) const {

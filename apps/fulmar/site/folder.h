@@ -12,7 +12,7 @@
 
 namespace fulmar::site {
 
-[[nodiscard]] Result<std::string> read_whole_file(const std::filesystem::path& path);
+[[nodiscard]] Result<std::string> read_regular_file(const std::filesystem::path& path);
 
 /// Paths begin at the folder. Reading sees the changes that are not committed yet.
 class Folder {
