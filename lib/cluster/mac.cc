@@ -1,7 +1,3 @@
-// The digest's functions that keep their state in a value are deprecated in OpenSSL 3. What is to replace
-// them allocates twice for each code and takes nearly twice as long.
-#define OPENSSL_SUPPRESS_DEPRECATED
-
 #include "cluster/mac.h"
 
 #include <algorithm>
@@ -10,34 +6,23 @@
 #include <sodium/crypto_shorthash_siphash24.h>
 
 namespace fulmar::cluster {
-namespace {
 
-SHA256_CTX begin(const Secret& secret, std::byte pad) {
-    std::array<std::byte, SHA256_CBLOCK> block;
-    block.fill(pad);
-    std::transform(secret.begin(), secret.end(), block.begin(), [pad](std::byte b) { return b ^ pad; });
-    SHA256_CTX state;
-    SHA256_Init(&state);
-    SHA256_Update(&state, block.data(), block.size());
-    OPENSSL_cleanse(block.data(), block.size());
-    return state;
+// libsodium's HMAC and SipHash each have one implementation and no global state. So they cannot fail, and do
+// not depend on sodium_init().
+
+MacKey::MacKey(const Secret& secret) {
+    (void)crypto_auth_hmacsha256_init(
+        &keyed_, reinterpret_cast<const unsigned char*>(secret.data()), secret.size());
 }
-
-MacKey::Code end(SHA256_CTX state, std::span<const std::byte> bytes) {
-    static_assert(sizeof(MacKey::Code) == SHA256_DIGEST_LENGTH);
-    MacKey::Code code;
-    SHA256_Update(&state, bytes.data(), bytes.size());
-    SHA256_Final(reinterpret_cast<unsigned char*>(code.data()), &state);
-    return code;
-}
-
-}  // namespace
-
-MacKey::MacKey(const Secret& secret)
-    : inner_(begin(secret, std::byte{0x36})), outer_(begin(secret, std::byte{0x5c})) {}
 
 MacKey::Code MacKey::sign(std::span<const std::byte> message) const {
-    return end(outer_, end(inner_, message));
+    static_assert(sizeof(Code) == crypto_auth_hmacsha256_BYTES);
+    crypto_auth_hmacsha256_state state = keyed_;
+    Code code;
+    (void)crypto_auth_hmacsha256_update(
+        &state, reinterpret_cast<const unsigned char*>(message.data()), message.size());
+    (void)crypto_auth_hmacsha256_final(&state, reinterpret_cast<unsigned char*>(code.data()));
+    return code;
 }
 
 void MacKey::sign(std::span<const std::byte> message, std::span<std::byte, kMacBytes> mac) const {
@@ -56,7 +41,6 @@ ShortMacKey::ShortMacKey(const Secret& secret) {
 
 void ShortMacKey::sign(std::span<const std::byte> message, std::span<std::byte, kMacBytes> mac) const {
     static_assert(kMacBytes == crypto_shorthash_siphashx24_BYTES);
-    // This function has one implementation and no state, so it does not depend on sodium_init().
     (void)crypto_shorthash_siphashx24(reinterpret_cast<unsigned char*>(mac.data()),
         reinterpret_cast<const unsigned char*>(message.data()), message.size(), key_.data());
 }

@@ -6,7 +6,7 @@
 #include <array>
 #include <cstddef>
 #include <cstring>
-#include <openssl/sha.h>
+#include <sodium/crypto_auth_hmacsha256.h>
 #include <span>
 
 namespace fulmar::cluster {
@@ -34,12 +34,10 @@ class MacKey {
         std::span<const std::byte> message, std::span<const std::byte, kMacBytes> mac) const;
 
   private:
-    SHA256_CTX inner_{};
-    SHA256_CTX outer_{};
+    crypto_auth_hmacsha256_state keyed_{};
 };
 
-/// SipHash-2-4 with 128 bits of output. For short messages it is faster than MacKey on a processor
-/// without SHA instructions.
+/// SipHash-2-4 with 128 bits of output. It is several times faster than MacKey.
 class ShortMacKey {
   public:
     /// Takes the first half of the secret.
