@@ -32,7 +32,7 @@ unit_programs = {
     'sequencer_client': ['cluster_client', 'sequencer_client'],
     'backup': ['health', 'metrics', 'backup', 'restore', 'export'],
     'threads': ['agent threads', 'drivers threads', 'drivers handles', 'drivers output', 'drivers workers', 'ring threads', 'client threads', 'observe threads'],
-    'steady': ['cluster steady', 'cluster_log steady', 'client steady'],
+    'steady': ['base steady', 'cluster steady', 'cluster_log steady', 'client steady'],
     'sequencer_steady': ['sequencer steady', 'exchange steady'],
     'client_steady': ['cluster_client steady', 'sequencer_client steady'],
 }
