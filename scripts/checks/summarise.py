@@ -2,14 +2,17 @@
 """Adds up meson's test logs and prints `N passed, N failed, N skipped` as the last line.
 
 A suite whose log is missing counts as one failure; with root, so does a skipped test of the dpdk suite.
+A doctest case that was skipped beside others counts as one more skipped test (tests/unit/skip.h).
 The end of each failed test's output is repeated, because a CI service may keep only the end of the log.
 """
 import json
 import os
 import pathlib
+import re
 import sys
 
 EXCERPT_CHARACTERS = 1500
+SKIPPED_CASE = re.compile(r'^skipped case: (.*)', re.M)
 
 
 def excerpt(output: str) -> str:
@@ -27,6 +30,10 @@ def main() -> int:
         for line in path.read_text().splitlines():
             test = json.loads(line)
             name, result = test['name'], test['result']
+            if result != 'SKIP':
+                for case in SKIPPED_CASE.findall(test.get('stdout') or ''):
+                    skipped += 1
+                    print(f'skipped: {name}: {case}')
             if result in ('OK', 'EXPECTEDFAIL'):
                 passed += 1
             elif result == 'SKIP':

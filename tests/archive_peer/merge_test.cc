@@ -4,6 +4,7 @@
 #include "bench.h"
 #include "fulmar/archive/recording_position.h"
 #include "fulmar/archive/replay_merge.h"
+#include "tests/unit/skip.h"
 
 using namespace fulmar;
 using namespace fulmar::archive_peer;
@@ -78,7 +79,7 @@ TEST_CASE("archive peer: a replay merges with the live stream, without a gap or 
 TEST_CASE("archive peer: another archive copies a recording, and goes on with the live stream") {
     const std::string second_channel = variable("ARCHIVE_SECOND_CHANNEL");
     if (second_channel.empty()) {
-        MESSAGE("skipped: no ARCHIVE_SECOND_CHANNEL");
+        test::skip_case("no ARCHIVE_SECOND_CHANNEL");
         return;
     }
     Bench source;

@@ -1,5 +1,6 @@
 // Cutting, purging, detaching and moving; copies from another archive.
 #include "bench.h"
+#include "tests/unit/skip.h"
 
 using namespace fulmar;
 using namespace fulmar::archive_peer;
@@ -96,7 +97,7 @@ TEST_CASE("archive peer: the segments of a recording move behind those of anothe
 TEST_CASE("archive peer: another archive copies a recording, all of it or as it grows") {
     const std::string second_channel = variable("ARCHIVE_SECOND_CHANNEL");
     if (second_channel.empty()) {
-        MESSAGE("skipped: no ARCHIVE_SECOND_CHANNEL");
+        test::skip_case("no ARCHIVE_SECOND_CHANNEL");
         return;
     }
     Bench source;
@@ -134,7 +135,7 @@ TEST_CASE("archive peer: another archive copies a recording, all of it or as it 
 TEST_CASE("archive peer: another archive copies a recording over a response channel") {
     const std::string second_channel = variable("ARCHIVE_SECOND_CHANNEL");
     if (second_channel.empty()) {
-        MESSAGE("skipped: no ARCHIVE_SECOND_CHANNEL");
+        test::skip_case("no ARCHIVE_SECOND_CHANNEL");
         return;
     }
     Bench source;

@@ -14,6 +14,7 @@
 #include "fulmar/client.h"
 #include "fulmar/driver.h"
 #include "tests/dpdk/library.h"
+#include "tests/unit/skip.h"
 
 using namespace fulmar;
 
@@ -51,8 +52,11 @@ extern "C" int fallocate64(int fd, int mode, off64_t offset, off64_t length) {
     return test::library<decltype(fallocate64)>("fallocate64")(fd, mode, offset, length);
 }
 
-TEST_CASE("driver placement: on kernel sockets, cnc.dat and the logs lie on the node of the pinned agents" *
-          doctest::skip(memory_policy() != MPOL_DEFAULT)) {
+TEST_CASE("driver placement: on kernel sockets, cnc.dat and the logs lie on the node of the pinned agents") {
+    if (memory_policy() != MPOL_DEFAULT) {
+        test::skip_case("the process has a memory policy of its own, or may not read it");
+        return;
+    }
     const auto all_are_placed = [] {
         const auto policies = take_policies();
         return !policies.empty() && policies == std::vector<int>(policies.size(), MPOL_PREFERRED);

@@ -9,6 +9,7 @@
 
 #include "pmd_glue/kernel_cpus.h"
 #include "pmd_glue/polling_core.h"
+#include "tests/unit/skip.h"
 
 using namespace fulmar;
 using pmd_glue::CpuInfo;
@@ -130,8 +131,11 @@ TEST_CASE("dpdk placement: this machine has processors and lets us use one") {
     CHECK_FALSE(pmd_glue::pin_this_thread(1023).has_value());
 }
 
-TEST_CASE("dpdk placement: a thread's workers inherit its NUMA node, and the user's own policy stays" *
-          doctest::skip(memory_policy() != MPOL_DEFAULT)) {
+TEST_CASE("dpdk placement: a thread's workers inherit its NUMA node, and the user's own policy stays") {
+    if (memory_policy() != MPOL_DEFAULT) {
+        test::skip_case("the process has a memory policy of its own, or may not read it");
+        return;
+    }
     std::thread([] {
         const pmd_glue::PreferredMemory anywhere(-1);
         CHECK(memory_policy() == MPOL_DEFAULT);

@@ -1,5 +1,5 @@
 # Few programs, as compiling and linking cost more than running; one test per source file.
-unit_main = static_library('unit_main', 'main.cc', dependencies: doctest_dep, override_options: lightly_optimized)
+unit_main = static_library('unit_main', 'main.cc', include_directories: root_inc, dependencies: doctest_dep, override_options: lightly_optimized)
 # Only this unit knows where the clone is, so that the others come from the compiler's cache.
 golden_directory = static_library('golden_directory', 'golden_directory.cc',
     cpp_args: '-DFULMAR_GOLDEN_DIR="' + meson.project_source_root() / 'tests/golden' + '"')
@@ -66,4 +66,6 @@ test('machine scripts', find_program('python3'), args: files('machine_scripts_te
 test('setup without apt', find_program('python3'), args: files('setup_test.py'), suite: 'unit')
 test('bench', find_program('python3'), args: ['-B', files('bench_test.py')], suite: 'unit',
     env: {'PYTHONPATH': ':'.join(harness_path, meson.project_source_root() / 'perf/bench')})
+test('skipped cases', find_program('python3'), suite: 'unit',
+    args: [files('skips_test.py'), executable('skipping_cases', 'skipping_cases.cc', dependencies: unit_dep)])
 test('hidden names', find_program('python3'), args: [files('../../scripts/checks/unity.py'), meson.project_build_root()], suite: 'unit')

@@ -13,6 +13,7 @@
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/heap_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
+#include "tests/unit/skip.h"
 
 using fulmar::ErrorCode;
 using fulmar::drivers::FileMemoryMap;
@@ -255,7 +256,7 @@ TEST_CASE("memory_map: on hugetlbfs lengths are whole large pages, taken at once
     const auto mount = hugetlbfs_mount();
     const auto page_size = mount.empty() ? 0 : FileMemoryMap::page_size(mount);
     if (mount.empty() || map.usable_space(mount) < 2 * page_size) {
-        MESSAGE("skipped: no hugetlbfs mount with two free pages here");
+        fulmar::test::skip_case("no hugetlbfs mount with two free pages here");
         return;
     }
     CHECK(page_size >= 2 << 20);

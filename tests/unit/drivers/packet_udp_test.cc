@@ -10,6 +10,7 @@
 #include "drivers/packet_udp/interfaces.h"
 #include "drivers/packet_udp/udp_binding.h"
 #include "drivers/packet_udp/udp_port.h"
+#include "tests/unit/skip.h"
 
 using namespace fulmar::port;
 using fulmar::ErrorCode;
@@ -311,7 +312,7 @@ TEST_CASE("packet_udp: IPv6 loopback works where the machine has it") {
     const BindRequest request{.local = {*parse_ip("::1"), 0}};
     auto first = port.open(request);
     if (!first) {
-        MESSAGE("no IPv6 loopback here: ", first.error().message);
+        fulmar::test::skip_case("no IPv6 loopback here: " + first.error().message);
         return;
     }
     auto from = std::move(*first);

@@ -11,6 +11,7 @@
 #include <doctest/doctest.h>
 
 #include "tests/temporary_directory.h"
+#include "tests/unit/skip.h"
 
 using namespace fulmar;
 using fulmar::drivers::SnapshotFolder;
@@ -125,7 +126,7 @@ TEST_CASE("snapshot folder: no file has over 2 MiB unflushed") {
     for (const auto& file : {drivers::DiskFile::create(directory.path() + "/named").value(),
              drivers::DiskFile::create_unnamed(directory.path()).value()}) {
         if (!unflushed_in(file->descriptor())) {
-            MESSAGE("not tested: the kernel does not count a file's dirty pages");
+            fulmar::test::skip_case("the kernel does not count a file's dirty pages");
             return;
         }
         while (file->length() < 6'000'000) {
