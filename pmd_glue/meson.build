@@ -11,7 +11,7 @@ endif
 pmd_glue_lib = static_library('fulmar_pmd_glue',
     'buffer_pool.cc', 'card_clock.cc', 'control_thread.cc', 'device.cc', 'device_args.cc', 'device_control.cc',
     'device_presence.cc', 'device_reset.cc', 'device_set_up.cc',
-    'eal.cc', 'extended_stats.cc', 'flow_rules.cc', 'frame_queue.cc', 'group_filter.cc', 'hugepages.cc', 'interface_check.cc',
+    'eal.cc', 'extended_stats.cc', 'flow_rules.cc', 'group_filter.cc', 'hugepages.cc', 'interface_check.cc',
     'interrupt_thread.cc', 'isolation.cc', 'kernel_frames.cc', 'log_capture.cc', 'memif_pages.cc', 'pci_check.cc',
     'probe_failure.cc', 'region_guard.cc', 'runtime_dir.cc', 'steering.cc', 'telemetry.cc', 'topology.cc', 'xdp_queue.cc', 'xdp_sockets.cc',
     include_directories: [lib_inc, root_inc],
@@ -22,3 +22,9 @@ pmd_glue_dep = declare_dependency(
     link_with: pmd_glue_lib,
     include_directories: [lib_inc, root_inc],
     dependencies: [placement_dep, hwloc_dep, numa_dep, fmt_dep, threads_dep])
+
+# Only tests and benchmarks link this.
+frame_queue_lib = static_library('fulmar_frame_queue', 'frame_queue.cc',
+    dependencies: [pmd_glue_dep, dpdk_dep],
+    build_by_default: false)
+frame_queue_dep = declare_dependency(link_with: frame_queue_lib, dependencies: pmd_glue_dep)

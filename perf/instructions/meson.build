@@ -4,12 +4,12 @@ counted_build_args = ['-DFULMAR_COMPILER="' + cxx.get_id() + ' ' + cxx.version()
 hot_paths_exe = executable('hot_paths', 'cluster_calls.cc', 'idle_calls.cc', 'lone_calls.cc', 'main.cc', 'ring_calls.cc', 'sequencer_calls.cc', 'series_calls.cc', 'stream_calls.cc',
     cpp_args: counted_build_args,
     include_directories: [lib_inc, root_inc],
-    dependencies: [agent_dep, backup_dep, client_dep, sequencer_leader_dep, cluster_client_dep, cluster_services_dep, sequencer_runtime_dep, memory_map_dep, packet_loop_dep, storage_memory_dep])
+    dependencies: [agent_dep, backup_dep, client_dep, sequencer_leader_dep, cluster_client_dep, cluster_services_dep, sequencer_runtime_dep, memory_map_dep, heap_memory_map_dep, packet_loop_dep, storage_memory_dep])
 # The calls of drivers and clients that have fixed bounds, which gates.py knows.
 gated_paths_exe = executable('gated_paths', 'batch_calls.cc', 'gates_main.cc', 'turn_calls.cc',
     cpp_args: counted_build_args,
     include_directories: [lib_inc, root_inc],
-    dependencies: [agent_dep, client_dep, memory_map_dep, packet_loop_dep])
+    dependencies: [agent_dep, client_dep, memory_map_dep, heap_memory_map_dep, packet_loop_dep])
 # The example exchange compares its state.
 comparison_calls_exe = executable('comparison_calls', 'comparison_calls.cc', dependencies: [exchange_dep, sequencer_application_dep])
 # A sanitizer's own instructions would be counted, and cannot run below callgrind.

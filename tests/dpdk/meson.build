@@ -7,7 +7,7 @@ dpdk_test_env = environment({'FULMAR_PORT_PEER': port_peer.full_path()})
 foreach name : ['placement', 'machine', 'device', 'drivers', 'memif', 'queues', 'reset']
     program = executable('dpdk_' + name + '_test', name + '_test.cc',
         include_directories: [lib_inc, root_inc],
-        dependencies: [unit_dep, packet_dpdk_dep, pmd_glue_dep, fmt_dep])
+        dependencies: [unit_dep, packet_dpdk_dep, pmd_glue_dep, frame_queue_dep, fmt_dep])
     test('dpdk_' + name, program,
         suite: 'dpdk', protocol: 'exitcode', timeout: 600, is_parallel: name == 'machine',
         env: dpdk_test_env, depends: port_peer)

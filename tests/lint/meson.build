@@ -27,3 +27,10 @@ test('lint labs', find_program('python3'), args: files('../../scripts/checks/lab
 abi_check = files('../../scripts/checks/abi.py')
 test('lint abi', find_program('python3'), args: [abi_check, fulmar_c_lib], env: lint_env, suite: 'lint', timeout: 120)
 test('lint abi plants', find_program('python3'), args: [abi_check, '--self-test'], env: lint_env, suite: 'lint', timeout: 120)
+# What serves only tests and benchmarks is not installed.
+test('lint doubles', find_program('python3'),
+    args: [files('../../scripts/checks/doubles.py'), meson.project_build_root(),
+        frame_queue_lib, heap_memory_map_lib, packet_loop_lib, storage_memory_lib],
+    depends: [fulmard_exe, fulmar_archive_exe, fulmar_node_exe, fulmar_exe, fulmar_perf_exe,
+        fulmar_lib, fulmar_sequencer_lib, fulmar_driver_lib, fulmar_socket_driver_lib, fulmar_c_lib],
+    env: lint_env, suite: 'lint', timeout: 120)

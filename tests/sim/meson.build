@@ -1,5 +1,5 @@
 sim_deps = [transport_dep, agent_dep, client_dep, archive_server_dep, archive_client_dep, sequencer_leader_dep, cluster_client_dep, sequencer_client_dep,
-    backup_dep, history_dep, memory_map_dep, storage_memory_dep, storage_fault_dep, stand_in_dep]
+    backup_dep, history_dep, memory_map_dep, heap_memory_map_dep, storage_memory_dep, storage_fault_dep, stand_in_dep]
 # The libraries that include lib/base/plant.h are compiled once more, with planted bugs and the simulator's assertions. All other code
 # is the shipped objects. A library is taken whole, because its shipped object is one unit in which the compiler has inlined the
 # unplanted functions. These libraries are linked whole, so a shipped copy beside one of them is an error of the linker.

@@ -1,4 +1,4 @@
-agent_test_deps = [agent_dep, memory_map_dep, packet_loop_dep]
+agent_test_deps = [agent_dep, memory_map_dep, heap_memory_map_dep, packet_loop_dep]
 unit_groups += {
     'agent': {
         'files': files('calls_test.cc', 'clients_test.cc', 'commands_test.cc', 'crowd_test.cc', 'destination_ports_test.cc', 'directory_test.cc', 'end_to_end_test.cc', 'idle_streams_test.cc', 'images_test.cc',

@@ -1,4 +1,4 @@
-client_test_deps = [client_dep, client_runtime_dep]
+client_test_deps = [client_dep, client_runtime_dep, heap_memory_map_dep]
 unit_groups += {
     'client': {
         'files': files('connect_test.cc', 'counters_test.cc', 'destruction_test.cc', 'fragment_assembler_test.cc', 'image_test.cc',

@@ -5,6 +5,6 @@ unit_groups += {
             'hand_over_vote_test.cc', 'loop_watch_test.cc',
             'monitor_test.cc', 'replica_instructions_test.cc', 'retention_test.cc', 'versions_test.cc', 'writer_sessions_test.cc'),
         'with': files('leader_scene.cc'),
-        'deps': [sequencer_leader_dep, agent_dep, memory_map_dep, packet_loop_dep],
+        'deps': [sequencer_leader_dep, agent_dep, memory_map_dep, heap_memory_map_dep, packet_loop_dep],
     },
 }

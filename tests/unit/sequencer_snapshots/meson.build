@@ -5,6 +5,6 @@ unit_groups += {
     },
     'sequencer_snapshots flow': {
         'files': files('flow_test.cc'),
-        'deps': [sequencer_leader_dep, cluster_client_dep, cluster_services_dep, agent_dep, memory_map_dep, packet_loop_dep, storage_memory_dep],
+        'deps': [sequencer_leader_dep, cluster_client_dep, cluster_services_dep, agent_dep, memory_map_dep, heap_memory_map_dep, packet_loop_dep, storage_memory_dep],
     },
 }
