@@ -31,6 +31,10 @@ void store_le(std::byte* bytes, std::size_t offset, T value) {
     std::memcpy(bytes + offset, &value, sizeof value);
 }
 
+/// tests/model replaces this, to check a class that is no template.
+template <class T>
+using Atomic = std::atomic<T>;
+
 /// A field of shared memory as an atomic. The address must be naturally aligned.
 template <class T>
 [[nodiscard]] std::atomic_ref<T> atomic_at(std::byte* bytes, std::size_t offset) {

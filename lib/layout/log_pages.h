@@ -5,7 +5,6 @@
 /// may take pages ahead of it, through the Supply.
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -13,6 +12,7 @@
 #include <memory>
 #include <span>
 
+#include "base/bytes.h"
 #include "base/growing_memory.h"
 
 namespace fulmar::layout {
@@ -43,8 +43,8 @@ class LogPages {
         const std::int64_t begin_;  ///< position of the page in which the log begins
         const std::int64_t end_;    ///< position at which the log wraps around to that page
         const base::TakePages take_;
-        std::atomic<std::int64_t> taken_;  ///< position in front of which all pages are there
-        std::atomic<std::int64_t> wanted_{0};
+        base::Atomic<std::int64_t> taken_;  ///< position in front of which all pages are there
+        base::Atomic<std::int64_t> wanted_{0};
     };
 
     /// Of a log that has all its pages.

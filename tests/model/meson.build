@@ -12,6 +12,8 @@ model_tests = {
     'doorbell': [[], [shadow_inc, lib_inc], []],
     'handle': [[], [lib_inc], []],
     'job': [[], [lib_inc], []],
+    'loan': [[], [lib_inc], []],
+    'pages': [files('../../lib/layout/log_pages.cc'), [shadow_inc, lib_inc], []],
     'ring': [[], [lib_inc], []],
     'shm': [files('../../lib/ring/shm_broadcast.cc', '../../lib/ring/shm_mpsc_ring.cc'), [shadow_inc, lib_inc], []],
     'spy': [files('../../lib/layout/log_buffer.cc', '../../lib/term/append.cc', '../../lib/term/copy.cc'),

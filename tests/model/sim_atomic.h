@@ -48,6 +48,11 @@ class SimAtomicRef {
         sim_modify_end(at_, sizeof(T), to_word(sum), order, {file, line});
         return old;
     }
+    T fetch_or(T bits, std::memory_order order, FULMAR_SITE_ARGS) const {
+        const auto old = from_word<T>(sim_modify_begin(at_, sizeof(T), order, {file, line}));
+        sim_modify_end(at_, sizeof(T), to_word(old) | to_word(bits), order, {file, line});
+        return old;
+    }
     T exchange(T value, std::memory_order order, FULMAR_SITE_ARGS) const {
         const auto old = from_word<T>(sim_modify_begin(at_, sizeof(T), order, {file, line}));
         sim_modify_end(at_, sizeof(T), to_word(value), order, {file, line});
@@ -88,8 +93,14 @@ class SimAtomic {
     T fetch_add(T delta, std::memory_order order, FULMAR_SITE_ARGS) {
         return ref().fetch_add(delta, order, file, line);
     }
+    T fetch_or(T bits, std::memory_order order, FULMAR_SITE_ARGS) {
+        return ref().fetch_or(bits, order, file, line);
+    }
     T exchange(T value, std::memory_order order, FULMAR_SITE_ARGS) {
         return ref().exchange(value, order, file, line);
+    }
+    bool compare_exchange_weak(T& expected, T desired, std::memory_order order, FULMAR_SITE_ARGS) {
+        return ref().compare_exchange_strong(expected, desired, order, file, line);
     }
     bool compare_exchange_weak(
         T& expected, T desired, std::memory_order order, std::memory_order, FULMAR_SITE_ARGS) {

@@ -36,6 +36,9 @@ void store_le(std::byte* bytes, std::size_t offset, T value) {
 }
 
 template <class T>
+using Atomic = model::SimAtomic<T>;
+
+template <class T>
 [[nodiscard]] model::SimAtomicRef<T> atomic_at(std::byte* bytes, std::size_t offset) {
     return model::SimAtomicRef<T>(*reinterpret_cast<T*>(bytes + offset));
 }
