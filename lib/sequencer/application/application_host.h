@@ -126,7 +126,7 @@ class ApplicationHost {
     template <class M>
     [[gnu::noinline]] void notify_refused(const sbe::Decoder<M>& event, const std::string& why);
     void notify_source(const SourceState& source, SourceEvent event);
-    /// The last entry was the first in its period (replica_states.cc).
+    /// The last entry was the first in its period (state_comparison.cc).
     [[gnu::cold, gnu::noinline]] void begin_period();
     void record_state(std::uint64_t index) {
         if ((index & compare_mask_) == 0) [[unlikely]] {

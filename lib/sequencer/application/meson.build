@@ -1,7 +1,7 @@
 sequencer_application_sources = files(
-    'replica_acceptance.cc',
-    'application_host.cc', 'comparison.cc', 'divergence.cc', 'host_load.cc', 'host_snapshot.cc', 'pipeline.cc', 'pipeline_state.cc',
-    'replica.cc', 'replica_rules.cc', 'replica_states.cc', 'service_application.cc', 'snapshot_reader.cc', 'tape_player.cc', 'timers.cc')
+    'application_host.cc', 'comparison.cc', 'divergence.cc', 'group_agreement.cc', 'host_load.cc', 'host_snapshot.cc',
+    'pipeline.cc', 'pipeline_state.cc', 'replica.cc', 'service_application.cc', 'snapshot_reader.cc', 'state_comparison.cc',
+    'tape_player.cc', 'timers.cc', 'version_rules.cc')
 sequencer_application_deps = [sequencer_order_dep]
 sequencer_application_lib = static_library('fulmar_sequencer_application', sequencer_application_sources,
     include_directories: lib_inc,

@@ -95,7 +95,7 @@ class Replica final : private Turn {
             "an operator has retired it; if you start it again, it begins without its state");
     }
 
-    // ---- versions and skips (replica_rules.cc)
+    // ---- versions and skips (version_rules.cc)
 
     /// The index that an exception has kept it from passing. The outputs are those with an earlier cause, or
     /// kUnskippable.
@@ -167,7 +167,7 @@ class Replica final : private Turn {
                    : snapshot_calls_.returned_at >= call.index && !has_unfinished_snapshot_;
     }
 
-    // ---- accepted divergences (replica_acceptance.cc)
+    // ---- accepted divergences (group_agreement.cc)
 
     /// Whether the log's outputs replace its own without a comparison. It sends nothing meanwhile.
     [[nodiscard]] bool is_yielding() const { return yielding_.is_on; }
@@ -216,7 +216,7 @@ class Replica final : private Turn {
         halted_at_ = source.id == source_ ? index : halted_at_;
     }
 
-    // ---- comparing states (replica_states.cc)
+    // ---- comparing states (state_comparison.cc)
 
     /// Returns the application's interval. `usual` is that of applications which have none.
     std::uint64_t choose_interval(std::uint64_t usual);
