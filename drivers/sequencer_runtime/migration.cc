@@ -10,7 +10,7 @@ namespace fulmar::drivers {
 Migration::Migration(sequencer::TapePlayer& player, const Application& build, const ReplayOptions& options,
     sequencer::SnapshotChecker* checker)
     : rehearsal_(player.rehearsal()), checker_(checker) {
-    if (rehearsal_.replica().versions().oldest <= 1) {
+    if (rehearsal_.replica().rules().versions().oldest <= 1) {
         return;
     }
     result_ =
@@ -61,7 +61,7 @@ bool Migration::take(std::span<const std::byte> piece) {
     if (!read_.take(piece) || !head || !head->name) {
         return false;
     }
-    if (head->snapshot.version >= rehearsal_.replica().versions().oldest) {
+    if (head->snapshot.version >= rehearsal_.replica().rules().versions().oldest) {
         result_.clear();
         return false;
     }

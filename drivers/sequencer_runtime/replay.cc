@@ -63,7 +63,7 @@ ReplayOutcome drivers::replay_checked(std::string_view group, std::uint32_t vers
     const ReplayOptions& options, sequencer::SnapshotChecker* checker, std::string* migration,
     const std::function<bool()>& gives_up) {
     sequencer::TapePlayer player(group, version, application, options);
-    player.rehearsal().replica().compare_by_time([] {
+    player.rehearsal().replica().states().compare_by_time([] {
         return Instant{std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count()};
     });
     if (checker != nullptr) {

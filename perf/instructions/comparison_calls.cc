@@ -24,9 +24,9 @@ constexpr std::uint64_t kInterval = 1 << 17;
 class Scene {
   public:
     explicit Scene(bool is_running) {
-        replica_.allow_running_hashes(is_running);
-        replica_.set_application(1);
-        replica_.compare_by_time([] { return Instant{}; });
+        replica_.states().allow_running_hashes(is_running);
+        replica_.rules().set_application(1);
+        replica_.states().compare_by_time([] { return Instant{}; });
         open("engine", SourceKind::kGroup);
         open("gateway", SourceKind::kGateway);
         host_.on_live();
@@ -58,7 +58,7 @@ class Scene {
     }
     /// The log's entry for the hash that the replica tells.
     [[nodiscard]] Entry told() {
-        const StateAt& state = replica_.compared_state();
+        const StateAt& state = replica_.states().compared_state();
         return event<RunningStateHash>(0, [&](sbe::Encoder<RunningStateHash>& to) {
             to.set<"source">(kEngine).set<"version">(state.version);
             to.set<"runningIndex">(state.index).set<"runningHash">(state.hash);
@@ -68,7 +68,7 @@ class Scene {
         FULMAR_ASSERT(host_.apply(entry, host_.position() + 1), "the entry follows the last one");
     }
     [[nodiscard]] std::uint64_t index() const { return host_.index(); }
-    [[nodiscard]] std::uint64_t equal_at() const { return replica_.trust().equal_at; }
+    [[nodiscard]] std::uint64_t equal_at() const { return replica_.agreement().equal_at(); }
 
   private:
     template <class M, class Fill>
@@ -119,7 +119,7 @@ int main(int argc, char** argv) {
     for (std::uint32_t account = 0; account < orders; ++account) {
         scene.buy(account);
     }
-    for (std::uint64_t period = 1; period < TimedStates::kPeriodsBeforeTelling; ++period) {
+    for (std::uint64_t period = 1; period < TimedStates::kPeriodsBeforeReporting; ++period) {
         scene.apply(scene.tick(TimedStates::kPeriod));
     }
     while (scene.index() + 1 < kInterval) {

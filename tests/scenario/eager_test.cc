@@ -222,7 +222,7 @@ TEST_CASE_FIXTURE(EagerScene, "eager: a replica that is always ahead still logs 
     (void)add_replica(leader(), true);
     const Started other = add_replica(kClients, false, false);
     const auto compared = [&] {
-        return replica(other).core.services().host.replicas().front()->trust().equal_at;
+        return replica(other).core.services().host.replicas().front()->agreement().equal_at();
     };
     const auto load = [&] {
         for (int i = 0; i < 4; ++i) {

@@ -20,7 +20,7 @@ struct BankReplica final : sim::SimProcess::Life, Application {
         Client& client, FollowerOptions options, std::uint32_t version, sim::SnapshotShelf::Files& files)
         : core(client, std::move(options), std::make_unique<sim::SnapshotShelf>(files)) {
         core.add("bank", version, *this);
-        replica().compare_by_time({});  // Its hash is too slow for that.
+        replica().states().compare_by_time({});  // Its hash is too slow for that.
     }
     int poll(Instant now) override { return now < busy_until ? 0 : core.poll(now); }
     [[nodiscard]] std::string end() const override { return core.error() ? core.error()->message : ""; }
@@ -173,7 +173,7 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: the snapshot of a replica that has lo
     const Started b = live({.replica = "b"});
     bank(b).balance = 30;
     REQUIRE(execute(ControlVerb::kSnapshot, "b") == "");
-    const std::string index = std::to_string(bank(b).replica().trust().last_sent);
+    const std::string index = std::to_string(bank(b).replica().states().last_sent());
     REQUIRE(hand_over({a, c}) == "");
     run_for(seconds(3));
     CHECK(execute(ControlVerb::kDropSnapshot, index).find("withdrawn already") != std::string::npos);
@@ -244,7 +244,8 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: writers compare even a slow hash afte
         all.push_back(live({.replica = "c"}));
     }
     for (const Started& each : all) {
-        bank(each).replica().compare_by_time([now = Instant{}]() mutable { return now = now + seconds(1); });
+        bank(each).replica().states().compare_by_time(
+            [now = Instant{}]() mutable { return now = now + seconds(1); });
     }
     REQUIRE(ask() == 99);
     REQUIRE(execute(ControlVerb::kSnapshot, "a") == "");  // They learn what the hash costs.
@@ -265,7 +266,7 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a returning replica passes over a sna
     const Started a = live({.replica = "a"});
     const Started b = live({.replica = "b"});
     for (const Started& each : {a, b}) {
-        bank(each).replica().compare_by_time([] { return Instant{}; });
+        bank(each).replica().states().compare_by_time([] { return Instant{}; });
     }
     REQUIRE(ask() == 99);
     REQUIRE(execute(ControlVerb::kSnapshot, "a") == "");

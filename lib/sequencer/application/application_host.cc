@@ -1,5 +1,6 @@
 #include "sequencer/application/application_host.h"
 
+#include <algorithm>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -23,13 +24,18 @@ ApplicationHost::ApplicationHost(const Options& options)
 Replica& ApplicationHost::add(std::string_view group, std::uint32_t version, Application& application) {
     FULMAR_ASSERT(index() == 0, "applications are added before the first message");
     running_.push_back(replicas_.emplace_back(std::make_unique<Replica>(group, version, application)).get());
-    compare_mask_ &= running_.back()->choose_interval(usual_interval_) - 1;
+    compare_mask_ &= running_.back()->states().choose_interval(usual_interval_) - 1;
     return *running_.back();
 }
 
 void ApplicationHost::begin_empty(
     Replica& replica, const Place& first, OrderState order, std::int64_t position) {
     defer({.replica = &replica, .index = first.index, .time_ns = first.time_ns, .is_empty = true});
+    offer_start(std::move(order), position);
+}
+
+void ApplicationHost::begin_loaded(Replica& replica, OrderState order, std::int64_t position) {
+    defer({.replica = &replica, .index = order.index(), .time_ns = order.time_ns(), .is_empty = false});
     offer_start(std::move(order), position);
 }
 
@@ -74,7 +80,7 @@ Status ApplicationHost::wake() {
     must_wake_ = !deferred_.empty();
     for (Replica* replica : running_) {
         replica->reach(position_, index());
-        must_wake_ = must_wake_ || replica->foresight().has_switch_ahead();
+        must_wake_ = must_wake_ || replica->rules().foresight().has_switch_ahead();
     }
     return Done{};
 }
@@ -113,6 +119,18 @@ Status ApplicationHost::apply(std::span<const std::byte> message, std::int64_t p
     return applied;
 }
 
+void ApplicationHost::begin_period() {
+    const std::int64_t period = order_.time_ns() / TimedStates::kPeriod.ns;
+    const std::int64_t begin_ns = period * TimedStates::kPeriod.ns;
+    const std::int64_t end_ns = begin_ns + std::min(TimedStates::kPeriod.ns, INT64_MAX - begin_ns);
+    // The host's first entry may lie anywhere in its period.
+    if (std::exchange(period_end_ns_, end_ns) != 0) {
+        for (Replica* replica : running_) {
+            replica->states().on_period(static_cast<std::uint64_t>(period), index());
+        }
+    }
+}
+
 template <class M>
 Status ApplicationHost::apply_as(std::span<const std::byte> message) {
     const auto event = sbe::Decoder<M>::decode(message);
@@ -131,14 +149,14 @@ void ApplicationHost::on_unindexed(std::span<const std::byte> entry) {
         }
     } else if (const auto kept = sbe::Decoder<SnapshotKept>::decode(entry)) {
         for (Replica* replica : running_) {
-            replica->on_kept(snapshot_of(*kept), order_);
+            replica->states().on_kept(snapshot_of(*kept), order_, replica->source());
         }
     }
 }
 
 bool ApplicationHost::may_snapshot(const Replica& replica) const {
     return (FULMAR_PLANTED(kDivergedKept) ? !replica.error() : replica.may_write()) && is_running(replica) &&
-           replica.skew() == 0;
+           replica.agreement().skew() == 0;
 }
 
 void ApplicationHost::on_live() {
@@ -147,7 +165,8 @@ void ApplicationHost::on_live() {
         return;
     }
     // A replica that is not live sends nothing, and has no effects outside the order.
-    if (std::ranges::any_of(running_, &Replica::is_taking_over) && !FULMAR_PLANTED(kWritesBeforeDone)) {
+    const auto is_taking_over = [](const Replica* each) { return each->rules().is_taking_over(); };
+    if (std::ranges::any_of(running_, is_taking_over) && !FULMAR_PLANTED(kWritesBeforeDone)) {
         return;
     }
     is_live_ = true;
@@ -210,8 +229,10 @@ Status ApplicationHost::on(const sbe::Decoder<Opened>& event, std::span<const st
     FULMAR_TRY_VOID(order_.apply(event, source));
     if (source == nullptr || (source->epoch == epoch && !was_gone)) {
         notify([](Replica&) {});  // no room for another source, or one more replica of a group
-        if (source != nullptr) {
-            std::ranges::for_each(running_, [&](Replica* each) { each->on_joined(*source, index()); });
+        for (Replica* replica : running_) {
+            if (source != nullptr && source->id == replica->source()) {
+                replica->states().on_joined(*source, index());
+            }
         }
     } else {
         FULMAR_SIM_ASSERT(source->epoch == epoch || source->epoch == epoch + 1, "no epoch is skipped");
@@ -256,7 +277,7 @@ Status ApplicationHost::on(const sbe::Decoder<StateHash>& event, std::span<const
     FULMAR_TRY_VOID(order_.apply(event));
     notify([&](Replica& replica) {
         if (replica.source() == event.get<"source">()) {
-            replica.on_state_hash(state_of(event, entry), event.data<"replica">());
+            replica.states().on_state_hash(state_of(event, entry), event.data<"replica">());
         }
     });
     return Done{};

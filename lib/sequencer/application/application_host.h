@@ -55,6 +55,8 @@ class ApplicationHost {
     /// Either call this or a HostLoad of one application for every replica, before the first message, or for
     /// none. The host then begins at the earliest of their positions.
     void begin_empty(Replica& replica, const Place& first, OrderState order, std::int64_t position);
+    /// The application has loaded a snapshot, and receives only what follows it. `order` is the snapshot's.
+    void begin_loaded(Replica& replica, OrderState order, std::int64_t position);
     /// The host begins at the earliest position that is offered.
     void offer_start(OrderState order, std::int64_t position);
 
@@ -90,9 +92,6 @@ class ApplicationHost {
     [[nodiscard]] std::span<const std::unique_ptr<Replica>> replicas() const { return replicas_; }
 
   private:
-    friend class HostSnapshot;
-    friend class HostLoad;
-
     /// A replica that is told only what follows an index.
     struct Deferred {
         Replica* replica = nullptr;
@@ -126,12 +125,12 @@ class ApplicationHost {
     template <class M>
     [[gnu::noinline]] void notify_refused(const sbe::Decoder<M>& event, const std::string& why);
     void notify_source(const SourceState& source, SourceEvent event);
-    /// The last entry was the first in its period (state_comparison.cc).
+    /// The last entry was the first in its period.
     [[gnu::cold, gnu::noinline]] void begin_period();
     void record_state(std::uint64_t index) {
         if ((index & compare_mask_) == 0) [[unlikely]] {
             for (Replica* replica : running_) {
-                replica->record_state(index);
+                replica->states().record_state(index);
             }
         }
     }

@@ -1,80 +1,184 @@
-// How a replica passes outputs that an operator has accepted (lib/decisions/0089).
-#include <algorithm>
+#include "sequencer/application/group_agreement.h"
 
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.h"
 #include "sequencer/application/comparison.h"
-#include "sequencer/application/replica.h"
 
 namespace fulmar::sequencer {
+namespace {
 
-void Replica::begin_accepted(const Rules& rules, std::int64_t position) {
-    const RuleChange* last = rules.last(ChangeKind::kAccepted);
-    trust_.has_acceptance = last != nullptr && comparison_ == nullptr;
-    if (last != nullptr && position <= last->logged_at && comparison_ == nullptr) {
-        yielding_.until = *last;
+Output copy_of(std::span<const std::byte> bytes, SourceId to, std::uint64_t cause) {
+    return {{bytes.begin(), bytes.end()}, to, cause};
+}
+
+}  // namespace
+
+void GroupAgreement::rehearse(Comparison& comparison) {
+    comparison_ = &comparison;
+    update_confirming();
+}
+
+void GroupAgreement::on_end() {
+    has_ended_ = true;
+    update_confirming();
+}
+
+void GroupAgreement::set_yielding(bool is_on) {
+    is_yielding_ = is_on;
+    last_logged_ = 0;
+    ++numbering_;
+    update_confirming();
+}
+
+void GroupAgreement::diverge(Divergence divergence) {
+    FULMAR_ASSERT(!divergence_, "only the first divergence is recorded");
+    divergence.group = group_;
+    if (divergence.own) {
+        divergence.own_digest = digest_of(*divergence.own);
+    }
+    if (divergence.logged) {
+        divergence.logged_digest = digest_of(*divergence.logged);
+    }
+    divergence_ = std::move(divergence);
+    update_confirming();
+    if (is_registered_) {
         set_yielding(true);
+    } else {
+        outbox_.restart(outbox_.next() - 1);
     }
 }
 
-void Replica::set_yielding(bool is_on) {
-    yielding_.is_on = is_on;
-    yielding_.last_logged = 0;
-    ++yielding_.changes;
-    confirms_ = !is_on;
+// ---- outputs
+
+void GroupAgreement::on_unconfirmed(const Sequenced& logged) {
+    if (is_yielding_) {
+        yield_to(logged);
+    } else if (is_rehearsing() && !has_ended_) {
+        last_logged_ = logged.sequence;
+        comparison_->on_logged({logged.bytes, logged.to, logged.cause});
+    }
 }
 
-void Replica::take_logged_numbers() {
-    if (skew() != 0) {
-        outbox_.renumber(yielding_.last_logged);
+void GroupAgreement::on_mismatch(const Sequenced& logged) {
+    Divergence divergence{.index = logged.index,
+        .sequence = logged.sequence,
+        .logged = copy_of(logged.bytes, logged.to, logged.cause)};
+    if (logged.sequence < outbox_.next()) {
+        const Outbox::Message own = outbox_.at(logged.sequence);
+        divergence.own = copy_of(own.bytes, own.to, own.cause);
     }
+    diverge(std::move(divergence));
+    yield_to(logged);
 }
 
-void Replica::on_accepted(const RuleChange& change) {
-    if (comparison_ != nullptr) {
-        if (yielding_.last_logged != 0) {
-            yielding_.rehearsed_skew = yielding_.last_logged + 1 - comparison_->first_unmatched();
-        }
-        return;
+std::optional<Outbox::Message> GroupAgreement::on_refused(const Sequenced& refused, std::size_t max_length) {
+    if (is_yielding_) {
+        return yield_to_refusal(refused, max_length);
     }
-    trust_.has_acceptance = true;
-    for (HashSeries* series : {&running_hashes_, &full_hashes_}) {
-        series->last_compared = std::max(series->last_compared, change.index);
+    if (is_rehearsing()) {
+        last_logged_ = refused.sequence;
+        return comparison_->on_refused(refused.index, max_length);
     }
-    if (!is_yielding() || (yielding_.until ? yielding_.until != change : !change.revives())) {
-        return;
+    FULMAR_SIM_ASSERT(refused.sequence == outbox_.first(), "the outbox begins where the order ends");
+    if (refused.sequence >= outbox_.next()) {
+        diverge({.index = refused.index, .sequence = refused.sequence});
+        return yield_to_refusal(refused, max_length);
     }
-    // A revived replica's state is the group's from here on.
-    if (divergence_) {
-        trust_.on_equal(change.index);
-    }
-    take_logged_numbers();
-    yielding_.until.reset();
-    divergence_.reset();
-    set_yielding(false);
+    const Outbox::Message own = outbox_.at(refused.sequence);
+    outbox_.release(refused.sequence);
+    return own;
 }
 
-/// The log has passed all earlier causes. Of its own cause, each logged output replaces one.
-void Replica::yield_to(const Sequenced& logged) {
-    yielding_.last_logged = logged.sequence;
+void GroupAgreement::yield_to(const Sequenced& logged) {
+    last_logged_ = logged.sequence;
     std::uint64_t number = outbox_.first();
     while (number < outbox_.next() && outbox_.at(number).cause < logged.cause) {
         ++number;
     }
     const bool has_own = number < outbox_.next() && outbox_.at(number).cause == logged.cause;
-    trust_.is_overruled |= !has_own || number != outbox_.first() || outbox_.at(number).to != logged.to ||
-                           !has_same_bytes(outbox_.at(number).bytes, logged.bytes);
+    is_overruled_ |= !has_own || number != outbox_.first() || outbox_.at(number).to != logged.to ||
+                     !has_same_bytes(outbox_.at(number).bytes, logged.bytes);
     outbox_.release(has_own ? number : number - 1);
 }
 
 /// A refusal does not name its cause. It replaces nothing if this build's outputs all fit into the log.
-std::optional<Outbox::Message> Replica::yield_to_refusal(const Sequenced& refused) {
-    yielding_.last_logged = refused.sequence;
+std::optional<Outbox::Message> GroupAgreement::yield_to_refusal(
+    const Sequenced& refused, std::size_t max_length) {
+    last_logged_ = refused.sequence;
     for (std::uint64_t number = outbox_.first(); number < outbox_.next(); ++number) {
-        if (const Outbox::Message own = outbox_.at(number); own.bytes.size() > max_length_) {
+        if (const Outbox::Message own = outbox_.at(number); own.bytes.size() > max_length) {
             outbox_.release(number);
             return own;
         }
     }
     return std::nullopt;
+}
+
+void GroupAgreement::take_logged_numbers() {
+    if (skew() != 0) {
+        outbox_.renumber(last_logged_);
+    }
+}
+
+// ---- states
+
+void GroupAgreement::on_logged_state(const StateAt& logged, std::uint64_t own_hash) {
+    if (is_yielding_) {
+        is_overruled_ |= own_hash != logged.hash;
+    } else if (is_rehearsing()) {
+        comparison_->on_state(logged.index, own_hash, logged.hash);
+    } else if (own_hash != logged.hash) {
+        diverge({.index = logged.index,
+            .own_digest = own_hash,
+            .logged_digest = logged.hash,
+            .is_running = logged.is_running});
+    }
+}
+
+void GroupAgreement::on_equal_state(std::uint64_t index) {
+    equal_at_ = std::max(equal_at_, index);
+    is_overruled_ = false;
+}
+
+void GroupAgreement::on_outvoted(const StateAt& own, std::uint64_t of_majority) {
+    if (may_write()) {
+        diverge({.index = own.index, .own_digest = own.hash, .logged_digest = of_majority});
+    }
+}
+
+// ---- acceptances
+
+void GroupAgreement::begin_under(const Rules& rules, std::int64_t position) {
+    const RuleChange* last = rules.last(ChangeKind::kAccepted);
+    has_acceptance_ = last != nullptr && !is_rehearsing();
+    if (has_acceptance_ && position <= last->logged_at) {
+        unread_acceptance_ = *last;
+        set_yielding(true);
+    }
+}
+
+void GroupAgreement::on_accepted(const RuleChange& change) {
+    if (is_rehearsing()) {
+        if (last_logged_ != 0) {
+            rehearsed_skew_ = last_logged_ + 1 - comparison_->first_unmatched();
+        }
+        return;
+    }
+    has_acceptance_ = true;
+    accepted_until_ = std::max(accepted_until_, change.index);
+    if (!is_yielding_ || (unread_acceptance_ ? unread_acceptance_ != change : !change.revives())) {
+        return;
+    }
+    // A revived replica's state is the group's from here on.
+    if (divergence_) {
+        on_equal_state(change.index);
+    }
+    take_logged_numbers();
+    unread_acceptance_.reset();
+    divergence_.reset();
+    set_yielding(false);
 }
 
 }  // namespace fulmar::sequencer

@@ -1,5 +1,6 @@
 #include "sequencer/application/host_load.h"
 
+#include <algorithm>
 #include <type_traits>
 #include <utility>
 
@@ -61,9 +62,9 @@ Status HostLoad::take_as(std::span<const std::byte> record) {
 
 Status HostLoad::on(const sbe::Decoder<SnapshotBegin>& begin, std::span<const std::byte>) {
     groups_ = begin.get<"groups">();
-    if (only_ == nullptr && groups_ != host_.replicas_.size()) {
+    if (only_ == nullptr && groups_ != host_.replicas().size()) {
         return foreign("it holds " + std::to_string(groups_) + " applications, and this program runs " +
-                       std::to_string(host_.replicas_.size()));
+                       std::to_string(host_.replicas().size()));
     }
     order_.restore(begin.get<"index">(), begin.get<"time">());
     position_ = begin.get<"position">();
@@ -91,29 +92,27 @@ Status HostLoad::on(const sbe::Decoder<SnapshotGroup>& group, std::span<const st
     if (groups_read_ == groups_) {
         return refuse("the file has more applications than it declares");
     }
-    FULMAR_ASSERT(only_ != nullptr || groups_read_ < host_.replicas_.size(),
+    FULMAR_ASSERT(only_ != nullptr || groups_read_ < host_.replicas().size(),
         "the number of groups was checked at the beginning");
-    Replica& replica = only_ != nullptr ? *only_ : *host_.replicas_[groups_read_];
+    Replica& replica = only_ != nullptr ? *only_ : *host_.replicas()[groups_read_];
     ++groups_read_;
     replica_ = nullptr;
     const std::string name(group.data<"name">());
-    if (only_ != nullptr && (name != replica.group_ || has_found_)) {
+    if (only_ != nullptr && (name != replica.group() || has_found_)) {
         return Done{};
     }
-    if (name != replica.group_) {
-        return foreign("it holds '" + name + "' where this program runs '" + replica.group_ + "'");
+    if (name != replica.group()) {
+        return foreign("it holds '" + name + "' where this program runs '" + replica.group() + "'");
     }
     const std::uint64_t first = group.get<"first">();
     const SourceState* source = order_.find(name);
     if (first == 0 || first != (source == nullptr ? 0 : source->sequence) + 1) {
         return refuse("its first message does not follow its last one in the order");
     }
-    replica.source_ = source == nullptr ? SourceId{0} : source->id;
-    replica.time_ns_ = order_.time_ns();
-    replica.outbox_.restart(first - 1);
-    replica.has_real_snapshots_ = true;
+    replica.resume_after(order_);
+    replica.states().note_real_snapshot();
     if (only_ != nullptr) {
-        replica.note_empty_state();
+        replica.states().note_empty_state();
     }
     replica_ = &replica;
     has_found_ = true;
@@ -127,7 +126,7 @@ Status HostLoad::on(const sbe::Decoder<SnapshotGroup>& group, std::span<const st
 }
 
 Status HostLoad::on(const sbe::Decoder<SnapshotTimer>& timer, std::span<const std::byte>) {
-    replica_->timers_.schedule(timer.get<"timer">(), timer.get<"deadline">());
+    replica_->timers().schedule(timer.get<"timer">(), timer.get<"deadline">());
     return Done{};
 }
 
@@ -139,12 +138,12 @@ Status HostLoad::on(const sbe::Decoder<SnapshotOutput>& output, std::span<const 
     }
     output_.insert(output_.end(), payload.begin(), payload.end());
     if (output_.size() == length) {
-        if (!FULMAR_PLANTED(kPendingDropped) || version_ == replica_->version_) {
+        if (!FULMAR_PLANTED(kPendingDropped) || version_ == replica_->version()) {
             const std::uint64_t number =
-                replica_->outbox_.add(output_, output.get<"to">(), output.get<"cause">());
+                replica_->outbox().add(output_, output.get<"to">(), output.get<"cause">());
             if (const auto longer = sbe::Decoder<SnapshotTimerOutput>::decode(record);
                 longer && longer->get<"isOfTimer">() != 0) {
-                replica_->outbox_.mark_as_of_timers(number);
+                replica_->outbox().mark_as_of_timers(number);
             }
         }
         output_.clear();
@@ -155,26 +154,20 @@ Status HostLoad::on(const sbe::Decoder<SnapshotOutput>& output, std::span<const 
 }
 
 Status HostLoad::on(const sbe::Decoder<SnapshotRun>& run, std::span<const std::byte>) {
-    replica_->own_messages_.add({run.get<"index">(), run.get<"sequence">(), run.get<"count">()});
+    replica_->own_messages().add({run.get<"index">(), run.get<"sequence">(), run.get<"count">()});
     return Done{};
 }
 
 Status HostLoad::on(const sbe::Decoder<SnapshotApplication>&, std::span<const std::byte> payload) {
-    replica_->hash_watch_.has_loaded_records = true;
+    replica_->states().note_loaded_record();
     // A newer version that hands over has written this one's layout.
     const std::uint32_t layout =
-        replica_->is_taking_over() ? std::min(version_, replica_->version_) : version_;
+        replica_->rules().is_taking_over() ? std::min(version_, replica_->version()) : version_;
     Status loaded = Done{};
-    const Status called = Replica::try_call("load_snapshot", [&] {
-        try {
-            loaded = replica_->application_.load_snapshot(payload, layout);
-        } catch (...) {
-            replica_->note_exhaustion();
-            throw;
-        }
-    });
+    const Status called =
+        replica_->guard().try_load([&] { loaded = replica_->application().load_snapshot(payload, layout); });
     loaded = called ? loaded : called;
-    return loaded ? loaded : unfit(replica_->group_, "rejects the snapshot: " + loaded.error().message);
+    return loaded ? loaded : unfit(replica_->group(), "rejects the snapshot: " + loaded.error().message);
 }
 
 Status HostLoad::on(const sbe::Decoder<SnapshotEnd>&, std::span<const std::byte>) {
@@ -183,13 +176,13 @@ Status HostLoad::on(const sbe::Decoder<SnapshotEnd>&, std::span<const std::byte>
         return refuse("records are missing");
     }
     if (only_ != nullptr && !has_found_) {
-        return foreign("it does not hold '" + only_->group_ + "'");
+        return foreign("it does not hold '" + only_->group() + "'");
     }
     if (only_ != nullptr) {
-        host_.defer(
-            {.replica = only_, .index = order_.index(), .time_ns = order_.time_ns(), .is_empty = false});
+        host_.begin_loaded(*only_, std::move(order_), position_);
+    } else {
+        host_.offer_start(std::move(order_), position_);
     }
-    host_.offer_start(std::move(order_), position_);
     return Done{};
 }
 
@@ -197,23 +190,24 @@ Status HostLoad::end_group() {
     if (replica_ == nullptr) {
         return Done{};
     }
-    std::uint64_t hash = 0;
-    const Status hashed = Replica::try_call("state_hash", [&] { hash = replica_->sample_state(); });
+    const Result<std::uint64_t> hash = replica_->states().hash_after_load();
     // Another version of the application may hash its state differently.
-    if (version_ != replica_->version_) {
-        replica_->has_unfinished_snapshot_ = replica_->has_unfinished_snapshot_ || !hashed;
+    if (version_ != replica_->version()) {
+        if (!hash) {
+            replica_->guard().set_unfinished_snapshot(true);  // state_hash may have called take_snapshot
+        }
         return Done{};
     }
-    if (!hashed) {
-        return unfit(replica_->group_, "cannot check the snapshot: " + hashed.error().message);
+    if (!hash) {
+        return unfit(replica_->group(), "cannot check the snapshot: " + hash.error().message);
     }
-    if (hash != hash_) {
+    if (*hash != hash_) {
         has_other_state_ = true;
-        return unfit(replica_->group_,
+        return unfit(replica_->group(),
             "has a different state after loading than when the snapshot was taken: "
             "what it writes in take_snapshot, or reads in load_snapshot, is not all of its state");
     }
-    if (running_ && !replica_->continue_running(*running_)) {
+    if (running_ && !replica_->states().continue_running(*running_)) {
         has_other_running_hash_ = true;
     }
     return Done{};

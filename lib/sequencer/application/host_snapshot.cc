@@ -19,7 +19,7 @@ constexpr std::size_t kBlockMax = 1024;
 constexpr const char* kCorrectIt = "; start a corrected build";
 
 std::uint32_t listed_version(const Replica& replica) {
-    const std::optional<RuleChange>& open = replica.hand_over();
+    const std::optional<RuleChange>& open = replica.rules().hand_over();
     return open && open->from == replica.version() ? open->outgoing() : replica.version();
 }
 
@@ -98,7 +98,7 @@ Result<bool> HostSnapshot::advance() {
                 if (!is_prepared) {
                     return false;
                 }
-                const bool hands_over = replica().hand_over().has_value();
+                const bool hands_over = replica().rules().hand_over().has_value();
                 stage_ = ++group_ == replicas_.size() ? Stage::kOrder : Stage::kPrepare;
                 if (hands_over) {
                     return false;
@@ -141,52 +141,49 @@ Result<bool> HostSnapshot::advance() {
 }
 
 Result<bool> HostSnapshot::prepare() {
-    if (replica().has_unfinished_snapshot_) {
+    if (replica().guard().has_unfinished_snapshot()) {
         // After a failed snapshot the application may be midway through its state. Let it finish first.
         FULMAR_TRY_VOID(write_application());
         return false;
     }
-    std::uint64_t hash = 0;
-    if (const Status hashed = replica().try_marked(
-            Callback::kStateHash, host_.index(), "state_hash", [&] { hash = replica().sample_state(); });
-        !hashed) {
-        replica().has_unfinished_snapshot_ = true;  // state_hash may have called take_snapshot
-        is_stub_ = may_be_stub() && !replica().hash_calls_.is_barred;
-        return failure(hashed.error().message + kCorrectIt);
+    const std::uint64_t next_output = rehearsed_first().value_or(replica().outbox().next());
+    const auto hashes = replica().states().hash_for_snapshot(host_.index(), next_output);
+    if (!hashes) {
+        replica().guard().set_unfinished_snapshot(true);  // state_hash may have called take_snapshot
+        is_stub_ = may_be_stub() && !replica().guard().is_barred(Callback::kStateHash);
+        return failure(hashes.error().message + kCorrectIt);
     }
-    const auto first = rehearsed_first();
-    hashes_.push_back(first ? replica().hash_with(replica().hash_watch_.last, *first) : hash);
-    const auto running = replica().sample_running(host_.index());
-    running_hashes_.push_back(running ? *running : std::nullopt);
+    hashes_.push_back(*hashes);
     return true;
 }
 
 std::optional<std::uint64_t> HostSnapshot::rehearsed_first() const {
-    if (replica().comparison() == nullptr) {
+    if (!replica().agreement().is_rehearsing()) {
         return std::nullopt;
     }
-    const SourceState* source = host_.order_.find(replica().group());
+    const SourceState* source = host_.order().find(replica().group());
     return (source == nullptr ? 0 : source->sequence) + 1;
 }
 
 Result<bool> HostSnapshot::write_application() {
     ApplicationWriter writer(*this);
     ++empty_calls_;
-    Application& application = replica().application_;
+    Application& application = replica().application();
+    CallGuard& guard = replica().guard();
     const auto older = stage_ == Stage::kApplication ? older_reader() : std::nullopt;
     Result<bool> taken = false;
     const Callback callback = older ? Callback::kTakeOlderSnapshot : Callback::kTakeSnapshot;
-    const Status called = replica().try_marked(callback, host_.index(), name_of(callback), [&] {
+    const Status called = guard.try_marked(callback, host_.index(), [&] {
         taken = older ? application.take_older_snapshot(*older, writer, kStepBytes)
                       : Result<bool>(application.take_snapshot(writer, kStepBytes));
     });
     const bool is_complete = taken && *taken;
-    replica().has_unfinished_snapshot_ = !is_complete;
+    guard.set_unfinished_snapshot(!is_complete);
     if (!taken) {
         return failure(taken.error().message);
     }
     if (!called) {
-        is_stub_ = may_be_stub() && !replica().state_calls(callback).is_barred;
+        is_stub_ = may_be_stub() && !guard.is_barred(callback);
         return failure(called.error().message + kCorrectIt);
     }
     if (!is_complete && empty_calls_ >= kEmptyCallsMax && may_be_stub()) {
@@ -197,7 +194,7 @@ Result<bool> HostSnapshot::write_application() {
 }
 
 std::optional<std::uint32_t> HostSnapshot::older_reader() const {
-    const std::optional<RuleChange>& open = replica().hand_over();
+    const std::optional<RuleChange>& open = replica().rules().hand_over();
     return open && open->to < replica().version() ? std::optional(open->to) : std::nullopt;
 }
 
@@ -213,9 +210,9 @@ Status HostSnapshot::end_application() {
                    : failure(
                          "take_older_snapshot wrote nothing, which would erase the state; if it may be empty, write an empty record");
     }
-    const Replica::HashWatch& watch = replica().hash_watch_;
+    const HashWatch& watch = replica().states().watch();
     if (has_head_ && calls_to_write_ == 0 && watch.of_empty && *watch.of_empty != watch.last) {
-        is_stub_ = !replica().has_real_snapshots_;
+        is_stub_ = !replica().states().has_real_snapshots();
         return failure(
             std::string(
                 "take_snapshot wrote no record, although state_hash says that the state is not empty") +
@@ -232,7 +229,7 @@ Status HostSnapshot::end_application() {
             "take_snapshot wrote no record and state_hash has never changed, so they seem to be stubs; "
             "write at least one record, even of an empty state");
     }
-    replica().has_real_snapshots_ = true;
+    replica().states().note_real_snapshot();
     return Done{};
 }
 
@@ -251,7 +248,7 @@ void HostSnapshot::write_head() {
     if (!has_head_) {
         return;
     }
-    described_.state_hash = hashes_.front();
+    described_.state_hash = hashes_.front().full;
     write<SnapshotHead>([&](auto& to) {
         to.template set<"historyHigh">(described_.history_high)
             .template set<"historyLow">(described_.history_low)
@@ -267,10 +264,10 @@ void HostSnapshot::write_head() {
 }
 
 void HostSnapshot::write_order() {
-    const OrderState& order = host_.order_;
+    const OrderState& order = host_.order();
     write<SnapshotBegin>([&](auto& to) {
         to.template set<"index">(order.index())
-            .template set<"position">(host_.position_)
+            .template set<"position">(host_.position())
             .template set<"time">(order.time_ns())
             .template set<"groups">(static_cast<std::uint16_t>(replicas_.size()));
     });
@@ -287,38 +284,39 @@ void HostSnapshot::write_order() {
 }
 
 void HostSnapshot::write_group() {
-    const Replica& replica = *replicas_[group_];
-    FULMAR_ASSERT(!replica.has_unfinished_snapshot_, "the application starts at the beginning of its state");
-    const SourceState* source = host_.order_.find(replica.source_);
+    Replica& replica = *replicas_[group_];
+    const Outbox& outbox = replica.outbox();
+    FULMAR_ASSERT(
+        !replica.guard().has_unfinished_snapshot(), "the application starts at the beginning of its state");
+    const SourceState* source = host_.order().find(replica.source());
     FULMAR_SIM_ASSERT(FULMAR_PLANTED(kDivergedKept) || rehearsed_first() ||
-                          replica.outbox_.first() == (source == nullptr ? 0 : source->sequence) + 1,
+                          outbox.first() == (source == nullptr ? 0 : source->sequence) + 1,
         "the outbox begins where the order ends, or the snapshot could not be loaded");
     const auto fill = [&](auto& to) {
-        to.template set<"version">(replica.version_)
-            .template set<"first">(rehearsed_first().value_or(replica.outbox_.first()))
-            .template set<"hash">(hashes_[group_])
-            .template data<"name">(replica.group_);
+        to.template set<"version">(replica.version())
+            .template set<"first">(rehearsed_first().value_or(outbox.first()))
+            .template set<"hash">(hashes_[group_].full)
+            .template data<"name">(replica.group());
     };
-    if (const std::optional<std::uint64_t> running = running_hashes_[group_]) {
+    if (const std::optional<StoredRunningHash>& running = hashes_[group_].running) {
         write<SnapshotRunningGroup>([&](auto& to) {
-            to.template set<"runningHash">(*running).template set<"correction">(replica.running_.correction);
+            to.template set<"runningHash">(running->value).template set<"correction">(running->correction);
             fill(to);
         });
     } else {
         write<SnapshotGroup>(fill);
     }
-    for (const auto& [deadline_ns, timer] : replica.timers_.all()) {
+    for (const auto& [deadline_ns, timer] : replica.timers().all()) {
         write<SnapshotTimer>([deadline = deadline_ns, id = timer](auto& to) {
             to.template set<"timer">(id).template set<"deadline">(deadline);
         });
     }
-    const std::uint64_t next =
-        FULMAR_PLANTED(kQueueNotInSnapshot) || rehearsed_first() ? 0 : replica.outbox_.next();
-    for (std::uint64_t number = replica.outbox_.first(); number < next; ++number) {
-        write_output(replica.outbox_.at(number), replica.outbox_.is_of_timer(number));
+    const std::uint64_t next = FULMAR_PLANTED(kQueueNotInSnapshot) || rehearsed_first() ? 0 : outbox.next();
+    for (std::uint64_t number = outbox.first(); number < next; ++number) {
+        write_output(outbox.at(number), outbox.is_of_timer(number));
     }
-    for (std::size_t i = 0; i < replica.own_messages_.size(); ++i) {
-        write<SnapshotRun>([run = replica.own_messages_.at(i)](auto& to) {
+    for (std::size_t i = 0; i < replica.own_messages().size(); ++i) {
+        write<SnapshotRun>([run = replica.own_messages().at(i)](auto& to) {
             to.template set<"index">(run.index)
                 .template set<"sequence">(run.sequence)
                 .template set<"count">(run.count);

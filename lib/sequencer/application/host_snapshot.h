@@ -62,7 +62,7 @@ class HostSnapshot {
     [[nodiscard]] const KeptSnapshot& described() const { return described_; }
     /// It is empty until the state is hashed. In a hand-over a step ends there, so the leader hears it early.
     [[nodiscard]] std::optional<std::uint64_t> state_hash() const {
-        return hashes_.empty() ? std::nullopt : std::optional(hashes_.front());
+        return hashes_.empty() ? std::nullopt : std::optional(hashes_.front().full);
     }
     /// After a failure, it says whether the application seems to have no real take_snapshot.
     [[nodiscard]] bool is_stub() const { return is_stub_; }
@@ -89,7 +89,9 @@ class HostSnapshot {
     [[nodiscard]] Status end_application();
     /// A rehearsal numbers its outputs by itself. Its snapshot has none, and continues the order's numbers.
     [[nodiscard]] std::optional<std::uint64_t> rehearsed_first() const;
-    [[nodiscard]] bool may_be_stub() const { return may_be_stub_ && !replica().has_real_snapshots_; }
+    [[nodiscard]] bool may_be_stub() const {
+        return may_be_stub_ && !replica().states().has_real_snapshots();
+    }
     [[nodiscard]] Replica& replica() const { return *replicas_[group_]; }
     [[nodiscard]] Unexpected<Error> failure(const std::string& why) const;
     template <class M, class Fill>
@@ -98,8 +100,7 @@ class HostSnapshot {
 
     ApplicationHost& host_;
     std::vector<Replica*> replicas_;
-    std::vector<std::uint64_t> hashes_;                         // of the replicas that are prepared
-    std::vector<std::optional<std::uint64_t>> running_hashes_;  // the same
+    std::vector<StateComparison::SnapshotHashes> hashes_;  // of the replicas that are prepared
     const bool has_head_ = false;
     const bool may_be_stub_ = false;
     KeptSnapshot described_;

@@ -1,5 +1,5 @@
 sequencer_application_sources = files(
-    'application_host.cc', 'comparison.cc', 'divergence.cc', 'group_agreement.cc', 'host_load.cc', 'host_snapshot.cc',
+    'application_host.cc', 'call_guard.cc', 'comparison.cc', 'divergence.cc', 'group_agreement.cc', 'host_load.cc', 'host_snapshot.cc',
     'pipeline.cc', 'pipeline_state.cc', 'replica.cc', 'service_application.cc', 'snapshot_reader.cc', 'state_comparison.cc',
     'tape_player.cc', 'timers.cc', 'version_rules.cc')
 sequencer_application_deps = [sequencer_order_dep]

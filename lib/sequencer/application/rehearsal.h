@@ -23,7 +23,7 @@ class Rehearsal final : private Application {
           to_(to),
           replica_(host.add(group, version, *this)),
           comparison_(replica_.outbox(), to) {
-        replica_.rehearse(comparison_);
+        replica_.agreement().rehearse(comparison_);
     }
 
     /// Calls `pause` once, before the build receives this index or a later one.

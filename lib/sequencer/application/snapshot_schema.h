@@ -31,7 +31,7 @@ struct SnapshotWriterOf
           sbe::Field<"openId", 2, std::uint64_t>, sbe::Data<"replica", 3, sbe::VarAscii>> {};
 
 /// `first` is the sequence number of the group's first message that is not in the order. `hash` is
-/// Replica::state_hash().
+/// StateComparison::state_hash().
 struct SnapshotGroup : sbe::Message<SnapshotSchema, "SnapshotGroup", 4,
                            sbe::Field<"version", 1, std::uint32_t>, sbe::Field<"first", 2, std::uint64_t>,
                            sbe::Field<"hash", 3, std::uint64_t>, sbe::Data<"name", 4, sbe::VarAscii>> {};

@@ -1,35 +1,19 @@
-// How a replica records the hashes of its state, and compares them with the log's (state_hashes.h).
+#include "sequencer/application/state_comparison.h"
+
 #include <algorithm>
 #include <bit>
 
+#include "base/assert.h"
 #include "base/digest.h"
-#include "base/plant.h"
-#include "sequencer/application/application_host.h"
-#include "sequencer/application/comparison.h"
 
 namespace fulmar::sequencer {
 
-void ApplicationHost::begin_period() {
-    const std::int64_t period = order_.time_ns() / TimedStates::kPeriod.ns;
-    const std::int64_t begin_ns = period * TimedStates::kPeriod.ns;
-    const std::int64_t end_ns = begin_ns + std::min(TimedStates::kPeriod.ns, INT64_MAX - begin_ns);
-    // The host's first entry may lie anywhere in its period.
-    if (std::exchange(period_end_ns_, end_ns) != 0) {
-        for (Replica* replica : running_) {
-            replica->on_period(static_cast<std::uint64_t>(period), index());
-        }
-    }
-}
-
-std::uint64_t Replica::choose_interval(std::uint64_t usual) {
+std::uint64_t StateComparison::choose_interval(std::uint64_t usual) {
     // Each replica's hash takes an index, so a very short interval would never let the log rest.
     constexpr std::uint64_t kShortest = 1024;
     constexpr std::uint64_t kLongest = std::uint64_t{1} << 40;
     std::optional<std::uint64_t> own;
-    if (const Status asked = try_call("hash_interval", [&] { own = application_.hash_interval(); });
-        !asked && unconstructed_.empty()) {
-        unconstructed_ = asked.error().message;
-    }
+    guard_.call_in_setup("hash_interval", [&] { own = state_.application.hash_interval(); });
     usual_interval_ = usual;
     interval_ = own ? std::bit_ceil(std::clamp(*own, kShortest, kLongest)) : usual;
     return interval_;
@@ -37,61 +21,56 @@ std::uint64_t Replica::choose_interval(std::uint64_t usual) {
 
 // ---- full hashes
 
-std::uint64_t Replica::state_hash() const {
-    return hash_with(application_.state_hash());
-}
-
-std::uint64_t Replica::sample_state() {
-    const Instant begun = timed_.now();
-    hash_watch_.last = application_.state_hash();
-    const std::uint64_t hash = hash_with(hash_watch_.last);
-    full_hashes_.note_cost(timed_.now() - begun);
-    hash_watch_.has_changed =
-        hash_watch_.has_changed || hash_watch_.last != hash_watch_.of_empty.value_or(hash_watch_.last);
-    return hash;
-}
-
-void Replica::note_empty_state() {
-    // A throw is reported when a snapshot or a comparison needs the hash.
-    has_unfinished_snapshot_ = !try_marked(
-        Callback::kStateHash, 0, "state_hash", [this] { hash_watch_.of_empty = application_.state_hash(); });
-}
-
-std::uint64_t Replica::hash_with(std::uint64_t of_application, std::uint64_t next_output) const {
-    std::uint64_t hash = base::digest(next_output + yielding_.rehearsed_skew, of_application);
-    for (const auto& [deadline_ns, timer] : timers_.all()) {
+std::uint64_t StateComparison::hash_with(std::uint64_t of_application, std::uint64_t next_output) const {
+    std::uint64_t hash = base::digest(next_output + agreement_.rehearsed_skew(), of_application);
+    for (const auto& [deadline_ns, timer] : state_.timers.all()) {
         hash = base::digest(timer, base::digest(static_cast<std::uint64_t>(deadline_ns), hash));
     }
     return hash;
 }
 
-const StateAt* Replica::record_full_cheaply(std::uint64_t period, std::uint64_t index) {
+std::uint64_t StateComparison::measure_full() {
+    const Instant begun = timed_.now();
+    watch_.last = state_.application.state_hash();
+    const std::uint64_t hash = hash_with(watch_.last);
+    full_hashes_.note_cost(timed_.now() - begun);
+    watch_.has_changed = watch_.has_changed || watch_.last != watch_.of_empty.value_or(watch_.last);
+    return hash;
+}
+
+Result<std::uint64_t> StateComparison::sample_full(std::uint64_t index) {
+    std::uint64_t hash = 0;
+    FULMAR_TRY_VOID(guard_.try_marked(Callback::kStateHash, index, [&] { hash = measure_full(); }));
+    return hash;
+}
+
+const StateAt* StateComparison::record_full_cheaply(std::uint64_t period, std::uint64_t index) {
     // state_hash may call take_snapshot, which must then be at its beginning.
-    if (has_unfinished_snapshot_ || !full_hashes_.can_afford(period) ||
+    if (guard_.has_unfinished_snapshot() || !full_hashes_.can_afford(period) ||
         index <= full_hashes_.newest().index) {
         return nullptr;
     }
-    if (const TimedStates::Mark mark{cause_, rules_read_, version_}; timed_.hashed != mark) {
-        if (!try_marked(Callback::kStateHash, index, "state_hash", [this] { (void)sample_state(); })) {
-            has_unfinished_snapshot_ = true;  // The next snapshot reports the throw.
+    if (timed_.hashed != revision()) {
+        if (!sample_full(index)) {
+            guard_.set_unfinished_snapshot(true);  // The next snapshot reports the throw.
             return nullptr;
         }
-        timed_.hashed = mark;
+        timed_.hashed = revision();
         running_.full_by_time = std::max(0, running_.full_by_time - 1);
         check_cost(full_hashes_, Callback::kStateHash);
     }
-    return &full_hashes_.add({index, hash_with(hash_watch_.last), version_});
+    return &full_hashes_.add({index, hash_with(watch_.last), rules_.version()});
 }
 
 // ---- running hashes
 
-Result<std::optional<std::uint64_t>> Replica::sample_running(std::uint64_t index) {
+Result<std::optional<std::uint64_t>> StateComparison::sample_running(std::uint64_t index) {
     std::optional<std::uint64_t> value;
     const Instant begun = timed_.now();
     // Only an application that has the function can fail in it.
     running_.exists = true;
-    FULMAR_TRY_VOID(try_marked(
-        Callback::kRunningHash, index, "running_hash", [&] { value = application_.running_hash(); }));
+    FULMAR_TRY_VOID(
+        guard_.try_marked(Callback::kRunningHash, index, [&] { value = state_.application.running_hash(); }));
     running_.exists = value.has_value();
     if (value) {
         running_hashes_.note_cost(timed_.now() - begun);
@@ -99,7 +78,46 @@ Result<std::optional<std::uint64_t>> Replica::sample_running(std::uint64_t index
     return value;
 }
 
-bool Replica::continue_running(const StoredRunningHash& stored) {
+const StateAt* StateComparison::record_running(std::uint64_t index) {
+    const auto value = sample_running(index);
+    if (!value) {
+        warn_uncompared(index, value.error());
+    }
+    if (!value || !*value) {
+        return nullptr;
+    }
+    check_cost(running_hashes_, Callback::kRunningHash);
+    const std::uint64_t hash = base::digest(state_.timers.hash(),
+        base::digest(state_.outbox.next() + agreement_.rehearsed_skew(), **value + running_.correction));
+    return &running_hashes_.add({index, hash, rules_.version(), true});
+}
+
+// ---- snapshots
+
+void StateComparison::note_empty_state() {
+    // A throw is reported when a snapshot or a comparison needs the hash.
+    const Status hashed = guard_.try_marked(
+        Callback::kStateHash, 0, [this] { watch_.of_empty = state_.application.state_hash(); });
+    guard_.set_unfinished_snapshot(!hashed);
+}
+
+Result<StateComparison::SnapshotHashes> StateComparison::hash_for_snapshot(
+    std::uint64_t index, std::uint64_t next_output) {
+    FULMAR_TRY(full, sample_full(index));
+    SnapshotHashes hashes{next_output == state_.outbox.next() ? full : hash_with(watch_.last, next_output)};
+    if (const auto running = sample_running(index); running && *running) {
+        hashes.running = {**running, running_.correction};
+    }
+    return hashes;
+}
+
+Result<std::uint64_t> StateComparison::hash_after_load() {
+    std::uint64_t hash = 0;
+    FULMAR_TRY_VOID(try_call(name_of(Callback::kStateHash), [&] { hash = measure_full(); }));
+    return hash;
+}
+
+bool StateComparison::continue_running(const StoredRunningHash& stored) {
     const auto rebuilt = sample_running(0);
     if (!rebuilt || !*rebuilt) {
         return true;
@@ -108,34 +126,21 @@ bool Replica::continue_running(const StoredRunningHash& stored) {
     // have.
     running_.correction = stored.value + stored.correction - **rebuilt;
     if (**rebuilt != stored.value) {
-        report(
+        guard_.report(
             "has another running_hash after loading than when the snapshot was taken, so comparisons may miss "
             "a difference: update it with every change of the state, also in load_snapshot");
     }
     return **rebuilt == stored.value;
 }
 
-const StateAt* Replica::record_running(std::uint64_t index) {
-    const auto value = sample_running(index);
-    if (!value) {
-        report_uncompared(index, value.error());
-    }
-    if (!value || !*value) {
-        return nullptr;
-    }
-    check_cost(running_hashes_, Callback::kRunningHash);
-    const std::uint64_t hash = base::digest(timers_.hash(),
-        base::digest(outbox_.next() + yielding_.rehearsed_skew, **value + running_.correction));
-    return &running_hashes_.add({index, hash, version_, true});
-}
-
 // ---- comparing
 
-void Replica::report_uncompared(std::uint64_t index, const Error& why) const {
-    report("is not compared with other replicas at index " + std::to_string(index) + ": " + why.message);
+void StateComparison::warn_uncompared(std::uint64_t index, const Error& why) const {
+    guard_.report(
+        "is not compared with other replicas at index " + std::to_string(index) + ": " + why.message);
 }
 
-void Replica::check_cost(HashSeries& series, Callback callback) {
+void StateComparison::check_cost(HashSeries& series, Callback callback) {
     if (series.slow_calls < HashSeries::kSlowCallsWarned || std::exchange(series.has_warned, true)) {
         return;
     }
@@ -147,139 +152,119 @@ void Replica::check_cost(HashSeries& series, Callback callback) {
                      ? "it does so only in a rehearsal, and beside replicas that have no running_hash"
                      : "run `fulmar cluster upgrade`, since running_hash needs level 4";
     }
-    report("pauses for " + std::to_string(series.cost.ns / 1000) + " us in " +
-           std::string(name_of(callback)) + " to compare its state: " + remedy);
+    guard_.report("pauses for " + std::to_string(series.cost.ns / 1000) + " us in " +
+                  std::string(name_of(callback)) + " to compare its state: " + remedy);
 }
 
-void Replica::record_state(std::uint64_t index) {
-    if (!may_write()) {
+void StateComparison::record_state(std::uint64_t index) {
+    if (!agreement_.may_write()) {
         return;
     }
-    FULMAR_SIM_ASSERT(index > compared_state().index, "the state is recorded once for an index");
+    FULMAR_SIM_ASSERT(index > to_report_.index, "the state is recorded once for an index");
     const bool is_due = index % interval_ == 0;
     const bool is_usual = index % usual_interval_ == 0;
-    if (const StateAt* running = is_due ? record_running(index) : nullptr; running && tells_running()) {
-        told_state_ = *running;
+    if (const StateAt* running = is_due ? record_running(index) : nullptr; running && reports_running()) {
+        to_report_ = *running;
     }
     // A short interval is meant for the running hash, if there is one.
     const bool needs_full =
         is_due && (!running_.exists || (is_usual && (!logs_running_ || running_.full_by_index > 0)));
     // A rehearsal delays nobody, and its log may be of any build.
-    if (!needs_full && !(is_usual && comparison_ != nullptr)) {
+    if (!needs_full && !(is_usual && agreement_.is_rehearsing())) {
         return;
     }
     running_.full_by_index = std::max(0, running_.full_by_index - 1);
-    StateAt state{.index = index, .version = version_};
-    if (const Status hashed =
-            try_marked(Callback::kStateHash, index, "state_hash", [&] { state.hash = sample_state(); });
-        !hashed) {
-        return report_uncompared(index, hashed.error());
+    const Result<std::uint64_t> hash = sample_full(index);
+    if (!hash) {
+        return warn_uncompared(index, hash.error());
     }
     check_cost(full_hashes_, Callback::kStateHash);
-    full_hashes_.add(state);
-    told_state_ = tells_running() ? told_state_ : state;
+    const StateAt& full = full_hashes_.add({index, *hash, rules_.version()});
+    to_report_ = reports_running() ? to_report_ : full;
 }
 
-const StateAt* Replica::record_cheaply(std::uint64_t period, std::uint64_t index) {
-    if (!timed_.clock || !may_write()) {
+const StateAt* StateComparison::record_cheaply(std::uint64_t period, std::uint64_t index) {
+    if (!timed_.clock || !agreement_.may_write()) {
         return nullptr;
     }
     const bool is_due = running_hashes_.can_afford(period) && index > running_hashes_.newest().index;
     const StateAt* running = is_due ? record_running(index) : nullptr;
-    if (!tells_running()) {
+    if (!reports_running()) {
         return record_full_cheaply(period, index);
     }
-    if (running_.full_by_time > 0 || comparison_ != nullptr) {
+    if (running_.full_by_time > 0 || agreement_.is_rehearsing()) {
         record_full_cheaply(period, index);
     }
     return running;
 }
 
-void Replica::on_state_hash(const StateAt& state, std::string_view by) {
-    if (!state.is_running && state.version == version_) {
+void StateComparison::on_state_hash(const StateAt& state, std::string_view by) {
+    if (!state.is_running && state.version == rules_.version()) {
         running_.full_by_index = running_.full_by_time = RunningState::kFullHashesOwed;
     }
-    // The first hash of a kind for an index counts as the group's, like the first copy of a message.
     HashSeries& series = state.is_running ? running_hashes_ : full_hashes_;
     const auto own = std::ranges::find(series.states, state.index, &StateAt::index);
-    if (own == series.states.end() || own->version != state.version || foresight_.covers(state.index) ||
-        divergence_) {
+    if (own == series.states.end() || own->version != state.version ||
+        rules_.foresight().covers(state.index) || agreement_.divergence()) {
         return;
     }
-    if (own->hash == state.hash && name_ != by && !is_yielding()) {
-        trust_.on_equal(state.index);
+    if (own->hash == state.hash && name_ != by && !agreement_.is_yielding()) {
+        agreement_.on_equal_state(state.index);
     }
-    if (state.index <= series.last_compared) {
-        return;
-    }
-    series.last_compared = state.index;
-    if (is_yielding()) {
-        trust_.is_overruled |= own->hash != state.hash;
-    } else if (comparison_ != nullptr) {
-        comparison_->on_state(state.index, own->hash, state.hash);
-    } else if (own->hash != state.hash) {
-        diverge({.index = state.index,
-            .own_digest = own->hash,
-            .logged_digest = state.hash,
-            .is_running = state.is_running});
+    // The first hash of a kind for an index counts as the group's, like the first copy of a message.
+    if (state.index > std::max(series.last_compared, agreement_.accepted_until())) {
+        series.last_compared = state.index;
+        agreement_.on_logged_state(state, own->hash);
     }
 }
 
-void Replica::on_outvoted(const StateAt& own, std::uint64_t of_majority) {
-    if (may_write()) {
-        diverge({.index = own.index, .own_digest = own.hash, .logged_digest = of_majority});
-    }
-}
-
-void Replica::on_kept(const KeptSnapshot& snapshot, const OrderState& order) {
-    if (snapshot.application != application_id_ || snapshot.version != version_ || source_ == 0 ||
-        hand_over_ || comparison_ != nullptr) {
+void StateComparison::on_kept(const KeptSnapshot& snapshot, const OrderState& order, SourceId own_source) {
+    if (snapshot.application != rules_.application() || snapshot.version != rules_.version() ||
+        own_source == 0 || rules_.hand_over() || agreement_.is_rehearsing()) {
         return;
     }
-    const bool is_own =
-        trust_.last_sent == snapshot.place.index || snapshot_calls_.returned_at == snapshot.place.index;
-    trust_.last_kept = is_own ? snapshot.place.index : trust_.last_kept;
+    const std::uint64_t taken_at = snapshot.place.index;
+    const bool is_own = last_sent_ == taken_at || guard_.last_snapshot_index() == taken_at;
+    last_kept_ = is_own ? taken_at : last_kept_;
     // Restarts would let a wrong snapshot replace the others' state, which is worse than a pause. An
     // application that has chosen a longer interval prefers fewer pauses.
-    const std::size_t writers = order.find(source_)->writers.size();
-    const bool is_owed = writers > 1 && !tells_running() && interval_ <= usual_interval_;
+    const std::size_t writers = order.find(own_source)->writers.size();
+    const bool is_owed = writers > 1 && !reports_running() && interval_ <= usual_interval_;
     const StateAt* state = record_cheaply(is_owed ? HashSeries::kAtAnyCost : 0, order.index());
-    if (state == nullptr || is_yielding()) {
+    if (state == nullptr || agreement_.is_yielding()) {
         return;
     }
     // The entry has no running hash, so only the snapshot's writer knows that it still has that state.
     const bool is_equal =
-        state->is_running ? is_own && cause_ <= snapshot.place.index : state->hash == snapshot.state_hash;
+        state->is_running ? is_own && guard_.cause() <= taken_at : state->hash == snapshot.state_hash;
     // A replica that has handled nothing yet may just have loaded that snapshot.
-    if (is_equal && !is_own && cause_ != 0) {
-        trust_.on_equal(order.index());
+    if (is_equal && !is_own && guard_.cause() != 0) {
+        agreement_.on_equal_state(order.index());
     }
-    // The first hash in the log counts. So the snapshot's writer, whose state would spread, lets the others
-    // speak. A majority must not leave the word to the one that differs either.
-    const bool speaks = (writers == 1 || !is_own) && (writers > 2 || !is_equal);
-    if (timed_.periods_live && !trust_.is_overruled && speaks) {
-        told_state_ = *state;
+    // The first hash in the log counts. So the snapshot's writer, whose state would spread, leaves the report
+    // to the others. Among three or more, equal replicas report too, or the one that differs would be first.
+    const bool reports = (writers == 1 || !is_own) && (writers > 2 || !is_equal);
+    if (timed_.periods_live && !agreement_.is_overruled() && reports) {
+        to_report_ = *state;
     }
 }
 
-void Replica::on_joined(const SourceState& source, std::uint64_t index) {
-    const bool is_due =
-        source.id == source_ && source.writers.size() > 1 && trust_.has_acceptance && !hand_over_;
+void StateComparison::on_joined(const SourceState& group, std::uint64_t index) {
+    const bool is_due = group.writers.size() > 1 && agreement_.has_acceptance() && !rules_.hand_over();
     const StateAt* state = is_due ? record_cheaply(0, index) : nullptr;
-    if (state != nullptr && !is_yielding() && !trust_.is_overruled) {
-        told_state_ = *state;
+    if (state != nullptr && !agreement_.is_yielding() && !agreement_.is_overruled()) {
+        to_report_ = *state;
     }
 }
 
-void Replica::on_period(std::uint64_t period, std::uint64_t index) {
+void StateComparison::on_period(std::uint64_t period, std::uint64_t index) {
     if (timed_.periods_live) {
         ++*timed_.periods_live;
     }
     const StateAt* state = record_cheaply(period, index);
-    const TimedStates::Mark mark{cause_, rules_read_, version_};
-    if (state != nullptr && timed_.periods_live >= TimedStates::kPeriodsBeforeTelling &&
-        std::exchange(timed_.told, mark) != mark) {
-        told_state_ = *state;
+    if (state != nullptr && timed_.periods_live >= TimedStates::kPeriodsBeforeReporting &&
+        std::exchange(timed_.reported, revision()) != revision()) {
+        to_report_ = *state;
     }
 }
 

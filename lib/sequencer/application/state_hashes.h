@@ -1,15 +1,11 @@
-/// A replica keeps these records to compare its state with other replicas.
-///
-/// Replicas record a hash at each multiple of their interval, and after the first log entry in each period of
-/// the order's time (lib/decisions/0088). A hash is running if it comes from Application::running_hash(), and
-/// full if it comes from state_hash() (lib/decisions/0093). A replica may leave out any hash, because it
-/// ignores a logged one that it has not recorded.
+/// The records in which a StateComparison keeps a replica's state hashes, and what it knows about them.
 /// threads: the replica's.
 #pragma once
 
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -19,29 +15,15 @@
 
 namespace fulmar::sequencer {
 
-/// A replica tracks here whether its state equals the group's (lib/decisions/0089).
-struct StateTrust {
-    bool has_acceptance = false;
-    bool is_overruled = false;    ///< It has yielded over a difference, and no state has been equal since.
-    std::uint64_t equal_at = 0;   ///< the last index at which its state agreed with another replica's
-    std::uint64_t last_sent = 0;  ///< the index of its last snapshot for the members
-    std::uint64_t last_kept = 0;  ///< the index of its last snapshot that the members have kept
-
-    void on_equal(std::uint64_t index) {
-        equal_at = std::max(equal_at, index);
-        is_overruled = false;
-    }
-};
-
-/// The recent hashes of one kind, and what they cost.
+/// The recent hashes of one kind, full or running, and how long such a hash takes.
 struct HashSeries {
-    /// A hash may take this long for each period since the last one.
+    /// The time that a hash may take for each period since the last one.
     static constexpr Duration kCheap = milliseconds(1);
-    /// So many slower ones in a row cause a warning. A busy machine delays one or two.
+    /// This many slower hashes in a row cause a warning. A busy machine delays one or two.
     static constexpr std::uint64_t kSlowCallsWarned = 4;
-    /// All replicas pause at the same index, so a slower hash is never taken by time.
+    /// A hash that takes this long is never taken by time, because all replicas pause at the same index.
     static constexpr Duration kCostMax = milliseconds(64);
-    /// It takes the place of a period for a hash that is taken whatever it costs.
+    /// Pass it in place of a period's number to take a hash whatever it costs.
     static constexpr std::uint64_t kAtAnyCost = UINT64_MAX;
     /// A hash is compared when it appears in the log, which may be many short intervals later.
     static constexpr std::size_t kKept = 64;
@@ -62,7 +44,8 @@ struct HashSeries {
         last_cost = taken;
         slow_calls = taken > kCheap ? slow_calls + 1 : 0;
     }
-    /// The strides are powers of two, so that replicas of different speeds still meet.
+    /// Whether a hash is due in the period with this number. A slow hash is taken in every Nth period. N is a
+    /// power of two, so that replicas of different speeds still have periods in common.
     [[nodiscard]] bool can_afford(std::uint64_t period) const {
         return period == kAtAnyCost ||
                (cost < kCostMax &&
@@ -70,39 +53,53 @@ struct HashSeries {
     }
 };
 
+/// What Application::state_hash() has returned since the application began as this version. It shows whether
+/// a snapshot without records would lose a state.
+struct HashWatch {
+    std::optional<std::uint64_t> of_empty{};  ///< before the application had any state
+    std::uint64_t last = 0;
+    bool has_changed = false;  ///< it has differed from `of_empty` at least once
+    bool has_loaded_records = false;
+};
+
+/// A running hash as a snapshot stores it.
 struct StoredRunningHash {
-    std::uint64_t value = 0;       ///< what the application has returned
+    std::uint64_t value = 0;       ///< what Application::running_hash() has returned
     std::uint64_t correction = 0;  ///< RunningState::correction
 };
 
+/// What a replica knows about its application's running hash.
 struct RunningState {
-    /// After a full hash in the log, a replica takes full ones too: so many by index, and as many by time.
+    /// A full hash in the log comes from a replica that compares no running ones. This replica then takes so
+    /// many full hashes by index, and as many by time.
     static constexpr int kFullHashesOwed = 2;
 
-    bool exists = false;  ///< The application's last answer was not empty.
-    /// It is added to the application's value. It makes up for what loads have not restored.
+    bool exists = false;  ///< The last call of running_hash() did not return an empty value.
+    /// It is added to the application's value, and makes up for what loads have not restored.
     std::uint64_t correction = 0;
-    int full_by_index = 0;
+    int full_by_index = 0;  ///< the full hashes that are still to be taken
     int full_by_time = 0;
 };
 
+/// What a replica needs to compare its state once in each period of the order's time.
 struct TimedStates {
     static constexpr Duration kPeriod = seconds(15);
-    /// A replica that catches up, or restarts again and again, puts no hashes into the log.
-    static constexpr std::uint64_t kPeriodsBeforeTelling = 3;
+    /// A replica reports these hashes only after it has been live for so many periods. So one that catches
+    /// up, or restarts again and again, adds nothing to the log.
+    static constexpr std::uint64_t kPeriodsBeforeReporting = 3;
 
-    /// The application's state can change only with one of these.
-    struct Mark {
+    /// The application's state cannot change while this stays equal.
+    struct Revision {
         std::uint64_t cause = 0;
         std::int64_t rules_read = 0;
         std::uint32_t version = 0;
-        bool operator==(const Mark&) const = default;
+        bool operator==(const Revision&) const = default;
     };
 
-    std::function<Instant()> clock{};  ///< empty: nothing is compared by time
-    std::optional<Mark> hashed{};      ///< at the last call of state_hash() by time
-    std::optional<Mark> told{};
-    std::optional<std::uint64_t> periods_live{};
+    std::function<Instant()> clock{};             ///< empty: nothing is compared by time
+    std::optional<Revision> hashed{};             ///< at the last call of state_hash() by time
+    std::optional<Revision> reported{};           ///< at the last report by time
+    std::optional<std::uint64_t> periods_live{};  ///< empty: the replica is not live yet
 
     [[nodiscard]] Instant now() const { return clock ? clock() : Instant{}; }
 };

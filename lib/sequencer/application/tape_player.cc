@@ -29,7 +29,7 @@ TapePlayer::TapePlayer(std::string_view group, std::uint32_t version, Applicatio
     if (from_ > to_) {
         abort({ErrorCode::kGeneric, "the replay would begin after its end: give a later --to"});
     }
-    if (const VersionRange known = rehearsal_.replica().versions(); act_as_ && !known.has(*act_as_)) {
+    if (const VersionRange known = rehearsal_.replica().rules().versions(); act_as_ && !known.has(*act_as_)) {
         abort({ErrorCode::kGeneric, "this build cannot act as version " + std::to_string(*act_as_) +
                                         ": give --as one from " + std::to_string(known.oldest) + " to " +
                                         std::to_string(known.newest)});
@@ -93,7 +93,7 @@ Status TapePlayer::take_rule(std::span<const std::byte> bytes) {
     if (!entry || load_) {
         return unreadable_tape();
     }
-    rehearsal_.replica().set_application(entry->get<"application">());
+    rehearsal_.replica().rules().set_application(entry->get<"application">());
     rules_.apply(change_of(*entry));
     return Done{};
 }
@@ -106,10 +106,10 @@ void TapePlayer::choose_version() {
     if (!act_as_ && std::ranges::any_of(changes, [version](const RuleChange& each) {
             return each.is_switch() && (each.to == version || each.from == version);
         })) {
-        replica.rehearse_switches();
+        replica.rules().rehearse_switches();
         version = rules_.version_at(begin_.position).value_or(version);
     }
-    replica.begin_under(rules_, version, begin_.position);
+    replica.rules().begin_under(rules_, version, begin_.position);
 }
 
 Status TapePlayer::begin(std::span<const std::byte> bytes) {
@@ -158,7 +158,7 @@ Status TapePlayer::finish_load() {
     is_loaded_ = true;
     if (begin_.is_empty != 0) {
         if (expects_snapshot_) {
-            rehearsal_.replica().note_empty_state();
+            rehearsal_.replica().states().note_empty_state();
         }
         host_.begin_empty(
             rehearsal_.replica(), {.index = begin_.index, .time_ns = begin_.time_ns}, order_only_.order(), 0);

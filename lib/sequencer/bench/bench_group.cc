@@ -82,7 +82,7 @@ void BenchGroup::record_failure(const std::string& what) {
 
 std::unique_ptr<Application> BenchGroup::make_application(const Build& build) {
     std::unique_ptr<Application> application;
-    const Status made = Replica::try_call("the factory", [&] { application = build.factory(); });
+    const Status made = try_call("the factory", [&] { application = build.factory(); });
     if (application == nullptr) {
         record_failure("A replica of '" + name_ + "' cannot start: " +
                        (made ? "the factory returned null" : made.error().message) + "\n");
@@ -111,8 +111,8 @@ void BenchGroup::launch(std::size_t replica, const Build& build, std::uint32_t v
     }
     process.host = std::make_unique<ApplicationHost>();
     Replica& added = process.host->add(name_, build.versions.newest, *process.application);
-    added.set_application(id_);
-    added.begin_under(rules_, version, from == nullptr ? 0 : from->position);
+    added.rules().set_application(id_);
+    added.rules().begin_under(rules_, version, from == nullptr ? 0 : from->position);
     process.read = 0;
     process.live_at = log.committed().size();
     process.equal_index = 0;
@@ -132,7 +132,7 @@ void BenchGroup::launch(std::size_t replica, const Build& build, std::uint32_t v
                            "' cannot restart from the snapshot at index " + std::to_string(snapshot.index) +
                            ", taken by " + label(snapshot.incarnation) + ".\n" + loaded.error().message +
                            "\n");
-        } else if (added.running_.correction != 0) {
+        } else if (added.states().running_correction() != 0) {
             record_failure("Replica " + std::to_string(replica + 1) + " of '" + name_ +
                            "' has another running_hash after loading the snapshot at index " +
                            std::to_string(snapshot.index) + " than " + label(snapshot.incarnation) +
@@ -164,7 +164,7 @@ void BenchGroup::read(std::size_t replica, const BenchLog& log, std::size_t entr
             process.host->on_live();
         }
         check(process, log);
-        if (process.host->replicas().front()->hand_over()) {
+        if (process.host->replicas().front()->rules().hand_over()) {
             continue;  // Two versions have a state here.
         }
         if (process.read % kCompareEvery == 0 && finding_.empty()) {
@@ -230,17 +230,16 @@ void BenchGroup::compare_state(Process& process) {
     const Replica& replica = *process.host->replicas().front();
     const std::uint64_t index = process.host->index();
     Hashes own{index, replica.version()};
-    Status hashed = Replica::try_call("state_hash", [&] { own.full = process.application->state_hash(); });
+    Status hashed = try_call("state_hash", [&] { own.full = process.application->state_hash(); });
     if (hashed) {
-        hashed =
-            Replica::try_call("running_hash", [&] { own.running = process.application->running_hash(); });
+        hashed = try_call("running_hash", [&] { own.running = process.application->running_hash(); });
     }
     if (!hashed) {
         return record_failure("The state of '" + name_ + "' cannot be compared after index " +
                               std::to_string(index) + ": " + hashed.error().message + "\n(" +
                               label(process.incarnation) + ")\n");
     }
-    const std::uint64_t hash = replica.hash_with(own.full);
+    const std::uint64_t hash = replica.states().hash_with(own.full);
     const auto [found, is_first] =
         states_.try_emplace(process.read, State{hash, process.incarnation, own.running});
     const State& other = found->second;
@@ -321,6 +320,7 @@ void BenchGroup::report_snapshots(const Snapshot& one, const Snapshot& other, co
     for (int i = 0; i < 2; ++i) {
         hosts[i]
             .add(name_, build.versions.newest, *applications[i])
+            .rules()
             .begin_under(rules_, version, one.position);
         (void)HostLoad(hosts[i]).take((i == 0 ? one : other).file);
     }

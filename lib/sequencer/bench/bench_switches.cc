@@ -13,7 +13,7 @@ void BenchGroup::upgrade(SequencerBench::Factory factory, const SequencerBench::
     goes_back_ = options.goes_back;
     switch_at_ = 32 + random_.below(128);
     if (const auto probe = make_application(builds_.back())) {
-        builds_.back().versions = Replica(name_, options.version, *probe).versions();
+        builds_.back().versions = Replica(name_, options.version, *probe).rules().versions();
     }
 }
 
@@ -45,7 +45,7 @@ void BenchGroup::switch_in_place(std::uint32_t to, BenchLog& log) {
     const std::uint32_t from = version_at(INT64_MAX);
     // The new build is rolled out first, and repeats what the old one has done since the last switch.
     for (std::size_t each = 0; each < size(); ++each) {
-        if (is_up(each) && !replica(each).versions().has(to)) {
+        if (is_up(each) && !replica(each).rules().versions().has(to)) {
             launch(each, builds_.back(), from, since_switch_ ? &*since_switch_ : nullptr, log);
         }
     }

@@ -24,7 +24,7 @@ struct KeptSnapshot {
     std::int64_t term = 0;      ///< the leadership term of the last message before the place
     std::uint64_t history_high = 0;
     std::uint64_t history_low = 0;
-    std::uint64_t state_hash = 0;  ///< Replica::state_hash()
+    std::uint64_t state_hash = 0;  ///< StateComparison::state_hash()
     std::uint64_t length = 0;      ///< of the file.  units: bytes
     std::uint64_t checksum = 0;    ///< FileChecksum of the file
 

@@ -66,7 +66,7 @@ FaultyLife::FaultyLife(Client& client, Home& home, std::uint32_t process, const 
     core_.remember_in(std::make_unique<Memory>(*this));
     core_.check_snapshots_with(std::make_unique<Checker>(*this));
     core_.add(HistoryOracle::kRequired, home.versions.newest, engine_);
-    only_replica(core_).compare_by_time(
+    only_replica(core_).states().compare_by_time(
         [this, &client] { return client.now() + home_.hash_cost * engine_.hashes(); });
 }
 

@@ -17,12 +17,12 @@ TallyLife::TallyLife(Client& client, Home& home, HistoryOracle& oracle, HistoryW
       result_(result),
       core_(client, home.options, std::make_unique<SnapshotShelf>(home.files)) {
     core_.add(home.application, home.build.newest, *this);
-    only_replica(core_).compare_by_time([this, &client] { return client.now() + hashed_for_; });
+    only_replica(core_).states().compare_by_time([this, &client] { return client.now() + hashed_for_; });
 }
 
 Tally TallyLife::shown_state() const {
     Tally shown = state_;
-    shown.sum += home_.drifts && only_replica(core_).hand_over() ? 1 : 0;
+    shown.sum += home_.drifts && only_replica(core_).rules().hand_over() ? 1 : 0;
     return shown;
 }
 

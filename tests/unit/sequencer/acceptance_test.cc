@@ -11,9 +11,9 @@ struct AcceptedScene {
         change.set_number(1);
         Rules rules;
         rules.apply(change);
-        started.begin_under(rules, 1, 0);
+        started.rules().begin_under(rules, 1, 0);
         for (const auto& replica : host.replicas()) {
-            replica->set_application(1);
+            replica->rules().set_application(1);
             replica->set_max_length(8);
         }
         apply(log.open("gate"));
@@ -57,8 +57,8 @@ TEST_CASE("acceptance: the rest of a cause gets the log's numbers, and all hashe
     CHECK(at.running.divergence());
     CHECK_FALSE(at.host.may_snapshot(at.started));
     at.accept();
-    CHECK(at.started.state_hash() == at.running.state_hash());
-    CHECK(at.started.state_hash() == at.rehearsal.replica().state_hash());
+    CHECK(at.started.states().state_hash() == at.running.states().state_hash());
+    CHECK(at.started.states().state_hash() == at.rehearsal.replica().states().state_hash());
     at.apply(at.log.batch(2, next, {{"d", 1, 4}, {"e", 1, 5}}));
     for (const Replica* replica : {&at.started, &at.running}) {
         CHECK(at.host.may_snapshot(*replica));
@@ -73,8 +73,8 @@ TEST_CASE("acceptance: a replica that is parked before it hands over with the lo
     Rules rules;
     rules.apply(at.change);
     rules.apply({ChangeKind::kBegun, 1, 2, at.host.index(), at.host.position() - 1, 200, true});
-    at.started.learn_switches(rules, {at.host.position(), at.host.index(), 0});
-    REQUIRE(at.started.hand_over());
+    at.started.rules().learn_switches(rules, {at.host.position(), at.host.index(), 0});
+    REQUIRE(at.started.rules().hand_over());
     CHECK(at.started.outbox().first() == 2);
     CHECK(at.started.outbox().size() == 1);
 }
@@ -99,7 +99,7 @@ TEST_CASE("acceptance: a replica that yields still hears of its refused output")
     at.apply(at.log.refused(2, 1, 1, RefusalReason::kTooLong));
     at.accept();
     CHECK(at.first.heard.back().ends_with("(refused 1)"));
-    CHECK(at.started.state_hash() == at.running.state_hash());
+    CHECK(at.started.states().state_hash() == at.running.states().state_hash());
 }
 
 TEST_CASE("acceptance: a replica does not become live with one that the log has lost") {

@@ -46,8 +46,8 @@ TEST_CASE("application host: a replica does not become live with a skip that the
     const RuleChange skip{.kind = ChangeKind::kSkipped, .index = 3, .logged_at = at.position + 64};
     Rules rules;
     rules.apply(skip);
-    at.replica.set_application(1);
-    at.replica.begin_under(rules, 1, at.position);
+    at.replica.rules().set_application(1);
+    at.replica.rules().begin_under(rules, 1, at.position);
     at.say("poison");
     SUBCASE("the log has it") {
         at.replica.on_change(1, skip, 3);
@@ -249,14 +249,14 @@ TEST_CASE("application host: replicas compare their states") {
     REQUIRE(host.apply(log.open("engine", SourceKind::kGroup), 64));
     REQUIRE(host.apply(log.open("gate"), 128));
     REQUIRE(host.apply(log.batch(2, 1, {{"a"}, {"b"}, {"c"}}), 192));
-    const Replica::StateAt state = replica.compared_state();
+    const StateAt state = replica.states().compared_state();
     CHECK(state.index == 4);
     REQUIRE(host.apply(log.state_hash(1, 4, state.hash), 256));
     // The first hash of an index is the group's: who differs from it stops, and not who said it.
     REQUIRE(host.apply(log.state_hash(1, 4, state.hash + 1), 320));
     CHECK(replica.may_write());
     REQUIRE(host.apply(log.batch(2, 4, {{"d"}}), 384));
-    CHECK(replica.compared_state().index == 8);
+    CHECK(replica.states().compared_state().index == 8);
     REQUIRE(host.apply(log.state_hash(1, 8, 5), 448));
     CHECK_FALSE(replica.may_write());
     CHECK(replica.divergence()->summary().find("a different state from its group after index 8") !=

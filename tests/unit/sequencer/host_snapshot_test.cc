@@ -255,7 +255,7 @@ TEST_CASE("host snapshot: a hash that throws fails one comparison or one load, a
     ApplicationHost host({.compare_interval = 1});
     Replica& replica = host.add("engine", 1, application);
     std::string reported;
-    replica.report_to([&](const Error& error) { reported = error.message; });
+    replica.guard().report_to([&](const Error& error) { reported = error.message; });
     const Bytes file = snapshot_of(host).value();
     application.fault = Stumbling::Fault::kHashThrows;
     REQUIRE(host.apply(OrderLog().tick(), 64));

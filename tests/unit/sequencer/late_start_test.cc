@@ -88,7 +88,7 @@ TEST_CASE("late start: a snapshot's head describes it, and a check finds every c
         snapshot_of_one(host, replica, {.application = 3, .history_high = 4, .history_low = 5, .term = 6});
     FileChecksum checksum;
     checksum.add(taken.file);
-    KeptSnapshot expected{3, 7, {192, 4, host.order().time_ns()}, 6, 4, 5, replica.state_hash(),
+    KeptSnapshot expected{3, 7, {192, 4, host.order().time_ns()}, 6, 4, 5, replica.states().state_hash(),
         taken.file.size(), checksum.value()};
     CHECK(taken.described == expected);
 
@@ -211,7 +211,7 @@ TEST_CASE("late start: a stub of take_snapshot is recognised") {
     Pliant application;
     ApplicationHost host({.compare_interval = 1});
     Replica& replica = host.add("engine", 1, application);
-    replica.note_empty_state();
+    replica.states().note_empty_state();
     const auto take = [&] { return snapshot_of_one(host, replica, {.may_be_stub = true}); };
     const auto throws = [](SnapshotWriter&) -> bool { throw std::logic_error("to do"); };
 

@@ -129,7 +129,7 @@ TEST_CASE_FIXTURE(
     const Findings findings = play().findings;
     REQUIRE(findings.differences == 2);
     CHECK(findings.first[0].kind == Findings::Kind::kState);
-    CHECK(findings.first[0].own_hash == replica.compared_state().hash);
+    CHECK(findings.first[0].own_hash == replica.states().compared_state().hash);
     CHECK(findings.first[1].logged_hash == 98);
     CHECK(play({}, 2).findings.states == 0);
 }
@@ -150,7 +150,7 @@ TEST_CASE_FIXTURE(Scene, "rehearsal: the outputs that wait in a snapshot do not 
     begin(HostSnapshot(host, replica, {}), {.max_length = 8, .index = 3});
     ask({{"reply b"}});
     answer({{"a", 1, 3}, {"b", 1, 4}});
-    put(log.state_hash(2, 4, replica.compared_state().hash));
+    put(log.state_hash(2, 4, replica.states().compared_state().hash));
     const ReplayOutcome outcome = play();
     CHECK(outcome.verdict == Verdict::kEqual);
     CHECK(outcome.from == 4);

@@ -78,8 +78,8 @@ struct Lengths final : Stage {
 struct Scene {
     explicit Scene(Flaw flaw = Flaw::kNone, std::optional<std::uint64_t> interval = {})
         : application(flaw), replica((application.interval = interval, host.add("app", 1, application))) {
-        replica.compare_by_time([this] { return application.now; });
-        replica.report_to([this](const Error& error) { errors.push_back(error.message); });
+        replica.states().compare_by_time([this] { return application.now; });
+        replica.guard().report_to([this](const Error& error) { errors.push_back(error.message); });
     }
     Scene& open() {
         apply(log.open("app", SourceKind::kGroup));
@@ -109,7 +109,7 @@ struct Scene {
         REQUIRE(HostLoad(host).take(file));
         log = from.log;
     }
-    [[nodiscard]] StateAt told() const { return replica.compared_state(); }
+    [[nodiscard]] StateAt told() const { return replica.states().compared_state(); }
 
     Lengths application;
     OrderLog log;
@@ -192,7 +192,7 @@ TEST_CASE("running hash: it covers the timers, also after a load") {
 TEST_CASE("running hash: a log that cannot hold it gets the same hashes as before") {
     Scene with;
     Scene without(Flaw::kHasNone);
-    with.replica.allow_running_hashes(false);
+    with.replica.states().allow_running_hashes(false);
     with.open().send_until(8, "set");
     without.open().send_until(8, "set");
     CHECK_FALSE(with.told().is_running);

@@ -10,7 +10,7 @@ namespace {
 /// A live replica that counts its messages, and answers none.
 struct QuietScene final : Application {
     QuietScene() {
-        replica.compare_by_time([this] { return now; });
+        replica.states().compare_by_time([this] { return now; });
         apply(log.open("quiet", SourceKind::kGroup));
         apply(log.open("gate"));
         host.on_live();
@@ -51,11 +51,11 @@ TEST_CASE("timed states: a quiet replica that differs is found within a minute")
     QuietScene other;
     QuietScene released;
     other.count = released.count = 1;
-    released.replica.compare_by_time({});
+    released.replica.states().compare_by_time({});
     for (QuietScene* each : {&first, &same, &other, &released}) {
         each->change();
         each->idle(59);
-        const Replica::StateAt told = first.replica.compared_state();
+        const StateAt told = first.replica.states().compared_state();
         each->apply(each->log.state_hash(1, told.index, told.hash));
         CHECK(each->replica.may_write() == (each != &other));
     }
@@ -64,14 +64,14 @@ TEST_CASE("timed states: a quiet replica that differs is found within a minute")
 TEST_CASE("timed states: only a change is hashed and told") {
     QuietScene at;
     at.idle(60);
-    const Replica::StateAt told = at.replica.compared_state();
+    const StateAt told = at.replica.states().compared_state();
     at.apply(at.log.state_hash(1, told.index, told.hash));
     at.idle(600);
     CHECK(at.hashes == 1);
-    CHECK(at.replica.compared_state().index == told.index);
+    CHECK(at.replica.states().compared_state().index == told.index);
     at.change();
     at.idle(15);
-    CHECK(at.replica.compared_state().index > told.index);
+    CHECK(at.replica.states().compared_state().index > told.index);
 }
 
 TEST_CASE("timed states: a slow hash is taken less often, or no more") {

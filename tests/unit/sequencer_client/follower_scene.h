@@ -62,7 +62,7 @@ struct FollowerScene {
 /// A registered standby of version 1 at index 2 and position 128. Source 1 is a gateway, and 2 is its writer.
 struct ReplicaPartsScene : FollowerScene {
     explicit ReplicaPartsScene(FollowerOptions options = {}) : FollowerScene(std::move(options)) {
-        replica.set_application(1);
+        replica.rules().set_application(1);
         taker.add({replica, registration, snapshots, switches});
         apply(log.open("gate"));
         apply(log.open("engine", SourceKind::kGroup, 1, "a", 2));

@@ -92,7 +92,7 @@ struct TakingOver {
         }
         arriving = snapshot.described();
         registration.rules.apply({ChangeKind::kBegun, 1, 2, 1, 32, 32});
-        replica.set_application(1);
+        replica.rules().set_application(1);
     }
 
     std::vector<std::byte> answer(const cluster_client::test::Heard& request) {

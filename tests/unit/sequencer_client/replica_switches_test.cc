@@ -79,7 +79,7 @@ TEST_CASE("replica switches: an outvoted replica diverges, and does not fail the
     scene.begin_hand_over();
     (void)scene.taker.poll(scene.stage.now(), {});
     StateVote majority = scene.told().build.vote.value_or(StateVote{});
-    CHECK(majority.state_hash == scene.replica.state_hash());
+    CHECK(majority.state_hash == scene.replica.states().state_hash());
     ++majority.state_hash;
     scene.switches.on_result(majority, 0);
     scene.take_due();
@@ -89,13 +89,13 @@ TEST_CASE("replica switches: an outvoted replica diverges, and does not fail the
 
 TEST_CASE("replica switches: a replica's own hash in the log is no agreement") {
     ReplicaPartsScene scene;
-    scene.replica.set_name("b");
-    (void)scene.replica.choose_interval(1);
-    scene.replica.record_state(2);
-    scene.replica.on_state_hash(scene.replica.compared_state(), "b");
-    CHECK(scene.replica.trust().equal_at == 0);
-    scene.replica.on_state_hash(scene.replica.compared_state(), "a");
-    CHECK(scene.replica.trust().equal_at == 2);
+    scene.replica.states().set_name("b");
+    (void)scene.replica.states().choose_interval(1);
+    scene.replica.states().record_state(2);
+    scene.replica.states().on_state_hash(scene.replica.states().compared_state(), "b");
+    CHECK(scene.replica.agreement().equal_at() == 0);
+    scene.replica.states().on_state_hash(scene.replica.states().compared_state(), "a");
+    CHECK(scene.replica.agreement().equal_at() == 2);
 }
 
 TEST_CASE("replica switches: a running replica restarts for a hand-over to its version") {

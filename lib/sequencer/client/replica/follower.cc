@@ -127,8 +127,8 @@ void Follower::Core::attach_memory(const cluster_client::Visitor::Options& visit
     bool has_heartbeats = false;
     for (const auto& replica : shared_.host.replicas()) {
         subject.applications.push_back(replica->group());
-        key = base::digest(
-            std::as_bytes(std::span(replica->group())), base::digest(replica->versions().newest, key));
+        key = base::digest(std::as_bytes(std::span(replica->group())),
+            base::digest(replica->rules().versions().newest, key));
         has_heartbeats = has_heartbeats || sequencer::sends_heartbeats(shared_.options, replica->group());
     }
     if (shared_.memory && has_heartbeats && !shared_.options.canary) {
@@ -140,7 +140,7 @@ void Follower::Core::attach_memory(const cluster_client::Visitor::Options& visit
         }
     }
     for (std::size_t number = 0; const auto& replica : shared_.host.replicas()) {
-        replica->mark_in(shared_.page->mark(), shared_.page->exhausted(), number++);
+        replica->guard().mark_in(shared_.page->mark(), shared_.page->exhausted(), number++);
     }
 }
 

@@ -12,9 +12,9 @@ HostedReplica::HostedReplica(
       rehearsal_(shared.options.canary ? std::make_unique<Rehearsal>(shared.host, group, version, application)
                                        : nullptr),
       replica_(rehearsal_ ? rehearsal_->replica() : shared.host.add(group, version, application)) {
-    replica_.report_to(shared.options.sequencer.on_error);
-    replica_.set_name(shared.options.replica);
-    replica_.compare_by_time([&client = shared.client] { return client.now(); });
+    replica_.guard().report_to(shared.options.sequencer.on_error);
+    replica_.states().set_name(shared.options.replica);
+    replica_.states().compare_by_time([&client = shared.client] { return client.now(); });
 }
 
 void HostedReplica::transit(std::initializer_list<State> from, State to) {
@@ -29,7 +29,7 @@ void HostedReplica::prepare(SnapshotTaker& taker) {
     const std::string& group = replica_.group();
     if (sends_heartbeats(shared_.options, group)) {
         heartbeats_.emplace(*shared_.visitor, shared_.options.awaits_switch);
-        replica_.allow_running_hashes(false);
+        replica_.states().allow_running_hashes(false);
     } else {
         queue();
     }
@@ -53,7 +53,7 @@ int HostedReplica::load(Instant now, SnapshotTaker& taker, ClusterWait& wait) {
     }
     if (parking_.stops_start(start_->loading())) {
         wait.reset();
-        if (replica_.is_taking_over()) {
+        if (replica_.rules().is_taking_over()) {
             fail_load({EndReason::kApplicationFailed, "'" + replica_.group() + "' " +
                                                           parking_.obstacle().sentence() +
                                                           "; start a corrected build"});
@@ -66,7 +66,7 @@ int HostedReplica::load(Instant now, SnapshotTaker& taker, ClusterWait& wait) {
         wait.reset();
     }
     if (start_->error()) {
-        if (const auto snapshot = start_->loading(); snapshot && !replica_.thrown().fault) {
+        if (const auto snapshot = start_->loading(); snapshot && !replica_.guard().thrown().fault) {
             parking_.on_load_failed(*snapshot, start_->rejection());
         }
         fail_load(*start_->error());
@@ -99,7 +99,8 @@ void HostedReplica::await_switch() {
 void HostedReplica::fail_load(const Ending& why) {
     if (state_ != State::kFailed) {
         transit({State::kRegistering, State::kQueued, State::kLoading, State::kAwaiting}, State::kFailed);
-        if (replica_.is_taking_over() || (switches_.is_incoming() && why.reason != EndReason::kMustRestart)) {
+        if (replica_.rules().is_taking_over() ||
+            (switches_.is_incoming() && why.reason != EndReason::kMustRestart)) {
             switches_.on_failed(why);
         }
     }
@@ -122,7 +123,7 @@ void HostedReplica::finish_load(SnapshotTaker& taker) {
     }
     if (auto fetched = std::exchange(begun_.fetched, nullptr); !fetched) {
         snapshots_.on_stored(begun_.snapshot);
-    } else if (shared_.has_folder() && !replica_.hand_over()) {
+    } else if (shared_.has_folder() && !replica_.rules().hand_over()) {
         taker.store_fetched(replica_, std::move(fetched), begun_.snapshot);
     }
     start_.reset();
@@ -142,7 +143,8 @@ void HostedReplica::on_feed_opened() {
     const FollowerOptions& options = shared_.options;
     if (options.writes) {
         // One that takes over opens its name only at the log's end. An earlier opening could undo a halt.
-        return replica_.is_taking_over() ? transit({State::kLoaded}, State::kTakingOver) : start_writing();
+        return replica_.rules().is_taking_over() ? transit({State::kLoaded}, State::kTakingOver)
+                                                 : start_writing();
     }
     transit({State::kLoaded}, State::kReading);
     if (heartbeats_ && !options.replica.empty() && !options.canary) {
@@ -194,8 +196,8 @@ void HostedReplica::on_rules_changed() {
 
 void HostedReplica::learn_switches() {
     ApplicationHost& host = shared_.host;
-    replica_.learn_switches(registration_.rules, {host.position(), host.index(), 0});
-    if (replica_.foresight().has_switch_ahead()) {
+    replica_.rules().learn_switches(registration_.rules, {host.position(), host.index(), 0});
+    if (replica_.rules().foresight().has_switch_ahead()) {
         (void)host.wake();  // The next entry reports a failure.
     }
 }
@@ -239,12 +241,12 @@ void HostedReplica::report_stop() {
 
 Ending HostedReplica::ending() const {
     Ending ending = *replica_.error();
-    if (replica_.thrown().fault.failure == Failure::kExhausts) {
+    if (replica_.guard().thrown().fault.failure == Failure::kExhausts) {
         ending.message += "; give it more memory, or start a build that needs less";
     } else if (ending.reason == EndReason::kApplicationFailed && registration_.active &&
                !shared_.options.canary) {
-        const std::uint64_t index = replica_.thrown().index;
-        ending.message += index == 0 || !replica_.thrown().fault.is_skippable()
+        const std::uint64_t index = replica_.guard().thrown().index;
+        ending.message += index == 0 || !replica_.guard().thrown().fault.is_skippable()
                               ? "; this cannot be skipped, and needs a corrected build"
                               : "; if all replicas do that, correct the build, or run " +
                                     advise({"sequencer skip", {replica_.group(), std::to_string(index)}},
@@ -299,12 +301,11 @@ Duration HostedReplica::heartbeat_interval() const {
 ReplicaHeartbeat HostedReplica::heartbeat(const Progress& progress) const {
     const FollowerOptions& options = shared_.options;
     const ReplicaRole reader = options.replica.empty() ? ReplicaRole::kObserver : ReplicaRole::kStandby;
-    const StateTrust& trust = replica_.trust();
     ReplicaHeartbeat told{.name = replica_.group(),
         .replica = shared_.replica_name(),
         .instance = shared_.seed,
         .application = registration_.application,
-        .version = state_ >= State::kLoaded ? replica_.version() : replica_.versions().oldest,
+        .version = state_ >= State::kLoaded ? replica_.version() : replica_.rules().versions().oldest,
         .role = options.writes || state_ == State::kWriting ? ReplicaRole::kWriter : reader,
         .starts_now = options.start == FirstIndex::kNow,
         .has_begun = begun_.is_from_zero,
@@ -314,17 +315,17 @@ ReplicaHeartbeat HostedReplica::heartbeat(const Progress& progress) const {
         .is_live = progress.is_live,
         .diverged_at = replica_.divergence() ? replica_.divergence()->index : 0,
         .build = {.is_told = true,
-            .versions = replica_.versions(),
+            .versions = replica_.rules().versions(),
             .awaits_switch = options.awaits_switch && !has_feed(),
             .lacks_snapshot = state_ == State::kAwaiting,
             .is_optional = options.is_optional,
-            .threw_at = replica_.thrown().index,
-            .outputs_before = replica_.thrown().outputs_before,
+            .threw_at = replica_.guard().thrown().index,
+            .outputs_before = replica_.guard().thrown().outputs_before,
             .knows_repairs = true,
-            .is_overruled = trust.is_overruled,
+            .is_overruled = replica_.agreement().is_overruled(),
             .begun_at = begun_.snapshot.index,
-            .doubted_from = trust.equal_at + 1,
-            .last_kept = trust.last_kept},
+            .doubted_from = replica_.agreement().equal_at() + 1,
+            .last_kept = replica_.states().last_kept()},
         .history_high = progress.read.history.high,
         .history_low = progress.read.history.low,
         .read_until = progress.read.position};
@@ -350,7 +351,7 @@ std::vector<std::byte> HostedReplica::request(const Progress& progress) const {
         .states = found.states,
         .differences = found.differences,
         .first_difference = found.first.empty() ? 0 : found.first.front().index,
-        .threw_at = replica_.thrown().index};
+        .threw_at = replica_.guard().thrown().index};
     return encoded<CanaryRequest>(told.names_length(), [&told](auto& to) { put_canary(to, told); });
 }
 
@@ -361,7 +362,7 @@ void HostedReplica::on_answer(HeartbeatAnswer answer) {
     }
     const std::string& group = replica_.group();
     has_repair_level_ = answer.level >= static_cast<std::uint32_t>(cluster::Level::kRepair);
-    replica_.allow_running_hashes(has_repair_level_);
+    replica_.states().allow_running_hashes(has_repair_level_);
     if (shared_.options.is_eager && !has_repair_level_ && !was_answered &&
         answer.standing != Standing::kRetired) {
         shared_.report({ErrorCode::kGeneric,
@@ -402,7 +403,7 @@ void HostedReplica::on_answer(HeartbeatAnswer answer) {
     review_obstacle(answer);
     known = {answer.application, answer.first, std::move(answer.snapshots), answer.withdrawn_at,
         answer.active, std::move(answer.rules), answer.log_begin, std::move(answer.doubts)};
-    replica_.set_application(known.application);
+    replica_.rules().set_application(known.application);
     switches_.check_rules(has_feed(), begun_.unseen);
     switches_.on_result(answer.majority, answer.tied_in);
     snapshots_.on_answer(answer);

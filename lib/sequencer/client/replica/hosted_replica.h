@@ -82,7 +82,7 @@ class HostedReplica {
     /// Whether it may apply entries that are not committed. A snapshot and a fault need a committed index.
     [[nodiscard]] bool may_read_ahead() const {
         return state_ == State::kWriting && has_repair_level_ && replica_.may_write() &&
-               !replica_.hand_over() && !snapshots_.needs_commit();
+               !replica_.rules().hand_over() && !snapshots_.needs_commit();
     }
     /// It is null unless the replica writes, and the cluster's level has eager replicas.
     [[nodiscard]] ReplicaWriter* eager_writer() { return has_repair_level_ ? writer_.get() : nullptr; }
@@ -132,7 +132,7 @@ class HostedReplica {
     [[nodiscard]] bool
     may_open() const {
         return replica_.may_write() ||
-               (shared_.options.writes && !replica_.error() && !replica_.is_taking_over());
+               (shared_.options.writes && !replica_.error() && !replica_.rules().is_taking_over());
     }
     void start_writing();
     [[gnu::cold]] void halt();

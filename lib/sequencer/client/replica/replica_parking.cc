@@ -9,7 +9,7 @@ namespace fulmar::sequencer {
 
 void ReplicaParking::on_answer(const HeartbeatAnswer& answer) {
     EventPage& page = *shared_.page;
-    const std::size_t number = replica_.number();
+    const std::size_t number = replica_.guard().number();
     std::uint64_t identity =
         base::digest(answer.application, base::digest(answer.history_high, answer.history_low));
     // After a switch that reaches back, the same build handles the event as another version.
@@ -22,15 +22,15 @@ void ReplicaParking::on_answer(const HeartbeatAnswer& answer) {
         page.retry(number);
     }
     if (shared_.parked && shared_.host.is_running(replica_)) {
-        replica_.adopt_skips(registration_.rules, shared_.host.index());
+        replica_.rules().adopt_skips(registration_.rules, shared_.host.index());
     }
     page.forget_if(number, [this](const Fault& each) { return is_over(each); });
     witnessed_ = is_heeded_ ? page.witnessed(number) : std::vector<Fault>();
     for (const Callback callback : {Callback::kTakeSnapshot, Callback::kStateHash, Callback::kRunningHash,
              Callback::kTakeOlderSnapshot}) {
-        replica_.bar(callback, std::ranges::count(witnessed_, callback, &Fault::callback) > 0);
+        replica_.guard().bar(callback, std::ranges::count(witnessed_, callback, &Fault::callback) > 0);
     }
-    replica_.bar_switches(witnessed_);
+    replica_.guard().bar_switches(witnessed_);
     if (obstacle_ && std::ranges::count(witnessed_, obstacle_) == 0) {
         obstacle_ = {};
         on_news_();
@@ -39,20 +39,21 @@ void ReplicaParking::on_answer(const HeartbeatAnswer& answer) {
 
 bool ReplicaParking::is_over(const Fault& fault) const {
     if (fault.is_in_entry()) {
-        return replica_.skips(fault) || (shared_.max_length != 0 && shared_.host.index() >= fault.index);
+        return replica_.rules().skips(fault) ||
+               (shared_.max_length != 0 && shared_.host.index() >= fault.index);
     }
     if (fault.callback == Callback::kTakeOlderSnapshot) {
         return registration_.rules.hand_over() == nullptr;
     }
-    return fault.is_survived() ? replica_.has_completed(fault) : shared_.host.is_live();
+    return fault.is_survived() ? replica_.guard().has_completed(fault) : shared_.host.is_live();
 }
 
 void ReplicaParking::on_stopped() {
     // A start that throws has no state to keep alive, and each process tells the leader of it. The next
     // process counts a lack of memory as a death.
-    if (const Fault& fault = replica_.thrown().fault;
+    if (const Fault& fault = replica_.guard().thrown().fault;
         fault && !fault.is_at_start() && !replica_.divergence() && fault.failure == Failure::kThrows) {
-        shared_.page->note_throw(replica_.number(), fault);
+        shared_.page->note_throw(replica_.guard().number(), fault);
     }
 }
 
@@ -66,7 +67,7 @@ void ReplicaParking::on_load_failed(std::uint64_t snapshot, const std::string& w
 
 void ReplicaParking::describe(BuildReport& to) const {
     if (has_failed()) {
-        to.fault = failed_load_ ? failed_load_ : replica_.thrown().fault;
+        to.fault = failed_load_ ? failed_load_ : replica_.guard().thrown().fault;
         return;
     }
     const auto survived = std::ranges::find_if(witnessed_, &Fault::is_survived);
@@ -75,7 +76,7 @@ void ReplicaParking::describe(BuildReport& to) const {
     to.can_retry = static_cast<bool>(to.fault);
     if (obstacle_.is_in_entry()) {
         // A replica sends nothing of an entry before it has handled all of it.
-        to.fault.outputs_before = replica_.outbox().next() - 1 + replica_.skew();
+        to.fault.outputs_before = replica_.outbox().next() - 1 + replica_.agreement().skew();
         to.threw_at = obstacle_.index;
         to.outputs_before = obstacle_.callback == Callback::kMessage ? to.fault.outputs_before : kUnskippable;
     }
@@ -98,7 +99,7 @@ bool ReplicaParking::stops_before(std::span<const std::byte> entry) {
     ApplicationHost& host = shared_.host;
     const auto batch = sbe::Decoder<Batch>::decode(entry);
     const auto changed = sbe::Decoder<RuleChanged>::decode(entry);
-    const bool switches = replica_.foresight().has_switch_at({host.position(), host.index(), 0}) ||
+    const bool switches = replica_.rules().foresight().has_switch_at({host.position(), host.index(), 0}) ||
                           (changed && changed->get<"application">() == registration_.application &&
                               change_of(*changed).kind == ChangeKind::kInPlace);
     const bool has_index = static_cast<bool>(sbe::read_header<SequencerSchema>(entry));
@@ -107,7 +108,7 @@ bool ReplicaParking::stops_before(std::span<const std::byte> entry) {
         return each.is_in_entry() && host.index() < each.index && each.index <= last &&
                (each.callback == Callback::kVersion ? switches && each.is_switch_after(host.index())
                                                     : has_index) &&
-               !replica_.skips(each) && host.wake() && host.is_running(replica_);
+               !replica_.rules().skips(each) && host.wake() && host.is_running(replica_);
     });
     if (FULMAR_PLANTED(kParkedHalfWay) && stops && batch) {
         each_message(*batch, entry.subspan(batch->encoded_length()), [this](Sequenced& message) {
@@ -121,7 +122,7 @@ bool ReplicaParking::stops_before(std::span<const std::byte> entry) {
 
 bool ReplicaParking::stops_before_live() {
     return stop_if([this](const Fault& each) {
-        return each.callback == Callback::kLive && !replica_.is_taking_over() && shared_.host.wake();
+        return each.callback == Callback::kLive && !replica_.rules().is_taking_over() && shared_.host.wake();
     });
 }
 

@@ -35,7 +35,7 @@ class ReplicaParking {
     /// The call before which it waits. It is empty if it waits only for another application.
     [[nodiscard]] const Fault& obstacle() const { return obstacle_; }
     /// Whether the replica has ended by a fault of its application.
-    [[nodiscard]] bool has_failed() const { return failed_load_ || replica_.thrown().fault; }
+    [[nodiscard]] bool has_failed() const { return failed_load_ || replica_.guard().thrown().fault; }
 
   private:
     [[nodiscard]] bool is_over(const Fault& fault) const;

@@ -30,7 +30,7 @@ void ReplicaSnapshots::describe(ReplicaHeartbeat& to) const {
     to.build.checks_snapshots = shared_.checker != nullptr;
     to.build.doubts = registration_.doubts;
     std::ranges::copy_if(unagreed_, std::back_inserter(to.build.unagreed),
-        [this](const Doubt& each) { return each.index > replica_.trust().equal_at; });
+        [this](const Doubt& each) { return each.index > replica_.agreement().equal_at(); });
 }
 
 ReplicaSnapshots::Due ReplicaSnapshots::due() const {
@@ -48,8 +48,9 @@ ReplicaSnapshots::Due ReplicaSnapshots::wanted() const {
     if (accepted != nullptr && shared_.host.position() <= accepted->logged_at) {
         return Due::kNone;
     }
-    if (is_forbidden_ || replica_.hand_over() || replica_.foresight().covers(shared_.host.index()) ||
-        replica_.anticipates_skip(shared_.host.index()) || !shared_.host.may_snapshot(replica_)) {
+    if (is_forbidden_ || replica_.rules().hand_over() ||
+        replica_.rules().foresight().covers(shared_.host.index()) ||
+        replica_.rules().anticipates_skip(shared_.host.index()) || !shared_.host.may_snapshot(replica_)) {
         return Due::kNone;
     }
     if (asks_.open != 0 && !asks_.is_begun && shared_.host.index() >= asks_.index) {
@@ -76,7 +77,7 @@ void ReplicaSnapshots::on_taken(const KeptSnapshot& described) {
     const std::uint64_t recent = unagreed_[unagreed_.size() - std::min(unagreed_.size(), kRecent)].index;
     std::erase_if(unagreed_, [&](const Doubt& each) {
         const auto is_it = [&each](const KeptSnapshot& kept) { return each.covers(kept); };
-        return each.index < recent && each.index != replica_.trust().last_sent &&
+        return each.index < recent && each.index != replica_.states().last_sent() &&
                std::ranges::none_of(registration_.kept, is_it);
     });
 }
@@ -109,7 +110,7 @@ void ReplicaSnapshots::upload(std::shared_ptr<SnapshotFile> file, const KeptSnap
 ReplicaSnapshots::Sent ReplicaSnapshots::poll_upload(Instant now) {
     const bool has_diverged = replica_.divergence() && !FULMAR_PLANTED(kDivergedKept);
     // The order takes no output during a hand-over.
-    const bool is_handing_over = replica_.hand_over().has_value();
+    const bool is_handing_over = replica_.rules().hand_over().has_value();
     const bool stands_by = stands_by_writer();
     if (stands_by && !is_handing_over) {
         confirm_by_ = now + kOutputConfirmTimeout;  // A writer that lags will still send that output.

@@ -98,11 +98,11 @@ bool ReplicaStart::refuse_foreign(const std::string& file, const std::string& na
 }
 
 bool ReplicaStart::takes_over() const {
-    return !parts_.options.canary && rules_.hands_over_to(parts_.replica.versions());
+    return !parts_.options.canary && rules_.hands_over_to(parts_.replica.rules().versions());
 }
 
 std::string ReplicaStart::why_inactive() const {
-    const VersionRange build = parts_.replica.versions();
+    const VersionRange build = parts_.replica.rules().versions();
     const std::uint32_t active = parts_.registration.active.value_or(build.newest);
     const bool may_run_beside = rules_.last_switch() == nullptr && !parts_.options.awaits_switch;
     if (build.has(active) || may_run_beside || parts_.options.canary || takes_over()) {
@@ -120,11 +120,11 @@ bool ReplicaStart::may_begin_with(std::uint32_t version, const Place& place) con
     const RuleChange* last = rules_.last_switch();
     return rules_.admits(version, place) &&
            (parts_.options.canary ? last == nullptr || place.position > last->position
-                                  : rules_.can_replay(parts_.replica.versions(), place.position));
+                                  : rules_.can_replay(parts_.replica.rules().versions(), place.position));
 }
 
 std::uint32_t ReplicaStart::version_at(std::int64_t position) const {
-    const VersionRange build = parts_.replica.versions();
+    const VersionRange build = parts_.replica.rules().versions();
     if (parts_.options.canary) {
         return build.newest;
     }
@@ -151,7 +151,8 @@ void ReplicaStart::begin_load() {
         return;
     }
     begun_.unseen = UnseenLog::between(rules_, begun_.snapshot.position);
-    parts_.replica.begin_under(rules_, version_at(begun_.snapshot.position), begun_.snapshot.position);
+    parts_.replica.rules().begin_under(
+        rules_, version_at(begun_.snapshot.position), begun_.snapshot.position);
     offset_ = 0;
     load_.emplace(parts_.host, parts_.replica);
     stage_ = Stage::kLoad;
@@ -299,7 +300,8 @@ void ReplicaStart::check() {
 /// The application has seen a part of the snapshot by now, so no other one can be tried.
 void ReplicaStart::load() {
     const auto piece = read_piece();
-    const EventMark::Scope scope = parts_.replica.marked(Callback::kLoadSnapshot, begun_.snapshot.index);
+    const EventMark::Scope scope =
+        parts_.replica.guard().marked(Callback::kLoadSnapshot, begun_.snapshot.index);
     const Status loaded = !piece           ? Status(Unexpected{piece.error()})
                           : piece->empty() ? load_->end()
                                            : load_->take(*piece);
@@ -387,10 +389,10 @@ void ReplicaStart::on_located() {
 }
 
 void ReplicaStart::finish_empty(const Place& first, Located located) {
-    parts_.replica.begin_under(rules_, version_at(first.position), first.position);
+    parts_.replica.rules().begin_under(rules_, version_at(first.position), first.position);
     // A replica at level 1 may be asked for a snapshot after an upgrade.
     if (sends_heartbeats(parts_.options, parts_.replica.group()) && !parts_.options.from_start) {
-        parts_.replica.note_empty_state();
+        parts_.replica.states().note_empty_state();
     }
     begun_ = {.trace = located.trace,
         .is_from_zero = first.index == 0,

@@ -18,9 +18,9 @@ void ReplicaSwitches::check_rules(bool has_feed, const UnseenLog& unseen) {
             "'" + replica_.group() +
                 "' is not optional yet, because the cluster is below level 3: raise it with " +
                 advise({"cluster upgrade"})});
-    } else if (has_feed && !shared_.options.canary && !replica_.hand_over() &&
-               rules.hands_over_to(replica_.versions()) &&
-               replica_.rules_read() <= rules.hand_over()->logged_at + 1) {
+    } else if (has_feed && !shared_.options.canary && !replica_.rules().hand_over() &&
+               rules.hands_over_to(replica_.rules().versions()) &&
+               replica_.rules().rules_read() <= rules.hand_over()->logged_at + 1) {
         // One that has read a later change has a stale answer, and may just have taken over.
         shared_.end({EndReason::kMustRestart,
             "'" + replica_.group() +
@@ -51,26 +51,26 @@ void ReplicaSwitches::describe(BuildReport& to) const {
     to.failed_hand_over = failed_in_;
     to.failure = failure_;
     to.votes = true;
-    to.tied_at = replica_.trust().equal_at < tied_at_ ? tied_at_ : 0;
+    to.tied_at = replica_.agreement().equal_at() < tied_at_ ? tied_at_ : 0;
     to.vote = voted_ ? std::optional(StateVote{taken_for_, voted_->hash}) : std::nullopt;
 }
 
 bool ReplicaSwitches::owes_snapshot() const {
-    const std::optional<RuleChange>& open = replica_.hand_over();
+    const std::optional<RuleChange>& open = replica_.rules().hand_over();
     return open && open->logged_at != taken_for_ && registration_.application != 0 && replica_.may_write() &&
            open->hands_over_at({shared_.host.position(), shared_.host.index(), 0}) && !is_served(*open) &&
            !shared_.ahead_of;
 }
 
 bool ReplicaSwitches::approaches_hand_over() const {
-    const std::optional<RuleChange>& open = replica_.hand_over();
+    const std::optional<RuleChange>& open = replica_.rules().hand_over();
     return open && open->is_parked && shared_.host.position() <= open->position;
 }
 
 bool ReplicaSwitches::is_served(const RuleChange& open) const {
     const auto ends_it = [&](const RuleChange& each) { return each.ends(open); };
     const auto is_its = [&](const KeptSnapshot& each) {
-        return each.version == (replica_.is_taking_over() ? open.to : open.outgoing()) &&
+        return each.version == (replica_.rules().is_taking_over() ? open.to : open.outgoing()) &&
                open.hands_over_at(each.place);
     };
     return std::ranges::any_of(registration_.rules.changes(), ends_it) ||
@@ -78,13 +78,13 @@ bool ReplicaSwitches::is_served(const RuleChange& open) const {
 }
 
 void ReplicaSwitches::on_begun() {
-    taken_for_ = replica_.hand_over()->logged_at;
+    taken_for_ = replica_.rules().hand_over()->logged_at;
     voted_.reset();
     upload_.reset();
 }
 
 void ReplicaSwitches::vote(std::uint64_t state_hash) {
-    if (!replica_.is_taking_over()) {
+    if (!replica_.rules().is_taking_over()) {
         voted_ = {shared_.host.index(), state_hash, replica_.version()};
         on_news_();
     }
@@ -95,7 +95,7 @@ void ReplicaSwitches::on_result(const std::optional<StateVote>& majority, std::i
         return;
     }
     if (majority && voted_->hash != majority->state_hash) {
-        replica_.on_outvoted(*voted_, majority->state_hash);
+        replica_.agreement().on_outvoted(*voted_, majority->state_hash);
     }
     tied_at_ = majority ? 0 : voted_->index;
     voted_.reset();
@@ -106,12 +106,13 @@ void ReplicaSwitches::upload(
     std::shared_ptr<SnapshotFile> file, const KeptSnapshot& described, bool stands_by_writer) {
     upload_.emplace(*shared_.bulk_visitor, std::move(file), described, shared_.replica_name(), kOfferPause);
     // Nothing compares a standby's last output before the hand-over ends, so a writer's snapshot goes first.
-    const bool yields = stands_by_writer && !replica_.is_taking_over() && replica_.outbox().size() > 0;
+    const bool yields =
+        stands_by_writer && !replica_.rules().is_taking_over() && replica_.outbox().size() > 0;
     upload_at_ = yields ? shared_.client.now() + kOutputConfirmTimeout : Instant{};
 }
 
 int ReplicaSwitches::poll_upload(Instant now) {
-    const std::optional<RuleChange>& open = replica_.hand_over();
+    const std::optional<RuleChange>& open = replica_.rules().hand_over();
     if (!upload_ || !open || open->logged_at != taken_for_ || is_served(*open) || has_dropped_out()) {
         upload_.reset();
         return 0;
@@ -133,7 +134,8 @@ void ReplicaSwitches::on_failed(const Error& why) {
     }
     // The leader's line names the place, and has little room. The cause stands at the end.
     const std::size_t cut = why.message.size() - std::min(why.message.size(), kSnapshotReasonMax);
-    failed_in_ = (replica_.hand_over() ? *replica_.hand_over() : *registration_.rules.hand_over()).logged_at;
+    const std::optional<RuleChange>& open = replica_.rules().hand_over();
+    failed_in_ = (open ? *open : *registration_.rules.hand_over()).logged_at;
     failure_ = why.message.substr(cut);
     on_news_();
 }

@@ -47,7 +47,7 @@ class ReplicaSwitches {
     [[nodiscard]] bool has_failed() const { return failed_in_ != 0; }
     /// Whether a hand-over to this replica is open. It may not have fetched the snapshot yet.
     [[nodiscard]] bool is_incoming() const {
-        return !shared_.options.canary && registration_.rules.hands_over_to(replica_.versions());
+        return !shared_.options.canary && registration_.rules.hands_over_to(replica_.rules().versions());
     }
 
   private:
@@ -56,7 +56,9 @@ class ReplicaSwitches {
 
     void review_unlisted();
     /// An outgoing replica that has diverged leaves the hand-over to the others.
-    [[nodiscard]] bool has_dropped_out() const { return replica_.divergence() && !replica_.is_taking_over(); }
+    [[nodiscard]] bool has_dropped_out() const {
+        return replica_.divergence() && !replica_.rules().is_taking_over();
+    }
     /// Whether the hand-over has ended, or has a snapshot of this replica's version already.
     [[nodiscard]] bool is_served(const RuleChange& open) const;
 

@@ -9,8 +9,8 @@
 namespace fulmar::sequencer {
 
 int ReplicaWriter::poll(Instant now, std::uint64_t applied, std::int64_t term, bool is_live) {
-    if (numbering_ != replica_.numbering()) [[unlikely]] {
-        numbering_ = replica_.numbering();
+    if (numbering_ != replica_.agreement().numbering()) [[unlikely]] {
+        numbering_ = replica_.agreement().numbering();
         writer_.rewind(now);
     }
     const int work = writer_.poll(now);
@@ -37,7 +37,7 @@ int ReplicaWriter::poll(Instant now, std::uint64_t applied, std::int64_t term, b
     }
     // Output is also sent while the replica is catching up again. Otherwise replies would wait for the whole
     // backlog.
-    const bool sends = replica_.may_write() && !replica_.is_yielding();
+    const bool sends = replica_.may_write() && !replica_.agreement().is_yielding();
     return work + (sends ? writer_.send(true, {is_ahead ? term : 0, applied}) : 0);
 }
 
@@ -68,7 +68,7 @@ void ReplicaWriter::report_progress(Instant now, std::uint64_t applied) {
 
 bool ReplicaWriter::declare(Instant now) {
     const auto fill = [this](auto& message) {
-        message.template set<"position">(replica_.rules_read())
+        message.template set<"position">(replica_.rules().rules_read())
             .template set<"version">(replica_.version())
             .template set<"knowsRepairs">(1);
     };
@@ -118,12 +118,12 @@ void ReplicaWriter::report_failed_snapshot() {
 
 /// Sends each state hash once, and reports a divergence. Both wait until their index is committed.
 void ReplicaWriter::report_state(Instant now, std::uint64_t applied) {
-    if (unreported_.index == reported_hash_index_ && replica_.compared_state().index != reported_hash_index_)
-        [[unlikely]] {
-        unreported_ = replica_.compared_state();
+    if (unreported_.index == reported_hash_index_ &&
+        replica_.states().compared_state().index != reported_hash_index_) [[unlikely]] {
+        unreported_ = replica_.states().compared_state();
     }
-    if (const Replica::StateAt& state = unreported_;
-        state.index != reported_hash_index_ && state.index <= applied) [[unlikely]] {
+    if (const StateAt& state = unreported_; state.index != reported_hash_index_ && state.index <= applied)
+        [[unlikely]] {
         const auto full = [&](auto& hash) {
             hash.template set<"atIndex">(state.index).template set<"hash">(state.hash);
             hash.template set<"version">(state.version).template data<"replica">(name_);

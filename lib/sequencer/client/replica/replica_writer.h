@@ -104,7 +104,7 @@ class ReplicaWriter {
     Instant report_at_{};
     std::uint64_t reported_applied_ = 0;
     std::int64_t reported_deadline_ = 0;
-    Replica::StateAt unreported_;            ///< A newer hash does not replace one that waits for its commit.
+    StateAt unreported_;                     ///< A newer hash does not replace one that waits for its commit.
     std::uint64_t reported_hash_index_ = 0;  ///< the index of the last state hash
     Instant report_divergence_at_{};
     Instant report_version_at_{};

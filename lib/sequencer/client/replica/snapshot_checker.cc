@@ -25,7 +25,7 @@ Status load_and_compare(const SnapshotChecker::Request& request, std::uint32_t v
     const std::function<void()>& on_progress) {
     ApplicationHost host;
     Replica& replica = host.add(request.group, version, fresh);
-    replica.begin_under({}, request.acts_as, 0);
+    replica.rules().begin_under({}, request.acts_as, 0);
     HostLoad load(host, replica);
     if (replica.error()) {
         return fail(ErrorCode::kGeneric, why_not_loaded(load, replica.error()->message));

@@ -160,7 +160,7 @@ void SnapshotTaker::on_taken(const Taking& taken) {
         subject.switches.upload(taken.file, described, subject.snapshots.stands_by_writer());
         subject.switches.hold_upload(true);
     } else if (taken.purpose == Purpose::kAsk) {
-        subject.replica.on_sending(described.place.index);
+        subject.replica.states().on_sending(described.place.index);
         subject.snapshots.upload(taken.file, described);
     }
     if (taken.purpose == Purpose::kAsk || taken.purpose == Purpose::kFolder) {
@@ -194,7 +194,7 @@ void SnapshotTaker::poll_checks() {
 void SnapshotTaker::on_passed(const Checking& checked) {
     const Subject& subject = checked.of.front();
     if (checked.purpose == Purpose::kRehearsal) {
-        subject.replica.comparison()->on_snapshot(checked.place.index, "");
+        subject.replica.agreement().comparison()->on_snapshot(checked.place.index, "");
     } else if (checked.purpose == Purpose::kHandOver) {
         subject.switches.hold_upload(false);
     } else if (shared_.has_folder()) {
@@ -206,10 +206,10 @@ void SnapshotTaker::on_rejected(const Checking& checked, const Error& why) {
     const Subject& subject = checked.of.front();
     switch (checked.purpose) {
         case Purpose::kRehearsal:
-            return subject.replica.comparison()->on_snapshot(checked.place.index, why.message);
+            return subject.replica.agreement().comparison()->on_snapshot(checked.place.index, why.message);
         case Purpose::kHandOver:
             subject.switches.drop_upload();
-            if (subject.replica.hand_over()) {
+            if (subject.replica.rules().hand_over()) {
                 subject.switches.on_failed(why);
             }
             subject.snapshots.suspect(why);
@@ -241,7 +241,8 @@ bool SnapshotTaker::sends_asked(const Subject& subject) const {
 void SnapshotTaker::abandon(const Taking& taking, const Error& why) {
     if (taking.purpose == Purpose::kRehearsal) {
         if (!taking.snapshot.seems_empty()) {
-            taking.of.front().replica.comparison()->on_snapshot(shared_.host.index(), why.message);
+            taking.of.front().replica.agreement().comparison()->on_snapshot(
+                shared_.host.index(), why.message);
         }
         return;
     }
