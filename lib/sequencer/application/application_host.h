@@ -49,25 +49,25 @@ class ApplicationHost {
     /// The application must outlive the host. The replica lives as long as the host.
     Replica& add(std::string_view group, std::uint32_t version, Application& application);
 
-    /// The application has no snapshot, and is told only what follows `first`. `order` is the state
-    /// at `position`, which lies at or before it.
+    /// The application has no snapshot, and receives only the events after `first`. `order` is the order's
+    /// state at `position`, which must not lie after `first`.
     ///
-    /// Either call this or a HostLoad of one application for every replica, before the first message, or for
-    /// none. The host then begins at the earliest of their positions.
+    /// Before the first message, call this or begin_loaded() either for every replica or for none. The host
+    /// begins at the earliest of their positions, and each replica waits until the host reaches its own.
     void begin_empty(Replica& replica, const Place& first, OrderState order, std::int64_t position);
-    /// The application has loaded a snapshot, and receives only what follows it. `order` is the snapshot's.
+    /// The application has loaded a snapshot with this `order`, and receives only the events after it.
     void begin_loaded(Replica& replica, OrderState order, std::int64_t position);
-    /// The host begins at the earliest position that is offered.
+    /// Offers a log position to begin at, with the order's state there. The host takes the earliest one.
     void offer_start(OrderState order, std::int64_t position);
 
     /// Applies the next message of the log. `position` is where that message ends. The cluster's own messages
     /// have no index, and applications do not see them.
     [[nodiscard]] Status apply(std::span<const std::byte> message, std::int64_t position);
-    /// The host has applied everything that was in the log when it began to read. Only the first call after
-    /// every application's first index reaches the applications.
+    /// Call it when the host has applied everything that was in the log when it began to read. The
+    /// applications get on_live() once, at the first call at which all run and none is taking over.
     void on_live();
-    /// Lets the replicas run whose beginning has been reached, and switch where one was parked. apply() does
-    /// that too, and has the same errors.
+    /// Starts the waiting replicas whose first index has come, and applies the version switches that are due
+    /// without a log entry (foresight.h). apply() does that too, and has the same errors.
     [[gnu::cold]] [[nodiscard]] Status wake();
 
     [[nodiscard]] const OrderState& order() const { return order_; }
@@ -76,23 +76,23 @@ class ApplicationHost {
     /// The log position after the last message that was applied.
     [[nodiscard]] std::int64_t position() const { return position_; }
     [[nodiscard]] bool is_live() const { return is_live_; }
-    /// Whether apply() has failed because an application's beginning is not in this log.
+    /// Whether apply() has failed because a replica's starting point belongs to another history of the log.
     [[nodiscard]] bool has_missed_beginning() const { return has_missed_beginning_; }
-    /// False while the replica's state lies ahead of the host's index.
+    /// False while the replica waits, because its state is newer than the host's index.
     [[nodiscard]] bool is_running(const Replica& replica) const {
         return std::ranges::find(running_, &replica) != running_.end();
     }
-    /// A snapshot of a failed or diverged replica would preserve its wrong state.
+    /// False if the replica has ended, has diverged, waits, or numbers its outputs differently from the log.
     [[nodiscard]] bool may_snapshot(const Replica& replica) const;
-    /// True if that holds for all replicas.
+    /// Whether every replica may take a snapshot.
     [[nodiscard]] bool may_snapshot() const {
         return std::ranges::all_of(replicas_, [this](const auto& each) { return may_snapshot(*each); });
     }
-    /// In the order in which they were added.
+    /// The replicas, in the order in which they were added.
     [[nodiscard]] std::span<const std::unique_ptr<Replica>> replicas() const { return replicas_; }
 
   private:
-    /// A replica that is told only what follows an index.
+    /// A replica that waits until the host reaches an index.
     struct Deferred {
         Replica* replica = nullptr;
         std::uint64_t index = 0;
@@ -121,11 +121,11 @@ class ApplicationHost {
     /// Fires each replica's due timers, and then calls each(replica).
     template <class Each>
     void notify(Each&& each);
-    /// Notifies the replicas that the messages which `event` names were refused.
+    /// Tells the replicas that the messages which `event` names were refused.
     template <class M>
     [[gnu::noinline]] void notify_refused(const sbe::Decoder<M>& event, const std::string& why);
     void notify_source(const SourceState& source, SourceEvent event);
-    /// The last entry was the first in its period.
+    /// Tells the replicas that the last entry was the first in a period (TimedStates).
     [[gnu::cold, gnu::noinline]] void begin_period();
     void record_state(std::uint64_t index) {
         if ((index & compare_mask_) == 0) [[unlikely]] {
@@ -136,12 +136,12 @@ class ApplicationHost {
     }
 
     const std::uint64_t usual_interval_;
-    std::uint64_t compare_mask_;  // of the shortest interval
+    std::uint64_t compare_mask_;  // the shortest hash interval of all replicas, minus 1
     std::int64_t period_end_ns_ = 0;
     OrderState order_;
     std::int64_t position_ = 0;
     bool is_live_ = false;
-    bool must_wake_ = false;  // A replica is deferred, or has a switch ahead that no entry marks.
+    bool must_wake_ = false;  // A replica waits, or has a switch ahead that no entry marks.
     bool has_start_ = false;
     bool has_missed_beginning_ = false;
     std::vector<std::unique_ptr<Replica>> replicas_;

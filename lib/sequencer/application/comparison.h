@@ -1,7 +1,9 @@
-/// Compares the outputs of a build with those in the log, by cause (lib/decisions/0067).
+/// Compares the outputs of a build under test with the outputs that the log holds for its application, and
+/// collects the differences (lib/decisions/0067).
 ///
-/// Both come in the order of their causes, and the build's come first. So the log has all outputs of a cause
-/// once it shows one of a later cause.
+/// Outputs are matched by their cause, which is the index of the event that they answer. Both sides come
+/// sorted by cause, and the build computes an output before the log shows it. So a cause is complete once the
+/// log shows an output of a later cause.
 /// threads: one owner. After a warm-up it allocates only for the differences that it keeps.
 /// bounds: kWaitingMax and kWaitingBytesMax, for inputs and for outputs. The oldest ones are dropped.
 #pragma once
@@ -24,40 +26,41 @@ class Comparison {
     /// The build adds its outputs to `own`, and the comparison releases them. No index after `to` is
     /// compared.
     Comparison(Outbox& own, std::uint64_t to) : own_(own), to_(to) {}
-    /// No index before this one is compared.
+    /// Excludes the indexes before this one from the comparison.
     void begin_at(std::uint64_t index) { from_ = std::max(from_, index); }
-    /// The number of the build's first output that the log has neither matched nor passed.
+    /// The sequence number of the build's first output that the log has neither matched nor passed.
     [[nodiscard]] std::uint64_t first_unmatched() const {
         return own_.first() + std::min(seen_, own_count());
     }
 
-    /// The build receives this message.
+    /// Keeps a message that the build receives, so that a difference can show the input that caused it.
     void on_input(const Sequenced& message);
+    /// Takes the application's next output from the log.
     void on_logged(const Outbox::Message& logged);
     /// The log has a refusal at `index` in place of an output. Returns the build's output that would be
     /// refused too, if there is one.
     [[nodiscard]] std::optional<Outbox::Message> on_refused(std::uint64_t index, std::size_t max_length);
     void on_state(std::uint64_t index, std::uint64_t own_hash, std::uint64_t logged_hash);
-    /// `failure` is empty if the build's own snapshot has passed its check.
+    /// Counts a check of the build's own snapshot. `failure` is empty if the check has passed.
     void on_snapshot(std::uint64_t index, const std::string& failure);
 
     [[nodiscard]] const Findings& findings() const { return findings_; }
     /// Whether the log has shown all outputs of the causes up to `to`.
     [[nodiscard]] bool is_finished() const { return cause_ > to_; }
-    /// The number of the build's outputs that the log has not reached.
+    /// How many of the build's outputs were not compared, because they were dropped or are still waiting.
     [[nodiscard]] std::uint64_t cut_off() const {
         return dropped_ + own_.size() - std::min(seen_, own_count());
     }
 
   private:
     [[nodiscard]] bool is_compared(std::uint64_t index) const { return index >= from_ && index <= to_; }
-    /// The number of the build's outputs for the present cause.
+    /// How many outputs the build has for the current cause.
     [[nodiscard]] std::uint64_t own_count() const;
     void advance_to(std::uint64_t cause);
-    /// The log has no more outputs for the present cause.
+    /// Completes the current cause. An output of the build that the log lacks is a difference.
     void settle();
     [[gnu::cold]] void note_difference(std::uint64_t equal);
-    /// Counts a difference, and returns whether it is kept.
+    /// Counts a difference, and returns whether the findings have room for its details.
     bool count(Findings::Difference difference);
 
     Outbox& own_;
@@ -66,12 +69,12 @@ class Comparison {
     const std::uint64_t to_;
     Findings findings_;
     std::uint64_t dropped_ = 0;
-    std::uint64_t refused_ = 0;  // the number of the build's last output that was refused
+    std::uint64_t refused_ = 0;  // the sequence number of the build's last output that was refused
 
-    std::uint64_t cause_ = 0;  // the present one
-    std::uint64_t seen_ = 0;   // its outputs in the log so far
+    std::uint64_t cause_ = 0;  // the cause that is being compared
+    std::uint64_t seen_ = 0;   // how many of its outputs the log has shown
     bool differs_ = false;
-    std::optional<std::size_t> kept_;  // its place in findings_.first
+    std::optional<std::size_t> kept_;  // the place of its difference in findings_.first
 };
 
 }  // namespace fulmar::sequencer

@@ -1,4 +1,5 @@
-/// Describes how a replica's result differs from what the order has for its group. threads: values.
+/// Describes how a replica's output or state differs from what the log holds for its group.
+/// threads: values.
 #pragma once
 
 #include <cstddef>
@@ -35,7 +36,7 @@ struct Divergence {
     std::uint64_t logged_digest = 0;
     bool is_running = false;  ///< The digests are running hashes.
 
-    /// In one line, for logs.
+    /// The difference in one line, for log files.
     [[nodiscard]] std::string summary() const;
     /// The summary, and both messages with all their bytes.
     [[nodiscard]] std::string text() const;
@@ -50,7 +51,7 @@ struct Divergence {
 /// A digest of the parts that replicas compare: bytes, recipient and cause.
 [[nodiscard]] std::uint64_t digest_of(const Output& output);
 
-/// The recipient, the cause and all bytes, in several lines.
+/// Describes the recipient, the cause and all bytes, in several lines.
 [[nodiscard]] std::string describe(const Output& output);
 
 /// A hex dump with 16 bytes a line: offset, hexadecimal, and characters.

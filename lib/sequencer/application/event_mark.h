@@ -1,4 +1,7 @@
-/// Names the call into an application that is under way. It may lie in memory that outlives the process.
+/// Records which call into an application is in progress: the application, the callback and the index.
+///
+/// The record may lie in a mapped file. After a crash the next process then reads which call was to blame
+/// (lib/decisions/0086). A watchdog thread reads it to find a call that hangs.
 /// threads: the host's thread writes, and any thread may read.
 #pragma once
 
@@ -11,10 +14,10 @@ namespace fulmar::sequencer {
 
 class EventMark {
   public:
-    /// A host's further applications share the next number, and are never blamed.
+    /// Applications from this number on cannot be told apart, so their calls are never blamed.
     static constexpr std::size_t kApplicationsMax = 255;
 
-    /// Marks a call for as long as it lives.
+    /// Marks a call during the scope's lifetime, and then restores the previous mark.
     class Scope {
       public:
         Scope(EventMark& mark, std::uint64_t word) : mark_(mark), outer_(mark.word_) {
@@ -30,7 +33,7 @@ class EventMark {
         const std::uint64_t outer_;
     };
 
-    /// A call's word is this plus its index.
+    /// Add the event's index to the result to get the word that set() takes.
     [[nodiscard]] static constexpr std::uint64_t tag(std::size_t application, Callback callback) {
         return std::min(application, kApplicationsMax) << kApplicationShift |
                static_cast<std::uint64_t>(callback) << kCallbackShift;
@@ -39,7 +42,7 @@ class EventMark {
     void set_timer(std::uint64_t timer) { store(timer_, timer); }
     void clear() { set(0); }
 
-    /// Another thread reads only such a copy. Two copies are equal while one call lasts.
+    /// Other threads must read through a copy. Two copies are equal if the same call was in progress.
     [[nodiscard]] EventMark copy() const {
         EventMark seen;
         seen.word_ = __atomic_load_n(&word_, __ATOMIC_RELAXED);
@@ -48,7 +51,7 @@ class EventMark {
         return seen;
     }
     [[nodiscard]] std::size_t application() const { return word_ >> kApplicationShift; }
-    /// It is empty if no call is marked.
+    /// Returns the marked call, or an empty Fault if there is none.
     [[nodiscard]] Fault call() const {
         const auto callback = static_cast<Callback>(word_ >> kCallbackShift & kCallbackMask);
         if (name_of(callback).empty() || application() == kApplicationsMax) {

@@ -1,5 +1,8 @@
-/// The switches that a replica applies before it reads their entries, because they reach back
-/// (lib/decisions/0087).
+/// The version switches that a replica knows from the leader, and whose log entries it has not read yet.
+///
+/// Two kinds of switch take effect earlier in the log than their entries: one from a parked replica, and one
+/// that undoes the last switch (lib/decisions/0087). A replica must apply them at that earlier place, and
+/// ignore the other switches and the state hashes between there and the entry.
 /// threads: values.
 #pragma once
 
@@ -13,7 +16,7 @@ namespace fulmar::sequencer {
 
 class Foresight {
   public:
-    /// Call it in the order of the log. `position` is that of the replica's state.
+    /// Add changes in the order of their entries. `position` is the log position of the replica's state.
     void add(const RuleChange& change, std::int64_t position) {
         unread_.push_back(change);
         if (change.is_switch() && position <= change.position) {
@@ -21,10 +24,10 @@ class Foresight {
         }
     }
     [[nodiscard]] bool has(const RuleChange& change) const { return std::ranges::count(unread_, change) > 0; }
-    /// Returns whether the entry was foreseen.
+    /// The replica has read this entry. Returns whether the change was known, and forgets it.
     bool on_read(const RuleChange& change) { return std::erase(unread_, change) > 0; }
 
-    /// Whether this entry is about versions, and a later one takes its place.
+    /// Whether this entry changes the version, and must be ignored because a known switch replaces it.
     [[nodiscard]] bool overrules(const RuleChange& change) const {
         const bool is_of_versions =
             change.kind <= ChangeKind::kCancelled || change.kind == ChangeKind::kAbandoned;
@@ -32,16 +35,17 @@ class Foresight {
             return each.position <= change.logged_at && change.logged_at < each.logged_at;
         });
     }
-    /// Whether other replicas may have had another state at this index, under the rules of that time.
+    /// Whether a known switch applies at this index. Other replicas may then have had another state there.
     [[nodiscard]] bool covers(std::uint64_t index) const {
         return std::ranges::any_of(unread_, [index](const RuleChange& each) { return each.index <= index; });
     }
 
+    /// Whether a known switch has not taken effect yet.
     [[nodiscard]] bool has_switch_ahead() const { return !ahead_.empty(); }
     [[nodiscard]] bool has_switch_at(const Place& at) const {
         return !ahead_.empty() && at.position >= ahead_.front().position && at.index >= ahead_.front().index;
     }
-    /// Returns the switch that takes effect at this place, once.
+    /// Returns the switch that takes effect at this place, if any. Each switch is returned once.
     [[nodiscard]] std::optional<RuleChange> reach(const Place& at) {
         if (!has_switch_at(at)) {
             return std::nullopt;
@@ -52,8 +56,8 @@ class Foresight {
     }
 
   private:
-    std::vector<RuleChange> unread_;
-    std::vector<RuleChange> ahead_;
+    std::vector<RuleChange> unread_;  // all known changes
+    std::vector<RuleChange> ahead_;   // the switches among them that have not taken effect
 };
 
 }  // namespace fulmar::sequencer

@@ -1,7 +1,7 @@
 /// Loads a snapshot (host_snapshot.h) into a new ApplicationHost. The file is not trusted. Applications
 /// receive records before the digest is known, so check the file with SnapshotCheck first.
 /// threads: one owner.
-/// errors: say what is wrong with the file. The host and its applications are then unusable.
+/// errors: the file is not valid, or does not fit. The host and its applications are then unusable.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +21,7 @@ class HostLoad {
   public:
     /// Loads all of the host's applications. The file must have the same ones, in the same order.
     explicit HostLoad(ApplicationHost& host) : host_(host) {}
-    /// Loads one application, and skips the file's other ones. The host tells it only what follows the
+    /// Loads one application, and skips the file's other ones. It then receives only the events after the
     /// snapshot.
     HostLoad(ApplicationHost& host, Replica& only) : host_(host), only_(&only) {}
 
@@ -29,9 +29,9 @@ class HostLoad {
     [[nodiscard]] Status take(std::span<const std::byte> bytes);
     /// Call it at the end of the file. It fails if the snapshot is incomplete.
     [[nodiscard]] Status end() const { return frames_.end(); }
-    /// Whether the load has failed because the state's hash is not the stored one.
+    /// Whether the load has failed because the loaded state has another hash than the snapshot stores.
     [[nodiscard]] bool has_other_state() const { return has_other_state_; }
-    /// Whether the load has rebuilt another running hash than the stored one. That does not fail it.
+    /// Whether the loaded state has another running hash than the snapshot stores. The load still succeeds.
     [[nodiscard]] bool has_other_running_hash() const { return has_other_running_hash_; }
 
   private:

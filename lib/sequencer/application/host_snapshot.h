@@ -36,13 +36,13 @@ class HostSnapshot {
     /// Receives the next bytes of the file.
     using Sink = std::function<Status(std::span<const std::byte>)>;
 
-    /// What the host does not know of a snapshot's head.
+    /// The fields of a snapshot's first record that the host cannot know.
     struct Origin {
         ApplicationId application = 0;  ///< 0: the application is not registered
         std::uint64_t history_high = 0;
         std::uint64_t history_low = 0;
         std::int64_t term = 0;
-        /// The program may never have been asked for a snapshot, so its take_snapshot may be a stub.
+        /// The program may never have needed a snapshot, so its take_snapshot may be an empty stub.
         bool may_be_stub = false;
     };
 
@@ -53,29 +53,30 @@ class HostSnapshot {
 
     /// Passes about kStepBytes to the sink. Returns true when the snapshot is complete.
     [[nodiscard]] Result<bool> step(const Sink& sink);
-    /// The same, appending to `file`.
+    /// Appends about kStepBytes to `file`. Returns true when the snapshot is complete.
     [[nodiscard]] Result<bool> step(std::vector<std::byte>& file);
     /// The step size is the same for all replicas, because applications may split their records by it.
     static constexpr std::size_t kStepBytes = std::size_t{64} * 1024;
 
     /// Describes the complete file. Format version 1 has only a place, a length and a checksum.
     [[nodiscard]] const KeptSnapshot& described() const { return described_; }
-    /// It is empty until the state is hashed. In a hand-over a step ends there, so the leader hears it early.
+    /// The hash of the state, once it is computed. In a hand-over step() returns at that point, so that the
+    /// owner can report the hash before the file is complete.
     [[nodiscard]] std::optional<std::uint64_t> state_hash() const {
         return hashes_.empty() ? std::nullopt : std::optional(hashes_.front().full);
     }
     /// After a failure, it says whether the application seems to have no real take_snapshot.
     [[nodiscard]] bool is_stub() const { return is_stub_; }
-    /// Whether it has failed only because nothing shows that the application has a state.
+    /// Whether it has failed only because the application wrote no record and its hash has never changed.
     [[nodiscard]] bool seems_empty() const { return seems_empty_; }
-    /// The older version for which the application writes, if it hands over to one.
+    /// In a hand-over to an older version, that version. The application then writes its layout.
     [[nodiscard]] std::optional<std::uint32_t> older_reader() const;
 
   private:
     class ApplicationWriter;
     enum class Stage : std::uint8_t { kPrepare, kOrder, kGroup, kApplication, kEnd };
 
-    /// A stub that returns false would be called for ever.
+    /// A snapshot fails after so many calls without a record, because a stub may return false for ever.
     static constexpr std::size_t kEmptyCallsMax = std::size_t{1} << 16;
 
     [[nodiscard]] Result<bool> advance();
@@ -87,7 +88,8 @@ class HostSnapshot {
     void write_output(const Outbox::Message& message, bool is_of_timer);
     [[nodiscard]] Result<bool> write_application();
     [[nodiscard]] Status end_application();
-    /// A rehearsal numbers its outputs by itself. Its snapshot has none, and continues the order's numbers.
+    /// For a rehearsal, the log's next sequence number for the group. A rehearsal's own numbers may differ,
+    /// so its snapshot stores this one and no outputs.
     [[nodiscard]] std::optional<std::uint64_t> rehearsed_first() const;
     [[nodiscard]] bool may_be_stub() const {
         return may_be_stub_ && !replica().states().has_real_snapshots();
@@ -114,7 +116,7 @@ class HostSnapshot {
     std::optional<std::string> problem_;
     bool is_stub_ = false;
     bool seems_empty_ = false;
-    std::uint64_t calls_to_write_ = 0;  // by the current application
+    std::uint64_t calls_to_write_ = 0;  // calls of SnapshotWriter::write() by the current application
     std::size_t empty_calls_ = 0;       // consecutive calls of take_snapshot that wrote nothing
     std::uint64_t records_ = 0;
     std::uint64_t digest_ = 0;

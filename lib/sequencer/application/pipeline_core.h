@@ -1,4 +1,7 @@
-/// The implementation of a pipeline (lib/decisions/0066). A stage's rank is the number of stages after it.
+/// Implements Pipeline, which runs several applications as the stages of one (lib/decisions/0066).
+///
+/// A stage's *rank* is the number of stages after it. The rank tags the stage's timers and snapshot records,
+/// so these stay valid when a new version adds stages in front.
 /// threads: the application's.
 #pragma once
 
@@ -59,10 +62,10 @@ class Pipeline::Core {
 
     std::size_t saving_ = 0;  // the rank of the stage whose snapshot is being taken
     bool is_saving_older_ = false;
-    bool has_saved_mark_ = false;
+    bool has_saved_mark_ = false;  // the snapshot has the record that identifies a pipeline
     std::vector<std::byte> record_;
     Layout loading_ = Layout::kUnknown;
-    std::optional<std::size_t> announced_;  // the rank of the next record, which has no tag
+    std::optional<std::size_t> announced_;  // the next record's rank, if that came in a record of its own
 };
 
 }  // namespace fulmar

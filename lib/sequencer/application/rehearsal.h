@@ -1,5 +1,8 @@
-/// Runs a build in a host without letting it write (fulmar/rehearsal.h). It stands between the replica and
-/// the build, where it shows the inputs to the comparison and withholds on_live().
+/// Runs a build of an application on the log, and compares its outputs with the logged ones instead of
+/// sending them. Replays and canaries use it (fulmar/rehearsal.h).
+///
+/// It wraps the build, so that the Comparison sees each input. It never passes on_live(), so the build has no
+/// effects outside the order.
 /// threads: the host's.
 #pragma once
 
@@ -15,8 +18,8 @@ namespace fulmar::sequencer {
 
 class Rehearsal final : private Application {
   public:
-    /// Adds a replica to the host, which must apply nothing after the rehearsal's end. The build receives no
-    /// index after `to`.
+    /// Adds a replica to the host. The host must apply nothing once this object is destroyed. The build
+    /// receives no index after `to`.
     Rehearsal(ApplicationHost& host, std::string_view group, std::uint32_t version, Application& build,
         std::uint64_t to = UINT64_MAX)
         : build_(build),
@@ -37,7 +40,7 @@ class Rehearsal final : private Application {
     [[nodiscard]] const Comparison& comparison() const { return comparison_; }
 
   private:
-    /// Returns whether the build receives the present event.
+    /// Returns whether the build receives the current event. It pauses first if break_at() says so.
     [[nodiscard]] bool admit() {
         if (replica_.cause() >= break_at_ && replica_.cause() <= to_ && pause_) [[unlikely]] {
             std::exchange(pause_, nullptr)(replica_.cause());

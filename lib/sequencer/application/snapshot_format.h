@@ -1,4 +1,5 @@
-/// The framing around the records of a snapshot (host_snapshot.h). threads: values.
+/// The constants of a snapshot file's header, trailer and records. host_snapshot.h describes the format.
+/// threads: values.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +14,7 @@ inline constexpr std::uint32_t kFirstVersion = 1;
 inline constexpr std::uint32_t kVersion = 2;
 inline constexpr std::size_t kHeadLength = 16;
 inline constexpr std::size_t kEndLength = sizeof(std::uint32_t) + sizeof(std::uint64_t);
-/// The longest record, including its block.
+/// The longest record, including its SBE header and fields.
 inline constexpr std::size_t kRecordMax = std::size_t{1} << 20;
 
 static_assert(SnapshotWriter::kRecordMax < kRecordMax);

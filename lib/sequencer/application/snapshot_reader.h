@@ -1,6 +1,7 @@
-/// Reads a snapshot's file without an application (host_snapshot.h has the format). The file is not trusted.
+/// Parses and checks a snapshot file without loading it into an application. The file is not trusted.
+/// host_snapshot.h describes the format.
 /// threads: one owner.
-/// errors: say what is wrong with the file. The object is then unusable.
+/// errors: the file is not valid. The object is then unusable.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +18,7 @@
 
 namespace fulmar::sequencer {
 
-/// Cuts a file into records, and checks their order, their number and their digest.
+/// Splits a file into records, and checks their order, their number and their digest.
 class SnapshotFrames {
   public:
     /// kind: the record's template id.
@@ -46,14 +47,14 @@ class SnapshotFrames {
     std::uint16_t last_kind_ = 0;
 };
 
-/// Checks a whole file, so that an application sees nothing of a damaged one.
+/// Checks a whole file before it is loaded, so that no application receives records of a damaged one.
 class SnapshotCheck {
   public:
-    /// So many bytes at the start of a file are enough for head().
+    /// head() is known after at most this many bytes of the file.
     static constexpr std::size_t kHeadBytes = 1024;
 
     struct Head {
-        /// A file of format version 1 has only the place. No file has its own length and checksum.
+        /// Format version 1 sets only `place`. `length` and `checksum` are never set.
         KeptSnapshot snapshot;
         std::optional<std::string> name;  ///< the application's; format version 1 has none
     };

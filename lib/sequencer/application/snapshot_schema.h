@@ -1,6 +1,7 @@
-/// The records of an ApplicationHost's snapshot, in the order in which the file has them. Those from
-/// SnapshotGroup to SnapshotApplication repeat for each application. SnapshotHead precedes all others in
-/// format version 2.
+/// The SBE schema of the records in an application's snapshot file (host_snapshot.h).
+///
+/// The records are declared in the order of the file, except that SnapshotHead comes first in format version
+/// 2. Those from SnapshotGroup to SnapshotApplication repeat for each application.
 /// threads: values.
 #pragma once
 
@@ -25,44 +26,45 @@ struct SnapshotSource
           sbe::Field<"previousIndex", 8, std::uint64_t>, sbe::Data<"name", 9, sbe::VarAscii>,
           sbe::Data<"fenced", 10, sbe::VarBytes>> {};
 
-/// One for each writer of the preceding source.
+/// A session that writes for the source of the last SnapshotSource.
 struct SnapshotWriterOf
     : sbe::Message<SnapshotSchema, "SnapshotWriterOf", 3, sbe::Field<"clusterSessionId", 1, std::int64_t>,
           sbe::Field<"openId", 2, std::uint64_t>, sbe::Data<"replica", 3, sbe::VarAscii>> {};
 
-/// `first` is the sequence number of the group's first message that is not in the order. `hash` is
-/// StateComparison::state_hash().
+/// Begins the records of one application. `first` is the sequence number of the group's first message that is
+/// not in the order. `hash` is StateComparison::state_hash().
 struct SnapshotGroup : sbe::Message<SnapshotSchema, "SnapshotGroup", 4,
                            sbe::Field<"version", 1, std::uint32_t>, sbe::Field<"first", 2, std::uint64_t>,
                            sbe::Field<"hash", 3, std::uint64_t>, sbe::Data<"name", 4, sbe::VarAscii>> {};
 
 /// An application that has a running hash writes this longer form, which earlier builds read as a
-/// SnapshotGroup. The two fields are a StoredRunningHash (state_hashes.h).
+/// SnapshotGroup. The two added fields are a StoredRunningHash (state_hashes.h).
 struct SnapshotRunningGroup
     : sbe::Message<SnapshotSchema, "SnapshotRunningGroup", SnapshotGroup::kId,
           sbe::Field<"version", 1, std::uint32_t>, sbe::Field<"first", 2, std::uint64_t>,
           sbe::Field<"hash", 3, std::uint64_t>, sbe::Field<"runningHash", 5, std::uint64_t>,
           sbe::Field<"correction", 6, std::uint64_t>, sbe::Data<"name", 4, sbe::VarAscii>> {};
 
+/// A timer of the application that has not fired yet.
 struct SnapshotTimer : sbe::Message<SnapshotSchema, "SnapshotTimer", 5, sbe::Field<"timer", 1, std::uint64_t>,
                            sbe::Field<"deadline", 2, std::int64_t>> {};
 
-/// A message that is not in the order yet. Its bytes follow the block. A long message continues in the next
+/// An output that is not in the order yet. Its bytes follow the fields. A long message continues in the next
 /// records, until it has `length` bytes.
 struct SnapshotOutput : sbe::Message<SnapshotSchema, "SnapshotOutput", 6, sbe::Field<"to", 1, std::uint16_t>,
                             sbe::Field<"length", 2, std::uint32_t>, sbe::Field<"cause", 3, std::uint64_t>> {};
 
-/// A timer's message has this longer form, which earlier builds read as a SnapshotOutput.
+/// An output of on_timer() has this longer form, which earlier builds read as a SnapshotOutput.
 struct SnapshotTimerOutput
     : sbe::Message<SnapshotSchema, "SnapshotTimerOutput", SnapshotOutput::kId,
           sbe::Field<"to", 1, std::uint16_t>, sbe::Field<"length", 2, std::uint32_t>,
           sbe::Field<"cause", 3, std::uint64_t>, sbe::Field<"isOfTimer", 4, std::uint8_t>> {};
 
-/// A run of the group's own messages in the order (own_messages.h).
+/// Maps consecutive indexes of the group's messages to their sequence numbers (own_messages.h).
 struct SnapshotRun : sbe::Message<SnapshotSchema, "SnapshotRun", 7, sbe::Field<"index", 1, std::uint64_t>,
                          sbe::Field<"sequence", 2, std::uint64_t>, sbe::Field<"count", 3, std::uint64_t>> {};
 
-/// One record of the application, which follows the block.
+/// A record that the application's take_snapshot() has written. Its bytes follow the fields.
 struct SnapshotApplication
     : sbe::Message<SnapshotSchema, "SnapshotApplication", 8, sbe::Field<"group", 1, std::uint16_t>> {};
 
@@ -79,7 +81,7 @@ struct SnapshotHead
           sbe::Field<"application", 8, std::uint32_t>, sbe::Field<"version", 9, std::uint32_t>,
           sbe::Data<"name", 10, sbe::VarAscii>> {};
 
-/// In the order of their template ids.
+/// All records, sorted by template id.
 using SnapshotRecords = sbe::Messages<SnapshotBegin, SnapshotSource, SnapshotWriterOf, SnapshotGroup,
     SnapshotTimer, SnapshotOutput, SnapshotRun, SnapshotApplication, SnapshotEnd, SnapshotHead>;
 

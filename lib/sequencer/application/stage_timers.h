@@ -1,7 +1,7 @@
-/// Gives the timers of a pipeline's stages distinct ids among the timers of its replica.
+/// Maps the timer ids of a pipeline's stages to ids of the replica, so that two stages can use the same id.
 ///
-/// The high byte of such an id is the stage's rank. A timer that needs the high byte itself gets an alias,
-/// which lasts until the timer fires or is cancelled.
+/// The replica's id is the stage's id with the stage's rank in the high byte. A stage's id that uses the high
+/// byte itself gets an alias from a table. The alias lasts until the timer fires or is cancelled.
 /// threads: one owner. A new alias reuses the memory of those that have ended.
 #pragma once
 
@@ -36,7 +36,7 @@ class StageTimers {
         (void)restore(alias, timer);
         return alias;
     }
-    /// Returns nothing for a timer that needs an alias and has none.
+    /// Returns the replica's id, or nothing for a timer that needs an alias and has none.
     [[nodiscard]] std::optional<std::uint64_t> find(const Timer& timer) const {
         if (timer.id <= kIdMask) {
             return timer.rank << kRankShift | timer.id;
@@ -44,7 +44,8 @@ class StageTimers {
         const auto found = aliases_.find(timer);
         return found == aliases_.end() ? std::nullopt : std::optional(found->second);
     }
-    /// The replica's timer with this id has ended. An unknown alias comes back with kAliasRank.
+    /// Returns the stage's timer for an id of the replica, and drops its alias. The rank is kAliasRank if the
+    /// alias is unknown.
     Timer remove(std::uint64_t id) {
         const auto alias = timers_.extract(id);
         if (alias.empty()) {

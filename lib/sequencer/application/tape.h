@@ -1,9 +1,11 @@
-/// A tape is what `fulmar sequencer tape` writes for a program that replays a stored log
-/// (lib/decisions/0067). The two may be of different versions, so no frame ever changes:
+/// The format of a *tape*: the byte stream in which `fulmar sequencer tape` passes a snapshot and a stored
+/// log to a program that replays them (lib/decisions/0067). The tool and the program may be of different
+/// releases, so the layout of a frame must never change:
 ///
 ///     kind:u32  length:u32  bytes  padding to 8
 ///
-/// The order is kRule, kBegin, kSnapshot, kEntry, kEnd. Only kBegin and kEnd come exactly once.
+/// Frames come in the order kRule, kBegin, kSnapshot, kEntry, kEnd. kBegin and kEnd come once, and the others
+/// any number of times.
 /// threads: values.
 #pragma once
 
@@ -20,18 +22,18 @@ enum class FrameKind : std::uint32_t {
     kBegin = 0x7061'7401,  ///< a Begin
     kSnapshot,             ///< the next bytes of a snapshot's file (host_snapshot.h)
     kEntry,                ///< the next message of the log
-    kEnd,   ///< It is empty at the log's end. Otherwise it has an error, and may come at any time.
-    kRule,  ///< a RuleChanged of the application, from anywhere in the log
+    kEnd,                  ///< empty at the log's end; or the text of an error, which may come at any time
+    kRule,                 ///< a RuleChanged of the application, from anywhere in the log
 };
 
-/// Its numbers are little-endian.
+/// The body of a kBegin frame. Its numbers are little-endian.
 struct Begin {
     std::uint64_t max_length = 0;  ///< Turn::max_length()
     std::uint64_t index = 0;       ///< The application receives what follows this index.
     std::int64_t time_ns = 0;      ///< of that index
     /// 1: the application begins empty. The snapshot then holds only the order, at or before `index`.
     std::uint64_t is_empty = 0;
-    std::int64_t position = 0;  ///< of the state with which the application begins
+    std::int64_t position = 0;  ///< the log position of the state with which the application begins
 };
 
 inline constexpr std::size_t kFrameHeader = 8;

@@ -1,4 +1,5 @@
-/// Rehearses a build on a tape (tape.h). The tape is not trusted.
+/// Replays a stored log through a build of an application, and reports where its results differ from the log.
+/// The log arrives as a tape (tape.h), which is not trusted.
 /// threads: one owner.
 #pragma once
 
@@ -18,7 +19,7 @@ namespace fulmar::sequencer {
 
 class TapePlayer {
   public:
-    /// Only `from`, `to` and `act_as` of the options count here.
+    /// It uses only `from`, `to` and `act_as` of the options.
     TapePlayer(std::string_view group, std::uint32_t version, Application& build,
         const ReplayOptions& options, const ApplicationHost::Options& of_host = {});
 
@@ -27,7 +28,7 @@ class TapePlayer {
     /// Call it before take() if a snapshot of the host is to follow.
     void expect_snapshot() { expects_snapshot_ = true; }
 
-    /// Calls `look` once if the build computes the state after this index.
+    /// Calls `look` once, when the build has handled this index. A replay that begins later never calls it.
     void look_at(std::uint64_t index, std::function<void()> look) {
         look_at_ = index;
         look_ = std::move(look);
@@ -38,9 +39,9 @@ class TapePlayer {
         return !has_ended_ && !error_ && !rehearsal_.replica().error() &&
                !rehearsal_.comparison().is_finished();
     }
-    /// The tape breaks off for this reason.
+    /// Ends the replay with this error.
     void abort(Error why) { error_ = std::move(why); }
-    /// Call it when no more is wanted.
+    /// The replay's result. Call it once wants_more() is false.
     [[nodiscard]] ReplayOutcome outcome() const;
 
   private:
@@ -51,7 +52,7 @@ class TapePlayer {
     [[nodiscard]] Status take_rule(std::span<const std::byte> bytes);
     [[nodiscard]] Status apply(std::span<const std::byte> entry);
     void choose_version();
-    /// Says why a replay without a fault proves nothing, or less than was asked for.
+    /// Returns an error if the replay has compared nothing, or the log has ended before the wanted index.
     [[nodiscard]] std::optional<Error> shortfall() const;
 
     std::uint64_t from_;

@@ -48,7 +48,7 @@ class Timers {
         handling_ns_ = kNotFiring;
     }
 
-    /// (deadline, id), in that order.
+    /// A timer's deadline and its id.
     using Key = std::pair<std::int64_t, std::uint64_t>;
     [[nodiscard]] const std::pmr::set<Key>& all() const { return by_deadline_; }
     /// The running hash of all().

@@ -1,5 +1,5 @@
-/// The replicas of one application in a SequencerBench: their restarts, their snapshots, and whether they
-/// agree.
+/// Runs the replicas of one application in a SequencerBench. It restarts them from snapshots, switches their
+/// version, and records the first difference between their outputs, states or snapshots.
 /// threads: one owner.
 #pragma once
 
@@ -24,13 +24,14 @@ class BenchGroup {
     BenchGroup(std::string_view name, SequencerBench::Factory factory,
         const SequencerBench::GroupOptions& options, std::uint64_t seed, ApplicationId id);
 
+    /// Adds a second build with a higher version, to which the group will switch.
     void upgrade(SequencerBench::Factory factory, const SequencerBench::UpgradeOptions& options);
-    /// Now and then it switches to the other version, if there is one.
+    /// Switches to the other build's version if the log has reached the randomly chosen point for that.
     void draw_switch(BenchLog& log);
     [[nodiscard]] bool can_switch() const {
         return builds_.size() > 1 && finding_.empty() && (switches_ == 0 || goes_back_);
     }
-    /// The next draw switches, if a replica is up.
+    /// Makes the next draw_switch() switch, provided that the first replica is up.
     void hurry_switch() { switch_at_ = 0; }
     [[nodiscard]] std::uint64_t switches() const { return switches_; }
 
@@ -41,11 +42,11 @@ class BenchGroup {
     [[nodiscard]] const Replica& replica(std::size_t replica) const {
         return *processes_[replica].host->replicas().front();
     }
-    /// Identifies this replica's current incarnation in the log.
+    /// The number of this replica's current run, which the log keeps as BenchLog::Entry::author.
     [[nodiscard]] int author(std::size_t replica) const { return processes_[replica].incarnation; }
 
     /// Starts the replica from one of the group's snapshots, or from the beginning of the log. It stays down
-    /// if the factory fails, which is a finding.
+    /// if the factory fails, and finding() then says so.
     void start(std::size_t replica, const BenchLog& log);
     void crash(std::size_t replica);
     /// Applies up to `entries_max` more entries to the replica.
@@ -78,7 +79,7 @@ class BenchGroup {
         std::unique_ptr<ApplicationHost> host;
         std::size_t read = 0;           // the number of log entries applied
         std::size_t live_at = 0;        // the number of log entries when it started
-        int incarnation = 0;            // in incarnations_, from 1 on
+        int incarnation = 0;            // the number of this run, from 1 on
         std::uint64_t equal_index = 0;  // the last index at which its state matched another's
         Hashes hashes;                  // at its last comparison
     };
@@ -89,6 +90,7 @@ class BenchGroup {
         int incarnation = 0;
         std::int64_t position = 0;
     };
+    /// What one run of a replica has computed for a sequence number.
     struct Computed {
         int incarnation = 0;
         std::optional<Output> output{};  // empty: it computed no such message
@@ -99,12 +101,12 @@ class BenchGroup {
         std::optional<std::uint64_t> running{};
     };
 
-    /// Returns null after it has recorded why the factory made nothing.
+    /// Returns null if the factory fails, and records that as the finding.
     [[nodiscard]] std::unique_ptr<Application> make_application(const Build& build);
     /// Starts a process as this version, from the snapshot or else empty. It stays down if the factory fails.
     void launch(std::size_t replica, const Build& build, std::uint32_t version, const Snapshot* from,
         const BenchLog& log);
-    /// Draws one of the builds that know this version.
+    /// Chooses at random among the builds that can act as this version.
     [[nodiscard]] const Build& build_for(std::uint32_t version);
     [[nodiscard]] std::uint32_t version_at(std::int64_t position) const {
         return rules_.version_at(position).value_or(builds_.front().versions.newest);
@@ -113,7 +115,7 @@ class BenchGroup {
     void hand_over(std::uint32_t to, BenchLog& log);
     /// Lets the first replica read the whole log, and returns its snapshot.
     [[nodiscard]] std::optional<Snapshot> snapshot_at_end(const BenchLog& log);
-    /// Returns nothing after it has recorded why.
+    /// Returns nothing if the snapshot fails, and records that as the finding.
     [[nodiscard]] std::optional<Snapshot> write_snapshot(Process& process);
     /// Compares the state with that of the first replica that read the same number of entries.
     void compare_state(Process& process);
@@ -129,7 +131,7 @@ class BenchGroup {
     [[nodiscard]] const std::string& label(int incarnation) const {
         return incarnations_[static_cast<std::size_t>(incarnation) - 1];
     }
-    /// Records a difference between replicas, with its usual causes.
+    /// Records a difference between replicas, and adds advice on its usual causes.
     void record_finding(const std::string& what);
     void record_failure(const std::string& what);
 
@@ -139,13 +141,13 @@ class BenchGroup {
     Rules rules_;
     std::optional<Snapshot> since_switch_;  // Every build of the active version can start from it.
     bool goes_back_ = false;
-    std::size_t switch_at_ = 0;  // entries of the log
+    std::size_t switch_at_ = 0;  // the next switch is due when the log has so many entries
     std::uint64_t switches_ = 0;
     base::Prng random_;
     std::vector<Process> processes_;
-    std::vector<std::string> incarnations_;
-    std::deque<Snapshot> snapshots_;       // the newest ones
-    std::map<std::size_t, State> states_;  // by how many entries were read
+    std::vector<std::string> incarnations_;  // the label() of each run
+    std::deque<Snapshot> snapshots_;         // the newest ones
+    std::map<std::size_t, State> states_;    // by how many entries were read
     std::uint64_t crashes_ = 0;
     std::uint64_t snapshots_taken_ = 0;
     std::string finding_;

@@ -1,7 +1,8 @@
-/// A leader and its log in memory, on virtual time. SequencerBench feeds replicas from it.
+/// Simulates a sequencer's leader and its log in memory, on virtual time. The replicas of a SequencerBench
+/// read this log.
 ///
-/// It checks, stamps and trims batches as a member's leader does. An appended entry is not in the order until
-/// commit() is called, and a change of leader loses it.
+/// Like a real leader, it gives each batch its index and time, and drops the messages that it has already.
+/// An appended entry is not in the order until commit() is called, and a change of leader loses it.
 /// threads: one owner.
 #pragma once
 
@@ -28,17 +29,17 @@ class BenchLog {
         std::uint64_t index = 0;    ///< the entry's last index
         int author = 0;             ///< the replica that sent it, or 0
     };
-    /// Is called for each committed message.
+    /// A handler that is called for each committed message.
     using Watch = std::function<void(const Sequenced&)>;
 
     void watch(Watch watch) { watch_ = std::move(watch); }
 
     // ---- writers
 
-    /// Appends the opening, commits the whole log, and returns the source.
+    /// Opens a source: appends its Opened entry, commits the whole log, and returns the source.
     const SourceState& open(
         std::string_view name, SourceKind kind, std::string_view replica, std::uint64_t open_id);
-    /// The source's connection has ended.
+    /// Appends the entry that says that the source's connection has ended.
     void leave(const SourceState& source);
     /// A writer sends a batch whose first message has the number `sequence`. Messages that the log already
     /// has are cut off. A batch that would leave a gap is dropped.
@@ -51,7 +52,7 @@ class BenchLog {
     void pass_time(std::int64_t ns) { clock_ns_ += ns; }
     void pass_time_until(std::int64_t ns) { clock_ns_ = std::max(clock_ns_, ns); }
     void tick();
-    /// Appends the change, and commits the whole log. One without a position gets the log's end.
+    /// Appends the change, and commits the whole log. A change without a position applies at the log's end.
     RuleChange change_rules(ApplicationId application, RuleChange change);
     /// Commits at most `entries_max` more entries.
     void commit(std::size_t entries_max);
