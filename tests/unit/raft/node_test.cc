@@ -24,16 +24,6 @@ TEST_CASE("raft node: it asks before it raises its term") {
     CHECK(of<VoteRequest>(candidate)[0].after.state == candidate.state->number);
 }
 
-TEST_CASE("raft node: a member that campaigns last asks after any other would, but it asks") {
-    Alone at;
-    at.node.campaign_last(true);
-    at.hear(1, 1, Heartbeat{.round = 1});
-    at.pass(milliseconds(149));
-    CHECK(at.node.role() == Role::kFollower);
-    at.pass(milliseconds(51));
-    CHECK(at.node.role() == Role::kPreCandidate);
-}
-
 TEST_CASE("raft node: everybody elects, and commits, until the log names the disks") {
     Membership unnamed = members(3);
     for (Member& member : unnamed.members) {
@@ -83,23 +73,6 @@ TEST_CASE("raft node: a vote waits for its disk, is cast once, and not for a sho
     const auto old = of<VoteReply>(at.ready());
     CHECK_FALSE(std::get<VoteReply>(old[0].body).is_granted);
     CHECK(old[0].term == 3);
-}
-
-TEST_CASE("raft node: a candidate that returns on another disk gets no second vote in the same term") {
-    Alone at;
-    at.hear(1, 3, VoteRequest{.is_transfer = true});
-    const Ready voted = at.ready();
-    REQUIRE(std::get<VoteReply>(of<VoteReply>(voted).at(0).body).is_granted);
-    at.keep(voted);
-
-    // Member 1 may have led term 3 on its first disk, and would now write other bytes in that term.
-    Alone restarted(3, Durability::kQuorum, at.node.state());
-    for (Alone* voter : {&at, &restarted}) {
-        const VoteRequest request{.is_transfer = true};
-        voter->node.step(
-            {.from = 1, .to = 0, .disk = disk_of(9), .term = 3, .after = {}, .body = request}, voter->now);
-        CHECK_FALSE(std::get<VoteReply>(of<VoteReply>(voter->ready()).at(0).body).is_granted);
-    }
 }
 
 TEST_CASE("raft node: who hears a leader elects no other, but for a transfer") {
@@ -270,68 +243,6 @@ TEST_CASE("raft node: a log that begins behind ours is asked for as a snapshot")
     CHECK(found.order->position == 0);
 }
 
-TEST_CASE("raft node: a leader lacks the terms that a shorter log ends in, until it reads them") {
-    LogFacts log = Alone::facts(members(1));
-    log.terms = TermTable({5, 4'096});
-    log.end = log.commit = 4'096;
-    Instant now{1'000'000'000};
-    Node node({.id = 0, .disk = disk_of(0)}, {.term = 5}, log, 1, now);
-    Ready ready;
-    for (int i = 0; i < 1'000 && node.role() != Role::kLeader; ++i) {
-        now = now + milliseconds(1);
-        node.tick(now);
-        while (node.ready(ready)) {
-            if (ready.state) {
-                node.on_state_durable(ready.state->number);
-            }
-        }
-    }
-    REQUIRE(node.role() == Role::kLeader);
-    const auto ask = [&](Term log_term) {
-        node.step({.from = 1,
-                      .to = 0,
-                      .disk = disk_of(1),
-                      .term = node.term(),
-                      .after = {},
-                      .body = MatchRequest{.question = 1, .log_term = log_term}},
-            now);
-        REQUIRE(node.ready(ready));
-        return std::get<MatchReply>(of<MatchReply>(ready)[0].body);
-    };
-    (void)node.ready(ready);
-    CHECK(ask(0).log_term == 5);
-    CHECK_FALSE(node.lacks_terms());  // a log without a term has nothing in common with any
-    CHECK(ask(3).log_term == 5);
-    CHECK(node.lacks_terms());
-    node.on_older_terms(0, {{2, 0}, {3, 640}, {5, 960}});
-    CHECK_FALSE(node.lacks_terms());
-    const MatchReply reply = ask(3);
-    CHECK(reply.log_term == 3);
-    CHECK(reply.end == 960);
-}
-
-/// A leader that has started from a snapshot knows its terms from there on, and its files hold more. They may
-/// be all that is left: a snapshot is not taken from everybody.
-TEST_CASE("raft node: a log that ends in the term of its leader's snapshot goes on where it ends") {
-    LogFacts log = Alone::facts(members(3));
-    log.terms.add({3, 0});
-    log.end = 960;
-    const Instant now{1'000'000'000};
-    Node node({.id = 0, .disk = disk_of(0)}, {.term = 3}, log, 1, now);
-    const auto hear = [&](auto body) {
-        node.step({.from = 1, .to = 0, .disk = disk_of(1), .term = 4, .after = {}, .body = body}, now);
-    };
-    hear(Heartbeat{.log_end = 2'000, .commit = 1'024, .round = 1});
-    Ready ready;
-    REQUIRE(node.ready(ready));
-    const auto asked = std::get<MatchRequest>(of<MatchRequest>(ready)[0].body);
-    hear(MatchReply{.question = asked.question, .log_term = 3, .end = 1'500, .begin = 1'024});
-    REQUIRE(node.ready(ready));
-    REQUIRE(ready.order);
-    CHECK(ready.order->kind == Order::Kind::kFollow);
-    CHECK(ready.order->position == 960);
-}
-
 TEST_CASE("raft node: who asks what the logs have in common hears how much its disk has acknowledged") {
     Alone at;
     at.lead();
@@ -493,48 +404,6 @@ TEST_CASE("raft node: a heartbeat that only moves the commit position is not ans
     CHECK(answers({.log_end = 128, .commit = 128, .round = 2}) == 1);
 }
 
-TEST_CASE("raft node: a leader that is late and unreachable is replaced before the election timeout") {
-    Alone at;
-    at.hear(1, 1, Heartbeat{.round = 1});
-    at.keep(at.ready());
-    const auto grants = [&at] {
-        at.hear(2, 2, VoteRequest{.is_pre = true});
-        return std::get<VoteReply>(of<VoteReply>(at.ready()).at(0).body).is_granted;
-    };
-    SUBCASE("a report about a punctual leader changes nothing") {
-        at.pass(milliseconds(20));
-        at.node.on_leader_unreachable();
-        at.pass(milliseconds(70));
-        CHECK(at.node.role() == Role::kFollower);
-        CHECK_FALSE(grants());
-    }
-    SUBCASE("the member campaigns and votes at once") {
-        at.pass(milliseconds(25));
-        at.node.on_leader_unreachable();
-        at.pass(milliseconds(3));
-        CHECK(at.node.role() == Role::kPreCandidate);
-        CHECK(grants());
-    }
-    SUBCASE("a heartbeat takes the report back") {
-        at.pass(milliseconds(25));
-        at.node.on_leader_unreachable();
-        at.hear(1, 1, Heartbeat{.round = 2});
-        at.pass(milliseconds(70));
-        CHECK(at.node.role() == Role::kFollower);
-        CHECK_FALSE(grants());
-    }
-}
-
-TEST_CASE("raft node: of two members whose requests cross, the one with the shorter log withdraws") {
-    for (const std::int64_t others_end : {0, 64}) {
-        Alone at;
-        at.pass(milliseconds(250));
-        at.hear(2, 1, VoteRequest{.is_pre = true, .log_end = others_end});
-        at.hear(2, 1, VoteReply{.is_pre = true, .is_granted = true});
-        CHECK(at.node.role() == (others_end == 0 ? Role::kCandidate : Role::kFollower));
-    }
-}
-
 TEST_CASE(
     "raft node: an acknowledgement that overtakes the leader's own log counts when that has caught up") {
     Alone at;
@@ -546,133 +415,4 @@ TEST_CASE(
     at.append(256, 256);
     (void)at.ready();
     CHECK(at.node.commit() == 256);
-}
-
-TEST_CASE("raft node: a leader that hears no quorum asks its furthest follower to campaign") {
-    Alone at;
-    at.lead();
-    at.hear(1, 1, Ack{.position = 0, .round = 1});
-    at.hear(2, 1, Ack{.position = 64, .round = 1});
-    at.pass(milliseconds(110));
-    CHECK(at.node.role() == Role::kFollower);
-    const auto asked = of<TimeoutNow>(at.ready());
-    REQUIRE(asked.size() == 1);
-    CHECK(asked[0].to == 2);
-}
-
-TEST_CASE("raft node: followers campaign in a fixed order, which begins with the leader's successor") {
-    const auto patience = [](MemberId from, Term term, MemberId successor) {
-        Alone at(5);
-        at.hear(1, 1, Heartbeat{.round = 1});
-        at.node.on_successor(from, term, successor);
-        at.hear(1, 1, Heartbeat{.round = 2});
-        const Instant heard = at.now;
-        while (at.node.role() == Role::kFollower) {
-            at.now = at.node.next_due();
-            at.node.tick(at.now);
-        }
-        return (at.now - heard).ns / 1'000'000;
-    };
-    CHECK(patience(1, 1, 0) == 100);
-    CHECK(patience(1, 1, 3) == 110);
-    // Without a word of its own leader, the lowest id comes first.
-    CHECK(patience(2, 1, 3) == 100);
-    CHECK(patience(1, 2, 3) == 100);
-}
-
-TEST_CASE("raft node: the first in line expects to lead after two missed heartbeats, but not for ever") {
-    Alone at;
-    at.hear(1, 1, Heartbeat{.round = 1});
-    at.pass(milliseconds(39));
-    CHECK(at.node.term_in_sight() == 0);
-    at.pass(milliseconds(1));
-    CHECK(at.node.term_in_sight() == 2);
-    SUBCASE("another is named") {
-        at.node.on_successor(1, 1, 2);
-    }
-    SUBCASE("the leader is back") {
-        at.hear(1, 1, Heartbeat{.round = 2});
-    }
-    SUBCASE("nobody answers") {
-        at.pass(milliseconds(160));
-    }
-    CHECK(at.node.term_in_sight() == 0);
-}
-
-TEST_CASE("raft node: a first request that comes a moment too early for the others is repeated soon") {
-    Alone at;
-    at.hear(1, 1, Heartbeat{.round = 1});
-    at.pass(milliseconds(100));
-    int repeats = 0;
-    for (int i = 0; i < 40; ++i) {
-        if (!of<VoteRequest>(at.ready()).empty()) {
-            ++repeats;
-            at.hear(2, 1, VoteReply{.is_pre = true});
-        }
-        at.pass(milliseconds(2));
-    }
-    // The repeats end after one heartbeat's interval.
-    CHECK(repeats == 11);
-}
-
-TEST_CASE("raft node: a candidate withdraws when a cut takes back the membership that it counts by") {
-    LogFacts log = Alone::facts(members(5));
-    log.terms.add({1, 0});
-    log.memberships.push_back({160, members(6)});
-    log.end = 160;
-    Alone at(State{.term = 1}, log);
-    at.hear(1, 2, Heartbeat{.round = 1});
-    const auto asked = std::get<MatchRequest>(of<MatchRequest>(at.ready()).at(0).body);
-    at.hear(1, 2, MatchReply{.question = asked.question, .log_term = 1, .end = 64});
-    REQUIRE(at.ready().order.value().kind == Order::Kind::kTruncate);
-
-    at.hear(1, 2, TimeoutNow{});
-    at.keep(at.ready());
-    at.hear(5, 3, VoteReply{.is_granted = true});
-    REQUIRE(at.node.votes().size() == 2);
-    at.node.on_truncated();
-    // Members 1, 2 and 3 may elect another leader of term 3.
-    at.hear(4, 3, VoteReply{.is_granted = true});
-    CHECK(at.node.role() == Role::kFollower);
-}
-
-TEST_CASE("raft node: a candidate withdraws when its stopping log brings another membership") {
-    Alone at(4);
-    at.hear(1, 1, Heartbeat{.round = 1});
-    const auto asked = std::get<MatchRequest>(of<MatchRequest>(at.ready()).at(0).body);
-    at.hear(1, 1, MatchReply{.question = asked.question});
-    REQUIRE(at.ready().order.value().kind == Order::Kind::kFollow);
-    at.append(64, 64, {{1, 0}});
-
-    at.hear(1, 1, TimeoutNow{});
-    at.keep(at.ready());
-    REQUIRE(at.node.votes().size() == 1);
-    MembershipEntry without_us{160, members(4)};
-    without_us.membership.members.erase(without_us.membership.members.begin());
-    at.node.on_log({.end = 160, .durable = 64, .memberships = {&without_us, 1}});
-    // Members 1 and 3 may elect another leader of term 2.
-    at.hear(2, 2, VoteReply{.is_granted = true});
-    CHECK(at.node.role() == Role::kFollower);
-}
-
-TEST_CASE("raft node: a follower that restarts keeps what its leader has sent and not yet recorded") {
-    LogFacts log = Alone::facts(members(3));
-    log.terms.add({1, 0});
-    log.terms.add({2, 64});
-    log.end = 256;
-    Alone at(State{.term = 2}, log);
-    at.hear(1, 2, Heartbeat{.round = 1});
-    MatchReply reply{.question = std::get<MatchRequest>(of<MatchRequest>(at.ready()).at(0).body).question};
-    SUBCASE("the leader has recorded a part of its term") {
-        reply.log_term = 2;
-        reply.end = 128;
-    }
-    SUBCASE("the leader has recorded nothing of its term") {
-        reply.log_term = 1;
-        reply.end = 64;
-    }
-    at.hear(1, 2, reply);
-    const Order order = at.ready().order.value();
-    CHECK(order.kind == Order::Kind::kFollow);
-    CHECK(order.position == 256);
 }

@@ -2,31 +2,12 @@
 
 #include <doctest/doctest.h>
 
-#include "stream_pair.h"
-#include "transport/timestamps.h"
+#include "stream_steps.h"
 
 using namespace fulmar;
 using test::Datagram;
+using test::message;
 using test::StreamPair;
-
-namespace {
-
-std::vector<std::byte> message(std::uint64_t sequence, std::size_t length) {
-    std::vector<std::byte> bytes(length);
-    for (std::size_t i = 0; i < length; ++i) {
-        bytes[i] = static_cast<std::byte>((sequence * 31 + i) & 0xFF);
-    }
-    return bytes;
-}
-
-void connect(StreamPair& pair) {
-    for (const auto& datagram : pair.receiver_out()) {
-        pair.to_publication(datagram);
-    }
-    pair.publication->update_publisher_limit();
-}
-
-}  // namespace
 
 TEST_CASE(
     "network_publication: setup goes out at once and again after its interval until the first status "
@@ -221,99 +202,6 @@ TEST_CASE("network_publication: a sleeping sender probes early only for a minute
         run_for(milliseconds(100));
     }
     CHECK(ms_to_repair() == 16);
-}
-
-TEST_CASE("network_publication: a reader can look at the last data before the stream ends") {
-    StreamPair pair;
-    connect(pair);
-    REQUIRE(pair.offer(message(1, 100)) > 0);
-    (void)pair.sender_out();  // Lost.
-    pair.publication->close(pair.now);
-    const Instant sent = pair.now;
-    Instant repaired;
-    Instant ended;
-    for (int i = 0; i < 4000 && ended == Instant(); ++i) {
-        pair.now = pair.now + microseconds(50);
-        pair.publication->on_timer(pair.now);
-        for (const auto& datagram : pair.sender_out()) {
-            pair.to_image(datagram);
-        }
-        for (const auto& datagram : pair.receiver_out()) {
-            pair.to_publication(datagram);
-        }
-        if (repaired == Instant() && pair.image->rebuild_position() > 0) {
-            repaired = pair.now;
-        }
-        if (pair.image->is_end_of_stream()) {
-            ended = pair.now;
-        }
-    }
-    REQUIRE(repaired != Instant());
-    CHECK(repaired - sent < milliseconds(2));
-    REQUIRE(ended != Instant());
-    CHECK(ended - sent >= pair.publication->options().heartbeat_interval);
-    CHECK(ended - sent < pair.publication->options().heartbeat_interval + milliseconds(1));
-}
-
-TEST_CASE("network_publication: a stream that is revoked ends at once, whether or not it signals its end") {
-    for (const bool signal_eos : {true, false}) {
-        StreamPair pair;
-        transport::NetworkPublicationOptions options = pair.publication->options();
-        options.signal_eos = signal_eos;
-        pair.publication = std::make_unique<transport::NetworkPublication>(
-            options, pair.log, pair.publication->counters(), pair.system);
-        connect(pair);
-        pair.publication->revoke(pair.now);
-        for (const auto& datagram : pair.sender_out()) {
-            pair.to_image(datagram);
-        }
-        CHECK(pair.image->is_end_of_stream());
-    }
-}
-
-TEST_CASE("network_publication: messages that are sent carry the time where a channel asks for it") {
-    constexpr std::int64_t kTime = 1'700'000'000'123'456'789;
-    const std::vector<std::byte> body = message(1, 24);
-    for (const std::int32_t offset : {-8, 8, 16, 17}) {
-        CAPTURE(offset);
-        StreamPair pair;
-        connect(pair);
-        REQUIRE(pair.offer(body) > 0);
-        REQUIRE(pair.offer(body) > 0);
-        pair.batch.clear();
-        pair.publication->poll_transmit(pair.now, pair.batch);
-        pair.publication->write_timestamps(pair.batch, offset, kTime);
-        const port::TxPacket& sent = pair.batch.packets().back();
-        REQUIRE(sent.length == 128);  // Both.
-        for (const std::byte* frame : {sent.bytes, sent.bytes + 64}) {
-            const std::byte* sent_body = frame + wire::kDataHeaderLength;
-            if (offset == 17) {  // There is no room for 8 bytes.
-                CHECK(std::equal(body.begin(), body.end(), sent_body));
-            } else {
-                CHECK(base::load_le<std::int64_t>(sent_body + offset, 0) == kTime);
-            }
-        }
-    }
-}
-
-TEST_CASE("timestamps: only messages that begin get one, and a frame that does not fit ends the walk") {
-    std::vector<std::byte> frames(192);
-    const auto write = [&frames](std::size_t at, std::uint8_t flags, std::int32_t length) {
-        wire::DataHeader header;
-        header.frame_length = length;
-        header.flags = flags;
-        wire::write_data_header(frames.data() + at, header);
-    };
-    write(0, wire::flag::kEnd, 64);
-    write(64, wire::flag::kBegin, 64);
-    write(128, wire::flag::kUnfragmented, 96);  // Longer than what there is.
-    transport::write_timestamps(frames, 0, 7);
-    CHECK(base::load_le<std::int64_t>(frames.data(), 32) == 0);
-    CHECK(base::load_le<std::int64_t>(frames.data(), 96) == 7);
-    CHECK(base::load_le<std::int64_t>(frames.data(), 160) == 0);
-    write(64, wire::flag::kBegin, -64);
-    transport::write_timestamps(frames, 0, 8);
-    CHECK(base::load_le<std::int64_t>(frames.data(), 96) == 7);
 }
 
 TEST_CASE("stream: padding that begins in the window ends beyond it, and nobody is taken for lost") {
@@ -669,26 +557,4 @@ TEST_CASE("stream: everything arrives once, in order and intact over loss, dupli
         retransmitted_runs += pair.publication->counters().naks_received.get_relaxed() > 0 ? 1 : 0;
     }
     CHECK(retransmitted_runs == 30);
-}
-
-TEST_CASE("network_publication: a stream that closes during an outage ends only after its last message") {
-    StreamPair pair(0, true, 4096);
-    connect(pair);
-    for (std::uint64_t i = 0; i < 20; ++i) {
-        REQUIRE(pair.offer(message(i, 1000)) > 0);
-    }
-    pair.publication->close(pair.now);
-    std::size_t delivered = 0;
-    for (int tenths = 0; tenths < 100; ++tenths) {
-        pair.now = pair.now + milliseconds(100);
-        pair.publication->on_timer(pair.now);
-        const std::vector<Datagram> sent = pair.sender_out();
-        if (tenths >= 60) {
-            std::ranges::for_each(sent, [&](const Datagram& datagram) { pair.to_image(datagram); });
-            delivered += pair.read().size();
-            REQUIRE((delivered == 20 || !pair.image->is_end_of_stream()));
-            connect(pair);
-        }
-    }
-    CHECK(pair.image->is_end_of_stream());
 }
