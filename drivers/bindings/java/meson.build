@@ -14,7 +14,8 @@ java_exe = find_program(java_home / 'bin/java')
 # The glue is unpacked into a temporary folder, and must look for the C library only there. As a dependency, that
 # library would add its folder in the build tree to the search path. The library's threads outlive a class loader,
 # hence nodelete.
-java_glue = shared_module('fulmar_jni', 'glue.cc', include_directories: include_directories('../c'),
+java_glue = shared_module('fulmar_jni', 'callbacks.cc', 'gateways.cc', 'glue.cc', 'records.cc', 'replicas.cc', 'turns.cc',
+    include_directories: [include_directories('../c'), root_inc],
     cpp_args: ['-isystem', java_home / 'include', '-isystem', java_home / 'include/linux'],
     link_args: [fulmar_c_lib.full_path(), '-Wl,-z,nodelete,-z,defs'], link_depends: fulmar_c_lib, build_rpath: '$ORIGIN',
     gnu_symbol_visibility: 'hidden', build_by_default: false)

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 
 /** Holds one instance of an application, and turns the glue's calls into its callbacks. */
 final class Host {
-    // The Callback of glue.cc.
+    // The Callback of callbacks.cc.
     private static final int ON_MESSAGE = 0;
     private static final int SAVE = 1;
     private static final int LOAD = 2;

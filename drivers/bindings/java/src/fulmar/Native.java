@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.List;
 
-/** The functions of fulmar/c.h, as glue.cc offers them. Call {@link Libraries#load} first. */
+/** The functions of fulmar/c.h, as the glue offers them. Call {@link Libraries#load} first. */
 final class Native {
     // The values of fulmar_status that Java tells apart.
     static final int BACK_PRESSURED = 2;

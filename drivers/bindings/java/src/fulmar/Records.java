@@ -1,6 +1,6 @@
 package fulmar;
 
-/** Messages in a row, each as the Header of glue.cc and its data. */
+/** Messages in a row, each as the Header of records.cc and its data. */
 final class Records extends Memory {
     static final int INDEX = 0;
     static final int TIME = 8;
