@@ -65,6 +65,13 @@ Result<std::string> find_program(const std::string& name) {
             " is not in PATH: " + (can_run(name) ? "write ./" + name : "install it, or give its path"));
 }
 
+std::string describe_end(int status) {
+    if (WIFEXITED(status)) {
+        return "has ended with status " + std::to_string(WEXITSTATUS(status));
+    }
+    return "was ended by signal " + std::to_string(WTERMSIG(status));
+}
+
 Child::~Child() {
     if (is_running()) {
         signal(SIGKILL);

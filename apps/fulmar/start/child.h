@@ -14,6 +14,8 @@ namespace fulmar::cli {
 
 /// Looks a program up as a shell does.  errors: it is missing or not executable.
 [[nodiscard]] Result<std::string> find_program(const std::string& name);
+/// Says how a process has ended, such as "has ended with status 1". `status` is that of waitpid().
+[[nodiscard]] std::string describe_end(int status);
 
 class Child {
   public:
