@@ -43,7 +43,7 @@ bool NamedAddress::take_answer(ConductorServices& services, const ResourceTask& 
         return false;
     }
     const auto route = services.ports.route(found.ip);
-    if (!route || *route != port_ || found.ip.family != address_.ip.family) {
+    if (found.ip.is_any() || !route || *route != port_ || found.ip.family != address_.ip.family) {
         services.log_error(ErrorCode::kInvalidChannel,
             name + " is " + port::to_string(found) +
                 " now, which the channel's port does not reach: remove it and add it again");

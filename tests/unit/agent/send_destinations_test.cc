@@ -260,6 +260,19 @@ TEST_CASE("agent: a silent destination's name is looked up again") {
     CHECK(cast.destinations() == 1);
 }
 
+TEST_CASE("agent: a destination keeps its address while its name means 0.0.0.0") {
+    Cast cast;
+    cast.third.subscribe(kThird);
+    cast.publish(kManual);
+    cast.add("aeron:udp?endpoint=second.test:40123");
+    cast.world.resolver.second = port::IpAddress::v4(0, 0, 0, 0);
+    cast.run(seconds(12));
+    CHECK(cast.sending->system_counters()[layout::SystemCounter::kResolutionChanges].get_relaxed() == 0);
+    cast.world.resolver.second = port::IpAddress::v4(10, 77, 0, 3);
+    cast.third.await_image(cast.all());
+    CHECK(cast.destinations() == 1);
+}
+
 TEST_CASE("agent: spies find a multi-destination publication by its control address or tag") {
     Cast cast;
     cast.publish(kDynamic + "|tags=7|ssc=true");
