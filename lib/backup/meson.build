@@ -1,9 +1,10 @@
-backup_deps = [sequencer_leader_dep, cluster_client_dep, cluster_log_dep, cluster_dep, archive_dep, wire_dep, base_dep, crypto_dep]
+utc_text_dep = declare_dependency(link_with: static_library('fulmar_utc_text', 'utc_text.cc', include_directories: lib_inc))
+backup_deps = [utc_text_dep, sequencer_leader_dep, cluster_client_dep, cluster_log_dep, cluster_dep, archive_dep, wire_dep, base_dep, crypto_dep]
 backup_sources = files(
     'backup_reader.cc', 'backup_run.cc', 'catalog.cc', 'catalog_load.cc', 'chain_writer.cc', 'claim_report.cc',
     'cluster_survey.cc', 'eras.cc', 'file_read.cc', 'log_copy.cc', 'manifest.cc', 'manifest_json.cc', 'member_snapshot_scan.cc',
     'new_file.cc', 'piece_messages.cc', 'piece_scan.cc', 'piece_writer.cc', 'prune.cc', 'prune_plan.cc', 'rule_search.cc', 'sha256.cc',
-    'snapshot_copy.cc', 'utc_text.cc', 'verification.cc')
+    'snapshot_copy.cc', 'verification.cc')
 restore_sources = files(
     'restore.cc', 'restore_blocks.cc', 'restore_cut.cc', 'restore_plan.cc', 'restore_room.cc', 'restore_survey.cc',
     'restore_tail.cc')

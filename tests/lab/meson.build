@@ -14,6 +14,10 @@ cluster_load_exe = executable('cluster_load', 'cluster_load.cc', 'kv_client.cc',
     include_directories: root_inc,
     dependencies: [history_dep, cluster_client_dep, client_runtime_dep, driver_runtime_dep, memory_map_dep, flags_dep, fmt_dep, json_dep],
     override_options: lightly_optimized)
+demo_probe_exe = executable('demo_probe', 'demo_probe.cc',
+    include_directories: root_inc,
+    dependencies: [order_events_dep, operator_client_dep, sequencer_client_dep, client_runtime_dep, output_dep, flags_dep, fmt_dep],
+    override_options: lightly_optimized)
 bare_chain_exe = executable('bare_chain', 'bare_chain.cc', dependencies: [base_dep, flags_dep, json_dep], override_options: lightly_optimized)
 restore_peer = executable('restore_peer', 'restore_peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
 state_peer = executable('state_peer', 'state_peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
