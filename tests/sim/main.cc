@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdio>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <string>
 #include <thread>
 #include <unistd.h>
@@ -29,6 +30,7 @@ struct Arguments {
     std::uint64_t seed = 1;
     std::uint64_t count = 1;
     std::string plant;
+    std::vector<std::string> expected;
     int workers = 0;
     bool list_plants = false;
     bool check_plants = false;
@@ -99,6 +101,30 @@ void print_failure(const Arguments& arguments, const SeedResult& result) {
         static_cast<unsigned long long>(result.seed), plant.c_str(), result.failure.c_str());
 }
 
+/// The expected counts that are zero, separated by commas. It is empty if the seed has reached the scene.
+std::string unmet(const Arguments& arguments, const Profile& profile, const Counts& counts) {
+    std::string names;
+    for (const std::string& name : arguments.expected) {
+        if (counts.values[*find_count(profile, name)] == 0) {
+            names += (names.empty() ? "" : ",") + name;
+        }
+    }
+    return names;
+}
+
+void print_missed_scene(const Arguments& arguments, const Profile& profile, const Summary& summary) {
+    if (arguments.count > 1) {
+        std::fprintf(stderr, "simulate: none of %llu seeds has all the expected counts: try other seeds\n",
+            static_cast<unsigned long long>(summary.seeds));
+        return;
+    }
+    std::fprintf(stderr,
+        "simulate: seed %llu does not reach its scene, because it counts no %s: "
+        "run `simulate --profile %s --count 50 --expect %s`, and pin a seed from \"reached_by\"\n",
+        static_cast<unsigned long long>(arguments.seed), unmet(arguments, profile, summary.counts).c_str(),
+        arguments.profile.c_str(), unmet(arguments, profile, Counts{}).c_str());
+}
+
 int workers_of(const Arguments& arguments) {
     const int wanted =
         arguments.workers > 0 ? arguments.workers : static_cast<int>(std::thread::hardware_concurrency());
@@ -111,11 +137,18 @@ int run(const Arguments& arguments) {
     const RunnerOptions options{
         &profile, arguments.seed, arguments.count, workers_of(arguments), !arguments.plant.empty()};
     Summary summary;
+    std::set<std::uint64_t> reached_by;
+    const auto note_scene = [&](const SeedResult& result) {
+        if (!arguments.expected.empty() && unmet(arguments, profile, result.counts).empty()) {
+            reached_by.insert(result.seed);
+        }
+    };
     if (arguments.count == 1 && arguments.verbose) {
         const SeedResult result = run_seed(profile, arguments.seed, true);
         summary.seeds = 1;
         summary.hash = result.hash;
         summary.counts = result.counts;
+        note_scene(result);
         if (!result.failure.empty()) {
             summary.failures.push_back(result);
         }
@@ -124,6 +157,7 @@ int run(const Arguments& arguments) {
         std::size_t failed = 0;
         summary = run_seeds(options, [&](const SeedResult& result, std::uint64_t done) {
             failed += result.failure.empty() ? 0 : 1;
+            note_scene(result);
             if (arguments.json) {
                 progress.clear();
                 std::printf("%s\n", nlohmann::ordered_json{{"seed", result.seed}, {"hash", hex(result.hash)},
@@ -138,6 +172,11 @@ int run(const Arguments& arguments) {
         print_failure(arguments, failure);
     }
     bool pass = summary.failures.empty();
+    // A seed that fails ends early, so its counts say nothing about its scene.
+    if (pass && !arguments.expected.empty() && reached_by.empty()) {
+        print_missed_scene(arguments, profile, summary);
+        pass = false;
+    }
     nlohmann::ordered_json missing = nlohmann::ordered_json::array();
     if (arguments.count >= kFullCount && arguments.plant.empty()) {
         for (std::size_t i = 0; i < profile.counts.size(); ++i) {
@@ -154,6 +193,9 @@ int run(const Arguments& arguments) {
         {"counts", json_of(profile, summary.counts)}, {"pass", pass}};
     if (!arguments.plant.empty()) {
         line["plant"] = arguments.plant;
+    }
+    if (!arguments.expected.empty()) {
+        line["reached_by"] = reached_by;
     }
     if (!missing.empty()) {
         line["missing"] = missing;
@@ -218,6 +260,11 @@ int main(int argc, char** argv) {
     app.add_flag("--check-plants", arguments.check_plants,
         "Put each known bug in, one after the other: each must be found within " +
             std::to_string(kPlantSeeds) + " seeds");
+    app.add_option("--expect", arguments.expected,
+           "Fail unless one seed has all of these counts above zero, and list the seeds that do")
+        ->delimiter(',')
+        ->option_text("COUNT[,COUNT]")
+        ->excludes({"--check-plants"});
     app.add_flag("--json", arguments.json, "One line per seed, too");
     app.add_flag("--verbose", arguments.verbose, "With one seed: print what happens to stderr");
     if (const auto status = app.parse(argc, argv)) {
@@ -229,6 +276,13 @@ int main(int argc, char** argv) {
     if (arguments.count == 0) {
         std::fprintf(stderr, "simulate: --count 0 runs nothing: give at least 1\n");
         return kUsage;
+    }
+    for (const std::string& name : arguments.expected) {
+        if (!find_count(*find_profile(arguments.profile), name)) {
+            std::fprintf(stderr, "simulate: unknown count '%s': `simulate --profile %s` prints all counts\n",
+                name.c_str(), arguments.profile.c_str());
+            return kUsage;
+        }
     }
     if (arguments.check_plants) {
         return check_plants(arguments);

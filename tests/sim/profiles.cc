@@ -174,4 +174,12 @@ const Profile* find_profile(std::string_view name) {
     return found != kProfiles.end() ? &*found : nullptr;
 }
 
+std::optional<std::size_t> find_count(const Profile& profile, std::string_view name) {
+    const auto found = std::ranges::find(profile.counts, name);
+    if (found == profile.counts.end()) {
+        return std::nullopt;
+    }
+    return static_cast<std::size_t>(found - profile.counts.begin());
+}
+
 }  // namespace fulmar::sim

@@ -2,7 +2,9 @@
 /// threads: one.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -29,5 +31,7 @@ struct Profile {
 [[nodiscard]] std::span<const Profile> profiles();
 /// Null: there is none of that name.
 [[nodiscard]] const Profile* find_profile(std::string_view name);
+/// The count's index in Counts::values, or nothing if the profile has no such count.
+[[nodiscard]] std::optional<std::size_t> find_count(const Profile& profile, std::string_view name);
 
 }  // namespace fulmar::sim
