@@ -83,30 +83,69 @@ foreach profile : ['transport', 'archive', 'raft', 'log', 'cluster', 'sequencer'
     test('sim shipped ' + profile, simulate_shipped, args: ['--profile', profile, '--seed', '1', '--count', '3'],
         suite: ['sim', 'sim-shipped'], timeout: 180)
 endforeach
-# Single worlds that failed once: receivers that join a group late, some with a packet, or when a stream ends, or are
-# left behind while their sender stands at a term's end, a client that slept while an image came and went, a stray sector half
-# of which was cut, an archive that ended by itself while it was looked at, what a sync achieved said only in the next
-# segment's sidecar, a lost checksum before frames that were never written, bytes that had been cut and came back, a gateway
-# that nobody told of the one in its place, a reader whose first request for a feed was
-# lost, a fenced gateway that read on, and a leader that took answers to what it had not applied, while the application was to be held.
-# The last four have a purge that was not synced, a member that joins where a term begins, a cut while a gateway opens, and
-# a reader that asks removed members for purged log.
-foreach name, world : {'transport late_receiver': ['transport', '7700461'], 'transport missed_start': ['transport', '1976823211'],
-    'transport missed_end': ['transport', '2559304852'], 'transport left_behind': ['transport', '2492059338'],
-    'transport slept': ['transport', '1493709095'], 'transport late_by_one': ['transport', '4241663895'],
-    'archive stray_sector': ['archive', '1976817674'], 'archive ended_meanwhile': ['archive', '1231738867'],
-    'archive told_next_door': ['archive', '3061670067'], 'archive lost_checksum': ['archive', '3061670270'],
-    'archive cut_came_back': ['archive', '3103888305'],
-    'archive cut_goes_on': ['archive', '4239301434'],
-    'sequencer fenced_unheard': ['sequencer', '2650776184'], 'sequencer first_request_lost': ['sequencer', '5174'],
-    'sequencer read_past_fence': ['sequencer', '415'], 'sequencer answered_unapplied': ['sequencer', '62594331'],
-    'sequencer apart_after_promotion': ['sequencer', '920'], 'together skip_after_restore': ['together', '261'],
-    'sequencer stream_dropped_while_connecting': ['sequencer', '354'],
-    'bugs diverged_heir': ['bugs', '77'], 'bugs diverged_then_threw': ['bugs', '1024'],
-    'log unsynced_purge': ['log', '567'], 'sequencer joins_at_term': ['sequencer', '953'], 'sequencer cut_while_opening': ['sequencer', '985'],
-    'together purged_beside_removed': ['together', '94']}
-    test('sim ' + name, simulate, args: ['--profile', world[0], '--seed', world[1], '--count', '1'], suite: 'sim')
+# Regressions: profile, name, seed, and the counts that its scene needs. A change of timing can take a seed away from its scene.
+# The counts show that only if one of them drops to zero, so read a new seed's --verbose trace before you pin it.
+pinned_seeds = [
+    # A group's sender runs more than a term ahead while a receiver creates its image.
+    ['transport', 'missed_start', '5', 'delivered_group,liveness_timeout,image_rejoined'],
+    # The same happens, but one packet fits into the receiver's window.
+    ['transport', 'late_by_one', '4241663895', 'delivered_group,liveness_timeout,image_rejoined'],
+    # A publication closes while a receiver creates its image, which hears of no end.
+    ['transport', 'missed_end', '5', 'publication_closed,late_join,liveness_timeout'],
+    # A group leaves a receiver behind while its sender stands at a term's end.
+    ['transport', 'left_behind', '2492059338', 'delivered_group,padding,nak,liveness_timeout,image_rejoined'],
+    # A client sleeps while an image comes and goes.
+    ['transport', 'slept', '1493709095', 'pause,image_created,image_ended'],
+    # A misdirected sector lies across the position where recovery cuts.
+    ['archive', 'stray_sector', '2', 'astray,cut,damage_found'],
+    # An archive ends by itself while the simulator looks at it.
+    ['archive', 'ended_meanwhile', '1231738867', 'ended_by_itself'],
+    # A block is spoilt after a power cut, and only the next segment's sidecar says that it was synced.
+    ['archive', 'told_next_door', '3061670067', 'roll_over,power_cut,damage_found'],
+    # A checksum is lost before frames that were never written.
+    ['archive', 'lost_checksum', '3061670270', 'flipped,cut,damage_found'],
+    # A disk error leaves cut bytes in the next segment, and a kill follows the recording's extension.
+    ['archive', 'cut_came_back', '3103888305', 'sync_error,roll_over,extended,kill'],
+    # An archive dies while it truncates a recording, and again when it extends it.
+    ['archive', 'cut_goes_on', '4239301434', 'message_cut_back,recording_extended,killed'],
+    # A kill interrupts a purge, and a power cut the next start.
+    ['log', 'unsynced_purge', '567', 'purged,kill,start_interrupted,power_cut'],
+    # A gateway is replaced before its opening is answered.
+    ['sequencer', 'fenced_unheard', '2650776184', 'gateway_doubled,packets_lost'],
+    # A gateway lags, and is replaced meanwhile.
+    ['sequencer', 'read_past_fence', '415', 'gateway_doubled,lagged'],
+    # A reader's first request for a feed is lost.
+    ['sequencer', 'first_request_lost', '5174', 'observer_killed,packets_lost'],
+    # Answers reach the leader before it has applied the entry that holds their application.
+    ['sequencer', 'answered_unapplied', '62594331', 'replica_diverged,application_held'],
+    # A learner's promotion completes a quorum whose services differ from the leader's.
+    ['sequencer', 'apart_after_promotion', '920', 'disk_lost,catch_up'],
+    # A client drops its stream to a silent member during the handshake.
+    ['sequencer', 'stream_dropped_while_connecting', '354', 'replica_killed,stall,parted'],
+    # A member joins at a snapshot that ends a leadership term.
+    ['sequencer', 'joins_at_term', '9', 'member_replaced,log_purged'],
+    # A restore cuts the history while a gateway opens.
+    ['sequencer', 'cut_while_opening', '985', 'restored,bookmark_cut'],
+    # A reader needs purged log while removed members keep running.
+    ['together', 'purged_beside_removed', '94', 'read_beside_removed,log_purged'],
+    # A replica reports an index from before a restore, and a lower index is then skipped.
+    ['bugs', 'skip_after_restore', '54', 'restored,timer_skipped'],
+    # A replica starts from a hand-over's snapshot, and diverges in its replay.
+    ['bugs', 'diverged_heir', '148', 'handed_over,answered_otherwise,divergence_accepted'],
+    # A lone replica diverges and then throws in each replay.
+    ['bugs', 'diverged_then_threw', '1024', 'answered_otherwise,threw,build_corrected'],
+]
+foreach row : pinned_seeds
+    test('sim @0@ @1@'.format(row[0], row[1]), simulate, args: ['--profile', row[0], '--seed', row[2], '--expect', row[3]], suite: 'sim')
 endforeach
+# These seeds once found a fault of that table, but do not reach its scene now. They must still pass.
+foreach profile, seeds : {'transport': ['7700461', '1976823211', '2559304852'], 'archive': ['1976817674'], 'sequencer': ['953'],
+    'together': ['261'], 'bugs': ['77']}
+    foreach seed : seeds
+        test('sim @0@ seed @1@'.format(profile, seed), simulate, args: ['--profile', profile, '--seed', seed], suite: 'sim')
+    endforeach
+endforeach
+test('sim expect', find_program('python3'), args: [files('expect_test.py'), simulate], suite: 'sim')
 # Each as long as all the others together.
 test('sim plants', simulate, args: ['--check-plants'], suite: 'long', timeout: 300)
 test('sim cluster_plants', simulate, args: ['--profile', 'cluster', '--check-plants'], suite: 'long', timeout: 900)
