@@ -11,12 +11,13 @@
 ///     };
 ///
 /// The replicas of an application run in several processes. They receive the same order and compute the same
-/// messages, and each message enters the order once. So an application may depend only on what it receives
-/// here: not on clocks, random numbers, addresses or the iteration order of a hash table. SequencerBench
+/// messages, and each message enters the order once. So an application may depend only on what its callbacks
+/// receive: not on clocks, random numbers, addresses or the iteration order of a hash table. SequencerBench
 /// (fulmar/sequencer_bench.h) finds such dependencies.
 /// threads: all calls come from one thread. A call may take as long as it needs.
 /// errors: an application that throws has lost its state, and is not called again. This does not apply to
-/// take_snapshot and the two hashes, which change no state: only that snapshot or that comparison fails.
+/// take_snapshot and the two hash functions, which change no state. If one of those throws, only its snapshot
+/// or comparison fails.
 #pragma once
 
 #include <concepts>
@@ -38,13 +39,13 @@ inline constexpr SourceId kEverybody = 0;
 
 /// A message in the order. `bytes` stay valid until the handler returns, however long that takes.
 struct Sequenced {
-    std::uint64_t index = 0;   ///< 1, 2, 3 ...; every tool identifies the message by it
+    std::uint64_t index = 0;   ///< 1, 2, 3 ...; all tools identify a message by its index
     std::int64_t time_ns = 0;  ///< since 1970; later than the time of every earlier index
     SourceId from = 0;
     SourceId to = kEverybody;
     std::uint64_t sequence = 0;  ///< the writer's sequence number for this message
     std::uint64_t cause = 0;     ///< index of the message that this one answers; 0: none
-    std::uint64_t answers = 0;   ///< the cause's sequence number if the reader wrote it; else 0
+    std::uint64_t answers = 0;   ///< the cause's sequence number if the reader wrote the cause; else 0
     bool is_refused = false;     ///< the reader's own message was refused; `bytes` say why
     std::span<const std::byte> bytes{};
 
@@ -60,9 +61,9 @@ struct SequencerSource {
     std::string_view name;
 };
 enum class SourceEvent : std::uint8_t {
-    kOpened,  ///< it has opened for the first time
-    kAgain,   ///< it has reopened; earlier messages that are not in the order yet are dropped
-    kGone,    ///< its connection has ended, or an operator has halted it
+    kOpened,  ///< The source has opened for the first time.
+    kAgain,   ///< The source has reopened. Its earlier messages that are not in the order yet are dropped.
+    kGone,    ///< The source's connection has ended, or an operator has halted the source.
 };
 
 /// The actions that a handler can take. An application must have no other outputs.
@@ -77,7 +78,7 @@ class Turn {
     virtual void send(SourceId to, std::span<const std::byte> bytes) = 0;
     /// Sends to everybody.
     virtual void publish(std::span<const std::byte> bytes) = 0;
-    /// The same three for text.
+    /// Overloads of reply(), send() and publish() for text.
     void reply(const std::convertible_to<std::string_view> auto& text) {
         reply(std::as_bytes(std::span(std::string_view(text))));
     }
@@ -121,37 +122,40 @@ class Application {
         (void)event;
         (void)turn;
     }
-    /// The replica has handled everything that was in the order when it joined. From here on, effects outside
-    /// the order, such as an observer's market data, are new. The index differs between replicas, so the
-    /// state must not depend on it.
+    /// Called when the replica has handled everything that was in the order when it joined. Later events are
+    /// new, so they may have effects outside the order, such as publishing market data. `index` differs
+    /// between replicas, so the state must not depend on it.
     virtual void on_live(std::uint64_t index) { (void)index; }
 
-    /// Writes about `bytes_wanted` of the state, and returns true when all of it is written. It is called
-    /// again until then, and nothing else is called in between. Replicas with equal states must write equal
-    /// records.
+    /// Writes about `bytes_wanted` of the state, and returns true when the whole state is written. Until then
+    /// the library calls it repeatedly, and calls nothing else in between. Replicas with equal states must
+    /// write equal records.
     /// errors: the snapshot fails if a record is empty or longer than SnapshotWriter::kRecordMax, or if this
-    /// throws. Messages may arrive after a throw, so drop any iterator first. Before the next snapshot this
-    /// is called until it returns true, and those records are discarded.
+    /// function throws. Messages may arrive after a throw, so drop any iterator before throwing. Before the
+    /// next snapshot, the library calls this function until it returns true, and discards those records.
     [[nodiscard]] virtual bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) = 0;
-    /// Receives the records of a snapshot, before any other call. `version` is that of the application that
-    /// wrote them.
+    /// Receives the records of a snapshot, before any other call. `version` is the version of the application
+    /// that wrote them.
     /// errors: return what is wrong with the record.
     [[nodiscard]] virtual Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) = 0;
-    /// A hash of the whole state, computed afresh. It checks snapshots. Replicas also compare it, unless they
-    /// have a running_hash().
+    /// A hash of the whole state, computed from scratch. The library uses it to verify snapshots. Replicas
+    /// also compare it with each other, unless they have a running_hash().
     [[nodiscard]] virtual std::uint64_t state_hash() const = 0;
 
     // ---- for `fulmar sequencer switch` and `skip`
 
-    /// A build that returns a version can act as each one from there to its own, and so switches in place. It
-    /// must answer, hash its state and write its snapshots exactly as the active version does.
+    /// Override this if the build can act as every version from the returned one up to its own. Such a build
+    /// switches between those versions in place, without a snapshot. It must answer, hash its state and write
+    /// its snapshots exactly as the active version does.
     [[nodiscard]] virtual std::optional<std::uint32_t> oldest_version() const { return std::nullopt; }
-    /// Such a build acts as this version from now on. The first call precedes load_snapshot() and all events.
-    /// Each later one is a switch in place, forward or back, and may convert the state.
+    /// Tells a build that has an oldest_version() which version to act as from now on. The first call
+    /// precedes load_snapshot() and all events. Each later call is a switch in place, to a newer or an older
+    /// version, and may convert the state.
     virtual void on_version(std::uint32_t version) { (void)version; }
-    /// Does what take_snapshot() does, in the layout of the older version to which this one hands over.
-    /// It must write something. Only here may a record be empty, and nobody loads such a record.
-    /// errors: return why that is impossible. The switch is then cancelled.
+    /// Like take_snapshot(), but writes the layout of an older version, for a hand-over to that version. It
+    /// must write at least one record. Unlike in take_snapshot(), a record may be empty, and is then not
+    /// loaded.
+    /// errors: return why the layout cannot be written. The switch is then cancelled.
     [[nodiscard]] virtual Result<bool> take_older_snapshot(
         std::uint32_t /*version*/, SnapshotWriter& /*writer*/, std::size_t /*bytes_wanted*/) {
         return fail(
@@ -165,12 +169,14 @@ class Application {
 
     // ---- for comparing replicas, which all pause at the same index to do so
 
-    /// A hash of the whole state that is updated with each change, load_snapshot() included, so that it takes
-    /// no time here. RunningHash (fulmar/running_hash.h) keeps one. The library adds the timers. Replicas of
-    /// one version that have a running hash must compute it alike.
+    /// A hash of the whole state that the application updates with each change, also in load_snapshot(), so
+    /// that this call takes no time. RunningHash (fulmar/running_hash.h) maintains such a hash. The library
+    /// adds the timers to it. All replicas of one version that have a running hash must compute it in the
+    /// same way.
     [[nodiscard]] virtual std::optional<std::uint64_t> running_hash() const { return std::nullopt; }
-    /// Replicas compare their states after every so many indexes, 1,048,576 by default. It is asked once, and
-    /// is rounded up to a power of two.  bounds: 1,024 to 2^40; other values count as the nearer bound.
+    /// The number of indexes between two comparisons of the replicas' states, 1,048,576 by default. The
+    /// library reads it once, and rounds it up to a power of two.
+    /// bounds: 1,024 to 2^40; other values are clamped.
     [[nodiscard]] virtual std::optional<std::uint64_t> hash_interval() const { return std::nullopt; }
 };
 

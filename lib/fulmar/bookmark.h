@@ -1,6 +1,7 @@
-/// A gateway's place in the order. A gateway stores it beside what it has handled, and passes it to its next
-/// open(). It then learns what has survived, even if the cluster has lost a part of its log meanwhile.
-/// threads: values, no sharing.
+/// A gateway's place in the order. A gateway stores its bookmark with the effects of the messages that it has
+/// handled, and passes it to its next open(). It then learns which of its messages have survived, even if the
+/// cluster has lost a part of its log meanwhile.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <array>
@@ -19,8 +20,8 @@ struct Bookmark {
     std::uint64_t history_high = 0;
     std::uint64_t history_low = 0;
     std::uint64_t index = 0;  ///< the last index that the gateway has handled
-    std::uint32_t epoch = 0;  ///< counts the openings of the gateway's name
-    std::int64_t term = 0;    ///< the newest leader's term that the gateway has met; 0 if it is unknown
+    std::uint32_t epoch = 0;  ///< how often the gateway's name has been opened
+    std::int64_t term = 0;    ///< the newest leadership term that the gateway has seen; 0: unknown
 
     bool operator==(const Bookmark&) const = default;
 };

@@ -1,11 +1,12 @@
-/// The values of an option `cpu` that name no processor.
+/// Special values for the `cpu` options, which otherwise hold a processor's number.
 #pragma once
 
 namespace fulmar {
 
 /// The thread is not pinned.
 inline constexpr int kAnyCpu = -1;
-/// The best free core: an isolated one near the card, if there is one. On a command line it is `auto`.
+/// Picks the best free core: an isolated one near the network card, if possible. On a command line, write
+/// `auto`.
 inline constexpr int kBestCpu = -2;
 
 }  // namespace fulmar

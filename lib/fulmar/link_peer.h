@@ -1,5 +1,6 @@
-/// The driver at the other end of a sealed link, as its certificate and the `roles` file describe it.
-/// threads: values.
+/// The identity and role of the driver at the other end of an encrypted link. They come from its certificate
+/// and from the `roles` file.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <array>
@@ -42,7 +43,7 @@ struct LinkPeer {
 
     auto operator<=>(const LinkPeer&) const = default;
 
-    /// Returns whether it may do all that `needed` may.
+    /// Returns whether the peer has all permissions of the role `needed`.
     [[nodiscard]] bool acts_as(LinkRole needed) const {
         return role == needed || role == LinkRole::kMember || needed == LinkRole::kReader;
     }

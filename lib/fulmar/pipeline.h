@@ -8,7 +8,7 @@
 /// The first stage receives the order's messages. Every stage, from the first to the last, receives
 /// on_source(), on_live(), and the refusals of what any stage has written. Each stage has its own timers, and
 /// may write into the order. The snapshot and the state hash cover all stages.
-/// threads: the application's. Nothing is allocated per message after a warm-up.
+/// threads: the application's thread. Nothing is allocated per message after a warm-up.
 #pragma once
 
 #include <cstddef>
@@ -37,16 +37,17 @@ class Pipeline final : public Application {
     void on_source(const SequencerSource& source, SourceEvent event, Turn& turn) override;
     void on_live(std::uint64_t index) override;
     [[nodiscard]] bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) override;
-    /// Stages are matched from the last one backwards, and a plain application counts as a last stage. So a
-    /// new version may add stages in front, which begin empty.
+    /// A snapshot's stages are matched with the pipeline's from the last one backwards. The snapshot of a
+    /// plain application counts as that of a last stage. So a new version may add stages in front, which
+    /// begin empty.
     [[nodiscard]] Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) override;
     [[nodiscard]] std::uint64_t state_hash() const override;
-    /// A pipeline has one if all its stages have one. A stage without a state returns 0.
+    /// A pipeline has a running hash only if every stage has one. A stateless stage should return 0.
     [[nodiscard]] std::optional<std::uint64_t> running_hash() const override;
-    /// The shortest one that a stage asks for.
+    /// The shortest interval that any stage asks for.
     [[nodiscard]] std::optional<std::uint64_t> hash_interval() const override;
-    /// A pipeline acts as the versions that all its stages can act as. The other three calls reach every
-    /// stage.
+    /// A pipeline can act as the versions that all its stages can act as. The next three functions are
+    /// forwarded to every stage.
     [[nodiscard]] std::optional<std::uint32_t> oldest_version() const override;
     void on_version(std::uint32_t version) override;
     [[nodiscard]] Result<bool> take_older_snapshot(
@@ -59,7 +60,8 @@ class Pipeline final : public Application {
     std::unique_ptr<Core> core_;
 };
 
-/// An application that stands before another one. It also runs alone, and then passes nothing on.
+/// An application that precedes another one in a Pipeline. It can also run alone, and pass() then does
+/// nothing.
 class Stage : public Application {
   public:
     /// A later stage is writing this message into the order. The call may come from inside pass().
@@ -70,8 +72,8 @@ class Stage : public Application {
 
   protected:
     /// Calls the next stage's on_message(), whose replies go to `message.from`. The message may be a changed
-    /// copy. Call it any number of times from on_message(), on_timer() or on_source(). It ignores a refusal,
-    /// because every stage receives those anyway.
+    /// copy. Call it any number of times from on_message(), on_timer() or on_source(). Refusals are not
+    /// passed on, because every stage receives them anyway.
     /// errors: in a pipeline, it throws std::logic_error if it is called from anywhere else.
     void pass(const Sequenced& message);
 

@@ -1,7 +1,7 @@
 /// A rehearsal runs a build of an application on real input, sends nothing, and compares the build's outputs
-/// with those in the log. Outputs are matched by their cause, so one answer more or less is one difference.
-/// The application gets no on_live(), since it must not act on the outside world.
-/// threads: one.
+/// with those in the log. Outputs are matched by their cause, so a missing or an extra answer counts as a
+/// single difference. The application gets no on_live(), since it must not act on the outside world.
+/// threads: single-threaded.
 #pragma once
 
 #include <cstddef>
@@ -28,26 +28,27 @@ struct Findings {
     enum class Kind : std::uint8_t {
         kOutputs,   ///< The outputs that `index` has caused differ.
         kState,     ///< The state hashes after `index` differ.
-        kRefusal,   ///< The log refuses an output at `index`, and this build has none that is too long.
+        kRefusal,   ///< The log refused an output at `index` as too long, but this build has no such output.
         kSnapshot,  ///< The build's snapshot after `index` cannot be taken, or fails its check.
     };
     struct Difference {
         Kind kind = Kind::kOutputs;
         std::uint64_t index = 0;
-        /// It is empty if the index is no message to the application, or if its answer came very late.
+        /// The message at `index`. Empty if that is no message to the application, or if its answer came very
+        /// late.
         std::optional<Message> input{};
-        std::uint64_t equal = 0;  ///< So many outputs of this cause are equal before the first that differs.
-        std::vector<Message> logged{};  ///< the outputs after those, up to kOutputsKept
+        std::uint64_t equal = 0;        ///< the number of equal outputs before the first that differs
+        std::vector<Message> logged{};  ///< the log's outputs from the first that differs, up to kOutputsKept
         std::vector<Message> own{};
         std::uint64_t logged_hash = 0;
         std::uint64_t own_hash = 0;
-        std::string failure{};  ///< of a snapshot
+        std::string failure{};  ///< for kSnapshot: why the snapshot failed
     };
 
     std::uint64_t outputs = 0;  ///< the log's outputs that were compared
-    std::uint64_t states = 0;  ///< the state hashes that were compared; only those of the build's version are
+    std::uint64_t states = 0;   ///< the state hashes that were compared; only the build's own version counts
     std::uint64_t differences = 0;
-    std::vector<Difference> first{};  ///< up to kDifferencesKept
+    std::vector<Difference> first{};  ///< the first differences, up to kDifferencesKept
     std::uint64_t snapshots = 0;  ///< the build's own snapshots that were checked; only follow() does that
 };
 
@@ -59,10 +60,12 @@ struct ReplayOptions {
     std::uint64_t to = 0;  ///< the last index that the application receives; 0: the end of the log
     /// Before the application receives this index or a later one, the process stops once with SIGSTOP.
     std::uint64_t break_at = 0;
-    /// This program reads the files, and shows its progress on standard error. It is searched in PATH.
+    /// The program that reads the files for the replay. It is searched in PATH, and prints its progress to
+    /// stderr.
     std::string tool = "fulmar";
-    /// A build with several versions acts as this one throughout. By default it follows the log's switches if
-    /// its own version has taken part in one, and acts as its own otherwise.
+    /// The version that a build with several versions acts as for the whole replay. By default the build
+    /// follows the log's switches if its own version has taken part in one, and otherwise acts as its own
+    /// version.
     std::optional<std::uint32_t> act_as{};
 };
 
@@ -75,11 +78,12 @@ struct ReplayOutcome {
 
     Verdict verdict = Verdict::kUnknown;
     Findings findings{};
-    std::uint64_t from = 0;  ///< the first and the last index that were compared
+    std::uint64_t from = 0;  ///< the first index that was compared
     std::uint64_t to = 0;
-    std::uint64_t cut_off = 0;     ///< the build's outputs after the log's last one; they are no differences
-    std::optional<Error> error{};  ///< why the replay has ended early, or has compared nothing
-    std::vector<std::uint32_t> versions{};  ///< those as which the build has handled anything, sorted
+    /// The build's outputs after the log's last one; they do not count as differences.
+    std::uint64_t cut_off = 0;
+    std::optional<Error> error{};           ///< why the replay has ended early, or has compared nothing
+    std::vector<std::uint32_t> versions{};  ///< the versions that the build has acted as, sorted
 };
 
 /// Rehearses on a stored log, with no driver and no cluster. `application` must be new. Afterwards it has the

@@ -1,5 +1,5 @@
 /// Chooses the address at which other machines can answer a program.
-/// threads: any that may use the client's waiting functions.
+/// threads: any thread that may call the client's blocking functions.
 #pragma once
 
 #include <string>
@@ -10,14 +10,15 @@
 
 namespace fulmar {
 
-/// The default of all options that say where a program is reached.
+/// The default of every option that names the channel on which a program receives answers.
 inline constexpr std::string_view kLocalChannel = "aeron:udp?endpoint=localhost:0";
 
 /// Returns `aeron:udp?endpoint=ADDRESS:0` with the address from which the client's media driver reaches the
-/// endpoints, or kLocalChannel if they are on loopback. It may wait for a name server and for the driver.
-/// endpoints: `host:port` or `id=host:port`, separated by commas. The first that has a route decides.
-/// errors: kUnknownHost if none resolves or has a route, which may change; kInvalidChannel if none is
-/// `host:port`.  (drivers/client_runtime)
+/// endpoints, or kLocalChannel if they are on loopback. The call may wait for a name server and for the
+/// driver. It is defined in drivers/client_runtime.
+/// endpoints: `host:port` or `id=host:port`, separated by commas. The first one that has a route is used.
+/// errors: kUnknownHost if no endpoint resolves and has a route, which may be temporary; kInvalidChannel if
+/// no endpoint has the form `host:port`.
 [[nodiscard]] Result<std::string> channel_reaching(Client& client, std::string_view endpoints);
 
 }  // namespace fulmar

@@ -4,13 +4,14 @@
 ///     balance += amount;
 ///     hash_.add(account, balance);
 ///
-/// The value depends only on which entries it has, and not on their order. An entry may occur several times.
-/// Begin the entries of different tables with different numbers, and give an entry its rank if that counts.
+/// The value depends only on the entries, and not on their order. An entry may occur several times. If the
+/// state has several tables, begin each entry with a number that identifies its table. If the order of
+/// entries matters, make an entry's rank one of its fields.
 ///
 /// The value is the same in every build and on every machine. It is the sum of the entries' hashes, modulo
-/// 2^64. An entry's hash begins as kSeed, and takes 64-bit words by mix(). A number is one word, and a
-/// negative one is in two's complement. Bytes are their length, and then little-endian words that zeros fill
-/// up. It finds mistakes, and is no protection against an adversary.
+/// 2^64. An entry's hash begins as kSeed, and mix() adds each 64-bit word to it. A number is one word, and a
+/// negative one is in two's complement. Bytes are hashed as their length, followed by little-endian words,
+/// the last one padded with zeros. The hash detects mistakes, but is not cryptographic.
 /// threads: a value. Nothing is allocated.
 #pragma once
 
@@ -34,11 +35,11 @@ class RunningHash {
     constexpr void remove(const Fields&... entry) {
         sum_ -= hash_of(entry...);
     }
-    /// It is 0 without entries.
+    /// The hash of all entries. It is 0 if there are none.
     [[nodiscard]] constexpr std::uint64_t value() const { return sum_; }
 
   private:
-    friend struct RunningHashSteps;  // The C library offers them one by one.
+    friend struct RunningHashSteps;  // The C library exports the private steps as separate functions.
 
     static constexpr std::uint64_t kSeed = 0x6a09'e667'f3bc'c908;
 
@@ -57,7 +58,7 @@ class RunningHash {
     [[nodiscard]] static constexpr std::uint64_t with(std::uint64_t hash, const Field& field) {
         if constexpr (std::is_enum_v<Field>) {
             return with(hash, static_cast<std::underlying_type_t<Field>>(field));
-        } else if constexpr (std::is_same_v<Field, char>) {  // Its sign differs between machines.
+        } else if constexpr (std::is_same_v<Field, char>) {  // The sign of char differs between machines.
             return mix(hash, static_cast<unsigned char>(field));
         } else if constexpr (std::is_integral_v<Field> && sizeof(Field) <= sizeof hash) {
             return mix(hash, static_cast<std::uint64_t>(field));

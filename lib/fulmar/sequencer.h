@@ -54,15 +54,16 @@ struct GatewayOptions {
     /// Messages to this gateway are replayed from this index on, before new ones arrive. 0: no replay.
     /// An index beyond the end of the order replays nothing either, and is reported to on_error.
     std::uint64_t from = 0;
-    /// What Gateway::bookmark() returned in an earlier run. Gateway::survived() then says what is left of
-    /// that run. Unless `from` is set, the replay begins after the bookmark, or after the cut if that is
-    /// earlier.
+    /// The result of Gateway::bookmark() in an earlier run. Gateway::survived() then says how much of that
+    /// run the cluster still has. Unless `from` is set, the replay begins after the bookmark. If the cluster
+    /// has lost its log from an earlier index on, the replay begins there.
     std::optional<Bookmark> bookmark{};
-    /// If true, connect_timeout limits only open(). The open gateway then keeps its messages for as long as
-    /// the cluster is away, and reports that to on_error.
+    /// If true, connect_timeout limits only open(). An open gateway then keeps its messages for as long as
+    /// the cluster is unreachable, and reports the outage to on_error.
     bool waits_for_cluster = false;
-    /// If set, only this application gets the gateway's messages. They are then held or refused only because
-    /// of it, or of a full log. open() fails with EndReason::kRefused if the cluster has no such application.
+    /// If set, only this application gets the gateway's messages. Only this application or a full log can
+    /// then make the leader delay or refuse them. open() fails with EndReason::kRefused if the cluster has no
+    /// such application.
     std::string application{};
 };
 
@@ -74,40 +75,42 @@ class Gateway {
         std::uint64_t sequence = 0;  ///< 0: there is no such message
         std::uint64_t index = 0;
     };
-    /// What is left of the run that GatewayOptions::bookmark describes.
+    /// What the cluster still has of the earlier run that GatewayOptions::bookmark describes.
     struct Survived {
-        /// If the history has changed, this is the last index before the cut, and all that followed is lost.
-        /// Otherwise it is the bookmark's index. Answers after it may come again.
+        /// If the history has changed, this is the last index that has survived, and all later ones are lost.
+        /// Otherwise it is the bookmark's index. Answers after this index may be delivered again.
         std::uint64_t index = 0;
-        /// The last message of the bookmark's epoch that is in the order. It is 0 if the epoch is lost.
+        /// The sequence number of the last message of the bookmark's epoch that is in the order; 0 if the
+        /// epoch is lost.
         std::uint64_t sequence = 0;
-        /// The cluster was recovered or restored since the bookmark. It is also set if the cluster has lost
-        /// the bookmark's index or epoch, because they were only in memory.
+        /// True if the cluster was recovered or restored since the bookmark. It is also true if the cluster
+        /// has lost the bookmark's index or epoch, because they were only in memory.
         bool is_history_changed = false;
     };
     /// A handler may take as long as it needs. However, the cluster declares a gateway gone if it is not
     /// polled within the members' `session-timeout`.
     using Handler = std::function<void(const Sequenced&)>;
 
-    /// The limits on messages in flight. They hold what arrives at full rate during an election.
+    /// The limits on messages in flight. They are large enough to buffer an election at the full message
+    /// rate.
     static constexpr std::uint64_t kOpenMessagesMax = std::uint64_t{1} << 19;
     static constexpr std::size_t kOpenBytesMax = std::size_t{64} << 20;
 
-    /// Waits up to connect_timeout.
+    /// Opens a gateway, and waits for up to connect_timeout until the cluster has accepted it.
     [[nodiscard]] static Result<std::unique_ptr<Gateway>> open(Client& client, GatewayOptions options);
-    /// The same, and `reason` says why it failed. It is kNone after success.
+    /// Like the overload above, and sets `reason` to why it failed, or to kNone after success.
     [[nodiscard]] static Result<std::unique_ptr<Gateway>> open(
         Client& client, GatewayOptions options, EndReason& reason);
     class Core;
     explicit Gateway(std::unique_ptr<Core> core);
-    /// Waits until open_messages() are in the order, and gives up after 5 s without progress. on_error then
-    /// hears of the rest. It calls no handler, so a refusal goes unnoticed.
+    /// Waits until all open_messages() are in the order, and gives up after 5 s without progress. Any that
+    /// remain are reported to on_error. No handler is called, so a refusal goes unnoticed.
     ~Gateway();
     Gateway(const Gateway&) = delete;
     Gateway& operator=(const Gateway&) = delete;
 
     [[nodiscard]] const Previous& previous() const;
-    /// It is empty if the gateway was opened without a bookmark.
+    /// Empty if the gateway was opened without a bookmark.
     [[nodiscard]] const std::optional<Survived>& survived() const;
     /// The place after the last message that the handler has received.
     [[nodiscard]] Bookmark bookmark() const;
@@ -115,28 +118,29 @@ class Gateway {
     /// Sends to everybody, and returns the message's sequence number, from 1 on. It fails if too many
     /// messages are in flight, if the message is longer than max_length(), or if error() is set.
     SendResult send(std::span<const std::byte> message);
-    /// Messages are collected until they fill a batch, or until the next poll() ends. This sends them now.
+    /// Sends the collected messages now. Otherwise they wait until they fill a batch, or until the next
+    /// poll() ends.
     void flush();
     /// The longest message that the log accepts: an eighth of `log-term-length`, less 64.  units: bytes
     [[nodiscard]] std::size_t max_length() const;
     /// Sends what is due. The handler receives, in order, the gateway's own messages, messages to it or to
     /// everybody, and refusals. Returns the amount of work done.
     int poll(Instant now, const Handler& handler);
-    /// When the next poll() is due, unless the client has news before. After a poll() that found no work, the
-    /// thread may sleep until then (fulmar/waiter.h).
+    /// When the next poll() is due, unless the client receives something earlier. After a poll() that found
+    /// no work, the thread may sleep until then (fulmar/waiter.h).
     [[nodiscard]] Instant next_due(Instant now) const;
     /// The number of sent messages that are not yet known to be in the order.
     [[nodiscard]] std::uint64_t open_messages() const;
     [[nodiscard]] const std::optional<Error>& error() const;
-    /// It is kNone until error() is set.
+    /// Why the gateway has ended. It is kNone until error() is set.
     [[nodiscard]] EndReason end_reason() const;
 
   private:
     std::unique_ptr<Core> core_;
 };
 
-/// Where an application begins that the cluster does not know yet. The log records the place, so all its
-/// replicas begin there.
+/// Where a new application, which the cluster does not know yet, begins to read the order. The log records
+/// this index, so all replicas of the application begin there.
 enum class FirstIndex : std::uint8_t {
     kOldest,  ///< the oldest index that the members keep
     kNow,     ///< the end of the order
@@ -147,10 +151,10 @@ struct FollowerOptions {
     /// The name that distinguishes this replica from the others. It is required if the replica writes or may
     /// be promoted.
     std::string replica;
-    /// If false, the replica computes the same but sends nothing. With a name it is a standby until `fulmar
-    /// sequencer promote`. Without one it is an observer.
+    /// If false, the replica computes its outputs but sends none. With a `replica` name it is then a standby
+    /// until `fulmar sequencer promote`. Without a name it is an observer.
     bool writes = true;
-    /// This replica's own folder for snapshots. It is a cache of those that the members keep, and makes a
+    /// This replica's own folder for snapshots. It caches the snapshots that the members keep, and makes a
     /// restart quicker. With a folder, a snapshot is also taken every `snapshot_interval` and by close().
     std::string snapshots;
     Duration snapshot_interval = seconds(60);
@@ -160,29 +164,31 @@ struct FollowerOptions {
     /// If true, the follower neither loads snapshots from the members nor sends them any. Without a folder,
     /// it replays the order from the application's first index at every start.
     bool from_start = false;
-    /// If true, an observer registers its applications. The members then keep their snapshots and the log
-    /// after them. Replicas that have a name always register.
+    /// If true, an observer registers its applications with the cluster. The members then keep the
+    /// applications' snapshots and the log after them. Replicas that have a name always register.
     bool registers = false;
     FirstIndex start = FirstIndex::kOldest;
     /// Receives a line every few seconds while a large snapshot is fetched or loaded.
     std::function<void(std::string_view)> on_progress{};
-    /// If true, the follower rehearses on the live order (fulmar/rehearsal.h), and tells the leader what it
-    /// finds. It never writes, whatever `writes` says. It needs a `replica` name, and can have no folder.
+    /// If true, the follower rehearses on the live order (fulmar/rehearsal.h), and reports its findings to
+    /// the leader. It never writes, regardless of `writes`. It needs a `replica` name, and `snapshots` must
+    /// be empty.
     bool canary = false;
-    /// If true, a replica of an inactive version stays empty until `fulmar sequencer switch` hands over to
-    /// it. After an application's first switch, all its replicas do that.
+    /// If true, a replica of an inactive version keeps an empty state until `fulmar sequencer switch` hands
+    /// over to it. After an application's first switch, all its replicas behave so, regardless of this
+    /// option.
     bool awaits_switch = false;
     /// If true, gateways neither wait for the application nor are refused because of it. The log records this
-    /// when all its running replicas say the same.
+    /// setting once all running replicas of the application agree on it.
     bool is_optional = false;
-    /// Tells this build from others. A replica parks before an event that has ended the same build, and
-    /// another build tries that event once. If it is empty, it is taken from the program's binary and
-    /// libraries.
+    /// Identifies this build. A replica parks (stops and waits) before an event that has crashed the same
+    /// build, whereas a different build tries that event once. If empty, the id is derived from the program's
+    /// binary and libraries.
     std::string build{};
     /// If true, a writing replica on the leader's media driver handles messages before they are committed, so
     /// that a request and its answer share one sync. Its applications must have no effects outside the order.
-    /// It ends with EndReason::kMustRestart if a new leader drops such a message. Elsewhere this has no
-    /// effect.
+    /// The follower ends with EndReason::kMustRestart if a new leader drops such a message. On any other
+    /// driver this option has no effect.
     bool is_eager = false;
 };
 
@@ -194,7 +200,7 @@ class Follower {
     /// set. Time spent in applications, such as loading a snapshot, does not count.
     /// errors: the folder for snapshots cannot be used, or another replica uses it.
     [[nodiscard]] static Result<std::unique_ptr<Follower>> join(Client& client, FollowerOptions options);
-    /// The same, and `reason` says why it failed. It is kNone after success.
+    /// Like the overload above, and sets `reason` to why it failed, or to kNone after success.
     [[nodiscard]] static Result<std::unique_ptr<Follower>> join(
         Client& client, FollowerOptions options, EndReason& reason);
     class Core;
@@ -203,55 +209,58 @@ class Follower {
     Follower(const Follower&) = delete;
     Follower& operator=(const Follower&) = delete;
 
-    /// Call it before the first poll. `group` is the name under which the application's replicas write. The
-    /// application must outlive the follower.
+    /// Adds an application. Call this before the first poll. `group` is the name under which the
+    /// application's replicas write. The application must outlive the follower.
     void add(std::string_view group, std::uint32_t version, Application& application);
     int poll(Instant now);
-    /// As Gateway::next_due().
+    /// When the next poll() is due. See Gateway::next_due().
     [[nodiscard]] Instant next_due(Instant now) const;
     /// The last index that was handled.
     [[nodiscard]] std::uint64_t index() const;
     /// True once the follower has handled everything that was in the order when it joined, and the cluster
-    /// accepts its messages. It is false again after an error, and while no member has been heard for three
-    /// seconds.
+    /// accepts its messages. It is false again after an error, and after three seconds without a message from
+    /// any member.
     [[nodiscard]] bool is_live() const;
-    /// It is also set when all applications have failed.
+    /// Why the follower has ended. It is also set when all its applications have failed.
     [[nodiscard]] const std::optional<Error>& error() const;
-    /// It is kNone until error() is set.
+    /// The cause of error(), for programs to branch on. It is kNone until error() is set.
     [[nodiscard]] EndReason end_reason() const;
     /// The same as Turn::max_length(). It is 0 until something has arrived from the log.  units: bytes
     [[nodiscard]] std::size_t max_length() const;
-    /// Says for a person where the application's state came from, such as `the snapshot at index 700 from
-    /// member 1`. It is empty if the application has begun with the order, and until it has begun.
+    /// Describes where the application's state came from, such as `the snapshot at index 700 from member 1`.
+    /// The text is empty before the application has started, and if it has started at the beginning of the
+    /// order.
     [[nodiscard]] std::string_view origin(std::string_view group) const;
     /// What a canary has found so far. It is null unless this is a canary of that application, and is valid
     /// until close().
     [[nodiscard]] const Findings* findings(std::string_view group) const;
-    /// Leaves. With a folder it first takes a last snapshot, unless it has handled uncommitted messages.
+    /// Leaves the cluster. With a `snapshots` folder the follower first takes a last snapshot, unless it has
+    /// handled uncommitted messages.
     void close();
 
   private:
     std::unique_ptr<Core> core_;
 };
 
-/// What follow() returns after EndReason::kOtherHistory and EndReason::kMustRestart. An Application cannot be
-/// emptied, so a supervisor must start the program again.
+/// The exit status that follow() returns after EndReason::kOtherHistory and EndReason::kMustRestart. An
+/// Application's state cannot be reset, so a supervisor must start the program again.
 inline constexpr int kRestartStatus = 75;
 
 /// The main() of a program that runs one application; `--help` lists its flags. It waits for the media driver
-/// and for the cluster. It returns 0 after SIGINT or SIGTERM, and 1 after a failure. After a halt or a
-/// retirement it returns `--halt-status` or 1; with a cluster file and no such flag it waits for a signal. It
-/// returns kRestartStatus if the application's state must be discarded. With `--replay` it returns the
-/// verdict of replay() (fulmar/rehearsal.h). This form checks snapshots only with `--check-snapshots`.
+/// and for the cluster. It returns 0 after SIGINT or SIGTERM, and 1 after a failure. If an operator halts or
+/// retires the application, it returns the value of `--halt-status`, or 1 without that flag. With a cluster
+/// file and without the flag, it waits for a signal instead. It returns kRestartStatus if the application's
+/// state must be discarded. With `--replay` it returns the verdict of replay() (fulmar/rehearsal.h). Unlike
+/// follow_checked(), it checks snapshots only with `--check-snapshots`.
 int follow(std::string_view group, std::uint32_t version, Application& application, int argc, char** argv);
 
-/// The same, and it checks each snapshot unless `--no-check-snapshots` is given. A check runs the program
+/// Like follow(), but checks each snapshot unless `--no-check-snapshots` is given. A check runs the program
 /// again in a child process, where this call loads the snapshot, compares state_hash(), and ends the process.
-/// Each process calls `make` once. If that throws, the cluster's status says so.
+/// Each process calls `make` once. If `make` throws, the cluster's status shows the error.
 int follow_checked(std::string_view group, std::uint32_t version,
     const std::function<std::unique_ptr<Application>()>& make, int argc, char** argv);
 
-/// The same, for an `App` that it constructs from `arguments`.
+/// Like the overload above, for an `App` that is constructed from `arguments`.
 template <class App, class... Arguments>
 int follow_checked(
     std::string_view group, std::uint32_t version, int argc, char** argv, Arguments&&... arguments) {
@@ -260,8 +269,8 @@ int follow_checked(
         argv);
 }
 
-/// Whether this process only checks a snapshot. If so, main() and the application's constructor must leave
-/// out what may not happen twice, such as binding a port or pinning a thread.
+/// Whether this process only checks a snapshot. If so, main() and the application's constructor must skip
+/// anything that only one process may do, such as binding a port or pinning a thread.
 [[nodiscard]] bool is_snapshot_check();
 
 }  // namespace fulmar

@@ -7,10 +7,11 @@
 ///     CHECK_MESSAGE(outcome.is_equal, outcome.text);
 ///
 /// If an application reads a clock, iterates a hash table or leaves a field out of its snapshot, its replicas
-/// diverge within a few seeds. `text` then says at which index, and what each replica computed.
-/// An exception from an application or its factory ends the run too, and `text` names it. A replica gets
-/// on_live() when it has read what the order held at its start.
-/// threads: one.  The same seed and inputs give the same run.
+/// diverge within a few seeds. `text` then says at which index, and what each replica computed. An exception
+/// from an application or its factory ends the run too, and `text` names it. A replica gets on_live() when it
+/// has read all messages that were in the order when it started.
+/// The same seed and inputs give the same run.
+/// threads: single-threaded.
 #pragma once
 
 #include <cstdint>
@@ -32,13 +33,13 @@ class SequencerBench {
     };
     struct UpgradeOptions {
         std::uint32_t version = 2;
-        bool goes_back = true;  ///< If false, there is only one switch.
+        bool goes_back = true;  ///< If false, the run does not switch back to the first version.
     };
     struct Outcome {
         bool is_equal = true;
         std::string text;           ///< where and how replicas differ; empty if they agree
         std::uint64_t index = 0;    ///< the last index of the order
-        std::uint64_t outputs = 0;  ///< the number of messages that applications wrote into it
+        std::uint64_t outputs = 0;  ///< the number of messages that applications wrote into the order
         std::uint64_t crashes = 0;
         std::uint64_t snapshots = 0;
         std::uint64_t switches = 0;
@@ -46,7 +47,7 @@ class SequencerBench {
     using Factory = std::function<std::unique_ptr<Application>()>;
     /// Returns the next input, which may be any bytes. `number` counts 1, 2, 3 ...
     using Input = std::function<std::vector<std::byte>(std::uint64_t number)>;
-    /// Is called once for each message of the order.
+    /// A callback that receives each message of the order once.
     using Watch = std::function<void(const Sequenced&)>;
 
     explicit SequencerBench(std::uint64_t seed);
@@ -63,8 +64,8 @@ class SequencerBench {
     /// replicas catch up. Now and then the gateway disconnects and reopens, which applications see in
     /// on_source().
     Outcome run(const Input& input, std::uint64_t inputs);
-    /// After a run: lets time pass to the next deadline of a timer, so many times. It stops before one that
-    /// is more than a year away.
+    /// Call this after run(). It advances the time to the next timer's deadline, `deadlines` times. It stops
+    /// before a deadline that is more than a year away.
     Outcome run_timers(int deadlines);
 
   private:

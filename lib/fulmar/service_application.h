@@ -28,7 +28,7 @@ namespace fulmar {
 
 class ServiceApplication final : public Application {
   public:
-    /// interval: what hash_interval() returns.
+    /// `interval` is the value that hash_interval() returns.
     explicit ServiceApplication(
         std::unique_ptr<ClusterService> service, std::optional<std::uint64_t> interval = std::nullopt)
         : service_(std::move(service)), interval_(interval) {}
@@ -46,7 +46,7 @@ class ServiceApplication final : public Application {
 
     [[nodiscard]] bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) override;
     [[nodiscard]] Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) override;
-    /// Hashes a snapshot, so it takes as long as one.
+    /// Hashes the records of a snapshot, so it takes as long as taking a snapshot.
     [[nodiscard]] std::uint64_t state_hash() const override;
     [[nodiscard]] std::optional<std::uint64_t> running_hash() const override;
     [[nodiscard]] std::optional<std::uint64_t> hash_interval() const override { return interval_; }

@@ -1,4 +1,5 @@
-/// Where an application's state goes when a snapshot is taken. threads: the application's.
+/// The destination of an application's state when a snapshot is taken.
+/// threads: the application's thread.
 #pragma once
 
 #include <concepts>
@@ -8,15 +9,17 @@
 
 namespace fulmar {
 
-/// Takes a snapshot's records, in the order in which load_snapshot will have them.
+/// Receives a snapshot's records. load_snapshot() later gets them in the same order.
 class SnapshotWriter {
   public:
-    /// units: bytes, 1 to kRecordMax.
+    /// Appends one record.
+    /// bounds: 1 to kRecordMax bytes.
     virtual void write(std::span<const std::byte> record) = 0;
     void write(const std::convertible_to<std::string_view> auto& text) {
         write(std::as_bytes(std::span(std::string_view(text))));
     }
-    static constexpr std::size_t kRecordMax = (1 << 20) - 64;  // in 1 MiB with what a cluster puts before it
+    // A record and the cluster's header fit into 1 MiB.
+    static constexpr std::size_t kRecordMax = (1 << 20) - 64;
 
   protected:
     ~SnapshotWriter() = default;

@@ -1,4 +1,4 @@
-/// The short way to streams: one call opens it, and one poll() runs it.
+/// The simplest way to use streams: one call opens a Transport, and one poll() runs it.
 ///
 ///     auto transport = fulmar::Transport::open({.port = "af_xdp:eth1,ip=10.0.0.2/24", .cpu = 3}).value();
 ///     transport.subscribe("aeron:udp?endpoint=0.0.0.0:40123", 1001, on_message).value();
@@ -8,7 +8,8 @@
 ///
 /// With a port, the driver runs inside the program, and a message goes from the device's queue to the handler
 /// on one thread. That needs the library fulmar-driver, or fulmar-socket-driver for `udp`.
-/// threads: the one that opens it.  (drivers/client_runtime)
+/// The implementation is in drivers/client_runtime.
+/// threads: only the thread that opens it.
 #pragma once
 
 #include <cstddef>
@@ -29,39 +30,42 @@
 namespace fulmar {
 
 struct TransportOptions {
-    /// As fulmard's `--port`: `udp`, `memif:server:/path`, `af_xdp:eth1,ip=10.0.0.2/24`, `pci:...`.
-    /// Without one, it attaches to a driver that is named or running, and else starts one on `udp`.
+    /// The port of an embedded driver, as in fulmard's `--port`: `udp`, `memif:server:/path`,
+    /// `af_xdp:eth1,ip=10.0.0.2/24`, `pci:...`. If empty, the transport attaches to a driver that is named or
+    /// running, and otherwise starts one on `udp`.
     std::string port{};
-    /// Pins this thread, and keeps the program's other threads off its core.
+    /// Pins the calling thread to this core, and keeps the program's other threads off it.
     int cpu = kAnyCpu;
     /// How poll() waits: `wake`, `backoff`, `yield` or `spin`. By default it spins with a `cpu`, backs off on
     /// a DPDK port, and otherwise sleeps until it is woken.
     std::string idle{};
-    /// The directory of the driver to attach to. With a port, it is that of the driver inside.
+    /// The directory of the driver to attach to. With a `port`, it is the embedded driver's directory.
     std::string dir{};
-    /// For the driver inside, as in MediaDriverOptions.
+    /// Settings of the embedded driver, as in MediaDriverOptions.
     std::vector<std::string> settings{};
-    /// Hears errors and warnings, such as a possible gap in a stream, on any thread. By default they go to
-    /// stderr.
+    /// Receives errors and warnings, such as a possible gap in a stream. It may be called on any thread. By
+    /// default they go to stderr.
     ErrorHandler on_error{};
-    /// SIGINT and SIGTERM make is_open() false, so that the program can end in good order. A second one kills
-    /// it.
+    /// If true, SIGINT and SIGTERM make is_open() false, so that the program can shut down cleanly. A second
+    /// signal kills the program.
     bool ends_at_signal = false;
 };
 
 class Transport {
   public:
-    /// errors: kGeneric and one line: the port does not open, the core does not exist, or no driver is there.
+    /// errors: kGeneric with one line of text if the port does not open, the core does not exist, or no
+    /// driver is found.
     [[nodiscard]] static Result<Transport> open(TransportOptions options = {});
-    /// The same, and `--fulmar-port`, `--fulmar-cpu`, `--fulmar-idle` and `--dir` replace those options.
-    /// arguments() has the rest of the command line.
+    /// Like the overload above, but `--fulmar-port`, `--fulmar-cpu`, `--fulmar-idle` and `--dir` override the
+    /// options. arguments() returns the rest of the command line.
     [[nodiscard]] static Result<Transport> open(int argc, char** argv, TransportOptions options = {});
 
     class Core;
     explicit Transport(std::unique_ptr<Core> core);
     Transport(Transport&& other) noexcept;
     Transport& operator=(Transport&& other) = delete;
-    /// A driver inside first delivers what the publications have taken, as MediaDriver::close() does.
+    /// An embedded driver first delivers the messages that the publications have accepted, as
+    /// MediaDriver::close() does.
     ~Transport();
 
     /// From now on poll() gives each whole message of the stream to the handler, as
@@ -75,24 +79,25 @@ class Transport {
     /// Opens a stream for writing. The transport owns the result.
     [[nodiscard]] Result<ExclusivePublication*> publish(const std::string& channel, std::int32_t stream_id);
 
-    /// Sends a message at once. While the stream has no subscriber or no room, it waits for up to `wait`, and
-    /// polls meanwhile. In a handler it then polls only the driver. Returns the result of the last offer.
+    /// Sends a message at once. While the stream has no subscriber or is back-pressured, the call polls and
+    /// retries for up to `wait`. Inside a handler it polls only the driver. Returns the result of the last
+    /// offer.
     [[gnu::always_inline]] OfferResult send(
         ExclusivePublication& publication, std::span<const std::byte> message, Duration wait = seconds(10)) {
         return finish_send(publication, message, wait, publication.offer(message));
     }
 
-    /// Runs the driver, calls the handlers, and sends what was offered. Without a message it goes on for up
-    /// to `wait`. Returns the number of frames that it has read. What a handler throws comes out of it, and
-    /// the handler gets that message again.
+    /// Runs the driver, calls the handlers, and sends what was offered. If no message has arrived, it keeps
+    /// polling for up to `wait`. Returns the number of frames read. A handler's exception propagates to the
+    /// caller, and the handler then gets that message again.
     int poll(Duration wait = {});
-    /// One round of that, for a loop that has read client().now() anyway.
+    /// Polls once, without waiting. This overload suits a loop that has already read client().now().
     int poll(Instant now) { return round_->run(now).frames; }
 
-    /// It is false once the driver that it was attached to has ended, or after a signal with
+    /// False once the driver that the transport attached to has ended, or after a signal with
     /// `ends_at_signal`.
     [[nodiscard]] bool is_open() const;
-    /// For all that the short form lacks, such as counters and archives.
+    /// The underlying client, for features that Transport lacks, such as counters and archives.
     [[nodiscard]] Client& client() const;
     /// The words of the command line that were not for the transport, without the program's name.
     [[nodiscard]] const std::vector<std::string>& arguments() const;
@@ -106,7 +111,8 @@ class Transport {
         Reader(const Reader&) = delete;
         Reader& operator=(const Reader&) = delete;
         virtual int poll() = 0;
-        /// Returns whether the fragment ends a message. `whole` and `whole_header` then have that.
+        /// Returns whether the fragment completes a message. If so, `whole` and `whole_header` hold that
+        /// message.
         bool assemble(std::span<const std::byte> fragment, const Header& header);
 
         std::unique_ptr<Subscription> subscription;
@@ -140,7 +146,7 @@ class Transport {
         InHandler& operator=(const InHandler&) = delete;
         bool& is_set;
     };
-    /// What each poll needs. The rest of Core is out of line.
+    /// The part of Core that each poll needs, defined here so that it is inlined.
     struct Round {
         struct Work {
             int frames = 0;

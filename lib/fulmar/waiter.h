@@ -6,7 +6,8 @@
 ///         waiter.idle(subscription.poll(handler, 10));
 ///     }
 ///
-/// threads: one Waiter for each thread. Several may watch one client if it has a thread of its own.
+/// threads: one Waiter for each thread. Several waiters may watch one client if that client has a thread of
+/// its own.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +26,7 @@ class Waker {
   public:
     class Core;
 
-    /// Wakes nobody.
+    /// A default-constructed Waker does nothing.
     Waker() = default;
     explicit Waker(std::shared_ptr<Core> core) : core_(std::move(core)) {}
 
@@ -41,27 +42,29 @@ class Waiter {
   public:
     class Core;
 
-    /// No sleep is longer, so a loop notices within this time what wakes nobody, such as a counter's value.
+    /// The longest sleep. So within this time a loop also notices changes that wake nobody, such as a
+    /// counter's value.
     static constexpr Duration kSleepMax = milliseconds(100);
 
-    /// How the sleeps have ended.
+    /// The number of sleeps, by what has ended them.
     struct Counts {
-        std::uint64_t woken = 0;      ///< by a bell, a descriptor or a Waker
+        std::uint64_t woken = 0;      ///< by a doorbell, a descriptor or a Waker
         std::uint64_t timed_out = 0;  ///< by a deadline
-        std::uint64_t looks = 0;      ///< by the look for writers that ring no bell
+        std::uint64_t looks = 0;      ///< by the periodic check for writers that ring no doorbell
     };
 
-    /// Watches nothing yet.  (drivers/client_runtime)
+    /// Creates a waiter that watches nothing yet. It is defined in drivers/client_runtime.
     Waiter();
-    /// Watches this client. On ports that cannot block, such as a simulation's, it never sleeps.
+    /// Creates a waiter that watches `client`. On ports that cannot block, such as a simulation's, it never
+    /// sleeps.
     explicit Waiter(Client& client);
     explicit Waiter(std::unique_ptr<Core> core);
     ~Waiter();
     Waiter(Waiter&& other) noexcept;
     Waiter& operator=(Waiter&& other) noexcept;
 
-    /// Wakes for frames and the end of any image of the client, for the driver's events, and when a
-    /// publication that was at its limit gets room. The loop must poll a client that has no thread of its
+    /// Wakes the loop when any image of the client gets a frame or ends, when the driver sends an event, and
+    /// when a back-pressured publication gets room. The loop must poll a client that has no thread of its
     /// own.
     void watch(Client& client);
     /// Wakes for packets, commands, offers and timers of an inline driver, which the loop must poll. A driver
@@ -71,9 +74,9 @@ class Waiter {
     void watch(int descriptor);
     void forget(int descriptor);
 
-    /// Ends a round of the loop, which did `work_count` things. After a round without work, the waiter tells
-    /// writers that it will sleep. After a second one it sleeps, at most until `deadline`. Each round must
-    /// therefore look at everything that the thread waits for.
+    /// Ends a round of the loop. `work_count` is the amount of work that the round did. After a round without
+    /// work, the waiter announces to writers that it will sleep. After a second such round it sleeps, at most
+    /// until `deadline`. Each round must therefore poll everything that the thread waits for.
     void idle(int work_count, Instant deadline = Instant::never());
 
     /// Calls poll() until it returns more than 0 or the deadline has passed. Returns its last result.
@@ -89,11 +92,11 @@ class Waiter {
         }
     }
 
-    /// For a program's own event loop: readable when the thread should poll again. The loop never reads it.
-    /// Returns -1 if the process has run out of descriptors.
+    /// Returns a descriptor for a program's own event loop, which is readable when the thread should poll
+    /// again. The loop must not read from it. Returns -1 if the process has run out of descriptors.
     [[nodiscard]] int descriptor();
-    /// Takes the place of idle() in such a loop. True: the loop may block until descriptor() is readable, and
-    /// needs no timeout. False: it must poll again without blocking.
+    /// Replaces idle() in a program's own event loop. If it returns true, the loop may block until
+    /// descriptor() is readable, and needs no timeout. Otherwise the loop must poll again without blocking.
     [[nodiscard]] bool may_block(int work_count, Instant deadline = Instant::never());
 
     [[nodiscard]] Waker waker() const;
