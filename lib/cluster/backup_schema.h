@@ -1,9 +1,9 @@
 /// The requests by which a backup keeps its claim on the log (lib/decisions/0053). They are visits to the
 /// leader, and need a login.
 ///
-/// Each is answered at once by a BackupList, which shows the claims that the leader has applied. The visitor
-/// repeats its request until the list is as it wants it.
-/// threads: values.
+/// Each request is answered at once by a BackupList, which shows the claims that the leader has applied. The
+/// visitor repeats its request until the list shows the change.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstdint>
@@ -15,16 +15,17 @@ namespace fulmar::cluster {
 struct BackupSchema : sbe::Schema<"fulmar.cluster.backup", 7119, 2,
                           sbe::Description<"The requests of backups, and their answers.">> {};
 
-/// Asks the leader to log a BackupReached. It does so only if the claim of this name has the head `expected`,
-/// or if there is no claim and `expected` is empty. A backup therefore overwrites neither its own retirement
-/// nor another backup's claim. goesOn: 1 unless the backup ends when it has caught up.
+/// Asks the leader to log a BackupReached. This is a compare-and-set: the leader does so only if the claim of
+/// this name has the head `expected`, or if there is no claim and `expected` is empty. A backup therefore
+/// overwrites neither its own retirement nor another backup's claim.
+/// goesOn: 1 if the backup runs continuously, 0 if it ends when it has caught up.
 struct ReportBackup
     : sbe::Message<BackupSchema, "ReportBackup", 1, sbe::Field<"historyHigh", 1, std::uint64_t>,
           sbe::Field<"historyLow", 2, std::uint64_t>, sbe::Field<"position", 3, std::int64_t>,
           sbe::Field<"goesOn", 7, std::uint8_t, sbe::Since<2>>, sbe::Data<"name", 4, sbe::VarUtf8>,
           sbe::Data<"head", 5, sbe::VarBytes>, sbe::Data<"expected", 6, sbe::VarBytes>> {};
 
-/// Asks the leader to log a BackupRetired. Where the members have admins, only they may.
+/// Asks the leader to log a BackupRetired. If the members' configuration names admins, only they may send it.
 struct RetireBackup : sbe::Message<BackupSchema, "RetireBackup", 2, sbe::Data<"name", 1, sbe::VarUtf8>> {};
 
 struct ListBackups : sbe::Message<BackupSchema, "ListBackups", 3> {};

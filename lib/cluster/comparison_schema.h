@@ -1,7 +1,7 @@
-/// What members tell each other so that they find out where they differ and should not: the addresses in
-/// their configurations, the services that they run, and the state that these have come to. Nothing of it is
-/// needed to agree on the log. Older builds are not sent it (ProtocolVersion).
-/// threads: values.
+/// The messages by which members detect differences that should not exist: in their configured addresses, in
+/// the services that they run, and in those services' state. The consensus does not depend on these messages,
+/// and older builds are not sent them (ProtocolVersion).
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include "cluster/consensus_schema.h"
@@ -13,25 +13,26 @@ struct ComparisonSchema : sbe::Schema<"fulmar.cluster.comparison", 7105, 1,
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kComparison;
 };
 
-/// A longer text is cut before it is sent. units: bytes
+/// The longest text in these messages. A longer one is truncated before it is sent.
+/// units: bytes
 inline constexpr std::size_t kComparedTextMax = 480;
 
-/// My configuration has member `member` at `address`, and clients reach it at `ingress`. isReached: a session
-/// with it was opened there, so that the address is right for me.
+/// One entry of the sender's configuration: `member` is at `address`, and clients reach it at `ingress`.
+/// isReached: the sender has opened a session with the member there, so the address works for the sender.
 struct ListedMember : sbe::Message<ComparisonSchema, "ListedMember", 1, ClusterIdField, FromField, ToField,
                           sbe::Field<"member", 4, std::int32_t>, sbe::Field<"isReached", 5, YesNoType>,
                           sbe::Data<"address", 6, sbe::VarUtf8>, sbe::Data<"ingress", 7, sbe::VarUtf8>> {};
 
-/// I run these services, in this order.
+/// The services that the sender runs, in their order.
 struct RunningServices : sbe::Message<ComparisonSchema, "RunningServices", 2, ClusterIdField, FromField,
                              ToField, sbe::Data<"names", 4, sbe::VarUtf8>> {};
 
-/// Leader to follower: tell everybody the hash of your state when you have applied the log up to `position`.
-/// It is the end of the leader's log, so no follower is beyond it when it hears this.
+/// The leader asks a follower to send its StateHash to all members when it has applied the log up to
+/// `position`. That is the end of the leader's log, so no follower has passed it when the request arrives.
 struct HashRequest : sbe::Message<ComparisonSchema, "HashRequest", 3, ClusterIdField, FromField, ToField,
                          sbe::Field<"term", 4, std::int64_t>, sbe::Field<"position", 5, std::int64_t>> {};
 
-/// The hash of my state at `position`.
+/// The hash of the sender's state at `position`.
 struct StateHash : sbe::Message<ComparisonSchema, "StateHash", 4, ClusterIdField, FromField, ToField,
                        sbe::Field<"position", 4, std::int64_t>, sbe::Field<"hash", 5, std::uint64_t>> {};
 

@@ -1,4 +1,5 @@
-/// The visit that asks the leader where the log ends (lib/decisions/0078). threads: values.
+/// The visit that asks the leader where the log ends (lib/decisions/0078).
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstddef>
@@ -10,7 +11,7 @@
 
 namespace fulmar::cluster {
 
-/// Is answered by an EndConfirmed, after a quorum has confirmed that the member still leads.
+/// The leader answers this with an EndConfirmed, after a quorum has confirmed that it still leads.
 struct ConfirmEnd : sbe::Message<VisitSchema, "ConfirmEnd", 20> {};
 
 /// Everything that was committed before the request lies before `position`, where a message of `term` ends.
@@ -21,7 +22,7 @@ struct EndConfirmed : sbe::Message<VisitSchema, "EndConfirmed", 21, sbe::Field<"
     return encode_visit<ConfirmEnd>([](auto&) {}, sbe::encoded_length<ConfirmEnd>);
 }
 
-/// What a reader says if the leader does not know the request.
+/// The warning that a reader prints if the leader does not support ConfirmEnd.
 inline constexpr std::string_view kEndUnconfirmed =
     "members of an older version cannot confirm where the log ends, so there may be later messages: upgrade them";
 

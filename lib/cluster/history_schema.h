@@ -1,6 +1,6 @@
-/// The cluster's log entries from Level::kHistory on. A member of an older build ends when it meets one, and
-/// a layer's readers skip them.
-/// threads: values.
+/// The cluster's log entries from Level::kHistory on. A member of an older build exits when it reads such an
+/// entry. A layer's readers skip these entries.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstdint>
@@ -13,9 +13,10 @@ struct HistorySchema : sbe::Schema<"fulmar.cluster.history", 7111, 1,
                            sbe::Description<"The entries of a cluster's log about histories and backups.">> {
 };
 
-/// A history begins, and the log has this level from here on. cause: a BranchCause. branchPosition: the log
-/// before it is shared with the previous history. After a cut, the first event of a term lies between that
-/// position and this entry.
+/// A history begins, and the log has `level` from here on.
+/// cause: a BranchCause.
+/// branchPosition: the log before this position is shared with the previous history. After a recovery or a
+/// restore, the first event of the new term lies between that position and this entry.
 struct HistoryBegins
     : sbe::Message<HistorySchema, "HistoryBegins", 1, LeadershipTermId,
           sbe::Field<"timestamp", 2, ClusterTime>, sbe::Field<"branchPosition", 3, std::int64_t>,
@@ -31,13 +32,14 @@ struct BackupReached : sbe::Message<HistorySchema, "BackupReached", 2, Leadershi
 struct BackupRetired : sbe::Message<HistorySchema, "BackupRetired", 3, LeadershipTermId,
                            sbe::Field<"timestamp", 2, ClusterTime>, sbe::Data<"name", 3, sbe::VarUtf8>> {};
 
-/// The log has this level from here on. It has a history already, which goes on.
+/// The log has `level` from here on. Unlike HistoryBegins, this entry keeps the log's present history.
 struct LevelRises : sbe::Message<HistorySchema, "LevelRises", 4, LeadershipTermId,
                         sbe::Field<"timestamp", 2, ClusterTime>, sbe::Field<"level", 3, std::uint16_t>> {};
 
-/// Records an operator's command, from Level::kRepair on (lib/decisions/0090). It changes no state. That of
-/// an upgrade follows the LevelRises or HistoryBegins in the same entry. stage: a CommandStage.  subject: the
-/// name that the command is about, or empty.
+/// Records an operator's command, from Level::kRepair on (lib/decisions/0090). It changes no state. The
+/// record of an upgrade follows the LevelRises or HistoryBegins within the same log entry.
+/// stage: a CommandStage.
+/// subject: the name that the command is about, or empty.
 struct CommandGiven : sbe::Message<HistorySchema, "CommandGiven", 5, LeadershipTermId,
                           sbe::Field<"timestamp", 2, ClusterTime>, sbe::Field<"stage", 3, std::uint8_t>,
                           sbe::Data<"author", 4, sbe::VarUtf8>, sbe::Data<"command", 5, sbe::VarUtf8>,

@@ -1,6 +1,6 @@
-/// Members tell each other which levels they know, and which history their logs are of. Older builds are not
-/// sent this (ProtocolVersion).
-/// threads: values.
+/// Members tell each other which levels they support, and which history their logs belong to. Older builds
+/// are not sent this message (ProtocolVersion).
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include "cluster/member_schema.h"
@@ -12,9 +12,10 @@ struct LevelSchema : sbe::Schema<"fulmar.cluster.levels", 7114, 1,
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kHistory;
 };
 
-/// It is sent when a session begins, and then several times a second. newestLevel: of the sender's build.
-/// firstLevel: its setting for a new cluster. usedUntil and branches: a Lineage (history_scan.h), of which
-/// the oldest branches may be left out.
+/// A member sends this when a session begins, and then several times a second.
+/// newestLevel: the highest level that the sender's build supports.
+/// firstLevel: the level that the sender is configured to give a new cluster.
+/// usedUntil, branches: the sender's Lineage (history_scan.h). The oldest branches may be left out.
 struct LevelReport
     : sbe::Message<LevelSchema, "LevelReport", 1, ClusterIdField, FromField, ToField,
           sbe::Field<"newestLevel", 4, std::uint16_t>, sbe::Field<"firstLevel", 5, std::uint16_t>,

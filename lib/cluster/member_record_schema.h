@@ -1,7 +1,7 @@
-/// The messages about members that come and go. They exist from Level::kFast on, and a layer's readers skip
-/// the log entry.
-/// Elsewhere the released "seat" is a MemberRecord, and its "part" is a MemberRole.
-/// threads: values.
+/// The messages about adding and removing members. They exist from Level::kFast on, and a layer's readers
+/// skip the log entry. These released names differ from those in the rest of the code: a "seat" is a
+/// MemberRecord, and its "part" is a MemberRole.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstdint>
@@ -16,22 +16,24 @@ struct SeatSchema : sbe::Schema<"fulmar.cluster.seats", 7140, 1,
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kFast;
 };
 
-/// The log entry. Its fields are those of MemberRecord (member_record.h).
+/// The log entry that holds a MemberRecord (member_record.h), with the same fields.
 struct MemberSeat : sbe::Message<SeatSchema, "MemberSeat", 1, sbe::Field<"term", 1, std::int64_t>,
                         sbe::Field<"position", 2, std::int64_t>, sbe::Field<"memberId", 3, std::int32_t>,
                         sbe::Field<"part", 4, std::uint8_t>, sbe::Data<"address", 5, sbe::VarAscii>,
                         sbe::Data<"ingress", 6, sbe::VarAscii>> {};
 
-/// Members repeat this for each added member of their membership. seat: a MemberSeat.
+/// Members send this to each other periodically, once for each member that an operator has added.
+/// seat: that member's encoded MemberSeat.
 struct SeatKnown : sbe::Message<SeatSchema, "SeatKnown", 2, ClusterIdField, FromField, ToField,
                        sbe::Data<"seat", 4, sbe::VarBytes>> {};
 
-/// It follows an OperatorRequest whose verb is ADD.
+/// The addresses of a new member. This message follows an OperatorRequest whose verb is ADD.
 struct SeatWanted : sbe::Message<SeatSchema, "SeatWanted", 3, sbe::Data<"address", 1, sbe::VarAscii>,
                         sbe::Data<"ingress", 2, sbe::VarAscii>> {};
 
-/// Tells a visitor the committed membership, whose entry ends at `position`. term: up to which the member has
-/// applied the log. voters and learners: `0=host:port,1=host:port`.
+/// Tells a visitor the committed membership, whose log entry ends at `position`.
+/// term: the leadership term up to which the sender has applied the log.
+/// voters, learners: lists of the form `0=host:port,1=host:port`.
 struct MembersNow : sbe::Message<SeatSchema, "MembersNow", 4, sbe::Field<"term", 1, std::int64_t>,
                         sbe::Field<"position", 2, std::int64_t>, sbe::Data<"voters", 3, sbe::VarAscii>,
                         sbe::Data<"learners", 4, sbe::VarAscii>> {};

@@ -1,6 +1,7 @@
-/// How members of a cluster that went on without a quorum of its disks keep out those that come back with one
-/// of them (raft/given_up_disks.h). Older builds are not sent it (ProtocolVersion).
-/// threads: values.
+/// A recovery lets a cluster continue without a quorum of its disks, and gives up the missing ones
+/// (raft/given_up_disks.h). With these messages, members keep out a member that returns with such a disk.
+/// Older builds are not sent them (ProtocolVersion).
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include "cluster/member_schema.h"
@@ -12,11 +13,11 @@ struct RecoverySchema : sbe::Schema<"fulmar.cluster.recovery", 7106, 1,
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kComparison;
 };
 
-/// The first message in each session: my disk.
+/// The id of the sender's disk. This is the first message in each session.
 struct OwnDisk : sbe::Message<RecoverySchema, "OwnDisk", 1, ClusterIdField, FromField, ToField,
                      sbe::Field<"diskHigh", 4, std::uint64_t>, sbe::Field<"diskLow", 5, std::uint64_t>> {};
 
-/// The answer to a member whose disk was given up.
+/// Tells a member that a recovery has given up its disk.
 struct DiskGivenUp : sbe::Message<RecoverySchema, "DiskGivenUp", 2, ClusterIdField, FromField, ToField,
                          sbe::Field<"diskHigh", 4, std::uint64_t>, sbe::Field<"diskLow", 5, std::uint64_t>> {
 };

@@ -1,5 +1,5 @@
 /// Members tell each other the settings that must agree. Older builds are not sent this (ProtocolVersion).
-/// threads: values.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstdint>
@@ -14,9 +14,12 @@ struct SettingsSchema : sbe::Schema<"fulmar.cluster.settings", 7141, 2,
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kSettings;
 };
 
-/// durability: a raft::Durability. ingress: where the sender serves clients. It is empty if that is its
-/// address in [members], and * if it has several. isOutside: 1 if the sender leads, and its committed
-/// membership lacks the recipient. writers: LayerOptions::writers_digest.
+/// The sender's settings.
+/// durability: a raft::Durability.
+/// ingress: where the sender serves clients. It is empty if that is the sender's address in [members], and *
+/// if there are several addresses.
+/// isOutside: 1 if the sender leads, and the recipient is not in its committed membership.
+/// writers: LayerOptions::writers_digest.
 struct OwnSettings
     : sbe::Message<SettingsSchema, "OwnSettings", 1, ClusterIdField, FromField, ToField,
           sbe::Field<"logTermLength", 4, std::int32_t>, sbe::Field<"logMtu", 5, std::int32_t>,

@@ -1,6 +1,6 @@
-/// A leader tells its followers which of them campaigns first when it falls silent. The consensus is safe
-/// without this message, and older builds are not sent it (ProtocolVersion).
-/// threads: values.
+/// A leader tells its followers which of them should start an election first if the leader fails. The
+/// consensus is safe without this message, and older builds are not sent it (ProtocolVersion).
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include "cluster/member_schema.h"
@@ -12,7 +12,8 @@ struct SuccessorSchema : sbe::Schema<"fulmar.cluster.successor", 7161, 1,
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kFast;
 };
 
-/// It is sent when the choice changes, and then several times a second. term: the one that the sender leads.
+/// The leader sends this when its choice changes, and then several times a second.
+/// term: the sender's leadership term.
 struct SuccessorNamed : sbe::Message<SuccessorSchema, "SuccessorNamed", 1, ClusterIdField, FromField, ToField,
                             sbe::Field<"term", 4, std::int64_t>, sbe::Field<"successor", 5, std::int32_t>> {};
 

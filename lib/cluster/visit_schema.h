@@ -2,7 +2,8 @@
 ///
 /// A request is an SBE message of any schema, and follows its envelope. Requests travel on a stream of their
 /// own to the address where clients reach a member. Each one is idempotent, so the visitor may repeat it.
-/// threads: values.  units: lengths in bytes.
+/// threads: plain values, with no shared state.
+/// units: lengths in bytes.
 #pragma once
 
 #include <cstddef>
@@ -20,7 +21,8 @@ namespace fulmar::cluster {
 
 inline constexpr std::int32_t kVisitRequestStream = 7113;
 
-/// The longest part of a file or of the log that one request or answer of a bulk visitor carries.
+/// The longest part of a file or of the log in one request or answer of a bulk visitor, which is a visitor
+/// with larger streams for such transfers.
 inline constexpr std::int32_t kVisitChunkMax = 64 * 1024;
 /// The longest request or answer of a normal visitor.
 inline constexpr std::size_t kVisitMessageMax = std::size_t{24} * 1024;
@@ -30,7 +32,7 @@ inline constexpr std::size_t kVisitTicketMax = 512;
 /// The limit for credentials and for challenges.
 inline constexpr std::size_t kVisitCredentialsMax = 2048;
 
-/// The streams between a visitor and a member.
+/// The parameters of the streams between a visitor and a member.
 struct VisitStreams {
     std::int32_t answer_stream_id;
     std::int32_t term_length;
@@ -41,7 +43,7 @@ struct VisitStreams {
                    : VisitStreams{7114, 256 * 1024, kVisitMessageMax};
 }
 
-/// Why a request has no answer.
+/// Why a request has failed.
 enum class VisitFault : std::uint8_t {
     kNone = 0,
     kAgain = 1,         ///< The member cannot answer yet.
@@ -51,11 +53,11 @@ enum class VisitFault : std::uint8_t {
     kGone = 5,          ///< The member does not have what was asked for.
     kOtherHistory = 6,  ///< The request names a history that is not the member's.
     kRefused = 7,       ///< The request is wrong or not allowed, and repeating it will not help.
-    kUnreachable = 8,   ///< The visitor's own: no member has answered in time.
-    kUnsupported = 9,   ///< The visitor's own: the members are of a version without visits.
+    kUnreachable = 8,   ///< Set by the visitor itself: no member has answered in time.
+    kUnsupported = 9,   ///< Set by the visitor itself: the members' version does not support visits.
 };
 
-/// Encodes a request or an answer with `fill(encoder)`. It must fit into `capacity`.
+/// Encodes a request or an answer with `fill(encoder)`. The message must fit into `capacity` bytes.
 template <class M, class Fill>
 [[nodiscard]] std::vector<std::byte> encode_visit(Fill&& fill, std::size_t capacity = kVisitMessageMax) {
     std::vector<std::byte> bytes(capacity);
@@ -72,43 +74,49 @@ struct VisitSchema : sbe::Schema<"fulmar.cluster.visit", 7113, 1,
 
 // The envelopes. visitorId is a random number. endpoint is the `host:port` at which the visitor listens.
 
-/// ticket is empty until the member has sent one.
+/// The envelope of a request. `ticket` is the proof of a login, and is empty until the member has issued one.
 struct VisitRequest : sbe::Message<VisitSchema, "VisitRequest", 1, sbe::Field<"visitorId", 1, std::uint64_t>,
                           sbe::Field<"requestId", 2, std::int64_t>, sbe::Field<"isBulk", 3, std::uint8_t>,
                           sbe::Data<"endpoint", 4, sbe::VarAscii>, sbe::Data<"ticket", 5, sbe::VarBytes>,
                           sbe::Data<"request", 6, sbe::VarBytes>> {};
 
-/// What a VisitAnswer is.
+/// The kind of a VisitAnswer, which says what its `bytes` hold.
 enum class VisitStep : std::uint8_t {
-    kAnswer = 0,       ///< bytes: the answer, or the text of the fault
-    kWorking = 1,      ///< The member has the repeated request already, and will answer it.
+    kAnswer = 0,       ///< the answer to the request, or the text of the fault
+    kWorking = 1,      ///< The request is a repetition, and the member is still working on it.
     kLoginNeeded = 2,  ///< The request's ticket is missing, or is not valid any more.
-    kChallenge = 3,    ///< to a VisitLogin; bytes: what the authenticator wants answered
-    kTicket = 4,       ///< to a VisitLogin; bytes: the ticket
-    kRejected = 5,     ///< to a VisitLogin; bytes: the reason as text
-    kMembers = 6,  ///< before an answer if the members changed; bytes: a MembersNow (member_record_schema.h)
-    kHistory = 7,  ///< before the first answer, and that to each VisitHello; bytes: a HistoryNotice
+    kChallenge = 3,    ///< Answers a VisitLogin with the authenticator's challenge.
+    kTicket = 4,       ///< Answers a VisitLogin with the ticket.
+    kRejected = 5,     ///< Answers a VisitLogin with the reason for its rejection, as text.
+    /// A MembersNow (member_record_schema.h). It precedes an answer if the membership has changed.
+    kMembers = 6,
+    kHistory = 7,  ///< A HistoryNotice. It precedes the first answer, and the answer to each VisitHello.
 };
 
-/// step: a VisitStep. fault: a VisitFault. leaderId is -1 if the member knows no leader. leader is the
-/// leader's `host:port` for clients, and comes only with kNotLeader.
+/// The envelope of an answer.
+/// step: a VisitStep.
+/// fault: a VisitFault.
+/// leaderId: -1 if the member knows no leader.
+/// leader: the leader's `host:port` for clients. It is set only with kNotLeader.
 struct VisitAnswer : sbe::Message<VisitSchema, "VisitAnswer", 2, sbe::Field<"visitorId", 1, std::uint64_t>,
                          sbe::Field<"requestId", 2, std::int64_t>, sbe::Field<"leaderId", 3, std::int32_t>,
                          sbe::Field<"step", 4, std::uint8_t>, sbe::Field<"fault", 5, std::uint8_t>,
                          sbe::Data<"leader", 6, sbe::VarAscii>, sbe::Data<"bytes", 7, sbe::VarBytes>> {};
 
-/// isResponse: the credentials answer the challenge that the VisitLogin with this requestId has got.
+/// Asks for a ticket.
+/// isResponse: the credentials answer the challenge to an earlier VisitLogin with the same requestId.
 struct VisitLogin : sbe::Message<VisitSchema, "VisitLogin", 3, sbe::Field<"visitorId", 1, std::uint64_t>,
                         sbe::Field<"requestId", 2, std::int64_t>, sbe::Field<"isBulk", 3, std::uint8_t>,
                         sbe::Field<"isResponse", 4, std::uint8_t>, sbe::Data<"endpoint", 5, sbe::VarAscii>,
                         sbe::Data<"credentials", 6, sbe::VarBytes>> {};
 
-// The cluster's own requests. All but VisitHello need a login, and a member that serves backups.
+// The cluster's own requests. Except for VisitHello, they need a login, and only a member that serves backups
+// answers them.
 
-/// Asks for nothing. Once it is answered, the visitor has the ticket that this member wants, if any.
+/// An empty request. Once it is answered, the visitor has logged in, if this member requires a login.
 struct VisitHello : sbe::Message<VisitSchema, "VisitHello", 4> {};
 
-/// Is answered by a Described (cluster/visit_description.h).
+/// Asks for a description of the cluster. The answer is a Described (cluster/visit_description.h).
 struct Describe : sbe::Message<VisitSchema, "Describe", 5> {};
 
 /// The fields are those of ClusterDescription.
@@ -126,16 +134,17 @@ struct Described
               sbe::Field<"length", 20, std::int64_t>>,
           sbe::Data<"services", 21, sbe::VarUtf8>> {};
 
-/// Asks for up to `max` bytes of the committed log from `position` on, and is answered by a LogChunk. A frame
-/// begins at framePosition, which is `position` or lies shortly before it. If the history is not zero, a
-/// member of another history refuses. cluster_client::LogDownload sends these requests.
+/// Asks for up to `max` bytes of the committed log from `position` on. The answer is a LogChunk.
+/// cluster_client::LogDownload sends these requests.
+/// framePosition: the start of a frame, at or shortly before `position`.
+/// historyHigh, historyLow: unless they are 0, a member of another history refuses the request.
 struct ReadLog
     : sbe::Message<VisitSchema, "ReadLog", 7, sbe::Field<"position", 1, std::int64_t>,
           sbe::Field<"framePosition", 2, std::int64_t>, sbe::Field<"historyHigh", 3, std::uint64_t>,
           sbe::Field<"historyLow", 4, std::uint64_t>, sbe::Field<"max", 5, std::int32_t>> {};
 
-/// The exact bytes of the log's stream, one for each position. Padding is zeros after its header. There are
-/// fewer bytes than were asked for only at commitPosition. timeNs is the member's clock.
+/// The exact bytes of the log's stream, one for each position. Padding is zeros after its header. The chunk
+/// is shorter than requested only if it ends at commitPosition. timeNs is the member's clock.
 struct LogChunk : sbe::Message<VisitSchema, "LogChunk", 8, sbe::Field<"position", 1, std::int64_t>,
                       sbe::Field<"commitPosition", 2, std::int64_t>, sbe::Field<"timeNs", 3, std::int64_t>,
                       sbe::Data<"bytes", 4, sbe::VarBytes>> {};
@@ -144,7 +153,7 @@ struct LogChunk : sbe::Message<VisitSchema, "LogChunk", 8, sbe::Field<"position"
 struct ReadSnapshot : sbe::Message<VisitSchema, "ReadSnapshot", 9, sbe::Field<"position", 1, std::int64_t>,
                           sbe::Field<"offset", 2, std::int64_t>, sbe::Field<"max", 3, std::int32_t>> {};
 
-/// A part of a file. There are fewer bytes than were asked for only at fileLength.
+/// A part of a file. It is shorter than requested only if it ends at fileLength.
 struct FileChunk : sbe::Message<VisitSchema, "FileChunk", 10, sbe::Field<"offset", 1, std::int64_t>,
                        sbe::Field<"fileLength", 2, std::int64_t>, sbe::Data<"bytes", 3, sbe::VarBytes>> {};
 

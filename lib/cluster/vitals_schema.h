@@ -1,6 +1,7 @@
-/// Members ask each other for their wall clocks and their standing. The consensus does not depend on these
-/// messages, and older builds are not sent them (ProtocolVersion).
-/// threads: values.
+/// Members ask each other for their wall clocks and their Standing: whether they are voters, learners,
+/// catching up, and so on. The consensus does not depend on these messages, and older builds are not sent
+/// them (ProtocolVersion).
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include "cluster/member_schema.h"
@@ -16,8 +17,12 @@ struct VitalsSchema : sbe::Schema<"fulmar.cluster.vitals", 7109, 3,
 struct VitalsQuestion : sbe::Message<VitalsSchema, "VitalsQuestion", 1, ClusterIdField, FromField, ToField,
                             sbe::Field<"askedAt", 4, std::int64_t>> {};
 
-/// clock: the sender's wall clock, in nanoseconds since 1970. standing: a Standing (member_health.h).
-/// signs: bits of Sign. layerState: see Layer::state_for_peers(). placement: see layout/placement.h.
+/// The answer to a VitalsQuestion.
+/// clock: the sender's wall clock, in nanoseconds since 1970.
+/// standing: a Standing (member_health.h).
+/// signs: a bit set of Sign.
+/// layerState: see Layer::state_for_peers().
+/// placement: see layout/placement.h.
 struct VitalsAnswer
     : sbe::Message<VitalsSchema, "VitalsAnswer", 2, ClusterIdField, FromField, ToField,
           sbe::Field<"askedAt", 4, std::int64_t>, sbe::Field<"clock", 5, std::int64_t>,
@@ -34,7 +39,9 @@ struct LinkVitalsSchema : sbe::Schema<"fulmar.cluster.links", 7178, 1,
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kLinks;
 };
 
-/// A member whose driver has a `secure-dir` sends it before each VitalsAnswer. mode: a layout::LinkMode.
+/// The state of a member's encrypted links. A member whose driver has a `secure-dir` sends this before each
+/// VitalsAnswer.
+/// mode: a layout::LinkMode.
 /// troubles: see health/trouble_list.h.
 struct LinkVitals : sbe::Message<LinkVitalsSchema, "LinkVitals", 1, ClusterIdField, FromField, ToField,
                         sbe::Field<"mode", 4, std::uint8_t>, sbe::Data<"troubles", 5, sbe::VarBytes>> {};

@@ -1,6 +1,7 @@
-/// A replica's heartbeat, and the leader's answer. heartbeat.h has them as structs, and explains the fields.
-/// Elsewhere the released AttendRequest is a ReplicaHeartbeat, and AttendResponse is a HeartbeatAnswer.
-/// threads: values.
+/// The wire form of a replica's heartbeat and of the leader's answer. heartbeat.h has them as structs, and
+/// explains the fields. The released names differ from the structs': an AttendRequest is a ReplicaHeartbeat,
+/// and an AttendResponse is a HeartbeatAnswer.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +26,7 @@ struct AttendRequest
 
 enum class Standing : std::uint8_t {
     kRegistered = 0,
-    kFirstLevel = 1,  ///< The cluster is not upgraded yet. Nothing else in the answer is set.
+    kFirstLevel = 1,  ///< The cluster is still at level 1. No other field of the answer is set.
     kRetired = 2,     ///< An operator has retired the application. Nothing else in the answer is set.
 };
 struct StandingType
@@ -44,7 +45,8 @@ struct AttendResponse
           sbe::Field<"applicationId", 4, std::uint32_t>, sbe::Field<"standing", 11, StandingType>,
           sbe::Field<"isForbidden", 12, std::uint8_t>, WithSnapshotFields<AttendSnapshotsWith>> {};
 
-/// It follows an AttendRequest, where older members do not look.
+/// Extends a heartbeat with the first fields of BuildReport. It follows the AttendRequest, where older
+/// members ignore it.
 struct AttendBuild
     : sbe::Message<AttendSchema, "AttendBuild", 4, sbe::Field<"threwAt", 1, std::uint64_t>,
           sbe::Field<"outputsBefore", 2, std::uint64_t>, sbe::Field<"failedHandOver", 3, std::int64_t>,
@@ -52,12 +54,14 @@ struct AttendBuild
           sbe::Field<"awaitsSwitch", 6, std::uint8_t>, sbe::Field<"lacksSnapshot", 7, std::uint8_t>,
           sbe::Field<"isOptional", 8, std::uint8_t>, sbe::Data<"failure", 9, sbe::VarUtf8>> {};
 
-/// It follows an AttendBuild.
+/// Extends a heartbeat with the history and the position that the replica has read. It follows the
+/// AttendBuild.
 struct AttendTrace
     : sbe::Message<AttendSchema, "AttendTrace", 6, sbe::Field<"historyHigh", 1, std::uint64_t>,
           sbe::Field<"historyLow", 2, std::uint64_t>, sbe::Field<"position", 3, std::int64_t>> {};
 
-/// It follows an AttendTrace if the replica knows Level::kRepair. parkedPosition is -1 unless it is parked.
+/// Extends a heartbeat if the replica supports Level::kRepair. It follows the AttendTrace.
+/// parkedPosition: -1 unless the replica is parked.
 struct AttendRepairs
     : sbe::Message<AttendSchema, "AttendRepairs", 7, sbe::Field<"parkedPosition", 1, std::int64_t>,
           sbe::Field<"parkedIndex", 2, std::uint64_t>, sbe::Field<"parkedTime", 3, std::int64_t>,
@@ -65,7 +69,7 @@ struct AttendRepairs
           sbe::Field<"begunAt", 6, std::uint64_t>, sbe::Field<"doubtedFrom", 7, std::uint64_t>,
           sbe::Field<"lastKept", 8, std::uint64_t>> {};
 
-/// It follows an AttendRepairs or a HangReport if there is a Fault.
+/// A Fault of the application, if there is one. It follows an AttendRepairs or a HangReport.
 struct AttendFault : sbe::Message<AttendSchema, "AttendFault", 8, sbe::Field<"index", 1, std::uint64_t>,
                          sbe::Field<"timer", 2, std::uint64_t>, sbe::Field<"outputsBefore", 3, std::uint64_t>,
                          sbe::Field<"process", 4, std::uint32_t>, sbe::Field<"callback", 5, std::uint8_t>,
@@ -76,27 +80,31 @@ template <sbe::Name name, std::uint16_t id>
 using AttendDoubts =
     sbe::Group<name, id, sbe::Field<"index", 1, std::uint64_t>, sbe::Field<"stateHash", 2, std::uint64_t>,
         sbe::Field<"shownAt", 3, std::uint64_t>, sbe::Field<"isOutvoted", 4, std::uint8_t>>;
-/// It ends a request after an AttendRepairs and its AttendFault, and an answer after an AttendLevel.
-/// handOver is -1 if there is no vote. tie is BuildReport::tied_at or HeartbeatAnswer::tied_in.
+/// A hand-over's vote and the doubted snapshots. In a heartbeat it follows the AttendRepairs and any
+/// AttendFault. In an answer it follows the AttendLevel.
+/// handOver: -1 if there is no vote.
+/// tie: BuildReport::tied_at or HeartbeatAnswer::tied_in.
 struct AttendStates : sbe::Message<AttendSchema, "AttendStates", 14, sbe::Field<"handOver", 5, std::int64_t>,
                           sbe::Field<"votedHash", 6, std::uint64_t>, sbe::Field<"tie", 9, std::uint64_t>,
                           AttendDoubts<"doubts", 7>, AttendDoubts<"unagreed", 8>> {};
 
-/// It is a request of its own, so that an older leader does not take it for a sign of life.
+/// Reports a call into the application that hangs. It is a separate request, so that an older leader does not
+/// mistake it for a heartbeat.
 struct HangReport : sbe::Message<AttendSchema, "HangReport", 9, sbe::Field<"instance", 1, std::uint64_t>,
                         sbe::Data<"name", 2, sbe::VarAscii>, sbe::Data<"replica", 3, sbe::VarAscii>> {};
 
-/// It follows an AttendRules.
+/// Extends an answer with the ParkingInstructions. It follows the AttendRules.
 struct AttendParking
     : sbe::Message<AttendSchema, "AttendParking", 10, sbe::Field<"triesAgain", 1, std::uint8_t>,
           sbe::Field<"isHalted", 2, std::uint8_t>, sbe::Field<"isStopped", 3, std::uint8_t>> {};
 
-/// It follows an AttendParking, and has the cluster's level.
+/// Extends an answer with the cluster's level. It follows the AttendParking.
 struct AttendLevel : sbe::Message<AttendSchema, "AttendLevel", 11, sbe::Field<"level", 1, std::uint32_t>> {};
 
 template <class... Fields>
 using AttendChangesWith = sbe::Group<"changes", 6, Fields...>;
-/// It follows an AttendResponse from Level::kFast on, and has the active version.
+/// Extends an answer with the application's active version and its rules, from Level::kFast on. It follows
+/// the AttendResponse.
 struct AttendRules
     : sbe::Message<AttendSchema, "AttendRules", 5, VersionField, WithRuleFields<AttendChangesWith>> {};
 

@@ -1,8 +1,10 @@
-/// The entries of a sequencer's log that say what the members keep (lib/decisions/0050).
+/// The entries of a sequencer's log that record which snapshots and how much log the members keep
+/// (lib/decisions/0050).
 ///
-/// They appear only at the level Level::kHistory. They have no index, so readers of older builds skip them.
-/// The leader follows each one with a Tick, and tools name it by that index. Claims (claims.h) applies them.
-/// threads: values.
+/// They appear from Level::kHistory on. They have no index, so readers of older builds skip them. The leader
+/// follows each entry with a Tick, and tools identify the entry by that Tick's index. Claims (claims.h)
+/// applies them.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstdint>
@@ -16,10 +18,10 @@ namespace fulmar::sequencer {
 struct KeepingSchema : sbe::Schema<"fulmar.sequencer.keeping", 7112, 1,
                            sbe::Description<"The entries of a sequencer's log that say what is kept.">> {};
 
-/// From the least needed to the most needed.
+/// The roles of a replica, from the least to the most essential.
 enum class ReplicaRole : std::uint8_t {
-    kObserver = 0,  ///< It never writes.
-    kStandby = 1,   ///< It writes when an operator promotes it.
+    kObserver = 0,  ///< The replica never writes.
+    kStandby = 1,   ///< The replica writes once an operator promotes it.
     kWriter = 2,
 };
 struct ReplicaRoleType
@@ -29,10 +31,11 @@ struct ReplicaRoleType
 using ApplicationField = sbe::Field<"application", 4, std::uint32_t>;
 using VersionField = sbe::Field<"version", 5, std::uint32_t>;
 
-/// An application has a replica of this version. The first such entry assigns its id and fixes its first
-/// place. The leader repeats the entry now and then, to record that the version is still in use.
-/// fromStart: 1 if the replica uses no snapshots, and needs the log from the first place on.
-/// principal: who alone may run the application. If it is empty, anybody may.
+/// Records that an application has a replica of this version. The first such entry assigns the application's
+/// id, and fixes the place at which it begins. The leader repeats the entry periodically, to record that the
+/// version is still in use.
+/// fromStart: 1 if the replica uses no snapshots, and needs the log from the application's first place on.
+/// principal: the only principal that may run the application. If it is empty, anybody may.
 struct Registered
     : sbe::Message<KeepingSchema, "Registered", 1, TermField, TimeField, ApplicationField, VersionField,
           sbe::Field<"role", 6, ReplicaRoleType>, sbe::Field<"fromStart", 7, std::uint8_t>,
@@ -46,8 +49,8 @@ using SnapshotKeptWith = sbe::Message<KeepingSchema, "SnapshotKept", 2, TermFiel
 struct SnapshotKept : WithSnapshotFields<SnapshotKeptWith> {};
 
 enum class DropCause : std::uint8_t {
-    kThinned = 0,    ///< Newer snapshots replace it, or the log after it is released.
-    kWithdrawn = 1,  ///< It is wrong: an operator has said so, or its replica had diverged.
+    kThinned = 0,    ///< Newer snapshots replace this one, or the log after it is released.
+    kWithdrawn = 1,  ///< The snapshot is wrong: an operator has withdrawn it, or its replica had diverged.
 };
 struct DropCauseType : sbe::Enum<"DropCause", DropCause, sbe::Value<"THINNED", DropCause::kThinned>,
                            sbe::Value<"WITHDRAWN", DropCause::kWithdrawn>> {};
@@ -57,12 +60,13 @@ struct SnapshotDropped
     : sbe::Message<KeepingSchema, "SnapshotDropped", 3, TermField, TimeField, ApplicationField, VersionField,
           sbe::Field<"atIndex", 6, std::uint64_t>, sbe::Field<"cause", 7, DropCauseType>> {};
 
-/// This version's `take_snapshot` seems to be a stub. Until the version has a snapshot, its claim gives way
-/// at the limit, as that of an old replica does.
+/// This version's `take_snapshot` seems to be a stub. Until the version has a snapshot, the members purge its
+/// log when the log reaches its size limit, as they do for a replica of an older release.
 struct SnapshotsUnusable : sbe::Message<KeepingSchema, "SnapshotsUnusable", 4, TermField, TimeField,
                                ApplicationField, VersionField, sbe::Data<"reason", 6, sbe::VarUtf8>> {};
 
-/// An operator has retired the application or gateway of this name. If it is a source, it is halted already.
+/// An operator has retired the application or gateway of this name. A source of that name is halted before
+/// this entry.
 struct Retired
     : sbe::Message<KeepingSchema, "Retired", 5, TermField, TimeField, sbe::Data<"name", 4, sbe::VarAscii>> {};
 

@@ -3,7 +3,7 @@
 /// Each event begins with the term of the leader that appended it, its index and its time. A writer sends an
 /// event with those three fields empty, and the leader fills them in. A batch is the exception: it travels to
 /// the leader as a BatchRequest. The cluster's own messages are in the same log and have no index.
-/// threads: values.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +21,7 @@ struct SequencerSchema
 using TermField = sbe::Field<"leadershipTerm", 1, std::int64_t>;
 /// Counts 1, 2, 3 ... through the whole log. A batch has the index of its first message.
 using IndexField = sbe::Field<"index", 2, std::uint64_t>;
-/// Nanoseconds since 1970. It is greater than the time of every earlier index.
+/// Nanoseconds since 1970. An event's time is greater than the time of every earlier index.
 using TimeField = sbe::Field<"time", 3, std::int64_t>;
 /// The id that the log assigns to a writer's name.
 using SourceField = sbe::Field<"source", 4, std::uint16_t>;
@@ -52,21 +52,22 @@ struct Opened : sbe::Message<SequencerSchema, "Opened", 2, TermField, IndexField
                     sbe::Field<"openId", 7, std::uint64_t>, sbe::Field<"kind", 8, SourceKindType>,
                     sbe::Data<"name", 9, sbe::VarAscii>, sbe::Data<"replica", 10, sbe::VarAscii>> {};
 
-/// A gateway has no replica name, so that field of its Opened holds the step of the opening. Earlier builds
-/// leave the field empty and ignore it. Their openings take effect at once.
+/// The steps of a gateway's opening. A gateway has no replica name, so its Opened carries the step in the
+/// field `replica`. Earlier builds leave that field empty and ignore it, and their openings take effect at
+/// once.
 namespace gateway_step {
-/// open() may still fail. Unless kConfirm or a message follows, the next gateway learns of the epoch before
-/// this one.
+/// The opening is provisional, because open() may still fail. Unless kConfirm or a message follows, this
+/// epoch does not count as the next gateway's previous one.
 inline constexpr std::string_view kTrial = "trial";
-/// open() succeeds, so this epoch is the next gateway's previous one.
+/// open() has succeeded, so this epoch counts as the next gateway's previous one.
 inline constexpr std::string_view kConfirm = "confirm";
-/// An open gateway has a new connection. The leader refuses this if it would begin another epoch.
+/// An open gateway has reconnected. The leader refuses this step if it would begin another epoch.
 inline constexpr std::string_view kReturn = "return";
 }  // namespace gateway_step
 
 enum class GoneReason : std::uint8_t {
-    kSilent = 0,  ///< Its last writer's session has ended.
-    kHalted = 1,  ///< An operator has halted it.
+    kSilent = 0,  ///< The session of the source's last writer has ended.
+    kHalted = 1,  ///< An operator has halted the source.
 };
 struct GoneReasonType : sbe::Enum<"GoneReason", GoneReason, sbe::Value<"SILENT", GoneReason::kSilent>,
                             sbe::Value<"HALTED", GoneReason::kHalted>> {};
@@ -87,15 +88,16 @@ struct RefusalReasonType
           sbe::Value<"TOO_LONG", RefusalReason::kTooLong>, sbe::Value<"AWAY", RefusalReason::kAway>,
           sbe::Value<"LOG_FULL", RefusalReason::kLogFull>> {};
 
-/// The leader has refused messages of a writer. They are not in the order, but their numbers are used up.
-/// awaited: the application that is away or needs a snapshot, if that is the reason. It may say why
-/// (refusal.h).
+/// The leader has refused messages of a writer. They are not in the order, but their sequence numbers are
+/// used up.
+/// awaited: the application that is away or needs a snapshot, if that is the reason. The text may include the
+/// cause (refusal.h).
 struct Refused
     : sbe::Message<SequencerSchema, "Refused", 4, TermField, IndexField, TimeField,
           sbe::Field<"sequence", 7, std::uint64_t>, SourceField, sbe::Field<"count", 8, std::uint16_t>,
           EpochField, sbe::Field<"reason", 9, RefusalReasonType>, sbe::Data<"awaited", 10, sbe::VarAscii>> {};
 
-/// Advances the order's time while no message does.
+/// Advances the order's time while there are no messages.
 struct Tick : sbe::Message<SequencerSchema, "Tick", 5, TermField, IndexField, TimeField> {};
 
 /// The hash of one replica's state after an index. Replicas of one version that have different hashes at the
@@ -105,8 +107,9 @@ struct StateHash
           SourceField, sbe::Field<"atIndex", 7, std::uint64_t>, sbe::Field<"hash", 8, std::uint64_t>,
           sbe::Field<"version", 9, std::uint32_t>, sbe::Data<"replica", 10, sbe::VarAscii>> {};
 
-/// A replica that has a running hash logs this longer form, from Level::kRepair on (lib/decisions/0093). Its
-/// atIndex and hash are 0. So earlier builds read it as a StateHash that concerns nobody.
+/// A longer form of StateHash, which a replica with a running hash logs from Level::kRepair on
+/// (lib/decisions/0093). Its atIndex and hash are 0, so earlier builds read it as a StateHash that applies to
+/// no replica.
 struct RunningStateHash
     : sbe::Message<SequencerSchema, "RunningStateHash", StateHash::kId, TermField, IndexField, TimeField,
           SessionField, SourceField, sbe::Field<"atIndex", 7, std::uint64_t>,
@@ -127,18 +130,19 @@ struct Snapshot : sbe::Message<SequencerSchema, "Snapshot", 8, TermField, IndexF
                       sbe::Field<"position", 8, std::int64_t>, sbe::Data<"replica", 9, sbe::VarAscii>> {};
 
 enum class ControlVerb : std::uint8_t {
-    kHalt = 0,      ///< Ends the source's writers. The source may be opened again.
-    kPromote = 1,   ///< A standby starts to write.
-    kSnapshot = 2,  ///< A replica takes a snapshot now.
-    kContinue = 3,  ///< Releases an application that is held because its replicas differ.
-    kRetire = 4,    ///< Halts a name, and ends its claims.
-    kDropSnapshot =
-        5,            ///< Withdraws a snapshot. In place of a replica, the request has its index in decimal.
-    kSwitch = 6,      ///< Makes a version active. The request has that in place of a replica.
-    kPlanSwitch = 7,  ///< Changes nothing. If kSwitch is possible, the refusal is one of `switch_way`.
+    kHalt = 0,          ///< Ends the source's writers. The source may be opened again.
+    kPromote = 1,       ///< A standby starts to write.
+    kSnapshot = 2,      ///< A replica takes a snapshot now.
+    kContinue = 3,      ///< Releases an application that is held because its replicas differ.
+    kRetire = 4,        ///< Halts a name, and ends its claims.
+    kDropSnapshot = 5,  ///< Withdraws a snapshot. The field `replica` holds its index in decimal.
+    kSwitch = 6,        ///< Makes a version active. The field `replica` holds the version.
+    /// A dry run of kSwitch. If the switch is possible, the refusal is one of the `switch_way` texts.
+    kPlanSwitch = 7,
     kCancelSwitch = 8,  ///< Ends an open hand-over.
-    kSkip = 9,          ///< Skips a message. The request has its index in place of a replica.
-    kPlanChecks = 10,   ///< Changes nothing. A refusal that begins with kUnchecked warns of a hand-over.
+    kSkip = 9,          ///< Skips a message. The field `replica` holds its index.
+    /// Changes nothing. The refusal begins with kUnchecked if a hand-over's snapshots would not be checked.
+    kPlanChecks = 10,
 };
 namespace switch_way {
 inline constexpr std::string_view kUnchecked = "a loss of state would go unnoticed: ";
@@ -148,7 +152,7 @@ inline constexpr std::string_view kByUndoing = "by undoing the last switch";
 inline constexpr std::string_view kNone = "already active";
 }  // namespace switch_way
 
-/// The other verbs never appear in an Instruction.
+/// Whether the verb can appear in an Instruction.
 [[nodiscard]] constexpr bool is_instruction(ControlVerb verb) {
     return verb == ControlVerb::kPromote || verb == ControlVerb::kSnapshot || verb == ControlVerb::kContinue;
 }
@@ -161,9 +165,9 @@ struct ControlVerbType
           sbe::Value<"CANCEL_SWITCH", ControlVerb::kCancelSwitch>, sbe::Value<"SKIP", ControlVerb::kSkip>,
           sbe::Value<"PLAN_CHECKS", ControlVerb::kPlanChecks>> {};
 
-/// An operator promotes a standby, orders a snapshot, or releases an application. A replica acts only if it
-/// reads this at the end of the log.
-/// application: the name under which its replicas write.
+/// An operator promotes a standby, orders a snapshot, or releases a held application. A replica acts on this
+/// only if it reads it at the end of the log, and not during a replay.
+/// application: the name under which the application's replicas write.
 /// replica: empty means every replica.
 struct Instruction : sbe::Message<SequencerSchema, "Instruction", 9, TermField, IndexField, TimeField,
                          sbe::Field<"verb", 7, ControlVerbType>, sbe::Data<"application", 8, sbe::VarAscii>,
@@ -183,8 +187,9 @@ using LogEvents =
 ///
 /// A replica uses the first three fields to show that the batch continues what the order has from its group
 /// (group_copies.h). Gateways and earlier builds leave them 0.
-/// firstUncompared: the first message that the replica has not yet compared with the order.
-/// sumBefore, sumAfter: the checksum of its messages from that one to the start and to the end of the batch.
+/// firstUncompared: the first message that the replica has not yet compared with the order. sumBefore,
+/// sumAfter: the checksum of the replica's messages from firstUncompared to the start and to the end of the
+/// batch.
 struct BatchRequest
     : sbe::Message<SequencerSchema, "BatchRequest", Batch::kId,
           sbe::Field<"firstUncompared", 1, std::uint64_t>, sbe::Field<"sumBefore", 2, std::uint32_t>,
@@ -202,7 +207,7 @@ struct ReplayRequest
     : sbe::Message<SequencerSchema, "ReplayRequest", 21, sbe::Field<"position", 1, std::int64_t>,
           sbe::Field<"sessionId", 2, std::int32_t>, sbe::Data<"channel", 3, sbe::VarAscii>> {};
 
-/// Asks that member to stop the replay.
+/// Asks the member to stop the replay that a ReplayRequest has started.
 struct ReplayStop
     : sbe::Message<SequencerSchema, "ReplayStop", 22, sbe::Field<"sessionId", 1, std::int32_t>> {};
 
@@ -228,42 +233,49 @@ struct Standby : sbe::Message<SequencerSchema, "Standby", 25, sbe::Field<"applie
                      sbe::Field<"version", 2, std::uint32_t>, sbe::Data<"application", 3, sbe::VarAscii>,
                      sbe::Data<"replica", 4, sbe::VarAscii>> {};
 
-/// A replica could not take or store its snapshot at this log position. The leader tells the operator who
-/// waits for it. Earlier builds ignore it.
+/// A replica could not take or store its snapshot at this log position. The leader passes the reason to the
+/// operator who waits for the snapshot. Earlier builds ignore this message.
 struct SnapshotFailed : sbe::Message<SequencerSchema, "SnapshotFailed", 26, SessionField, SourceField,
                             sbe::Field<"position", 7, std::int64_t>, sbe::Data<"reason", 8, sbe::VarUtf8>> {};
-/// A reason is cut to this length.  units: bytes
+/// The longest reason for a failed snapshot. A longer one is truncated.
+/// units: bytes
 inline constexpr std::size_t kSnapshotReasonMax = 240;
 
-/// A replica acts as this version, and has followed its application's rules up to this log position. It tells
-/// each leader before its first batch, from Level::kFast on.
+/// A replica declares that it acts as this version, and has followed its application's rules up to this log
+/// position. It sends this to each leader before its first batch, from Level::kFast on.
 struct ActsAs : sbe::Message<SequencerSchema, "ActsAs", 27, SessionField, SourceField,
                     sbe::Field<"position", 7, std::int64_t>, sbe::Field<"version", 8, std::uint32_t>> {};
 
-/// It follows the first Opened of a gateway for one application, in the same message. No leader logs it.
-/// application: empty stands for the only one.
-/// needsFreeName: the leader denies the opening if the name's gateway is connected.
-/// afterEpoch: unless it is 0, the leader denies the opening if another gateway has followed that epoch, or
-/// if the history is not the one named. The gateway knows its recipient already.
+/// Extends the first Opened of a gateway that writes to one application. It follows that Opened in the same
+/// message, and is never logged.
+/// application: the recipient's name. Empty means the cluster's only application.
+/// needsFreeName: the leader denies the opening if a gateway of this name is connected.
+/// afterEpoch: unless it is 0, the gateway is reopening, and knows its recipient already. The leader denies
+/// the opening if another gateway has opened since that epoch, or if historyHigh and historyLow name another
+/// history.
 struct OpenFor
     : sbe::Message<SequencerSchema, "OpenFor", 28, sbe::Field<"historyHigh", 2, std::uint64_t>,
           sbe::Field<"historyLow", 3, std::uint64_t>, sbe::Field<"afterEpoch", 4, std::uint32_t>,
           sbe::Field<"needsFreeName", 5, std::uint8_t>, sbe::Data<"application", 1, sbe::VarAscii>> {};
 
-/// The source id to which a gateway addresses its messages. The leader answers an OpenFor with it, before the
-/// OpenAnswer and without a source. An idle gateway repeats it to the leader, only for display.
-/// mayReopen: the cluster is at Level::kRepair, so every leader knows `afterEpoch`.
+/// The source id of the application to which a gateway addresses its messages. The leader sends this in
+/// answer to an OpenFor, before the OpenAnswer and with `source` unset. An idle gateway sends it back to the
+/// leader periodically, only for display.
+/// mayReopen: the cluster is at Level::kRepair, so every leader supports OpenFor's `afterEpoch`.
 struct Recipient
     : sbe::Message<SequencerSchema, "Recipient", 29, SessionField, SourceField,
           sbe::Field<"application", 7, std::uint16_t>, sbe::Field<"mayReopen", 8, std::uint8_t>> {};
-/// A writer describes itself in this longer form, which earlier leaders read as a Recipient.
-/// lacksFrom: the first index that a gateway lacks if it has long read nothing from the feed, or else 0. It
-/// repeats that, and any other form ends it.  placement: see layout/placement.h; 0: it is not told.
+/// A longer form of Recipient, in which a writer also reports its state. Earlier leaders read it as a
+/// Recipient.
+/// lacksFrom: if a gateway's feed has been silent for long, the first index that the gateway lacks; otherwise
+/// 0. The gateway repeats this report, and a Recipient without it clears the report.
+/// placement: see layout/placement.h; 0: not reported.
 struct RecipientAndState
     : sbe::Message<SequencerSchema, "RecipientAndState", Recipient::kId, SessionField, SourceField,
           sbe::Field<"application", 7, std::uint16_t>, sbe::Field<"mayReopen", 8, std::uint8_t>,
           sbe::Field<"lacksFrom", 9, std::uint64_t>, sbe::Field<"placement", 10, std::int32_t>> {};
-/// A replica that knows Level::kRepair sends this longer form, which earlier leaders read as an ActsAs.
+/// A longer form of ActsAs, from a replica that supports Level::kRepair. Earlier leaders read it as an
+/// ActsAs.
 struct ActsAsWithRepairs
     : sbe::Message<SequencerSchema, "ActsAsWithRepairs", ActsAs::kId, SessionField, SourceField,
           sbe::Field<"position", 7, std::int64_t>, sbe::Field<"version", 8, std::uint32_t>,
@@ -271,6 +283,7 @@ struct ActsAsWithRepairs
 
 // ---- from the leader to a writer
 
+/// The answer to a ControlRequest.
 /// refusal: one line that says why the command failed. It is empty if the command succeeded.
 struct ControlAnswer
     : sbe::Message<SequencerSchema, "ControlAnswer", 42, SessionField,
@@ -297,9 +310,9 @@ enum class DenialCause : std::uint8_t {
     kFenced = 0,        ///< A newer gateway has opened the name.
     kHalted = 1,        ///< An operator has halted this gateway.
     kGone = 2,          ///< The log says that this gateway is gone.
-    kNameTaken = 3,     ///< Somebody else has the name, or there is no room for another name.
-    kOtherHistory = 4,  ///< The epoch that an OpenFor names is of another history.
-    kTooEarly = 5,      ///< An OpenFor has come before the cluster's first application.
+    kNameTaken = 3,     ///< Another writer has the name, or there is no room for another name.
+    kOtherHistory = 4,  ///< The epoch that an OpenFor names belongs to another history.
+    kTooEarly = 5,      ///< An OpenFor has arrived before the cluster has any application.
 };
 struct DenialCauseType
     : sbe::Enum<"DenialCause", DenialCause, sbe::Value<"FENCED", DenialCause::kFenced>,

@@ -4,9 +4,10 @@
 /// A replica sends SnapshotOffer, the SnapshotParts and SnapshotFinish to the leader. Each is answered by
 /// SnapshotProgress, and each may be repeated. The faults mean:
 /// - kAgain: repeat the request a little later.
-/// - kGone: the leader knows nothing of this upload, because it is new or has given up. Offer it again.
+/// - kGone: the leader does not know this upload, because the leader is new or has dropped it. Offer the
+///   snapshot again.
 /// - kRefused: this snapshot will not be kept, and the text says why.
-/// threads: values.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +21,7 @@ namespace fulmar::sequencer {
 struct TransferSchema : sbe::Schema<"fulmar.sequencer.transfers", 7117, 1,
                             sbe::Description<"Applications' snapshots, to and from members.">> {};
 
-/// A sender leaves at most so many bytes of its parts unanswered. The leader may not take more.
+/// The most bytes of SnapshotParts that a sender may leave unanswered. The leader may refuse more.
 inline constexpr std::uint64_t kUploadWindow = 1024 * 1024;
 
 using TransferApplicationField = sbe::Field<"application", 1, std::uint32_t>;
@@ -30,39 +31,40 @@ using TransferIndexField = sbe::Field<"atIndex", 3, std::uint64_t>;
 template <class... Fields>
 using SnapshotOfferWith =
     sbe::Message<TransferSchema, "SnapshotOffer", 1, Fields..., sbe::Data<"replica", 1, sbe::VarAscii>>;
-/// Begins an upload, or asks how far it has come.
+/// Begins an upload, or asks how many bytes of it the leader has received.
 struct SnapshotOffer : WithSnapshotFields<SnapshotOfferWith> {};
 
-/// Bytes of the file. The leader takes a part only if it begins at `received`, and answers in either case.
-/// It delays the answer while its disk is behind.
+/// A part of the file. The leader accepts it only if `offset` equals the `received` of its SnapshotProgress,
+/// and answers in either case. The leader delays the answer while its disk is behind.
 struct SnapshotPart
     : sbe::Message<TransferSchema, "SnapshotPart", 2, TransferApplicationField, TransferVersionField,
           TransferIndexField, sbe::Field<"offset", 4, std::uint64_t>, sbe::Data<"bytes", 5, sbe::VarBytes>> {
 };
 
-/// Asks for the result. The fault is kAgain until a quorum holds the file and the log says so. An answer
-/// without isKept means that parts are missing.
+/// Asks for the upload's result. The fault is kAgain until a quorum holds the file and the log records that.
+/// An answer without isKept means that parts are missing.
 struct SnapshotFinish : sbe::Message<TransferSchema, "SnapshotFinish", 3, TransferApplicationField,
                             TransferVersionField, TransferIndexField> {};
 
-/// received: how many bytes the leader has taken. If that is less than the end of the part that was sent, the
-/// sender goes back to it.
-/// isKept: the log lists a snapshot of this application, version and index, so the sender is done. It may be
-/// another replica's.
+/// The leader's answer during an upload.
+/// received: how many bytes the leader has accepted. If that is less than the end of the part that was sent,
+/// the sender resumes from there.
+/// isKept: the log lists a snapshot of this application, version and index, so the sender is done. The listed
+/// snapshot may be another replica's.
 struct SnapshotProgress
     : sbe::Message<TransferSchema, "SnapshotProgress", 4, sbe::Field<"received", 1, std::uint64_t>,
           sbe::Field<"isKept", 2, std::uint8_t>> {};
 
-/// Asks any member for at most `max` bytes of a kept snapshot. The answer is a chunk of a file, as for the
-/// cluster's own snapshots. The fault is kGone if this member does not hold the file, and kAgain while it
-/// checks its files after a start. A leader also serves a snapshot that it is receiving, and says kAgain for
-/// bytes that it has not written yet.
+/// Asks any member for at most `max` bytes of a kept snapshot. The answer is a FileChunk, as for the
+/// cluster's own snapshots. The fault is kGone if this member does not hold the file, and kAgain while the
+/// member checks its files after a start. A leader also serves a snapshot that it is receiving, and answers
+/// kAgain for bytes that it has not written yet.
 struct SnapshotRead
     : sbe::Message<TransferSchema, "SnapshotRead", 5, TransferApplicationField, TransferVersionField,
           TransferIndexField, sbe::Field<"offset", 4, std::uint64_t>, sbe::Field<"max", 5, std::uint32_t>> {};
 
-/// Asks the leader for a snapshot that a replica is sending, and that the log may never list. The fault is
-/// kGone if there is none, and kUnknown from an older leader.
+/// Asks the leader about a snapshot that a replica is still uploading, and that the log may never list. The
+/// fault is kGone if there is no such upload, and kUnknown from an older leader.
 struct ArrivalQuery : sbe::Message<TransferSchema, "ArrivalQuery", 6, TransferApplicationField,
                           TransferVersionField, TransferIndexField> {};
 

@@ -1,5 +1,5 @@
-/// What members say to each other about applications' snapshots.
-/// threads: values.
+/// The messages by which members replicate applications' snapshots among themselves.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstddef>
@@ -12,21 +12,23 @@ namespace fulmar::sequencer {
 
 /// The files travel on this stream, to a member's catch-up address.
 inline constexpr std::int32_t kCopyStreamId = 7118;
-/// A leader takes so many snapshots at a time. All of them fit into one PendingSnapshots.
+/// The most uploads that a leader accepts at a time. All of them fit into one PendingSnapshots.
 inline constexpr std::size_t kUploadsMax = 8;
 
 template <class... Fields>
 using PendingGroupWith = sbe::Group<"uploads", 6, sbe::Field<"number", 7, std::uint64_t>, Fields...>;
 
-/// Leader to everybody, at intervals: fetch these snapshots, which I will log when a quorum holds them. I log
-/// no other one after `position` unless I name it here first. A number is unique within the term. I may
-/// still be receiving them.
+/// The leader periodically tells all members to fetch these snapshots, which it will log when a quorum holds
+/// them. It may still be receiving them. After `logPosition` it logs no snapshot that it has not first
+/// announced in this message.
+/// number: identifies an upload within the term.
 struct PendingSnapshots
     : sbe::Message<cluster::FilesSchema, "PendingSnapshots", 10, cluster::ClusterIdField, cluster::FromField,
           cluster::ToField, sbe::Field<"term", 4, std::int64_t>, sbe::Field<"logPosition", 5, std::int64_t>,
           WithSnapshotFields<PendingGroupWith>> {};
 
-/// To everybody, at intervals. The fields are those of MemberHoldings.
+/// Each member periodically sends this to all others, to report which snapshots it holds. The fields are
+/// those of MemberHoldings.
 struct Holdings : sbe::Message<cluster::FilesSchema, "Holdings", 11, cluster::ClusterIdField,
                       cluster::FromField, cluster::ToField, sbe::Field<"diskHigh", 4, std::uint64_t>,
                       sbe::Field<"diskLow", 5, std::uint64_t>, sbe::Field<"allowed", 6, std::int64_t>,
@@ -39,10 +41,11 @@ struct Holdings : sbe::Message<cluster::FilesSchema, "Holdings", 11, cluster::Cl
 template <class... Fields>
 using CopyRequestWith = sbe::Message<cluster::FilesSchema, "CopyRequest", 12, cluster::ClusterIdField,
     cluster::FromField, cluster::ToField, Fields..., sbe::Field<"sessionId", 4, std::int32_t>>;
-/// Publish this snapshot to my catch-up address, with this session id.
+/// Asks a member to publish this snapshot to the sender's catch-up address, with this session id.
 struct CopyRequest : WithSnapshotFields<CopyRequestWith> {};
 
-/// I do not hold what that request names, or will not send the rest of it.
+/// Refuses the CopyRequest with this session id: the member does not hold the snapshot, or will not send the
+/// rest of it.
 struct CopyRefusal : sbe::Message<cluster::FilesSchema, "CopyRefusal", 13, cluster::ClusterIdField,
                          cluster::FromField, cluster::ToField, sbe::Field<"sessionId", 4, std::int32_t>> {};
 

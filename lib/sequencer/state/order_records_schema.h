@@ -1,6 +1,6 @@
-/// The records that hold the order in a member's snapshot. They stand between the cluster's timers and its
-/// services (cluster/snapshot_schema.h), in the order in which they are described here.
-/// threads: values.
+/// The records that hold the order's state in a member's snapshot. They come after the cluster's timers and
+/// before its services (cluster/snapshot_schema.h), in the order of this file.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include "cluster/snapshot_schema.h"
@@ -18,8 +18,8 @@ using cluster::YesNoType;
 struct SnapshotOrder : sbe::Message<SnapshotSchema, "SnapshotOrder", 7, sbe::Field<"index", 1, std::uint64_t>,
                            sbe::Field<"timestamp", 2, ClusterTime>> {};
 
-/// One for each SourceState, in the order of their ids. A SnapshotDispute follows the block if its replicas
-/// have ever differed from the order. Older builds skip that.
+/// One record for each SourceState, sorted by id. A SnapshotDispute follows the block if a replica of the
+/// source has ever diverged. Older builds skip the SnapshotDispute.
 struct SnapshotSource
     : sbe::Message<SnapshotSchema, "SnapshotSource", 8, sbe::Field<"source", 1, std::uint16_t>,
           sbe::Field<"kind", 2, SourceKindType>, sbe::Field<"epoch", 3, std::uint32_t>,
@@ -34,8 +34,8 @@ struct DisputeVerdictType
           sbe::Value<"EVEN", Dispute::Verdict::kEven>,
           sbe::Value<"OUTNUMBERED", Dispute::Verdict::kOutnumbered>> {};
 
-/// It is part of a SnapshotSource record. An operator has decided that the order stands up to index
-/// `settled`.
+/// The Dispute of a source, as a part of its SnapshotSource record.
+/// settled: an operator has accepted the order up to this index.
 struct SnapshotDispute
     : sbe::Message<SnapshotSchema, "SnapshotDispute", 11, sbe::Field<"settled", 1, std::uint64_t>,
           sbe::Field<"verdict", 2, DisputeVerdictType>,
@@ -43,24 +43,24 @@ struct SnapshotDispute
               sbe::Field<"atIndex", 5, std::uint64_t>, sbe::Field<"own", 6, std::uint64_t>,
               sbe::Field<"logged", 7, std::uint64_t>>> {};
 
-/// It follows its source, once for each writer.
+/// One record for each writer of the preceding SnapshotSource.
 struct SnapshotSourceWriter
     : sbe::Message<SnapshotSchema, "SnapshotSourceWriter", 9, sbe::Field<"clusterSessionId", 1, std::int64_t>,
           sbe::Field<"openId", 2, std::uint64_t>, sbe::Data<"replica", 3, sbe::VarAscii>> {};
 
-/// It follows its source, once for each replica that has a snapshot.
+/// One record for each replica of the preceding SnapshotSource that has a snapshot.
 struct SnapshotReplica
     : sbe::Message<SnapshotSchema, "SnapshotReplica", 10, sbe::Field<"logPosition", 1, std::int64_t>,
           sbe::Data<"replica", 2, sbe::VarAscii>> {};
 
-// The records of Claims follow those of the order. They are written only at the level Level::kHistory.
+// The records of Claims follow those of the order. They are written from Level::kHistory on.
 
-/// The highest application id that was assigned, and the released place.
+/// The highest application id that was assigned, and the place before which the log is released.
 struct SnapshotClaims : sbe::Message<SnapshotSchema, "SnapshotClaims", 16,
                             sbe::Field<"position", 1, std::int64_t>, sbe::Field<"atIndex", 2, std::uint64_t>,
                             sbe::Field<"atTime", 3, std::int64_t>, sbe::Field<"lastId", 4, std::uint32_t>> {};
 
-/// One for each ClaimedApplication, in the order of their ids. The place is its first one.
+/// One record for each ClaimedApplication, sorted by id. The place is where the application begins.
 struct SnapshotApplication
     : sbe::Message<SnapshotSchema, "SnapshotApplication", 17, sbe::Field<"position", 1, std::int64_t>,
           sbe::Field<"atIndex", 2, std::uint64_t>, sbe::Field<"atTime", 3, std::int64_t>,
@@ -68,7 +68,7 @@ struct SnapshotApplication
           sbe::Field<"role", 6, ReplicaRoleType>, sbe::Data<"name", 7, sbe::VarAscii>,
           sbe::Data<"principal", 8, sbe::VarBytes>> {};
 
-/// It follows its application, once for each VersionUse.
+/// One record for each VersionUse of the preceding SnapshotApplication.
 struct SnapshotVersionUse
     : sbe::Message<SnapshotSchema, "SnapshotVersionUse", 18, sbe::Field<"seen", 1, std::int64_t>,
           sbe::Field<"writerSeen", 2, std::int64_t>, sbe::Field<"fromStartSeen", 3, std::int64_t>,
@@ -76,21 +76,21 @@ struct SnapshotVersionUse
 
 template <class... Fields>
 using SnapshotKeptFileWith = sbe::Message<SnapshotSchema, "SnapshotKeptFile", 19, Fields...>;
-/// It follows its application, once for each KeptSnapshot.
+/// One record for each KeptSnapshot of the preceding SnapshotApplication.
 struct SnapshotKeptFile : WithSnapshotFields<SnapshotKeptFileWith> {};
 
-/// One for each retired name.
+/// One record for each retired name.
 struct SnapshotRetirement
     : sbe::Message<SnapshotSchema, "SnapshotRetirement", 20, sbe::Field<"position", 1, std::int64_t>,
           sbe::Field<"atIndex", 2, std::uint64_t>, sbe::Field<"atTime", 3, std::int64_t>,
           sbe::Field<"isReopened", 4, YesNoType>, sbe::Data<"name", 5, sbe::VarAscii>> {};
 
-/// One for each OrderAtBranch.
+/// One record for each OrderAtBranch.
 struct SnapshotOrderAtBranch
     : sbe::Message<SnapshotSchema, "SnapshotOrderAtBranch", 21, sbe::Field<"position", 1, std::int64_t>,
           sbe::Field<"atIndex", 2, std::uint64_t>, sbe::Field<"atTime", 3, std::int64_t>> {};
 
-/// It follows its branch, once for each gateway.
+/// One record for each gateway of the preceding SnapshotOrderAtBranch.
 struct SnapshotGatewayAtBranch
     : sbe::Message<SnapshotSchema, "SnapshotGatewayAtBranch", 22, sbe::Field<"sequence", 1, std::uint64_t>,
           sbe::Field<"previous", 2, std::uint64_t>, sbe::Field<"epoch", 3, std::uint32_t>,
@@ -98,10 +98,10 @@ struct SnapshotGatewayAtBranch
 
 template <class... Fields>
 using SnapshotRuleWith = sbe::Message<SnapshotSchema, "SnapshotRule", 23, Fields...>;
-/// It follows its application, once for each RuleChange.
+/// One record for each RuleChange of the preceding SnapshotApplication.
 struct SnapshotRule : WithRuleFields<SnapshotRuleWith> {};
-/// This byte follows the record of a switch whose version has written nothing. Older members do not look
-/// there.
+/// This byte follows the SnapshotRule of a switch whose new version has written nothing yet. Older members
+/// ignore it.
 inline constexpr std::byte kUntriedMark{1};
 
 using ClaimRecords = sbe::Messages<SnapshotClaims, SnapshotApplication, SnapshotVersionUse, SnapshotKeptFile,
