@@ -1,10 +1,11 @@
-/// Polls thousands of images at the cost of those on which clients are sending.
+/// Polls thousands of client images, at a cost that depends only on the active ones.
 ///
-/// An image that has delivered lately is polled in each round. A quiet one rests, and its writer posts its
-/// next frame to layout::Arrivals. A sweep polls kSweepStep images a round while that is not enough: for
-/// writers that do not post, after a missed post, and when more than kBusyMax clients are sending. A first
-/// message among 10,000 images then waits for up to 157 rounds.
-/// threads: the member's, which also runs the client's image handlers.
+/// An image that has delivered recently is busy, and is polled in each round. A quiet image is marked as
+/// resting, and its writer then announces its next frame in layout::Arrivals. Where that is not enough, a
+/// sweep polls kSweepStep images a round: for writers that announce nothing, after a missed announcement, and
+/// when more than kBusyMax clients are sending. A first message among 10,000 images then waits for up to 157
+/// rounds.
+/// threads: the member's thread, which also runs the client's image handlers.
 #pragma once
 
 #include <cstddef>
@@ -21,13 +22,14 @@ class BusyImages {
   public:
     explicit BusyImages(const layout::Arrivals& arrivals) : arrivals_(arrivals) { busy_.reserve(kBusyMax); }
 
-    /// The image must not be a spy's, since the resting mark of that log belongs to the driver's sender.
+    /// Adds an image. It must not be a spy's, since the resting mark of a spied log belongs to the driver's
+    /// sender.
     void add(Image& image);
     /// Must be called when an image becomes unavailable.
     void forget(const Image& image);
 
-    /// Busy and quiet images each deliver up to `limit` fragments, so that neither kind starves the other.
-    /// The call is `handler(image, fragment, header)`.
+    /// Calls `handler(image, fragment, header)` for each fragment. Busy and quiet images each deliver up to
+    /// `limit` fragments, so that neither kind starves the other.
     template <class Handler>
     int poll(Handler& handler, int limit) {
         if (all_.size() <= kBusyMax) {
@@ -39,10 +41,11 @@ class BusyImages {
         return fragments + sweep(handler, limit);
     }
 
-    /// Whether rounds pay for a sweep.
+    /// Whether a sweep is in progress.
     [[nodiscard]] bool is_sweeping() const { return sweeps_left_ > 0; }
-    /// A sleeper must finish its sweep, because it may have been woken for any image. While some writer never
-    /// posts, the sweep never ends, and pauses once several passes have found nothing.
+    /// When the next poll is due. A thread must finish its sweep before it sleeps, because it may have been
+    /// woken for any image. If some writer never announces its frames, the sweep never ends, but it pauses
+    /// once several passes have found nothing.
     [[nodiscard]] Instant next_due(Instant now) const;
 
   private:
@@ -51,7 +54,7 @@ class BusyImages {
 
     struct Entry {
         Image* image = nullptr;
-        std::size_t place = 0;  ///< in all_
+        std::size_t place = 0;  ///< the entry's index in all_
         std::uint32_t quiet_rounds = 0;
         bool is_busy = false;
     };
@@ -62,7 +65,7 @@ class BusyImages {
                                          const Header& header) { return handler(image, fragment, header); },
             limit);
     }
-    /// Each round begins with another image, so that the limit favours none.
+    /// Each round begins with a different image, so that the limit favours none.
     template <class Handler>
     int poll_each(const std::vector<Entry*>& entries, Handler& handler, int limit) {
         first_ = first_ + 1 < entries.size() ? first_ + 1 : 0;
@@ -77,7 +80,8 @@ class BusyImages {
         return total;
     }
 
-    /// Without a sweep one image a round is polled all the same, in case its writer has died before its post.
+    /// Even when no sweep is in progress, one image is polled in each round, in case its writer has died
+    /// before announcing a frame.
     template <class Handler>
     int sweep(Handler& handler, int limit) {
         int total = 0;
@@ -97,7 +101,7 @@ class BusyImages {
     void rest_quiet_ones();
     void make_busy(Entry& entry);
     [[nodiscard]] Entry& next_in_sweep();
-    /// The sweep ends its present pass and makes a whole one.
+    /// Makes the sweep finish its present pass, and then make one complete pass.
     void sweep_all() { sweeps_left_ = 2; }
     [[nodiscard]] static bool settle(const Image& image);
 
@@ -106,9 +110,9 @@ class BusyImages {
     std::vector<Entry*> all_;
     std::vector<Entry*> busy_;  ///< the oldest first
     std::size_t first_ = 0;
-    std::size_t swept_ = 0;  ///< the place that the sweep has polled last
+    std::size_t swept_ = 0;  ///< the index in all_ that the sweep has polled last
     int sweeps_left_ = 0;
-    int quiet_passes_ = 0;  ///< since an image became busy
+    int quiet_passes_ = 0;  ///< the passes since an image last became busy
 };
 
 }  // namespace fulmar::cluster

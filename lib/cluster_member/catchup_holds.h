@@ -1,6 +1,6 @@
-/// The log that a leader keeps for followers that are catching up. Each holds the log from its own position
-/// on, and only while that position moves.
-/// threads: the member's.
+/// Tracks how much log a leader must keep for followers that are catching up. Each follower holds back the
+/// purge at its own position, but only while that position advances.
+/// threads: the member's thread.
 #pragma once
 
 #include <algorithm>
@@ -14,7 +14,8 @@ namespace fulmar::cluster {
 
 class CatchupHolds {
   public:
-    /// It covers a follower that installs a snapshot and opens its directory again.
+    /// A hold lapses after this long without progress. That is enough for a follower to install a snapshot
+    /// and reopen its directory.
     static constexpr Duration kHoldTimeout = seconds(5);
 
     /// A follower needs the log from `position` on.
@@ -24,7 +25,8 @@ class CatchupHolds {
             hold = {position, now};
         }
     }
-    /// The follower has caught up, and holds nothing until it is noted at another position.
+    /// Ends the hold of a follower that has caught up. It holds nothing until note() gives it a different
+    /// position.
     void release(raft::MemberId follower) {
         if (const auto found = holds_.find(follower); found != holds_.end()) {
             found->second.is_released = true;

@@ -1,7 +1,8 @@
 /// Everything that a member does for its clients. Every member takes their requests to connect, and redirects
 /// them to the leader. The leader puts their messages into the log, fires the services' timers, answers
-/// queries, and sends what the replicated state replies.
-/// threads: the member's.  errors: error(), which stays.
+/// queries, and sends the replicated state's replies.
+/// threads: the member's thread.
+/// errors: error() is permanent.
 #pragma once
 
 #include <cstdint>
@@ -37,7 +38,8 @@ class ClientService {
         leadership_ = leadership;
     }
 
-    /// Ends all sessions and opens none, unless `why` is empty. The text outlives this object.
+    /// Ends all sessions and refuses new ones, with the reason `why`. An empty `why` ends the refusal. The
+    /// text must outlive this object.
     void refuse_all(std::string_view why) {
         connects_.refuse_all(why);
         if (!why.empty() && leadership_.is_ours) {
@@ -45,7 +47,7 @@ class ClientService {
         }
     }
 
-    /// Moves messages, and returns the work done.
+    /// Moves clients' messages into the log and replies to the clients. Returns the work done.
     int poll(Instant now);
     /// Returns when a service's timer or the ingress needs a poll.
     [[nodiscard]] Instant next_due(Instant now) const;
@@ -59,10 +61,10 @@ class ClientService {
         return leadership_.is_ours && connects_.reaches_nobody(now) && !sessions_.reaches_any();
     }
 
-    /// Returns false unless the visitor asks where the log ends.
+    /// Handles a visit that asks where the log ends (ConfirmEnd). Returns false for any other request.
     [[nodiscard]] bool on_visit(Visit& visit);
 
-    // These pass the output of the replicated state on (StateOutput), if this member leads.
+    // These forward the output of the replicated state (StateOutput) to the clients, if this member leads.
     void on_opened(const SessionTable::Session& session, Instant now);
     void on_closed(SessionId session, CloseReason why);
     void on_reply(SessionId id, std::uint64_t sequence, ReplyCode code, std::int64_t position,
@@ -90,7 +92,7 @@ class ClientService {
     ClientSessions sessions_;
     PendingReads reads_;
     Ingress ingress_;
-    std::optional<std::int64_t> due_timer_;  // The log has not taken its event yet.
+    std::optional<std::int64_t> due_timer_;  // a due timer whose event the log has not accepted yet
 };
 
 }  // namespace fulmar::cluster

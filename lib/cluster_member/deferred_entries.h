@@ -1,6 +1,6 @@
-/// Entries that a leader has put in order, and has not yet given to the log's stream. They enter it in one
-/// step, so that members receive and sync them together.
-/// threads: the member's. It allocates only for its first entry.
+/// Entries that a leader has sequenced, but not yet offered to the log's stream. They are offered together,
+/// so that members receive and sync them together.
+/// threads: the member's thread. The class allocates only for its first entry.
 #pragma once
 
 #include <algorithm>
@@ -17,11 +17,12 @@ namespace fulmar::cluster {
 class DeferredEntries {
   public:
     [[nodiscard]] bool is_empty() const { return length_ == 0; }
-    /// The room that they will take in the log.  units: bytes
+    /// The room that the entries will take in the log.
+    /// units: bytes
     [[nodiscard]] std::int64_t length() const { return length_; }
 
-    /// Returns false unless the entry fits here, and into one frame of the stream's present term and window.
-    /// So its position is known before it is offered.
+    /// Adds an entry if it fits into this buffer, into one frame, and into the stream's present term and
+    /// window. Its position is thus known before it is offered. Returns false if it does not fit.
     [[nodiscard]] bool add(term::Buffers pieces, const ExclusivePublication& log) {
         const std::int32_t size = client::gathered_length(pieces);
         if (size > log.max_payload_length()) {
@@ -40,7 +41,7 @@ class DeferredEntries {
             entries_.empty() ? bytes_.data() : entries_.back().data() + entries_.back().size();
         const auto room = std::span(bytes_).subspan(static_cast<std::size_t>(end - bytes_.data()));
         if (std::ssize(room) < size) {
-            return false;  // Only some of the earlier ones have left.
+            return false;  // A partial offer has left earlier entries at the buffer's end.
         }
         for (auto at = room.begin(); const std::span<const std::byte> piece : pieces) {
             at = std::ranges::copy(piece, at).out;
@@ -50,7 +51,7 @@ class DeferredEntries {
         return true;
     }
 
-    /// Returns how many the stream has taken. The others stay.
+    /// Offers the entries to the stream, and returns how many it has accepted. The others stay here.
     std::size_t offer(ExclusivePublication& log) {
         const auto taken = static_cast<std::ptrdiff_t>(log.offer_many(entries_).count);
         for (const std::span<const std::byte> entry : std::span(entries_.begin(), entries_.begin() + taken)) {
@@ -73,7 +74,7 @@ class DeferredEntries {
     }
 
     std::int64_t length_ = 0;
-    std::vector<std::span<const std::byte>> entries_;  // in bytes_
+    std::vector<std::span<const std::byte>> entries_;  // views into bytes_
     std::vector<std::byte> bytes_;
 };
 

@@ -1,6 +1,7 @@
-/// Receives one file at a time from another member's FileServer, and makes it durable under a temporary
-/// name. The owner sends the request and checks the content.
-/// threads: the member's.  errors: failure(), of one transfer; error() is one that stays.
+/// Receives one file at a time from another member's FileServer, and makes it durable under a temporary name.
+/// The owner sends the request and checks the content.
+/// threads: the member's thread.
+/// errors: failure() concerns one transfer; error() is permanent.
 #pragma once
 
 #include <cstdint>
@@ -22,36 +23,37 @@ class FileFetch {
   public:
     struct Subject {
         std::int32_t stream_id = 0;
-        std::string file_name;  ///< the temporary one
-        Duration timeout;       ///< A transfer that has begun is given up after so long without a byte.
+        std::string file_name;  ///< the file's temporary name
+        Duration timeout;       ///< A transfer that has begun is abandoned after this long without a byte.
         std::uint64_t seed = 0;
-        std::function<void(std::span<const std::byte>)> on_bytes{};  ///< sees the file as it arrives
+        /// called with the file's bytes as they arrive.
+        std::function<void(std::span<const std::byte>)> on_bytes{};
     };
     enum class State : std::uint8_t {
         kIdle,
         kReceiving,
-        kWriting,   ///< the last bytes
-        kDropping,  ///< what is given up
+        kWriting,   ///< All bytes have arrived, and the last ones are being written.
+        kDropping,  ///< The file of an abandoned transfer is being removed.
         kWhole,     ///< The file is durable.
-        kFailed,    ///< The file is gone.
+        kFailed,    ///< The transfer has failed, and the file is removed.
     };
 
     FileFetch(const MemberOptions& options, Client& client, archive::StorageHub& storage, Subject subject);
 
     [[nodiscard]] State state() const { return state_; }
-    /// From kIdle on. Returns the session id that the request must name. With a `length`, a sender that
-    /// announces another one is refused.
+    /// Starts a transfer in the state kIdle. Returns the session id that the request must name. If `length`
+    /// is given, a sender that announces a different length is refused.
     [[nodiscard]] std::int32_t start(Instant now, std::optional<std::int64_t> length = {});
     int poll(Instant now);
-    /// Gives up a transfer that is still receiving.
+    /// Abandons a transfer that is still receiving.
     void cancel();
-    /// From kWhole or kFailed on: makes it idle. A whole file is the caller's.
+    /// Returns from kWhole or kFailed to kIdle. After kWhole, the caller owns the file.
     void reset();
 
     [[nodiscard]] std::int32_t session_id() const { return session_id_; }
     [[nodiscard]] const std::string& file_name() const { return subject_.file_name; }
     [[nodiscard]] std::int64_t received() const { return received_; }
-    /// With kFailed: what this member's disk has said. It is empty if the sender has failed.
+    /// In the state kFailed: the error of this member's disk. It is empty if the sender has failed.
     [[nodiscard]] const std::optional<Error>& failure() const { return failure_; }
     [[nodiscard]] const std::optional<Error>& error() const { return subscriptions_.error(); }
 
@@ -69,9 +71,9 @@ class FileFetch {
     std::int32_t session_id_ = 0;
     Instant moved_;
     std::optional<std::int64_t> expected_;
-    std::int64_t length_ = -1;  // as the sender says; -1: it has not; 0: it is wrong
+    std::int64_t length_ = -1;  // as announced by the sender; -1: not yet; 0: invalid
     std::int64_t received_ = 0;
-    std::unique_ptr<SnapshotOutput> output_;  // from the first bytes on
+    std::unique_ptr<SnapshotOutput> output_;  // null until the first bytes arrive
     std::optional<Error> failure_;
 };
 

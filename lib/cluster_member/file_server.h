@@ -1,7 +1,8 @@
-/// Sends files of the member's directory to other members that ask. Each file is a stream of its own: the
-/// length (i64) and then the bytes, however they are cut into messages. Empty messages fill the wait for a
-/// file that is still being written. FileFetch is the other end.
-/// threads: the member's.  errors: told to on_error; who asked asks again.
+/// Sends files of the member's directory to other members on request. Each file has a stream of its own:
+/// first the length (i64), and then the bytes in messages of any size. Empty messages keep the stream alive
+/// while a file is still being written. FileFetch is the receiving end.
+/// threads: the member's thread.
+/// errors: they go to on_error, and the requesting member asks again.
 #pragma once
 
 #include <cstdint>
@@ -18,13 +19,13 @@ namespace fulmar::cluster {
 
 class FileServer {
   public:
-    /// A transfer ends when it has not moved for `timeout`.
+    /// A transfer ends after `timeout` without progress.
     FileServer(const MemberOptions& options, Client& client, archive::StorageHub& storage,
         std::int32_t stream_id, Duration timeout);
     ~FileServer();
 
-    /// A member has one transfer at a time, so the one before ends.
-    /// With `growing`, it sends that file as far as it is written, and follows its changes of name.
+    /// Starts to send a file, and ends any earlier transfer to that member. With `growing`, the file is still
+    /// being written: the transfer sends it as it grows, and follows its renames.
     void start(raft::MemberId to, std::int32_t session_id, const std::string& name,
         std::shared_ptr<const GrowingFile> growing = {});
     void stop(raft::MemberId to);

@@ -1,6 +1,6 @@
-/// Passes the leadership to another member when this one shuts down, differs from a quorum, is cut off from
-/// its clients, cannot replicate, or is in the way of a change of members.
-/// threads: the member's.
+/// Transfers the leadership to another member when this one shuts down, differs from a quorum, is unreachable
+/// for clients, cannot replicate, or is to be demoted or removed.
+/// threads: the member's thread.
 #pragma once
 
 #include <optional>
@@ -20,26 +20,29 @@ class LeaderTransfer {
         const MemberComparison& comparison, const MemberHealth& health)
         : options_(options), node_(node), links_(links), comparison_(comparison), health_(health) {}
 
-    /// A leader that differs from a quorum asks one of that quorum to lead. It asks the next one each time,
-    /// because a member may be silent.
+    /// If the leader differs from a quorum (MemberComparison), it asks a member of that quorum to lead. Each
+    /// attempt asks the next member, because a member may be down.
     void if_apart();
-    /// A leader that clients cannot reach asks a sound voter that they can to lead (lib/decisions/0085).
+    /// If clients cannot reach the leader, it asks a healthy voter that they can reach to lead
+    /// (lib/decisions/0085).
     void if_cut_off(const MemberRecords& member_records, Instant now);
 
     /// A leader that cannot replicate asks the next voter to lead (lib/decisions/0125). Returns false if no
     /// other leader could commit either.
     [[nodiscard]] bool give_up(const MemberRecords& member_records);
-    /// Steps down if that voter has not taken over in time, as when it cannot get the end of the log.
+    /// Steps down if the voter that give_up() asked has not taken over in time, for example because it cannot
+    /// get the end of the log.
     void finish_giving_up();
 
-    /// Asks the voter with the longest log to lead, if possible one that clients reach. The log stands still
-    /// meanwhile, so a failed attempt is followed by a pause. Returns whether an attempt is under way.
+    /// Asks the voter with the longest log to lead, if possible one that clients can reach. The log takes no
+    /// entries during an attempt, so a failed one is followed by a pause. Returns whether an attempt is in
+    /// progress.
     bool to_another(const MemberRecords& member_records, Instant now);
 
-    /// The member shuts down. A successor gets two election timeouts to take over.
+    /// Begins the member's shutdown. A successor gets two election timeouts to take over.
     void begin_leaving(Instant now);
     [[nodiscard]] bool is_leaving() const { return leave_by_.has_value(); }
-    /// Returns true once: when the member leads no longer, or the time is up.
+    /// After begin_leaving(), returns true exactly once: when the member no longer leads, or the time is up.
     [[nodiscard]] bool leaves_now(Instant now);
     [[nodiscard]] bool has_left() const { return has_left_; }
 
@@ -55,7 +58,8 @@ class LeaderTransfer {
     const ConsensusLinks& links_;
     const MemberComparison& comparison_;
     const MemberHealth& health_;
-    Instant cut_off_since_ = Instant::never();  // while another member could serve
+    // Since when clients could reach another voter, but not this leader.
+    Instant cut_off_since_ = Instant::never();
     raft::MemberId asked_last_ = raft::kNobody;
     std::optional<raft::Term> given_up_;
     std::optional<Instant> leave_by_;

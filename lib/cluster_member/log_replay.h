@@ -1,7 +1,8 @@
-/// A part of the member's log, from its files to one who has missed it, on a stream of its own at the log's
-/// positions. It goes on with the log until it is stopped, or until it gets no further for a second although
-/// there is more: then nobody reads it.
-/// threads: the member's.  errors: trouble(), when it is over.
+/// Replays a member's log from its files to a reader that has missed a part of it. The replay is a stream of
+/// its own, with the log's positions. It follows the growing log until it is stopped, or until the reader has
+/// taken nothing for a second although more is available.
+/// threads: the member's thread.
+/// errors: see trouble(), once is_over() is true.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +17,7 @@ namespace fulmar::cluster {
 
 class LogReplay {
   public:
-    /// What is replayed: the member's log, of which `written` says how far it may be read.
+    /// The log to replay. `written` is the position up to which its files may be read.
     struct Log {
         archive::SegmentShape shape;
         std::int64_t recording_id = 0;
@@ -27,16 +28,17 @@ class LogReplay {
     LogReplay(Client& client, archive::StorageHub& storage, Log log, std::int64_t position)
         : client_(client), storage_(storage), log_(std::move(log)), position_(position) {}
 
-    /// `channel`: that of an exclusive publication which begins at the position.  errors: the client's.
+    /// Adds the replay's exclusive publication. `channel` must start it at begin_position().
+    /// errors: the client cannot add the publication.
     [[nodiscard]] Status open(const std::string& channel, std::int32_t stream_id) {
         return publication_.ask(client_, channel, stream_id);
     }
     int poll(Instant now);
     void stop() { is_stopping_ = true; }
 
-    /// No file of it is open, and it may be destroyed.
+    /// Whether the replay has ended and closed its files, so that it may be destroyed.
     [[nodiscard]] bool is_over() const;
-    /// Why it ended, where nobody asked for that; empty: it did as it was told.
+    /// Why the replay has failed. It is empty if the replay has ended normally.
     [[nodiscard]] const std::string& trouble() const { return trouble_; }
     [[nodiscard]] std::int64_t begin_position() const { return position_; }
 

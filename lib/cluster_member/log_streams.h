@@ -1,6 +1,7 @@
 /// Moves the log between members, as the consensus orders. A leader publishes it and replays parts of it to
 /// followers that are catching up. Every member, the leader included, records the stream in its LogStore.
-/// threads: the member's.  errors: error(), which stays.
+/// threads: the member's thread.
+/// errors: error() is permanent.
 #pragma once
 
 #include <atomic>
@@ -30,13 +31,14 @@ class LogStreams {
     };
     LogStreams(const Parts& parts, std::uint64_t seed);
 
-    /// `published` is the end of the last message that this member has appended as a leader.
+    /// Carries out an order of the consensus: to lead, follow, stop or truncate. `published` is the end of
+    /// the last message that this member has appended as a leader.
     void execute(const raft::Order& order, std::int64_t published, Instant now);
     /// The consensus's last order.
     [[nodiscard]] const raft::Order& order() const { return order_; }
     [[nodiscard]] bool is_leading() const { return order_.kind == raft::Order::Kind::kLead; }
 
-    /// Hands what has arrived to the store, and returns the work done.
+    /// Passes the received log to the store, and returns the work done.
     int receive(Instant now) {
         source_ = nullptr;
         if (is_order_open_) {
@@ -48,18 +50,22 @@ class LogStreams {
         }
         return source_ != nullptr ? log_.take(*source_) : 0;
     }
-    /// The image that the log has arrived by in this turn, or null.
+    /// The image from which this duty cycle has received the log, or null.
     [[nodiscard]] Image* source() const { return source_; }
-    /// Reports the store's progress to the consensus and to the replays, and returns it if there was any.
+    /// Reports the store's progress to the consensus and to the replays. Returns that progress, or nothing if
+    /// there was none.
     [[nodiscard]] std::optional<raft::LogUpdate> report_progress();
 
     /// Opens and closes streams, and returns the work done.
     int maintain(Instant now);
-    /// Keeps a follower from taking its own slow disk for a silent stream.
+    /// Tells the LogFollower when the stream pauses because of slow disks, so that it does not mistake the
+    /// pause for a broken stream.
     void watch_disk();
-    /// Gives the consensus the older terms that it needs for a follower far behind.
+    /// Reads older leadership terms from the log, which the consensus needs for a follower that is far
+    /// behind.
     void read_older_terms(Instant now);
-    /// `term` is the one in which this member serves clients.
+    /// Starts the replay that a follower asks for. `term` is the leadership term in which this member serves
+    /// clients.
     void on_catchup(raft::MemberId from, const sbe::Decoder<CatchupRequest>& request, raft::Term term);
 
     [[nodiscard]] LogPublisher& publisher() { return publisher_; }
@@ -79,9 +85,9 @@ class LogStreams {
     raft::Node& node_;
     LogStore& log_;
     raft::Order order_;
-    bool is_order_open_ = false;  // Stopping and truncating take their time.
-    std::int64_t tail_end_ =
-        0;  // A former leader records its stream up to here before it stops. 0: it does not.
+    bool is_order_open_ = false;  // An order to stop or to truncate is still in progress.
+    // A former leader records its own stream up to this position before it stops; 0: none.
+    std::int64_t tail_end_ = 0;
     LogPublisher publisher_;
     LogFollower follower_;
     CatchupServer catchup_;

@@ -1,8 +1,9 @@
-/// What a member permits the driver that a request comes from, and where it answers (lib/decisions/0117).
+/// Authorizes requests by the link role of the driver that sent them, and restricts the channels on which a
+/// member answers to that driver (lib/decisions/0117).
 ///
-/// A `peer` is that of the request's image. It is null for a program on the member's own driver, and for
-/// plain packets. Those have no role, and only logins limit them.
-/// threads: functions of their arguments.
+/// Each `peer` argument is the LinkPeer of the request's image. It is null for a program on the member's own
+/// driver, and for unencrypted packets. Such requests have no role, so only logins restrict them.
+/// threads: pure functions.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +17,7 @@ namespace fulmar::cluster {
 
 struct MemberOptions;
 
-/// What a reader may not do.
+/// The actions that need a higher role than LinkRole::kReader.
 enum class Right : std::uint8_t { kSession, kWrite, kReplica, kStoreSnapshot, kCommand, kRetireBackup };
 
 [[nodiscard]] inline bool has_right(const LinkPeer* peer, Right right) {
@@ -24,26 +25,27 @@ enum class Right : std::uint8_t { kSession, kWrite, kReplica, kStoreSnapshot, kC
     return peer == nullptr || peer->acts_as(is_operators ? LinkRole::kOperator : LinkRole::kGateway) ||
            (right == Right::kSession && peer->acts_as(LinkRole::kOperator));
 }
-/// Returns the line for a peer that lacks the right.
+/// Returns the one-line refusal for a peer that lacks `right`.
 [[nodiscard]] std::string explain_role(const LinkPeer& peer, Right right);
 
 [[nodiscard]] inline std::string_view peer_name(const LinkPeer* peer) {
     return peer != nullptr ? std::string_view(peer->name) : std::string_view();
 }
-/// Returns whether `peer` may use what was opened by `owner`, which is a peer_name().
+/// Returns whether `peer` may use a session that was opened by `owner`. `owner` is a result of peer_name().
 [[nodiscard]] bool is_owner(const MemberOptions& options, std::string_view owner, const LinkPeer& peer);
 
-// These two return the text to append to a channel. It is empty on a driver without sealed links.
+// These two functions return the `|peer=...` parameter that restricts a channel to a role or to a session's
+// owner. It is empty on a driver without encrypted links.
 [[nodiscard]] std::string role_parameter(const MemberOptions& options, LinkRole role);
 [[nodiscard]] std::string owner_parameter(const MemberOptions& options, std::string_view owner);
 
-/// Returns a client's response channel as the log is to have it: its only `peer=` is the name of `peer`.
-/// Returns nothing if the channel cannot lead to that peer.
+/// Returns a client's response channel in the form that is logged: any `peer=` parameter is replaced by the
+/// name of `peer`. Returns nothing if the channel is invalid or cannot lead to that peer.
 [[nodiscard]] std::optional<std::string> logged_channel(std::string_view asked, const LinkPeer* peer);
 
 struct SessionWay {
     std::string owner;
-    std::string channel;  ///< for this member's driver
+    std::string channel;  ///< the response channel to use on this member's driver
 };
 [[nodiscard]] SessionWay session_way(const MemberOptions& options, const std::string& logged);
 

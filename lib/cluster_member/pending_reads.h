@@ -1,7 +1,8 @@
-/// Clients' queries that wait at the leader. The consensus first confirms that this member still leads, and
-/// names a position. The services answer when the state has reached that position. A visitor who asks where
-/// the log ends waits in the same way.
-/// threads: the member's.  bounds: kReadsMax.
+/// Clients' queries that wait at the leader, as in Raft's read index. The consensus first confirms that this
+/// member still leads, and names a position. The services answer when the state has reached that position. A
+/// visitor's ConfirmEnd waits in the same way.
+/// threads: the member's thread.
+/// bounds: kReadsMax waiting reads.
 #pragma once
 
 #include <cstddef>
@@ -28,13 +29,14 @@ class PendingReads {
     [[nodiscard]] bool is_full() const { return reads_.size() >= kReadsMax; }
     void add(SessionId session, std::int64_t correlation_id, std::span<const std::byte> question);
     void add(VisitReply visitor);
-    /// This member leads no longer. The clients ask the next leader.
+    /// Drops all reads when this member loses the leadership. The clients then ask the next leader.
     void clear() { reads_.clear(); }
 
-    /// Asks the consensus about each read that has come since the last call. `published`: LogAppender::end().
+    /// Asks the consensus to confirm each read that has arrived since the last call. `published` is
+    /// LogAppender::end().
     void ask(raft::Node& node, std::int64_t published);
     void on_confirmed(const raft::ReadAnswer& confirmation);
-    /// Answers the reads for which the state is new enough, in the order of their arrival.
+    /// Answers the confirmed reads whose position the state has reached, in the order of their arrival.
     void answer(const StateMachine& state, raft::Term term, ClientSessions& sessions, HealthWatch& health);
 
   private:
@@ -43,15 +45,16 @@ class PendingReads {
         SessionId session = 0;
         std::int64_t correlation_id = 0;
         bool is_confirmed = false;
-        std::int64_t position = -1;  ///< It stays -1 if this member turned out not to lead.
+        /// The read's position; it stays -1 if this member has lost the leadership.
+        std::int64_t position = -1;
         std::vector<std::byte> question{};
-        std::optional<VisitReply> visitor{};  ///< asks in place of a session
+        std::optional<VisitReply> visitor{};  ///< set if a visitor has asked, and not a session
     };
 
     [[nodiscard]] ReplyCode query(
         const StateMachine& state, std::span<const std::byte> question, HealthWatch& health);
 
-    std::deque<Pending> reads_;  // Their ids are consecutive.
+    std::deque<Pending> reads_;  // The reads have consecutive ids.
     std::uint64_t last_id_ = 0;
     std::uint64_t last_asked_ = 0;
     std::vector<std::byte> answer_;

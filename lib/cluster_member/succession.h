@@ -1,7 +1,7 @@
-/// Makes a fail-over short. A leader names the follower that campaigns first when it falls silent. A member
-/// that is likely to lead soon asks its driver for a leader's streams, so that they are there when it is
-/// elected. Nothing is sent on them before that, and they are dropped if the election does not come.
-/// threads: the member's.
+/// Shortens a fail-over. A leader names the follower that starts an election first if the leader fails. A
+/// member that is likely to lead soon asks its driver for a leader's streams, so that they are ready when it
+/// is elected. Nothing is sent on them before that, and they are dropped if no election follows.
+/// threads: the member's thread.
 #pragma once
 
 #include <cstdint>
@@ -33,12 +33,12 @@ class Succession {
     };
     explicit Succession(const Parts& parts) : parts_(parts) {}
 
-    /// Call it after the consensus's tick. Only raft::Node::next_due() has to be met exactly.
+    /// Call this after the consensus's tick. It needs no timer of its own beyond raft::Node::next_due().
     void poll(Instant now);
-    /// False: no message of SuccessorSchema.
+    /// Returns false if the message is not a valid SuccessorNamed.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
 
-    /// Returns the successor that this member last named or was told of.
+    /// Returns the latest successor, which this member or its leader has named.
     [[nodiscard]] raft::MemberId successor() const { return successor_; }
 
   private:
@@ -49,12 +49,12 @@ class Succession {
     const Parts parts_;
 
     raft::MemberId successor_ = raft::kNobody;
-    raft::Term led_ = 0;  // the last term in which this member has named one
+    raft::Term led_ = 0;  // the last term in which this member has named a successor
     Instant name_at_{};
     std::int64_t mark_ = 0;  // the commit position when a successor was last named
 
     Instant prepare_at_{};
-    bool has_made_log_ = false;  // during the leader's present silence
+    bool has_made_log_ = false;  // A log stream was prepared during the leader's present silence.
     Instant make_log_at_{};
     std::optional<Instant> drop_at_;  // set while streams are prepared
 };

@@ -1,6 +1,7 @@
 /// Stores the consensus's term and vote, and holds back each message until the state that it depends on is
 /// durable.
-/// threads: the member's.  errors: error(), which stays.
+/// threads: the member's thread.
+/// errors: error() is permanent.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +21,8 @@ class VoteKeeper {
     VoteKeeper(std::unique_ptr<VoteFile> file, raft::Node& node, ConsensusLinks& links)
         : file_(std::move(file)), node_(node), links_(links) {}
 
-    /// Begins to store the state of `ready`, and sends or keeps its messages.
+    /// Starts to store the term and vote in `ready`. Sends each of its messages, or holds it until the state
+    /// that it depends on is durable.
     void take(const raft::Ready& ready) {
         if (ready.state) {
             file_->keep(ready.state->number, ready.state->state);

@@ -1,10 +1,10 @@
 /// Keeps MemberOptions::members current: the configuration's members, and those that were added since.
 ///
 /// Addresses come from the stored log, from the replicated state, and from other members. A member that was
-/// away needs the last source, since it cannot get the log from a leader that it does not know. An address is
-/// used only while its member belongs to the cluster, so a restored copy does not call the members of its
-/// original.
-/// threads: the member's.
+/// down depends on the other members for them, since it cannot get the log from a leader whose address it
+/// lacks. An address is used only while its member belongs to the cluster, so that a restored copy of a
+/// cluster does not contact the members of the original.
+/// threads: the member's thread.
 #pragma once
 
 #include <map>
@@ -36,29 +36,30 @@ class AddressBook {
 
     /// Returns whether MemberOptions::members has changed.
     [[nodiscard]] bool poll(Instant now) { return now >= look_at_ && look(now); }
-    /// Returns false if the message is no SeatKnown.
+    /// Learns an address from another member. Returns false if the message is not a valid SeatKnown.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message, Instant now);
-    /// Keeps the record's address, unless a later one is known.
+    /// Stores the record's address, unless a newer record of that member is known.
     void note(const MemberRecord& record);
-    /// Uses this address for the next moments, whatever the membership says. The record has an address.
+    /// Stores the record, and uses its address for a short time even if the membership lacks that member. The
+    /// record must have an address.
     void announce(const MemberRecord& record, Instant now);
-    /// Returns the last record with an address, or null.
+    /// Returns the member's newest record that has an address, or null.
     [[nodiscard]] const MemberRecord* find(raft::MemberId member) const;
     [[nodiscard]] MemberAddress address_of(const MemberRecord& record) const;
 
-    /// Calls a member that is about to be added, for the next moments. Returns since when it is called, or
-    /// nothing while another one is.
+    /// Connects for a short time to a member that is about to be added. Returns when the attempt began, or
+    /// nothing while a different member is being added.
     [[nodiscard]] std::optional<Instant> call(const MemberRecord& record, Instant now);
     void end_call() { called_.reset(); }
 
-    /// Returns a MembersNow for visitors. It is empty if no member has a record, or this member is not up to
-    /// date.
+    /// Returns an encoded MembersNow for visitors. It is empty if no member has a record, or if this member
+    /// is not up to date.
     [[nodiscard]] const std::vector<std::byte>& members_now() const { return members_now_; }
 
   private:
     struct Entry {
         MemberRecord record;
-        Instant announced_until{};  ///< Another member has it in its membership.
+        Instant announced_until{};  ///< Until then the address is used even if the membership lacks it.
     };
     struct Called {
         MemberRecord record;

@@ -1,10 +1,10 @@
-/// Keeps out members that come back with a disk that was given up (raft/given_up_disks.h), and learns
-/// whether this one is such a member.
+/// Keeps out members that return with a disk that a recovery has given up (raft/given_up_disks.h), and learns
+/// whether this member's own disk was given up.
 ///
-/// Members say their disks when a session begins, so that one that comes back is refused before it asks for a
-/// vote. What it says counts for nothing. Supersession decides what becomes of a member that is refused.
+/// Members name their disks when a session begins, so a returning member is refused before it asks for a
+/// vote. All its messages are then ignored. Supersession decides what a refused member does.
 ///
-/// threads: the member's.
+/// threads: the member's thread.
 #pragma once
 
 #include <map>
@@ -25,14 +25,15 @@ class FormerMembers {
     FormerMembers(const MemberOptions& options, const raft::Node& node, ConsensusLinks& links)
         : options_(options), node_(node), links_(links) {}
 
-    /// A session to this member has begun.
+    /// A session with `member` has begun. Sends it the id of this member's disk.
     void on_session(raft::MemberId member);
-    /// False: no message of RecoveryMessages.
+    /// Returns false if the message is not one of RecoveryMessages.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
 
-    /// Whether what a member says counts, which speaks with this disk. Who is refused is told so.
+    /// Returns whether to accept messages from a member that has this disk. A refused member is sent a
+    /// DiskGivenUp.
     [[nodiscard]] bool hears(raft::MemberId member, const raft::DiskId& disk);
-    /// Likewise, by the disk that it had last.
+    /// Returns whether to accept messages from a member, judged by the last disk that it has named.
     [[nodiscard]] bool hears(raft::MemberId member) const { return !refused_.contains(member); }
 
     /// Returns the disk that a member named when its last session began. The release d41944b names none.
@@ -41,9 +42,9 @@ class FormerMembers {
         return found == disks_.end() ? std::nullopt : std::optional(found->second);
     }
 
-    /// Whether that member has said that this one's disk was given up.
+    /// Whether `member` has reported that this member's disk was given up.
     [[nodiscard]] bool is_refused_by(raft::MemberId member) const { return refused_by_.contains(member); }
-    /// Returns a member that has said so since the last call.
+    /// Returns a member that has refused this member's disk since the last call, if any.
     [[nodiscard]] std::optional<raft::MemberId> take_refusal() {
         return std::exchange(refusal_, std::nullopt);
     }

@@ -1,9 +1,9 @@
 /// Keeps a member with an empty directory from founding a second cluster (lib/decisions/0075).
 ///
-/// Such a member may not know the others, since they were added after its configuration was written. So
-/// members call each one of their membership that does not answer. A member that is called founds nothing,
-/// and learns the caller's address.
-/// threads: the member's.
+/// Such a member may not know the other members, if they were added after its configuration was written. So
+/// members send a MemberCall to each silent member of their membership. A member that receives a call founds
+/// no cluster, and learns the caller's address.
+/// threads: the member's thread.
 #pragma once
 
 #include <map>
@@ -19,7 +19,8 @@ namespace fulmar::cluster {
 
 class Founding {
   public:
-    /// All of these outlive it. The options still have the configuration's members.
+    /// All of these outlive this object. At construction, `options` must still list only the configured
+    /// members.
     struct Parts {
         const MemberOptions& options;
         const raft::Node& node;
@@ -30,9 +31,9 @@ class Founding {
     explicit Founding(const Parts& parts);
 
     void poll(Instant now);
-    /// A member of this history has spoken, and needs no call for now.
+    /// A message has arrived from a member of this history, so that member needs no MemberCall for a while.
     void on_heard(raft::MemberId member, Instant now);
-    /// Returns false if the datagram is no valid call to this member.
+    /// Returns false if the datagram is not a valid MemberCall to this member.
     [[nodiscard]] bool on_call(std::span<const std::byte> datagram, Instant now);
 
     /// Whether the member must neither campaign nor vote, since that could found a cluster.
@@ -41,7 +42,8 @@ class Founding {
     }
     /// Whether this member's cluster was founded although an older one lists the member.
     [[nodiscard]] bool is_second(Instant now) const { return now < second_until_; }
-    /// Notes in the health what keeps the member from founding, or might let it found a second cluster.
+    /// Records in `health` what keeps the member from founding a cluster, and whether it could found a second
+    /// one.
     void describe(MemberHealth& health) const;
 
   private:

@@ -1,6 +1,7 @@
-/// A leader's view of one learner that waits for its vote: whether it has caught up, and how far the log may
-/// grow if it does not catch up by itself (lib/decisions/0120).
-/// threads: the member's.  units: positions in the log
+/// A leader's view of one learner that is to become a voter: whether it has caught up, and how far the log
+/// may grow if the learner cannot catch up at the log's full speed (lib/decisions/0120).
+/// threads: the member's thread.
+/// units: positions in the log
 #pragma once
 
 #include <algorithm>
@@ -13,16 +14,16 @@ namespace fulmar::cluster {
 
 class LearnerPace {
   public:
-    /// A learner has caught up if it lacks no more than this many bytes, or no more than this much time. At a
-    /// high rate even a voter lacks more bytes.
+    /// A learner has caught up if it lags by at most kBytesMax, or by at most kTimeMax. The second limit is
+    /// needed because at a high rate even a voter lags by more bytes.
     static constexpr std::int64_t kBytesMax = 1 << 20;
     static constexpr Duration kTimeMax = milliseconds(100);
     /// The learner's speed is compared with the log's over this time.
     static constexpr Duration kPeriod = seconds(1);
-    /// Nobody waits for a learner that has acknowledged nothing for this long.
+    /// The log does not wait for a learner that has acknowledged nothing for this long.
     static constexpr Duration kStallMax = milliseconds(500);
 
-    /// `acknowledged` is negative until the learner has answered.
+    /// Takes a sample of the learner's progress. `acknowledged` is negative until the learner has answered.
     void watch(std::int64_t acknowledged, std::int64_t log_end, Instant now) {
         const Sample sample{acknowledged, log_end, now};
         if (acknowledged < 0 || last_.acknowledged < 0) {
@@ -38,7 +39,7 @@ class LearnerPace {
             round_ = sample;
         }
         if (slowed_from_ && (has_caught_up() || now - moved_at_ >= kStallMax)) {
-            slowed_from_ = sample;  // What is appended meanwhile must not cause a long wait later.
+            slowed_from_ = sample;  // Bytes that are appended meanwhile must not cause a long wait later.
         }
         if (now - period_.at >= kPeriod) {
             const std::int64_t copied = acknowledged - period_.acknowledged;
@@ -49,16 +50,17 @@ class LearnerPace {
             period_ = sample;
         }
     }
-    /// The cluster can do without this learner now.
+    /// Stops throttling the log, because the cluster no longer depends on this learner.
     void stop_slowing() { slowed_from_.reset(); }
 
     [[nodiscard]] bool has_caught_up() const {
         return last_.acknowledged >= std::max(last_.log_end - kBytesMax, std::int64_t{0}) ||
                (was_quick_ && last_.at - round_.at <= kTimeMax);
     }
-    /// The log has grown about as fast as the learner copies it, or faster. It now may grow half as fast.
+    /// Whether the log is throttled to half the learner's speed. That begins when the log grows about as fast
+    /// as the learner copies it, or faster.
     [[nodiscard]] bool slows_log() const { return slowed_from_.has_value(); }
-    /// Returns whether the log has used up that allowance.
+    /// Whether the throttled log has used up its allowance, and must wait for the learner.
     [[nodiscard]] bool holds_log() const {
         return slowed_from_ &&
                last_.log_end - slowed_from_->log_end > (last_.acknowledged - slowed_from_->acknowledged) / 2;
@@ -73,8 +75,9 @@ class LearnerPace {
 
     Sample last_;
     Instant moved_at_{};
-    Sample round_;            // A round ends when the learner has the log that there was at its beginning.
-    bool was_quick_ = false;  // the last round
+    // The start of the present round, which ends when the learner reaches this sample's log_end.
+    Sample round_;
+    bool was_quick_ = false;  // The last round took at most kTimeMax.
     Sample period_;
     std::optional<Sample> slowed_from_;
 };

@@ -1,6 +1,7 @@
-/// Raises the cluster's level (lib/decisions/0047): by itself in a new cluster, and otherwise on an
-/// operator's command. Either way every member of the membership must have reported that it knows the level.
-/// threads: the member's.
+/// Raises the cluster's level (lib/decisions/0047): automatically in a new cluster, and otherwise on an
+/// operator's command. Either way every member of the membership must have reported that it supports the
+/// level.
+/// threads: the member's thread.
 #pragma once
 
 #include <optional>
@@ -24,7 +25,7 @@ class StateMachine;
 
 class LevelSteps {
   public:
-    /// All outlive it.
+    /// All of these outlive this object.
     struct Parts {
         const MemberOptions& options;
         const raft::Node& node;
@@ -34,21 +35,25 @@ class LevelSteps {
         LogAppender& log;
     };
 
-    /// `draw` is random, and new at each start. History ids are made of it, and do not reveal it.
+    /// `draw` is a random secret that is new at each start. History ids are derived from it, and do not
+    /// reveal it.
     LevelSteps(const Parts& parts, const Secret& draw) : parts_(parts), draws_(draw) {}
 
     /// A leader calls this after it has applied the first event of its term. In a new cluster it appends the
     /// first history. Returns whether the leader may serve.
     [[nodiscard]] bool settle_first_level();
 
-    /// As a leader that serves: raises the level to the newest one.  errors: one line saying why not.
+    /// Raises the level to the newest one. Only a leader that serves clients may call this.
+    /// errors: one line that says why the level cannot be raised.
     [[nodiscard]] Status upgrade();
     /// Says which members an upgrade waits for. It is empty if there is nothing to wait for.
     [[nodiscard]] std::string upgrade_obstacles() const;
-    /// errors: the member would end at the log, or is of another history.
+    /// Checks a member that is about to join.
+    /// errors: its version cannot read the log's level, or its log belongs to another history.
     [[nodiscard]] Status check_newcomer(raft::MemberId member) const;
 
-    /// As any member: gives the notice about open replays when it is due.
+    /// Warns once if readers may replay the log without a login, and the configuration does not say so
+    /// explicitly. Every member calls this.
     void watch() {
         if (!has_given_notice_) {
             give_notice();
@@ -58,19 +63,20 @@ class LevelSteps {
     [[nodiscard]] bool are_replays_open() const;
 
   private:
-    /// Returns the newest level that a member knows, or nothing if it does not answer.
+    /// Returns the newest level that a member supports, or nothing if the member does not answer.
     [[nodiscard]] std::optional<Level> level_known_by(raft::MemberId member) const;
     /// Returns a member that has not matched its log with this leader's yet.
     [[nodiscard]] std::optional<raft::MemberId> unmatched_member() const;
     [[nodiscard]] bool begin_history(Level level, BranchCause cause);
-    /// A log that has a history keeps it, so that backups, snapshots and bookmarks stay valid.
+    /// Logs the newest level. A log that has a history keeps it, so that backups, snapshots and bookmarks
+    /// stay valid.
     [[nodiscard]] bool append_newest_level();
     void give_notice();
 
     const Parts parts_;
     const MacKey draws_;
     raft::Term appended_in_ = -1;
-    Level appended_ = Level::kFirst;  // in that term
+    Level appended_ = Level::kFirst;  // the level that was appended in the term appended_in_
     bool has_given_notice_ = false;
 };
 

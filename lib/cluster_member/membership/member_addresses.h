@@ -1,11 +1,10 @@
-/// What members' configurations say of where each member is reached, and where they contradict each other.
-/// One wrong digit in one file cuts two members off from each other, which nobody notices while the third
+/// Compares the addresses in the members' configurations, and reports where they contradict each other. One
+/// wrong digit in one file cuts two members off from each other, which goes unnoticed while the third member
 /// leads.
 ///
-/// Configurations may differ rightly: by a point-to-point device each peer reaches a member at another
-/// address. So a difference counts where one of the two addresses has led to the member, and the other has
-/// not.
-/// threads: the member's.
+/// Some differences are legitimate: over point-to-point devices, each peer reaches a member at a different
+/// address. So a difference is reported only if one of the two addresses has worked, and the other has not.
+/// threads: the member's thread.
 #pragma once
 
 #include <map>
@@ -18,7 +17,8 @@
 
 namespace fulmar::cluster {
 
-/// As configurations have it: `host:port` where the other three ports follow, else all four.
+/// Formats a member's address as in a configuration: one `host:port` if the member's ports are consecutive,
+/// and otherwise a list of its addresses.
 [[nodiscard]] std::string address_text(const MemberAddress& address);
 
 /// errors: one line that names two members which would listen on one port.
@@ -29,34 +29,35 @@ class MemberAddresses {
     struct Entry {
         std::string address{};
         std::string ingress{};
-        bool is_reached = false;  ///< a session with the member was opened there
+        bool is_reached = false;  ///< A session with the member was opened at this address.
     };
 
     explicit MemberAddresses(const MemberOptions& options);
     /// MemberOptions::members has changed.
     void on_members(const MemberOptions& options);
-    /// Forgets what was noted by and of the members for which `is_outside` holds.
+    /// Forgets all entries from and about the members for which `is_outside` is true.
     template <class IsOutside>
     void forget(IsOutside is_outside) {
         std::erase_if(others_,
             [&](const auto& each) { return is_outside(each.first.first) || is_outside(each.first.second); });
     }
 
-    /// Of this member's configuration. Whether a member was reached is told by set_reached.
+    /// The entries of this member's own configuration. set_reached() marks those that have worked.
     [[nodiscard]] const std::map<raft::MemberId, Entry>& own() const { return own_; }
     void set_reached(raft::MemberId member) { own_.at(member).is_reached = true; }
-    /// What the configuration of member `by` has of `member`.
+    /// Stores the entry that the configuration of member `by` has for `member`.
     void note(raft::MemberId by, raft::MemberId member, Entry entry) {
         others_[{by, member}] = std::move(entry);
     }
 
-    /// A line for each difference that counts.
+    /// Appends one line for each difference that is to be reported.
     void describe(std::vector<std::string>& lines) const;
 
   private:
     const raft::MemberId id_;
     std::map<raft::MemberId, Entry> own_;
-    std::map<std::pair<raft::MemberId, raft::MemberId>, Entry> others_;  // by whose, and of whom
+    // key: (reporting member, listed member).
+    std::map<std::pair<raft::MemberId, raft::MemberId>, Entry> others_;
 };
 
 }  // namespace fulmar::cluster

@@ -1,7 +1,8 @@
-/// Checks the operators' commands that change the members, and logs each as a MemberRecord.
-/// MembershipSteps carries the records out, also under the next leader.
-/// threads: the member's, while it leads and serves.
-/// errors: one line saying why not; kResourceTemporarilyUnavailable if the same command may succeed in a moment.
+/// Checks the operators' commands that change the members, and logs each as a MemberRecord. MembershipSteps
+/// carries the records out, also under the next leader.
+/// threads: the member's thread, while it leads and serves.
+/// errors: one line that says why the command is refused; kResourceTemporarilyUnavailable if the same command
+/// may succeed in a moment.
 #pragma once
 
 #include "cluster_member/health/member_comparison.h"
@@ -15,7 +16,7 @@ namespace fulmar::cluster {
 
 class MembershipCommands {
   public:
-    /// All of these outlive it.
+    /// All of these outlive this object.
     struct Parts {
         const MemberOptions& options;
         const raft::Node& node;
@@ -30,7 +31,8 @@ class MembershipCommands {
     };
     explicit MembershipCommands(const Parts& parts) : parts_(parts) {}
 
-    /// Logs nothing until the member has answered at that address, so the first call only begins to ask it.
+    /// Adds a learner. Nothing is logged until the new member has answered at `address`, so the first call
+    /// only starts to contact it, and must be repeated.
     [[nodiscard]] Status add(
         raft::MemberId member, std::string_view address, std::string_view ingress, Instant now);
     [[nodiscard]] Status promote(raft::MemberId member);

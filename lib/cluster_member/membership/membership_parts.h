@@ -1,5 +1,6 @@
-/// The parts of a member that know which cluster it is in, who else belongs to it, and how that changes.
-/// threads: the member's.
+/// Groups the parts of a member that track which cluster it is in, which other members belong to that
+/// cluster, and changes of the membership.
+/// threads: the member's thread.
 #pragma once
 
 #include "cluster_member/membership/address_book.h"
@@ -13,7 +14,7 @@
 namespace fulmar::cluster {
 
 struct MembershipParts {
-    /// All of these outlive the parts.
+    /// All of these outlive this object.
     struct Ports {
         MemberOptions& options;
         raft::Node& node;
@@ -25,7 +26,7 @@ struct MembershipParts {
         LogAppender& log;
     };
 
-    /// `stored` is what the log on the disk says.
+    /// `stored` holds the history and the member records that were found in the log on disk.
     MembershipParts(const Ports& on, const HistoryScan& stored, const Secret& draw)
         : histories({on.options, on.links, on.former, on.state}, stored.lineage()),
           book({on.options, on.node, on.links, on.state, on.health}, stored.member_records()),

@@ -1,10 +1,12 @@
-/// Exchanges levels and histories with the other members, and keeps out one whose log is of another history.
+/// Exchanges levels and histories with the other members, and keeps out a member whose log belongs to another
+/// history.
 ///
-/// The consensus takes two logs with the same term to be equal in it. That does not hold for a directory of
-/// another cluster, or for one that a restore has left behind. Nothing that such a member says counts. A
-/// member ends when a majority of the configured members are of another history.
+/// The consensus assumes that two logs with the same term at a position are equal up to there. That does not
+/// hold for a directory of another cluster, or for one from before a restore. So all messages of such a
+/// member are ignored. A member exits when a majority of the configured members belong to another history.
 ///
-/// threads: the member's.  errors: error(), which stays.
+/// threads: the member's thread.
+/// errors: error() is permanent.
 #pragma once
 
 #include <map>
@@ -24,19 +26,20 @@ class FormerMembers;
 class StateMachine;
 struct Direction;
 
-/// Returns the position at which `history` has left the history `from`, if only recoveries lie between them.
+/// Returns the position at which `history` branched off from the history `from`, if only recoveries lie
+/// between them.
 [[nodiscard]] std::optional<std::int64_t> recovered_at(const History& history, const HistoryId& from);
 
 class PeerHistories {
   public:
-    /// All outlive it.
+    /// All of these outlive this object.
     struct Parts {
         const MemberOptions& options;
         ConsensusLinks& links;
         const FormerMembers& former;
         const StateMachine& state;
     };
-    /// What a member has said of itself.
+    /// A member's last LevelReport.
     struct Report {
         Level newest_level = Level::kFirst;
         Level first_level = Level::kFirst;
@@ -45,11 +48,11 @@ class PeerHistories {
         bool is_recent = false;
     };
 
-    /// `stored` is that of the log on disk, which the state has not applied yet.
+    /// `stored` is the lineage of the log on disk, which the state has not applied yet.
     PeerHistories(const Parts& parts, Lineage stored) : parts_(parts), stored_(std::move(stored)) {}
 
     void on_session(raft::MemberId member) { send(member, own()); }
-    /// Returns false if the message is no LevelReport.
+    /// Returns false if the message is not a LevelReport.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message, Instant now);
     /// The log is about to lose what lies after `position`.
     void on_truncate(std::int64_t position);
@@ -59,22 +62,26 @@ class PeerHistories {
         }
     }
 
-    /// These describe this member's log, also before the state has applied it.
+    /// The lineage and the history of this member's log. They are valid even before the state has applied the
+    /// log.
     [[nodiscard]] Lineage own() const;
     [[nodiscard]] const History& own_history() const;
     /// Returns a HistoryNotice for clients. It is empty at level 1.
     [[nodiscard]] std::vector<std::byte> notice(
         bool has_leader, bool is_superseded, bool is_kept, Instant now) const;
 
-    /// Returns whether what a member says counts.
+    /// Returns whether to accept messages from `member`. It is false if that member's log belongs to another
+    /// history.
     [[nodiscard]] bool hears(raft::MemberId member) const {
         return strangers_.empty() || !strangers_.contains(member);
     }
-    /// Returns null if the member has been silent for a while, or is of an older build.
+    /// Returns the member's last report, or null if the member has been silent for a while or runs an older
+    /// build.
     [[nodiscard]] const Report* report_of(raft::MemberId member) const;
-    /// Returns whether an operator has recovered another member from this one's history.
+    /// Returns whether an operator has recovered another member from this member's history, without this
+    /// member.
     [[nodiscard]] bool is_left_behind() const { return is_left_behind_; }
-    /// Says which members are of another history and what helps, a line each.
+    /// One line for each member of another history, with the remedy.
     [[nodiscard]] const std::vector<std::string>& differences() const { return differences_; }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 

@@ -1,9 +1,12 @@
-/// Stops a cluster whose place another one has taken (lib/decisions/0075). That other cluster was recovered
-/// from this one, or was there before this one was founded. A restored cluster supersedes none.
+/// Stops a cluster that another cluster has superseded (lib/decisions/0075). The other cluster was recovered
+/// from this one, or existed before this one was founded. A cluster that was restored from a backup
+/// supersedes none.
 ///
-/// The leader suspends the cluster, and notes the reason in the membership. An operator's `resume` overrides
-/// it for good. A member that learns of it without a leader ends instead.
-/// threads: the member's.  errors: error(), which stays.
+/// The leader suspends the cluster, and records the reason as a note in the membership. An operator's
+/// `resume` overrides the suspension for good. A member that has no leader when it finds itself superseded
+/// exits instead.
+/// threads: the member's thread.
+/// errors: error() is permanent.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +21,7 @@ namespace fulmar::cluster {
 
 class Supersession {
   public:
-    /// All of these outlive it.
+    /// All of these outlive this object.
     struct Parts {
         const MemberOptions& options;
         const raft::Node& node;
@@ -33,7 +36,7 @@ class Supersession {
     explicit Supersession(const Parts& parts) : parts_(parts) {}
 
     void poll(Instant now, bool is_serving);
-    /// Returns false if the message is no RivalHeard.
+    /// Returns false if the message is not a RivalHeard.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
 
     [[nodiscard]] bool is_superseded() const { return branch_.has_value(); }
@@ -44,19 +47,18 @@ class Supersession {
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
   private:
-    /// The membership keeps a note as the name of a disk that was given up, so that every build carries it
-    /// along.
+    /// A note is stored in the membership as the id of a given-up disk, so that older builds preserve it too.
     enum class Note : std::uint64_t { kSuspended = 0x5375'7370'656e'6421, kResumed = 0x5265'7375'6d65'6421 };
-    /// These stand for a branch's position where there is none.
+    /// Special values in place of a branch's position, for rival clusters that have no such branch.
     static constexpr std::int64_t kFoundedSecond = -1;
     static constexpr std::int64_t kAtFirstLevel = 0;
 
     [[nodiscard]] raft::DiskId name_of(Note note, std::int64_t branch) const;
-    /// Returns the branch of such a note.
+    /// Returns the branch position that a note of this kind records, if the membership has such a note.
     [[nodiscard]] std::optional<std::int64_t> noted(Note note) const;
-    /// Returns the branch at which this member was recovered without this cluster.
+    /// Returns the branch position at which `member` was recovered without this cluster, if it was.
     [[nodiscard]] std::optional<std::int64_t> recovery_of(raft::MemberId member) const;
-    /// Returns the branch of a cluster that is heard now, and that no note names.
+    /// Returns the branch position of a rival cluster that is active now, and that no note records yet.
     [[nodiscard]] std::optional<std::int64_t> find_rival(Instant now) const;
     void suspend(std::int64_t branch);
     void note_resumption(std::int64_t branch);
@@ -67,13 +69,13 @@ class Supersession {
 
     const Parts parts_;
     std::optional<std::int64_t> branch_;
-    std::optional<std::int64_t> reported_;  // by a follower
+    std::optional<std::int64_t> reported_;  // the rival's branch position, as a follower has reported it
     Instant report_at_{};
     bool had_leader_ = false;
-    std::optional<raft::MemberId> twin_;  // It and this member have given each other up.
+    std::optional<raft::MemberId> twin_;  // a member that has given up this one's disk, and vice versa
     Instant twin_ends_by_{};
-    raft::Term suspended_in_ = -1;    // the last order to suspend: its term
-    std::int64_t suspended_end_ = 0;  // and where it ends in the log
+    raft::Term suspended_in_ = -1;    // the term of the last suspension that this member has appended
+    std::int64_t suspended_end_ = 0;  // the log position after that suspension
     std::optional<Error> error_;
 };
 
