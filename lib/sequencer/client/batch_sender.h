@@ -1,9 +1,9 @@
-/// Cuts a writer's outbox into batches of one frame each, and decides when to resend.
+/// Splits a writer's outbox into batches of one frame each, and decides when to resend (go-back-N).
 ///
 /// The writer does not wait for an acknowledgement before the next batch. The leader accepts messages only in
 /// the order of their numbers, so after a loss it drops all later ones and its progress stops. The sender
 /// then goes back to the missing message.
-/// threads: one owner. It neither sends nor allocates.
+/// threads: single-threaded. The class does no I/O and allocates nothing.
 #pragma once
 
 #include <cstddef>
@@ -28,8 +28,8 @@ class BatchSender {
         bool is_of_timers = false;
     };
 
-    /// outbox: its owner releases the messages that the order has.
-    /// frame_length: the longest batch, including its header.  units: bytes
+    /// outbox: the messages to send. The caller releases those that are in the order.
+    /// frame_length: the longest batch in bytes, including its header.
     BatchSender(Outbox& outbox, std::size_t frame_length)
         : outbox_(outbox), length_max_(frame_length - kBatchHeader) {}
 
@@ -57,12 +57,12 @@ class BatchSender {
     void restart_at(std::uint64_t number);
 
     Outbox& outbox_;
-    const std::size_t length_max_;  ///< for the messages of one batch
+    const std::size_t length_max_;  ///< the most bytes of messages in one batch
     Outbox::Run next_{.first = 1};  ///< The batch that is being filled. All earlier messages are sent.
-    std::uint64_t expected_ = 1;    ///< the message that the leader last said it expects
+    std::uint64_t expected_ = 1;    ///< the next message that the leader expects, by its last Progress
     std::uint64_t sequenced_ = 0;
     Instant acknowledged_at_{};  ///< when the last Progress arrived, or when the wait for one began
-    Instant advanced_at_{};      ///< the same, but only for a Progress with new numbers
+    Instant advanced_at_{};      ///< like acknowledged_at_, but counts only a Progress with new numbers
     base::Backoff resend_wait_{kResendWait, kResendWaitMax};
 };
 

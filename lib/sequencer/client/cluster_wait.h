@@ -2,7 +2,7 @@
 ///
 /// Only idle time counts. Time in which an application works or the process is suspended says nothing about
 /// the cluster.
-/// threads: one.
+/// threads: single-threaded.
 #pragma once
 
 #include <algorithm>
@@ -13,10 +13,10 @@ namespace fulmar::sequencer {
 
 class ClusterWait {
   public:
-    /// The log has a tick every second, and an election takes less than this.
+    /// A wait of this length is reported. The log has a tick every second, and an election takes less time.
     static constexpr Duration kLong = seconds(3);
 
-    /// A poll has ended at `now`. is_idle: it had nothing to read.
+    /// Call this when a poll has ended. `is_idle` says that the poll had nothing to read.
     void on_round(Instant now, bool is_idle) {
         if (is_idle && round_at_ != Instant{}) {
             waited_ = waited_ + std::min(now - round_at_, kGapMax);

@@ -1,7 +1,8 @@
-/// Asks a leader with a quorum where the order ends now (lib/decisions/0078).
+/// Asks the leader where the order ends now. The leader answers once a quorum has confirmed that it still
+/// leads (lib/decisions/0078).
 ///
-/// It asks again for as long as no such leader answers. Its owner decides when to give up.
-/// threads: one.
+/// The check repeats its request until a leader answers. The caller decides when to give up.
+/// threads: single-threaded.
 #pragma once
 
 #include <cstdint>
@@ -20,20 +21,22 @@ class EndCheck {
     /// The visitor outlives the check.
     explicit EndCheck(cluster_client::Visitor& visitor) : visitor_(visitor), question_(visitor) {}
 
-    /// Polls the visitor too. Returns is_answered().
+    /// Advances the check, and polls the visitor. Returns is_answered().
     bool poll(Instant now);
-    /// Also tells the reader the answer. Returns whether it has read everything up to there.
+    /// Like poll(now), and tells `reader` whether it is behind. Returns whether the reader has reached the
+    /// end.
     [[nodiscard]] bool poll(Instant now, FeedReader& reader);
 
     [[nodiscard]] bool is_answered() const { return is_answered_; }
-    /// It stays false if the members are of an older version. The order may then go on after position().
+    /// Whether a quorum has confirmed position(). It stays false with members of an older version, and the
+    /// order may then continue after position().
     [[nodiscard]] bool is_confirmed() const { return is_confirmed_; }
     [[nodiscard]] std::int64_t position() const { return position_; }
-    /// Who has answered, or -1.
+    /// The member that has answered, or -1.
     [[nodiscard]] std::int32_t member() const { return member_; }
-    /// For how long it has been polled without an answer.
+    /// How long the check has been polled without an answer.
     [[nodiscard]] Duration waited() const { return wait_.waited(); }
-    /// Says why a reader is not at the end, and what to check.
+    /// Explains why a reader has not reached the end yet, and what the user should check.
     [[nodiscard]] std::string why_waiting() const;
 
   private:
@@ -41,7 +44,7 @@ class EndCheck {
 
     cluster_client::Visitor& visitor_;
     Question question_;
-    std::optional<Locator> older_;  ///< asks an older leader how far it is
+    std::optional<Locator> older_;  ///< asks a leader of an older version how far it has applied the log
     ClusterWait wait_;
     Instant ask_at_{};
     std::string trouble_;

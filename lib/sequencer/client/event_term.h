@@ -14,7 +14,7 @@
 
 namespace fulmar::sequencer {
 
-/// No entry has this term.
+/// A value that is no entry's term.
 inline constexpr std::int64_t kNoTerm = INT64_MIN;
 inline constexpr std::size_t kEventTermAt = sbe::header_length<Tick> + sbe::offset_of<Tick, "leadershipTerm">;
 
@@ -24,7 +24,7 @@ inline constexpr std::size_t kEventTermAt = sbe::header_length<Tick> + sbe::offs
            base::load_le<std::uint16_t>(message.data(), cluster::kSchemaIdAt) == SequencerSchema::kId;
 }
 
-/// Returns nothing for a message that is no event of the order.
+/// Returns the event's term, or nothing if the message is not an event of the order.
 [[nodiscard]] inline std::optional<std::int64_t> term_of_event(std::span<const std::byte> message) {
     if (message.size() < kEventTermAt + sizeof(std::int64_t) || !sbe::read_header<SequencerSchema>(message)) {
         return std::nullopt;

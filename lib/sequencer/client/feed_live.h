@@ -1,10 +1,12 @@
 /// Merges the live feeds of several members into one image. The first copy of each frame is used, whichever
 /// member sent it.
 ///
-/// The reader subscribes to a majority of the members, so one feed continues as long as a quorum does. One
-/// member can be spared or preferred: the leader has the most work, but is often the first to commit. If a
-/// member shares the reader's media driver, its feed is read through a spy and the network is not used.
-/// threads: one.  errors: a request that the driver refuses is kept in driver_error() and retried.
+/// The reader subscribes to a majority of the members, so one feed continues as long as a quorum does. The
+/// leader's feed can be avoided, because the leader has the most work, or preferred, because it is often the
+/// first to commit. If a member shares the reader's media driver, its feed is read through a spy and the
+/// network is not used.
+/// threads: single-threaded.
+/// errors: a request that the driver refuses is kept in driver_error() and retried.
 #pragma once
 
 #include <cstdint>
@@ -32,11 +34,11 @@ class FeedLive {
     FeedLive(
         Client& client, const config::ChannelUri& own, const std::vector<Feed>& feeds, std::size_t first);
 
-    /// The members have changed. There is at least one feed.
+    /// Replaces the feeds after a change of the membership. `feeds` must not be empty.
     void set_feeds(const std::vector<Feed>& feeds);
     /// Opens any missing subscription or destination. next: the position that the reader has reached.
     void poll(Instant now, std::int64_t next);
-    /// Null until a feed has arrived.
+    /// The merged image. It is null until a feed has arrived.
     [[nodiscard]] Image* image() const { return is_spying_ ? spy_.image() : image_from_network(); }
     /// The subscription that image() belongs to, or null.
     [[nodiscard]] Subscription* subscription() const {
@@ -48,11 +50,13 @@ class FeedLive {
     [[nodiscard]] bool is_intact(std::int64_t position) const {
         return !is_spying_ || spy_.is_intact(position);
     }
-    /// Call this after a handler. A handler may run for longer than a closed image stays in memory.
+    /// Drops the pointer to a spied image that has closed. Call this after each handler, because a handler
+    /// may run for longer than a closed image stays in memory.
     void forget_if_closed() { spy_.forget_if_closed(); }
     /// Drops an image that has fallen behind, and subscribes to other members at their current position.
     void resubscribe(Instant now);
-    /// Subscribes to all members until the next choice, since none of the chosen ones sends.
+    /// Subscribes to all members, until a majority is chosen again. Call this when none of the chosen members
+    /// sends.
     void want_all();
     /// Drops the spied image and the one from the network, and subscribes again.
     void drop_images(Instant now);
@@ -95,7 +99,7 @@ class FeedLive {
     FeedSpy spy_;
     bool is_spying_ = false;
     std::string channel_;
-    const std::string small_channel_;  ///< channel_ with the driver's default window
+    const std::string small_channel_;  ///< channel_ with the driver's default receiver window
     client::Requested<Subscription> subscription_;
     std::vector<Destination> destinations_;
     std::size_t first_;  // index of the first member that is used; the others follow it

@@ -6,8 +6,9 @@
 ///
 /// A handler may take as long as it likes. Its bytes stay valid, and a replay supplies what was missed
 /// meanwhile.
-/// threads: one.  errors: error() is permanent. It is set if the options are invalid, if the members refuse the
-/// credentials, if no member has the log from this position any more, or if their log is of another history.
+/// threads: single-threaded.
+/// errors: error() is permanent. It is set if the options are invalid, if the members refuse the credentials,
+/// if no member has the log from this position any more, or if their log is of another history.
 #pragma once
 
 #include <cstddef>
@@ -46,8 +47,8 @@ class FeedReader {
         /// Prefers the feeds of followers, if there are enough. The leader's work then does not grow with the
         /// number of readers, but messages may arrive one hop later.
         bool spares_leader = false;
-        /// Always takes the leader's feed, unless `spares_leader` is set. It is for those whom others wait
-        /// for.
+        /// Always subscribes to the leader's feed, unless `spares_leader` is set. This suits readers whose
+        /// latency others depend on.
         bool prefers_leader = false;
         /// The history and the term that the log has at `position`, as far as they are known (Trace).
         cluster::HistoryId history{};
@@ -67,22 +68,23 @@ class FeedReader {
         std::uint64_t joins = 0;        ///< live images joined
     };
 
-    /// seed: selects the first member to ask, and the session ids of replays.
+    /// `seed` selects the first member to ask, and the session ids of replays.
     FeedReader(Client& client, const Options& options, std::uint64_t seed);
 
     /// Delivers up to `messages_max` messages. Returns how many.
     int poll(Instant now, const Handler& handler, int messages_max);
 
-    /// While this is set, the log is known to go on, and the reader soon leaves a member that has no more.
+    /// Tells the reader that the log is known to continue beyond position(). While this is set, the reader
+    /// soon leaves a member that sends nothing more.
     void set_behind(bool is_behind) { is_behind_ = is_behind; }
 
     /// The end of the last message that the handler accepted.
     [[nodiscard]] std::int64_t position() const { return position_; }
-    /// Names what the reader has read up to position().
+    /// The history, term and position that the reader has reached.
     [[nodiscard]] Trace trace() const { return guard_.trace(position_); }
     /// True while the reader waits for a member to confirm its history.
     [[nodiscard]] bool is_held() const { return guard_.is_holding(); }
-    /// Says why the reader hands out nothing although the feed may be there, or is empty.
+    /// Explains why the reader is held. It is empty unless is_held().
     [[nodiscard]] std::string why_held() const { return guard_.why_holding(); }
     /// True if the reader follows the live feed and needs no replay. That feed may be stale (EndCheck).
     [[nodiscard]] bool is_live() const {
@@ -100,10 +102,10 @@ class FeedReader {
     }
 
   private:
-    /// Makes streams to these members, in place of any earlier ones.
+    /// Opens streams to these members, and replaces any earlier streams.
     void open(const std::string& members);
     [[nodiscard]] Status make_streams(const std::string& listed);
-    /// Returns those that have the history to follow, or all if none of them has.
+    /// Returns the members that have the history to follow, or all members if none has it.
     [[nodiscard]] std::vector<cluster_client::MemberEndpoint> unshunned(
         const std::vector<cluster_client::MemberEndpoint>& members) const;
     void follow_survey();
@@ -111,10 +113,11 @@ class FeedReader {
     int read_replay(const Handler& handler, int messages_max);
     /// may_change: the image's memory may be overwritten at any time.
     int read(Image& image, bool may_change, const Handler& handler, int messages_max);
-    /// Hands out a message that is no event of the present term. Returns false if it must come again.
+    /// Delivers a message that is not an event of the present term. Returns false if it must be delivered
+    /// again.
     [[gnu::noinline]] bool hand_out_unusual(
         std::span<const std::byte> message, std::int64_t position, const Handler& handler);
-    /// Polls what needs the members' answers, and finds the errors that they cause.
+    /// Polls the requests to the members, and sets error() if their answers call for it.
     void poll_visits(Instant now);
     void follow_members();
     void end_as_purged();
@@ -124,7 +127,8 @@ class FeedReader {
     [[nodiscard]] bool is_replay_overdue(Instant now) const;
     /// Abandons the live image and continues with a replay.
     void leave_live(Instant now);
-    /// Replaces every stream. One from before a cut may hold lost frames at positions that are still to come.
+    /// Replaces every stream. A stream from before a recovery or a restore may hold frames of the lost
+    /// history at positions that the reader has not reached yet.
     void renew_streams(Instant now);
     void request_replay(Instant now);
 
@@ -132,15 +136,16 @@ class FeedReader {
     const std::string members_;
     const std::string channel_;
     std::uint64_t seed_;
-    std::vector<std::int32_t> shunned_;  // The streams leave these members out.
+    std::vector<std::int32_t> shunned_;  // members of another history, which the reader does not use
     const bool spares_leader_;
     const bool prefers_leader_;
-    std::int64_t leader_mark_ = 0;  // the latest one seen
+    std::int64_t leader_mark_ = 0;  // the last leader's mark that a frame has carried (feed.h)
     std::unique_ptr<cluster_client::Visitor> own_visitor_;
     cluster_client::Visitor& visitor_;
     HistoryGuard guard_;
     MemberNews news_{visitor_};
-    std::optional<Locator> oldest_;  // is asked once the position is known to be purged
+    // finds the oldest index for the error, once position_ is known to be purged.
+    std::optional<Locator> oldest_;
     Instant purged_at_;
     std::int64_t purged_until_ = 0;
     std::unique_ptr<FeedLive> live_;
@@ -153,7 +158,7 @@ class FeedReader {
     bool is_overwritten_ = false;  // the member has overwritten the next frame of the live image
     bool has_joined_ = false;      // the live image has the next frame, or will receive it
     bool is_probing_ = false;      // a replay checks whether the members are ahead of a silent live image
-    bool has_passed_cut_ = false;  // the last message has begun the first term after a cut
+    bool has_passed_cut_ = false;  // The last message began the first term after a recovery or a restore.
     bool is_behind_ = false;
     bool is_started_ = false;
     Instant progress_at_;       // when either stream last advanced
@@ -161,7 +166,7 @@ class FeedReader {
     Instant joined_at_;         // when the live image was joined
     Instant check_at_;
     FeedTiming timing_;
-    std::size_t gap_failures_ = 0;  // live feeds abandoned since one was stable
+    std::size_t gap_failures_ = 0;  // live feeds abandoned since the last stable one
     Counts counts_;
     std::optional<Ending> error_;
 };

@@ -1,6 +1,7 @@
 /// Fetches the part of the feed that a reader has missed. It asks one member after another, until one of them
 /// replays that part on a separate stream.
-/// threads: one.  errors: purged_until() is set when no member has that part any more.
+/// threads: single-threaded.
+/// errors: purged_until() is set when no member has that part any more.
 #pragma once
 
 #include <cstddef>
@@ -24,21 +25,25 @@ namespace fulmar::sequencer {
 
 class FeedReplay {
   public:
-    /// own: the reader's channel, with its endpoint.  ingress: streams to all members.
+    /// own: the reader's channel, with its endpoint.
+    /// ingress: the streams to all members.
     FeedReplay(Client& client, config::ChannelUri own, std::unique_ptr<cluster_client::Ingress> ingress,
         std::uint64_t seed);
 
-    /// From now on, requests carry this visitor's tickets. It outlives this object, and its owner polls it.
+    /// From now on, requests carry this visitor's login tickets. The visitor must outlive this object, and
+    /// its owner polls it.
     void log_in_with(cluster_client::Visitor& visitor) { login_.emplace(visitor, *ingress_); }
-    /// Takes the cluster's present members. Those of the reader's own list may still be asked.
+    /// Updates the list of members to the cluster's present ones. The members that the reader was configured
+    /// with may still be asked.
     void learn(std::vector<cluster_client::MemberEndpoint> members);
-    /// Says why the members refuse this reader, or is empty.
+    /// Why the members refuse this reader, or empty.
     [[nodiscard]] std::string_view refusal() const { return login_ ? login_->refusal() : std::string_view(); }
 
-    /// If the replay has started in this call, returns how long that took from sending its request.
+    /// Advances the request. If the replay has started in this call, returns the time since the request was
+    /// sent.
     [[nodiscard]] std::optional<Duration> poll(Instant now);
-    /// Requests the feed from this position on. The member that delivered the last replay is asked again;
-    /// otherwise the next member is asked. Earlier requests stay open until one replay has started.
+    /// Requests the feed from `position` on. If the last replay delivered data, its member is asked again,
+    /// and otherwise the next member. Earlier requests stay open until one replay has started.
     void request(std::int64_t position, Instant now);
     /// Cancels all requests and the running replay.
     void stop();
@@ -51,14 +56,14 @@ class FeedReplay {
     }
     /// The number of requests since the reader last made progress.
     [[nodiscard]] std::size_t attempts() const { return attempts_; }
-    /// Null until a member has answered.
+    /// The replay's image. It is null until a member has answered.
     [[nodiscard]] Image* image();
     /// The subscription that image() belongs to, or null.
     [[nodiscard]] Subscription* subscription() const { return subscription_.get(); }
     /// True if the replay has ended, or starts after the requested position.
     [[nodiscard]] bool has_failed() const { return has_failed_; }
-    /// Set when all members have been asked and each answer started too late. It is the earliest of these
-    /// start positions.
+    /// Where the members' log now begins. It is set once all members have been asked, and each replay has
+    /// started after the requested position.
     [[nodiscard]] std::optional<std::int64_t> purged_until() const;
     /// The reader has advanced, so the failed requests are forgotten.
     void on_progress() {
@@ -71,8 +76,8 @@ class FeedReplay {
   private:
     struct Request {
         std::size_t member = 0;
-        std::int32_t session_id = 0;       ///< of the replay's stream; 0 if nothing is requested
-        std::optional<Instant> sent_at{};  ///< the first time
+        std::int32_t session_id = 0;  ///< the session id of the replay's stream; 0 if nothing is requested
+        std::optional<Instant> sent_at{};  ///< when the request was first sent
     };
 
     [[nodiscard]] bool may_ask(const cluster_client::IngressMember& member) const;
@@ -89,7 +94,8 @@ class FeedReplay {
     Client& client_;
     connecting::Caller caller_;
     const std::unique_ptr<cluster_client::Ingress> ingress_;
-    std::vector<cluster_client::MemberEndpoint> present_;  // empty until the members change
+    // The present members; empty until the membership changes.
+    std::vector<cluster_client::MemberEndpoint> present_;
     std::optional<ReplayLogin> login_;
     base::Prng random_;
     client::Requested<Subscription> subscription_;

@@ -1,8 +1,9 @@
-/// Gets the tickets that a reader's requests for replays need where members have an authenticator.
+/// Gets the login tickets that a reader's replay requests need if the members have an authenticator.
 ///
-/// A member does not answer a request without a valid ticket. So a reader that waits for a replay greets the
-/// members, which logs it in, renews a ticket after a member's restart, or tells it that it is rejected.
-/// threads: the reader's. The visitor's owner polls it.
+/// A member ignores a replay request without a valid ticket. So a reader that waits for a replay sends each
+/// member a VisitHello. That logs the reader in, renews its ticket after a member's restart, or reveals that
+/// its credentials are rejected.
+/// threads: the reader's thread. The visitor's owner polls the visitor.
 #pragma once
 
 #include <algorithm>
@@ -21,7 +22,7 @@ namespace fulmar::sequencer {
 
 class ReplayLogin {
   public:
-    /// Both outlive it.
+    /// The visitor and the ingress must outlive this object.
     ReplayLogin(cluster_client::Visitor& visitor, const cluster_client::Ingress& ingress)
         : visitor_(visitor), ingress_(ingress), members_(ingress.members().size()) {}
     ~ReplayLogin() {
@@ -50,15 +51,16 @@ class ReplayLogin {
     [[nodiscard]] std::span<const std::byte> ticket(std::size_t index) const {
         return visitor_.ticket(ingress_.members()[index]->id);
     }
-    /// Says why no member will replay its log to this reader, or is empty.
+    /// Why no member will replay its log to this reader, or empty.
     [[nodiscard]] const std::string& refusal() const { return refusal_; }
 
   private:
-    /// Most readers without credentials are in a cluster that needs none, and a replay starts before this.
+    /// A reader without credentials waits this long before its first VisitHello. Most such readers are in a
+    /// cluster that needs no login, where the replay starts sooner.
     static constexpr Duration kGreetWithoutCredentialsAfter = FeedTiming::kRoundTripMax;
     static constexpr Duration kGreetAgainAfter = milliseconds(100);
     static constexpr Duration kGreetAfterFault = milliseconds(500);
-    /// Under `open-replays` a replay starts within this time although the credentials are rejected.
+    /// A rejection counts only after this long, because under `open-replays` a replay starts despite it.
     static constexpr Duration kRefusedAfter = FeedTiming::kRoundTripMax * 2;
 
     struct Member {
@@ -97,7 +99,7 @@ class ReplayLogin {
         return credentials.initial || credentials.on_challenge ? Duration{} : kGreetWithoutCredentialsAfter;
     }
 
-    /// One member that has not rejected the reader is enough to go on.
+    /// Sets refusal_ if all connected members have rejected the reader.
     void look_for_refusal() {
         const std::string* rejection = nullptr;
         for (std::size_t index = 0; index < members_.size(); ++index) {

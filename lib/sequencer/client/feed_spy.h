@@ -3,7 +3,8 @@
 ///
 /// The member does not wait for a spy. The driver cuts off a spy that stalls, and the unread frames may be
 /// overwritten soon after. A reader must therefore copy each frame and then call is_intact().
-/// threads: one.  errors: none. If the driver refuses the subscription, image() stays null.
+/// threads: single-threaded.
+/// errors: none. If the driver refuses the subscription, image() stays null.
 #pragma once
 
 #include <atomic>
@@ -23,7 +24,7 @@ class FeedSpy {
     /// After give_up(), the feed is ignored for this long.
     static constexpr Duration kRejoinDelay = seconds(1);
 
-    /// endpoints: the control addresses of the members' feeds.
+    /// `endpoints` are the control addresses of the members' feeds.
     FeedSpy(Client& client, const std::vector<std::string>& endpoints);
 
     void poll(Instant now);
@@ -51,7 +52,7 @@ class FeedSpy {
         std::string channel;
         client::Requested<Subscription> subscription;
         bool is_refused = false;
-        /// The client's thread sets it when an image of the subscription ends.
+        /// Set by the client's thread when an image of the subscription ends.
         std::shared_ptr<std::atomic<bool>> has_ended{};
     };
     [[nodiscard]] static Image* image_of(const Member& member);

@@ -1,9 +1,9 @@
 /// All timeouts of a feed reader. They follow from three constants and one measurement.
 ///
 /// The measurement is the round trip from a replay request to the replay's image. It includes the time that
-/// both drivers need to set up a stream, so it grows with distance and with load. It is also the price of a
-/// new replay, and giving up sooner than that gains nothing.
-/// threads: one. It reads no clock.
+/// both drivers need to set up a stream, so it grows with distance and with load. Starting a new replay takes
+/// that long too, so a shorter timeout would gain nothing.
+/// threads: single-threaded. The class reads no clock.
 #pragma once
 
 #include <algorithm>
@@ -27,34 +27,39 @@ class FeedTiming {
 
     /// How often a live reader checks its timeouts and its replay streams.
     static constexpr Duration kCheckInterval = kRoundTripMin / 30;
-    /// A request may be lost, so it is repeated before it can time out. A member ignores duplicates.
+    /// How often a replay request is repeated in case it was lost. That is before it can time out, and a
+    /// member ignores duplicates.
     static constexpr Duration kResendInterval = kRoundTripMin * 2 / 3;
     /// A live feed that has missed two ticks is dead.
     static constexpr Duration kSilenceMax = kTick * 5 / 2;
     /// A live feed that has lasted this long resets the back-off of gap().
     static constexpr Duration kStableAfter = kSilenceMax * 2;
 
-    /// A replay's image has arrived this long after its request was first sent.
+    /// Takes a sample of the round trip: the time from first sending a request to the arrival of the replay's
+    /// image.
     void on_replay_started(Duration elapsed) {
         const Duration sample = std::clamp(elapsed, kRoundTripMin, kRoundTripMax);
         round_trip_ = (round_trip_.value_or(sample) + sample) / 2;
     }
-    /// The reader has joined a live feed, which ends its start even if it needed no replay.
+    /// Call this when the reader has joined a live feed. The reader then counts as running for answer(), even
+    /// if it has measured no round trip.
     void on_joined() { round_trip_ = round_trip(); }
 
     [[nodiscard]] Duration round_trip() const { return round_trip_.value_or(kRoundTripMin); }
 
-    /// The wait for a live image, which may make a replay unnecessary.
+    /// How long to wait for a live image before requesting a replay.
     [[nodiscard]] Duration live_image() const { return kRoundTripMin * 6 + round_trip(); }
-    /// The wait for the repair of a gap in the live feed. failures: the live feeds abandoned in a row.
+    /// How long to wait for the repair of a gap in the live feed. `failures` counts the live feeds abandoned
+    /// in a row.
     [[nodiscard]] Duration gap(std::size_t failures) const {
         return base::Backoff(round_trip(), kTick).wait_after(failures);
     }
-    /// The silence after which a reader whose driver has dropped packets asks whether there is more. Most
-    /// leader changes take less.
+    /// How long the live feed may be silent before a reader whose driver has dropped packets requests a
+    /// replay, to find out whether it has missed anything. Most changes of leader take less time.
     [[nodiscard]] Duration probe() const { return kRoundTripMin * 4 + round_trip(); }
 
-    /// The wait for a replay to start. attempts: the requests since the reader last made progress.
+    /// How long to wait for a replay to start. `attempts` counts the requests since the reader last made
+    /// progress.
     ///
     /// A running reader gives up early, because a dead member looks connected for seconds. A reader that is
     /// starting assumes the largest round trip. Its members have only just accepted a connection, and many
@@ -62,8 +67,8 @@ class FeedTiming {
     [[nodiscard]] Duration answer(std::size_t attempts) const {
         return base::Backoff(round_trip_.value_or(kRoundTripMax), kTick * 4).wait_after(attempts);
     }
-    /// The wait for the next frame of a running replay. has_more: the live feed shows that the log is longer.
-    /// Otherwise the replay may be at the end of a quiet log, and the next frame is a tick.
+    /// How long to wait for the next frame of a running replay. `has_more` says that the log is known to be
+    /// longer. Otherwise the replay may be at the end of a quiet log, and the next frame is a tick.
     [[nodiscard]] Duration stall(bool has_more, std::size_t attempts) const {
         const Duration first = (has_more ? Duration{} : kTick) + kRoundTripMin * 2 + round_trip();
         return base::Backoff(first, has_more ? kTick * 2 : kTick * 8).wait_after(attempts);

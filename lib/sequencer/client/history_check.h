@@ -1,10 +1,11 @@
-/// Asks the members whether the cluster's log still is what a reader, or a snapshot, has read.
+/// Asks the members whether the cluster's log still contains the Trace that a reader or a snapshot has
+/// reached.
 ///
 /// A trace without history and term passes if the cluster was never recovered or restored to an earlier
-/// position. Members of an older version cannot check, so every trace passes. The check asks again for as
-/// long as no member can answer. Its owner decides when to give up.
-/// threads: one.  errors: error() is permanent: kOtherHistory, kAuthenticationRejected, kInvalidOptions, or
-/// kOther.
+/// position. Members of an older version cannot check, so every trace passes there. The check repeats its
+/// request until a member can answer. The caller decides when to give up.
+/// threads: single-threaded.
+/// errors: error() is permanent: kOtherHistory, kAuthenticationRejected, kInvalidOptions, or kOther.
 #pragma once
 
 #include <cstdint>
@@ -21,23 +22,23 @@ namespace fulmar::sequencer {
 
 class HistoryCheck {
   public:
-    /// What a member says about a trace that has passed.
+    /// A member's answer for a trace that has passed.
     struct Passed {
-        cluster::HistoryId history{};  ///< the one that the log has at the trace's position
+        cluster::HistoryId history{};  ///< the log's history at the trace's position
         std::int64_t newest_term = 0;  ///< the term up to which the member has applied the log
-        bool is_unchecked = false;     ///< The members are of an older version, and have said nothing.
+        bool is_unchecked = false;     ///< The members are of an older version, and could not check.
     };
 
     /// The visitor outlives the check.
     HistoryCheck(cluster_client::Visitor& visitor, const Trace& trace);
 
-    /// Polls the visitor too. Returns true once the trace has passed, or there is an error.
+    /// Advances the check, and polls the visitor. Returns true once the trace has passed, or error() is set.
     bool poll(Instant now);
 
-    /// It is valid once poll() has returned true without an error.
+    /// Valid once poll() has returned true without an error.
     [[nodiscard]] const Passed& passed() const { return passed_; }
     [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
-    /// Says why there is no result yet. It is empty if nothing is known.
+    /// Explains why there is no result yet. It is empty if the reason is unknown.
     [[nodiscard]] std::string why_waiting() const { return question_.why_waiting(); }
 
   private:

@@ -1,9 +1,9 @@
 /// Asks the members for a place shortly before an index, a time or a position, and for the table of sources
 /// there. A reader starts at that place and skips what it does not want.
 ///
-/// It asks again for as long as no member can answer. Its owner decides when to give up.
-/// threads: one.  errors: error() is permanent: kLogPurged, kAuthenticationRejected, kInvalidOptions, or
-/// kOther.
+/// The locator repeats its request until a member can answer. The caller decides when to give up.
+/// threads: single-threaded.
+/// errors: error() is permanent: kLogPurged, kAuthenticationRejected, kInvalidOptions, or kOther.
 #pragma once
 
 #include <cstdint>
@@ -24,14 +24,14 @@ namespace fulmar::sequencer {
 struct Located {
     Place place{};
     Trace trace{};  ///< for FeedReader::Options
-    /// The order at `place`. The log from there on can be applied to it, if has_details is set.
+    /// The state of the order at `place`. If has_details is set, the log from there on can be applied to it.
     OrderState order{};
     /// If false, the place lies before the member's oldest snapshot. `order` then has only the ids, kinds and
     /// names of sources, also of some that were opened later.
     bool has_details = true;
-    Place end{};  ///< how far the member had applied the log; it is exact, and not before `place`
-    /// The members cannot find places, because they are of an older version. All else has its default: the
-    /// place is the beginning of the log, which may be gone.
+    Place end{};  ///< exactly how far the member had applied the log; never before `place`
+    /// True if the members are of an older version, and cannot find places. All other fields then have their
+    /// defaults: `place` is the beginning of the log, which may have been purged.
     bool is_fallback = false;
 };
 
@@ -40,21 +40,21 @@ class Locator {
     struct Wanted {
         LocateBy by = LocateBy::kOldest;
         std::int64_t value = 0;     ///< an index, nanoseconds since 1970, or a position
-        bool needs_details = true;  ///< a place without Located::has_details counts as gone
+        bool needs_details = true;  ///< If true, a place without Located::has_details counts as purged.
         bool needs_sources = true;  ///< if false, Located::order has no sources
-        std::int32_t member = -1;   ///< is asked first
+        std::int32_t member = -1;   ///< the member to ask first; -1: any
     };
 
     /// The visitor outlives the locator.
     Locator(cluster_client::Visitor& visitor, const Wanted& wanted) : question_(visitor), wanted_(wanted) {}
 
-    /// Polls the visitor too. Returns true once there is a result or an error.
+    /// Advances the search, and polls the visitor. Returns true once there is a result or an error.
     bool poll(Instant now);
 
-    /// It is valid once poll() has returned true without an error. The owner may move from it.
+    /// Valid once poll() has returned true without an error. The caller may move from the result.
     [[nodiscard]] Located& result() { return located_; }
     [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
-    /// Says why there is no result yet. It is empty if nothing is known.
+    /// Explains why there is no result yet. It is empty if the reason is unknown.
     [[nodiscard]] std::string why_waiting() const { return question_.why_waiting(); }
 
   private:
@@ -66,7 +66,7 @@ class Locator {
     Question question_;
     Wanted wanted_;
     Located located_;
-    std::int32_t member_ = -1;  ///< has sent the first page, and is asked for the others
+    std::int32_t member_ = -1;  ///< the member that sent the first page of sources, and is asked for the rest
     bool is_done_ = false;
     std::optional<Ending> error_;
 };

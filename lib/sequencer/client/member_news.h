@@ -1,10 +1,11 @@
-/// Keeps a reader's knowledge of the members as new as the log that it has read.
+/// Keeps a reader's list of members as current as the log that it has read.
 ///
-/// Members tell a visitor of changes only with an answer, and a reader may ask nothing for days. So it greets
-/// them when the log shows a change. It takes no address from the log itself, which may be old or restored
-/// elsewhere. A superseded cluster logs a membership too, and the greeting then finds the history to follow.
-/// A reader whose members have all been removed hears nothing, and greets the others that it knows of.
-/// threads: the reader's. The visitor's owner polls it.
+/// Members report a changed membership to a visitor only along with an answer, and a reader may send no
+/// request for days. So the reader sends a VisitHello when the log shows a change. It takes no address from
+/// the log itself, which may be old, or restored on other machines. A superseded cluster logs a membership
+/// too, and the VisitHello then finds the history to follow. If the feed is silent, all of the reader's
+/// members may have been removed, so it also tries the other members that it has learned about.
+/// threads: the reader's thread. The visitor's owner polls the visitor.
 #pragma once
 
 #include <cstddef>
@@ -24,7 +25,7 @@ class MemberNews {
     MemberNews(const MemberNews&) = delete;
     MemberNews& operator=(const MemberNews&) = delete;
 
-    /// Takes a message of the log that is no event of the order, and the position of its end.
+    /// Takes a log entry that is not an event of the order. `position` is the entry's end.
     void on_entry(std::span<const std::byte> message, std::int64_t position);
     /// Returns whether the visitor's known members have changed since the last call.
     [[nodiscard]] bool poll(Instant now, bool is_feed_silent) {
@@ -41,7 +42,7 @@ class MemberNews {
     cluster_client::Visitor& visitor_;
     const cluster_client::KnownMembers& known_;
     std::uint64_t changes_ = 0;
-    bool has_member_records_ = false;  // Members tell nothing before the first record.
+    bool has_member_records_ = false;  // Members report no changes before the first member record.
     bool owes_greeting_ = false;
     std::int64_t changed_at_ = 0;
     cluster_client::VisitId hello_ = 0;

@@ -1,6 +1,6 @@
 /// The counters that `fulmar stat` shows for a gateway or follower: its last handled index, its lag, its time
 /// per message, and how many of its messages are waiting to be sequenced.
-/// threads: the client's.
+/// threads: the client's thread.
 #pragma once
 
 #include <cstdint>
@@ -14,10 +14,11 @@ namespace fulmar::sequencer {
 
 namespace counter_type {
 inline constexpr std::int32_t kLastIndex = 7220;
-inline constexpr std::int32_t kLag = 7221;          ///< ns since it was last caught up; 0 if it is now
+inline constexpr std::int32_t kLag = 7221;          ///< ns since the reader was last caught up; 0 while it is
 inline constexpr std::int32_t kServiceTime = 7222;  ///< ns per message, averaged over 100 ms
 inline constexpr std::int32_t kWaiting = 7223;      ///< messages that are not known to be in the order yet
-/// Snapshots of a follower that have failed since it last stored one. It appears with the first failure.
+/// The number of a follower's snapshots that have failed since it last stored one. The counter is created at
+/// the first failure.
 inline constexpr std::int32_t kFailedSnapshots = 7224;
 }  // namespace counter_type
 

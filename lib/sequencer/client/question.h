@@ -1,5 +1,5 @@
-/// One request to the members at a time. It is asked again for as long as no member can answer it.
-/// threads: one.
+/// Sends one request to the members at a time, and repeats it until a member can answer.
+/// threads: single-threaded.
 #pragma once
 
 #include <cstddef>
@@ -22,7 +22,7 @@ class Question {
     Question(const Question&) = delete;
     Question& operator=(const Question&) = delete;
 
-    /// Replaces an open request. A request to one member is not asked again.
+    /// Sends a request, and cancels any open one. Only a request to VisitTarget::any() is repeated.
     void ask(cluster_client::VisitTarget target, std::vector<std::byte> request) {
         cancel();
         target_ = target;
@@ -32,7 +32,7 @@ class Question {
     [[nodiscard]] bool is_open() const { return id_ != 0; }
     void cancel() { visitor_.cancel(std::exchange(id_, 0)); }
 
-    /// Polls the visitor, and returns the result once.
+    /// Polls the visitor. Returns the request's result exactly once, when it has arrived.
     [[nodiscard]] std::optional<cluster_client::VisitResult> poll(Instant now) {
         using cluster::VisitFault;
         (void)visitor_.poll(now);
@@ -52,13 +52,13 @@ class Question {
         return result;
     }
 
-    /// Says why there is no result yet. It is empty if nothing is known.
+    /// Explains why there is no result yet. It is empty if the reason is unknown.
     [[nodiscard]] std::string why_waiting() const {
         std::string why = visitor_.why_waiting(id_);
         return why.empty() ? trouble_ : why;
     }
 
-    /// Whether the members do not know the request, because they are of an older version.
+    /// Whether the request has failed because the members' version does not support it.
     [[nodiscard]] static bool is_unsupported(const cluster_client::VisitResult& result) {
         return result.fault == cluster::VisitFault::kUnsupported ||
                result.fault == cluster::VisitFault::kUnknown;

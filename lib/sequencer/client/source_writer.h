@@ -4,7 +4,8 @@
 /// When the session ends, a new one repeats the same open request. That attaches a replica to its group
 /// again. A gateway continues only if the log has not declared it gone, because applications may have acted
 /// on that event.
-/// threads: one.  errors: error() is permanent, and nothing is sent after it is set.
+/// threads: single-threaded.
+/// errors: error() is permanent, and nothing is sent after it is set.
 #pragma once
 
 #include <array>
@@ -34,21 +35,21 @@ class SourceWriter final : private cluster_client::Companion {
         SourceId id = 0;
         std::uint32_t epoch = 0;
         std::uint64_t sequence = 0;  ///< the source's last message in this epoch
-        std::uint64_t previous = 0;  ///< its last message in the previous epoch
+        std::uint64_t previous = 0;  ///< the source's last message in the previous epoch
         std::uint64_t previous_index = 0;
         std::uint64_t index = 0;
         std::int64_t position = 0;     ///< the log position before the opening
-        cluster::HistoryId history{};  ///< Only a gateway is told, and only from Level::kHistory on.
-        std::int64_t term = 0;         ///< Only a gateway is told, and not by a leader of an older version.
+        cluster::HistoryId history{};  ///< Set only for a gateway, and only from Level::kHistory on.
+        std::int64_t term = 0;         ///< Set only for a gateway, and not by a leader of an older version.
         SourceId recipient = kEverybody;
-        bool may_reopen = false;  ///< Every possible leader knows Terms::after.
+        bool may_reopen = false;  ///< Every possible leader supports Terms::after.
     };
-    /// What a requester's gateway asks of its opening (OpenFor).
+    /// The conditions that a requester's gateway puts on its opening (OpenFor).
     struct Terms {
-        bool needs_recipient;          ///< Without Options::application it is the cluster's only one.
-        bool needs_free_name;          ///< It fences nobody.
-        std::optional<Opening> after;  ///< It opens only if nobody has followed this opening.
-        std::uint64_t open_id;         ///< of an attempt that was not answered, or 0
+        bool needs_recipient;  ///< Write to one application: Options::application, or else the only one.
+        bool needs_free_name;  ///< Fail instead of fencing a connected gateway.
+        std::optional<Opening> after;  ///< Open only if no other gateway has opened since this opening.
+        std::uint64_t open_id;         ///< the open id of an unanswered attempt to repeat, or 0
     };
     struct Options {
         SequencerOptions sequencer;
@@ -60,17 +61,18 @@ class SourceWriter final : private cluster_client::Companion {
         /// A gateway's opening stays on trial until confirm(), as schema.h describes.
         bool needs_confirmation = false;
         std::string application{};  ///< the only recipient of a gateway's messages, if there is one
-        bool is_eager = false;      ///< Its batches leave room for an EagerBatch.
+        bool is_eager = false;      ///< If true, batches leave room for an EagerBatch prefix.
         Terms terms{};
     };
 
-    /// An eager replica has read uncommitted entries of this term. Only its leader may take the answers.
+    /// Says that an eager replica has read uncommitted entries of `term` after `after_index`. Only that
+    /// term's leader may accept the answers to them.
     struct Uncommitted {
-        std::int64_t term;  ///< 0: nothing
+        std::int64_t term;  ///< 0: the replica has read no uncommitted entry
         std::uint64_t after_index;
     };
 
-    /// outbox: its owner releases the messages that it has seen in the log.
+    /// `outbox` holds the messages to send. The caller releases those that it has seen in the log.
     SourceWriter(Client& client, Options options, Outbox& outbox)
         : client_(client), options_(std::move(options)), outbox_(outbox) {}
     ~SourceWriter() = default;
@@ -84,7 +86,7 @@ class SourceWriter final : private cluster_client::Companion {
     }
     /// Sends all full batches. With is_last_call it also sends a partial one. Returns the number sent.
     int send(bool is_last_call, Uncommitted read = {});
-    /// Forgets what it has sent, because the outbox's numbers have changed their meaning.
+    /// Sends the whole outbox again. Call this when the outbox's messages were renumbered.
     void rewind(Instant now) {
         if (sender_) {
             sender_->on_new_leader(now);
@@ -107,7 +109,7 @@ class SourceWriter final : private cluster_client::Companion {
     [[nodiscard]] SourceId recipient() const { return recipient_; }
     /// The id of the cluster session. Valid only while is_open().
     [[nodiscard]] std::int64_t session_id() const { return session_->id(); }
-    /// The term of the leader that it writes to. Valid only while is_open().
+    /// The term of the leader that the writer sends to. Valid only while is_open().
     [[nodiscard]] std::int64_t leader_term() const { return session_->leader().leadership_term_id; }
     /// All messages up to this number are in the order.
     [[nodiscard]] std::uint64_t sequenced() const { return sequenced_; }
@@ -116,13 +118,14 @@ class SourceWriter final : private cluster_client::Companion {
     /// Sets the longest message that the log accepts. A longer one is refused in the log.  units: bytes
     void set_max_length(std::size_t length) { max_length_ = length; }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
-    /// It is kNone until error() is set.
+    /// Why the writer has ended. It is kNone until error() is set.
     [[nodiscard]] EndReason end_reason() const { return end_reason_; }
     /// Describes what the writer is waiting for before it is open.
     [[nodiscard]] std::string_view step() const;
     /// Ends the writer for a reason that its owner has found.
     void end(const Ending& ending);
-    /// From now on the writer connects to these members, as soon as there are any.
+    /// From now on the writer connects to the members in `known` instead of the configured ones, once `known`
+    /// lists any.
     void follow_members(std::shared_ptr<cluster_client::KnownMembers> known) { known_ = std::move(known); }
 
   private:
@@ -135,8 +138,8 @@ class SourceWriter final : private cluster_client::Companion {
     void on_new_leader() override;
     [[nodiscard]] bool is_waiting() const override { return !sender_ || sender_->is_waiting(); }
 
-    /// True while a replica must wait. A new leader accepts its messages only after it has read its group's
-    /// earlier messages in the order.
+    /// True while a replica must wait before it sends. A new leader accepts a replica's messages only after
+    /// the replica has read its group's earlier messages in the order.
     [[nodiscard]] bool must_catch_up() const {
         return options_.kind == SourceKind::kGroup && now_ < catch_up_deadline_ &&
                (!catch_up_to_ || outbox_.first() <= *catch_up_to_);
@@ -147,7 +150,8 @@ class SourceWriter final : private cluster_client::Companion {
     void on_answer(const sbe::Decoder<OpenAnswer>& answer);
     void on_progress(const sbe::Decoder<Progress>& progress);
     void on_denial(DenialCause cause);
-    /// Ends a gateway if the leader expects a message again that was committed. Returns whether it has.
+    /// Ends a gateway if the leader expects a message that was already committed, which means that the log
+    /// has lost it. Returns whether the gateway has ended.
     [[nodiscard]] bool end_if_lost(std::uint64_t next);
     [[nodiscard]] int connect();
     void on_connect_failure(const ClusterError& why);
@@ -175,20 +179,20 @@ class SourceWriter final : private cluster_client::Companion {
     SourceId recipient_ = options_.terms.after ? options_.terms.after->recipient : kEverybody;
     bool may_reopen_ = options_.terms.after.has_value();
     Instant resend_at_{};
-    /// The open requests that this leader has not answered, without confirmations. They are counted because
-    /// all answers look alike.
+    /// The number of open requests, not counting confirmations, that this leader has not answered. The count
+    /// tells which answer belongs to the confirmation, because all answers look alike.
     std::uint64_t unanswered_ = 0;
     Confirmation confirmation_ = Confirmation::kNotRequested;
     EndReason refusal_reason_ = EndReason::kRefused;
-    cluster::HistoryId history_;  ///< This and the term precede the leader's answer.
+    cluster::HistoryId history_;  ///< history_ and answer_term_ arrive before the leader's OpenAnswer.
     std::int64_t answer_term_ = 0;
     std::optional<Opening> opening_;
     std::optional<BatchSender> sender_;
     std::int64_t progress_term_ = 0;            ///< the term of the latest progress report
     std::optional<std::uint64_t> catch_up_to_;  ///< the last sequenced message when this term started
-    Instant catch_up_deadline_{};               ///< after this it sends anyway
-    std::optional<std::int32_t> placement_;     ///< It is looked up once.
-    bool owes_placement_ = false;               ///< to the present leader
+    Instant catch_up_deadline_{};               ///< when must_catch_up() stops waiting
+    std::optional<std::int32_t> placement_;     ///< looked up once (layout/placement.h)
+    bool owes_placement_ = false;               ///< The present leader has not been sent placement_ yet.
     std::uint64_t sequenced_ = 0;
     std::size_t max_length_ = 0;
     std::optional<Error> error_;

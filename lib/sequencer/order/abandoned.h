@@ -1,4 +1,5 @@
-/// How an application says that its process cannot go on, although the event may be sound.
+/// The exception by which an application reports that its process cannot continue, although the event may be
+/// valid.
 #pragma once
 
 #include <stdexcept>
@@ -6,11 +7,12 @@
 
 namespace fulmar::sequencer {
 
-/// Begins the text of a fault for a lack of memory. Released replicas and leaders know it only by that.
+/// The prefix of a fault's text after a lack of memory. Released replicas and leaders recognize that cause
+/// only by this text.
 inline constexpr const char* kOutOfMemory = "out of memory";
 
-/// The replica ends as after any exception. A lack of memory counts as one death in the call, and
-/// any other cause counts for nothing.
+/// The replica ends as after any exception. With `lacks_memory`, this counts as one death in the call (see
+/// EventPage). Otherwise it is not held against the call.
 class Abandoned final : public std::runtime_error {
   public:
     Abandoned(const std::string& why, bool is_for_memory)

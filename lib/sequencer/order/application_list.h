@@ -1,6 +1,6 @@
 /// The request by which a backup learns the registered applications and their kept snapshots. It is a bulk
 /// visit to the leader, and needs a login.
-/// threads: values.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 namespace fulmar::sequencer {
 
-/// It shares its id with the cluster's requests for backups, which take the template ids 1 to 4.
+/// This schema shares its id with the cluster's BackupSchema, which uses the template ids 1 to 4.
 struct BackupListSchema : sbe::Schema<"fulmar.sequencer.backup", 7119, 1,
                               sbe::Description<"A backup's request for the applications.">> {};
 
@@ -22,7 +22,8 @@ struct ListApplications
 template <class... Fields>
 using ListedSnapshotsWith = sbe::Group<"snapshots", 11, Fields...>;
 
-/// next: the id with which the next request goes on, or 0 if the list is complete.
+/// One page of the list.
+/// next: the `first` for the next request, or 0 if the list is complete.
 struct ApplicationList
     : sbe::Message<BackupListSchema, "ApplicationList", 6, sbe::Field<"appliedPosition", 1, std::int64_t>,
           sbe::Field<"next", 2, std::uint32_t>,

@@ -1,9 +1,10 @@
-/// The messages of a batch. They follow its block, one after another:
+/// The layout of a batch's messages. They follow the batch's SBE block, one after another:
 ///
 ///     length u24 | flags u8 | to u16 | cause u16 | bytes | padding to 8
 ///
 /// `to` is the recipient's source id, or 0 for everybody. `cause` is an offset from the batch's cause.
-/// threads: one owner.  errors: the leader refuses a malformed batch, and readers skip one.
+/// threads: single-threaded.
+/// errors: the leader refuses a malformed batch, and readers skip it.
 #pragma once
 
 #include <algorithm>
@@ -34,8 +35,9 @@ static_assert(sbe::offset_of<BatchRequest, "source"> == sbe::offset_of<Batch, "s
 static_assert(sbe::offset_of<BatchRequest, "count"> == sbe::offset_of<Batch, "count">);
 static_assert(sbe::offset_of<BatchRequest, "epoch"> == sbe::offset_of<Batch, "epoch">);
 
-/// This bit of the version in a batch's header says that timers have written its messages. Their cause is
-/// then only the index at which they were due. Earlier builds pass it on and ignore it (lib/decisions/0100).
+/// A flag in the version field of a batch's header: timers have sent the batch's messages. Their cause is
+/// then only the index at which the timers were due. Earlier builds preserve the flag and ignore it
+/// (lib/decisions/0100).
 inline constexpr std::uint16_t kOfTimers = 0x8000;
 inline void mark_as_of_timers(std::span<std::byte> batch) {
     base::store_le(batch.data(), sbe::offset_of<SequencerSchema::Header, "version">,
@@ -101,7 +103,7 @@ class BatchReader {
     std::size_t length_ = 0;  // the previous message's length, which predicts the next one's
 };
 
-/// Returns the last message's cause, as an offset from the batch's. Returns nothing unless `messages`
+/// Returns the last message's cause, as an offset from the batch's cause. Returns nothing unless `messages`
 /// consists of exactly `count` complete messages.
 [[nodiscard]] std::optional<std::uint16_t> last_cause(
     std::span<const std::byte> messages, std::uint16_t count);

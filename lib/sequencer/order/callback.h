@@ -1,5 +1,5 @@
-/// The calls into a sequencer's application that troubles name.
-/// threads: values.
+/// Identifies the calls into a sequencer's application, so that faults and troubles can name them.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +7,8 @@
 
 namespace fulmar::sequencer {
 
-/// Replicas store and send these numbers. An entry of the log causes those up to kVersion.
+/// The numbers must not change, because replicas store and send them. The calls up to kVersion are caused by
+/// log entries.
 enum class Callback : std::uint8_t {
     kNone = 0,
     kMessage = 1,

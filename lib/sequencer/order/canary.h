@@ -1,6 +1,6 @@
-/// What a canary tells the leader in place of a ReplicaHeartbeat (lib/decisions/0068). The answer is a
-/// HeartbeatAnswer that asks for nothing.
-/// threads: values.
+/// What a canary sends to the leader in place of a ReplicaHeartbeat (lib/decisions/0068). The answer is a
+/// HeartbeatAnswer that never asks for a snapshot.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstddef>
@@ -12,18 +12,18 @@
 namespace fulmar::sequencer {
 
 struct CanaryReport {
-    std::string name;  ///< of the application
+    std::string name;  ///< the application's name
     std::string replica;
-    std::uint64_t instance = 0;  ///< This and the next four are as in ReplicaHeartbeat.
+    std::uint64_t instance = 0;  ///< This field and the next four are as in ReplicaHeartbeat.
     ApplicationId application = 0;
     std::uint32_t version = 0;
     std::uint64_t applied = 0;
     bool is_live = false;
-    std::uint64_t outputs = 0;  ///< This and the next two are as in Findings.
+    std::uint64_t outputs = 0;  ///< This field and the next two are as in Findings.
     std::uint64_t states = 0;
     std::uint64_t differences = 0;
-    std::uint64_t first_difference = 0;  ///< its index
-    std::uint64_t threw_at = 0;          ///< The canary has ended at this index, or is running if it is 0.
+    std::uint64_t first_difference = 0;  ///< the index of the first difference
+    std::uint64_t threw_at = 0;          ///< the index at which the canary has thrown; 0 while it runs
 
     [[nodiscard]] std::size_t names_length() const { return name.size() + replica.size(); }
 };

@@ -1,7 +1,8 @@
 /// The replicated state that decides what a sequencer's members keep: the registered applications with their
 /// snapshots, the retired names, and the place before which the log is released. The entries of
-/// keeping_schema.h build it, so every member and every tool has the same one at the same log position.
-/// threads: one owner.  bounds: kApplicationsMax, kVersionsMax and kRetiredMax.
+/// keeping_schema.h build it, so every member and every tool has the same state at the same log position.
+/// threads: single-threaded.
+/// bounds: kApplicationsMax, kVersionsMax and kRetiredMax.
 #pragma once
 
 #include <cstddef>
@@ -23,10 +24,10 @@ namespace fulmar::sequencer {
 /// When the log last recorded a replica of one version. 0 means never.  units: ns since 1970
 struct VersionUse {
     std::uint32_t version = 0;
-    std::int64_t seen_ns = 0;        ///< a replica that uses snapshots
-    std::int64_t writer_ns = 0;      ///< such a replica that also writes
-    std::int64_t from_start_ns = 0;  ///< a replica that starts from the first place
-    std::string unusable{};          ///< If it is not empty, it says why the version has no snapshots.
+    std::int64_t seen_ns = 0;        ///< last seen with a replica that uses snapshots
+    std::int64_t writer_ns = 0;      ///< last seen with a writing replica that uses snapshots
+    std::int64_t from_start_ns = 0;  ///< last seen with a replica that replays from the first place
+    std::string unusable{};          ///< why the version cannot take snapshots, or empty
 
     bool operator==(const VersionUse&) const = default;
 };
@@ -34,21 +35,22 @@ struct VersionUse {
 struct ClaimedApplication {
     ApplicationId id = 0;
     std::string name;
-    ReplicaRole role = ReplicaRole::kObserver;  ///< the highest that a replica has had
-    Place first{};                              ///< Its state is empty here.
+    ReplicaRole role = ReplicaRole::kObserver;  ///< the highest role that any of its replicas has had
+    Place first{};                              ///< where the application begins, with an empty state
     std::uint64_t withdrawn_at = 0;         ///< the order's index when a snapshot was last withdrawn, or 0
-    std::vector<std::byte> principal{};     ///< Only this one may run it. If it is empty, anybody may.
+    std::vector<std::byte> principal{};     ///< the only principal that may run it; empty: anybody
     std::vector<VersionUse> versions{};     ///< sorted by version
     std::vector<KeptSnapshot> snapshots{};  ///< of all versions, sorted by index and then by version
     Rules rules{};
-    /// The log has no output whose cause follows the last switch. It is false if this member does not know.
+    /// True if the log has no output whose cause follows the last switch, so that the switch can still be
+    /// undone. It is also false if this member does not know.
     bool is_untried = false;
 
-    /// Until the rules name one, it is the version that the log has recorded last, and a writer's if
-    /// possible.
+    /// The version that the rules name as active. Until they name one, it is the version that the log has
+    /// recorded last, preferring versions that write.
     [[nodiscard]] std::uint32_t active_version() const;
 
-    /// These two return null if there is none.
+    /// These two functions return null if there is no match.
     [[nodiscard]] const VersionUse* find_version(std::uint32_t version) const;
     [[nodiscard]] const KeptSnapshot* find_snapshot(std::uint32_t version, std::uint64_t index) const;
     bool operator==(const ClaimedApplication&) const = default;
@@ -56,12 +58,12 @@ struct ClaimedApplication {
 
 struct Retirement {
     Place place;               ///< An application that registers under the name begins here at the earliest.
-    bool is_reopened = false;  ///< A writer has opened the name since.
+    bool is_reopened = false;  ///< A writer has opened the name since the retirement.
 
     bool operator==(const Retirement&) const = default;
 };
 
-/// A gateway's numbers at a branch. The fields are those of SourceState.
+/// A gateway's epoch and sequence numbers at a branch. The fields are those of SourceState.
 struct GatewayAtBranch {
     SourceId source = 0;
     std::uint32_t epoch = 0;
@@ -72,10 +74,11 @@ struct GatewayAtBranch {
     bool operator==(const GatewayAtBranch&) const = default;
 };
 
-/// The order at the beginning of a history.
+/// The state of the order at the beginning of a history.
 struct OrderAtBranch {
     Place place;  ///< `position` is that of the cluster's Branch, and `index` is the last one that survived.
-    std::vector<GatewayAtBranch> gateways{};  ///< sorted by source; empty unless the branch has a cut
+    /// Sorted by source; empty unless the branch may have lost entries.
+    std::vector<GatewayAtBranch> gateways{};
 
     /// Returns null if the gateway had not opened before the branch.
     [[nodiscard]] const GatewayAtBranch* find(SourceId gateway) const;
@@ -93,14 +96,15 @@ class Claims {
   public:
     /// The leader registers no more applications than this.
     static constexpr std::size_t kApplicationsMax = 1024;
-    /// Beyond this many, an application forgets the version without snapshots that was seen longest ago.
+    /// The most versions that an application remembers. Beyond that, it forgets the least recently seen
+    /// version that has no snapshot.
     static constexpr std::size_t kVersionsMax = 32;
-    /// Beyond this many retired names, only those of sources are remembered.
+    /// Beyond this many retired names, a further one is remembered only if it is a source's name.
     static constexpr std::size_t kRetiredMax = 4096;
 
     using Retirements = std::map<std::string, Retirement, std::less<>>;
 
-    /// Sorted by id. Retired applications are not among them.
+    /// The registered applications, sorted by id. Retired ones are left out.
     [[nodiscard]] std::span<const ClaimedApplication> applications() const { return applications_; }
     /// These two return null if there is no such application.
     [[nodiscard]] const ClaimedApplication* find(ApplicationId id) const;
@@ -111,13 +115,14 @@ class Claims {
     [[nodiscard]] const Retirements& retirements() const { return retirements_; }
     /// Returns the name's last retirement, or null.
     [[nodiscard]] const Retirement* find_retirement(std::string_view name) const;
-    /// Whether the name is retired, and nobody has opened or registered it since. The status hides it.
+    /// Whether the name is retired, and nobody has opened or registered it since. The status hides such
+    /// names.
     [[nodiscard]] bool is_retired(std::string_view name) const;
 
     /// Members may remove the log before this place.
     [[nodiscard]] const Place& released() const { return released_; }
 
-    /// The oldest comes first.
+    /// The order's state at each branch, oldest first.
     [[nodiscard]] std::span<const OrderAtBranch> branches() const { return branches_; }
     /// Returns null if no branch has this position. A branch before the first index has no record.
     [[nodiscard]] const OrderAtBranch* find_branch(std::int64_t position) const;
@@ -130,24 +135,25 @@ class Claims {
     /// errors: the entry is malformed or of an unknown kind.
     [[nodiscard]] Status apply(
         std::span<const std::byte> entry, std::int64_t position, const OrderState& order);
-    /// Call it after the order has applied a batch. `entry` is all of it.
+    /// Call this after the order has applied a batch. `entry` is the whole log entry.
     void on_batch(std::span<const std::byte> entry, const OrderState& order) {
         if (has_untried_) [[unlikely]] {
             look_at_batch(entry, order);
         }
     }
-    /// The log does not say what a refused output has answered, so that counts as written.
+    /// Call this for a Refused event. The log does not record the cause of a refused output, so the output is
+    /// assumed to follow the last switch (see is_untried).
     void on_refused(const SourceState& source) { on_output(source, UINT64_MAX); }
-    /// The log has an Opened event for this name.
+    /// Call this when the log has an Opened event for `name`.
     void on_opened(std::string_view name);
     /// A history begins at `position`. kRestored forgets all snapshots and the released place.
     void on_branch(std::int64_t position, BranchEffect effect, const OrderState& order);
 
-    // The rest loads a member's snapshot. Each returns false if the part does not follow the previous ones.
+    // The restore functions load a member's snapshot. Each returns false if its record is out of order.
 
     void restore(ApplicationId last_id, const Place& released);
     [[nodiscard]] bool restore(ClaimedApplication application);
-    /// These four add to the application that was restored last.
+    /// The next four functions add to the application that was restored last.
     void restore_untried() { has_untried_ = applications_.back().is_untried = true; }
     [[nodiscard]] bool restore(const RuleChange& change);
     [[nodiscard]] bool restore(VersionUse use);

@@ -1,7 +1,8 @@
 /// Tracks the replicas of a group that have diverged from the order, and whether they outnumber the others.
 ///
-/// Only events of the log change it, so every member reaches the same verdict, including the next leader.
-/// threads: one owner.
+/// Only events of the log change a Dispute, so every member reaches the same verdict, including the next
+/// leader.
+/// threads: single-threaded.
 #pragma once
 
 #include <cstdint>
@@ -14,14 +15,14 @@ namespace fulmar::sequencer {
 
 struct Writer;
 
-/// An Instruction to continue has this in place of a replica if the diverged replicas write again.
+/// The value of `replica` in an Instruction to continue, if the diverged replicas are to write again.
 inline constexpr std::string_view kRevivedReplicas = "*";
 
 /// A replica whose result differs from what the order has for its group.
 struct Witness {
     std::int64_t session = -1;     ///< the replica's cluster session
-    std::uint64_t at_index = 0;    ///< where it first diverged
-    std::uint64_t own_digest = 0;  ///< the digest of its own result
+    std::uint64_t at_index = 0;    ///< the index at which the replica first diverged
+    std::uint64_t own_digest = 0;  ///< the digest of the replica's own result
     std::uint64_t logged_digest = 0;
 };
 
@@ -34,7 +35,7 @@ class Dispute {
     };
 
     Dispute() = default;
-    /// Restores it from a snapshot.
+    /// Restores a dispute from a snapshot.
     Dispute(Verdict verdict, std::uint64_t settled, std::vector<Witness> witnesses)
         : verdict_(verdict), settled_(settled), witnesses_(std::move(witnesses)) {}
 
@@ -46,7 +47,7 @@ class Dispute {
         settled_ = index;
         verdict_ = Verdict::kNone;
     }
-    /// The diverged replicas write again.
+    /// Forgets the diverged replicas, because an operator lets them write again.
     void forget_witnesses() { witnesses_.clear(); }
     /// An operator has halted all replicas.
     void on_halt() {

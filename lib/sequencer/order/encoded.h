@@ -9,7 +9,8 @@
 
 namespace fulmar::sequencer {
 
-/// `variable_length` is the length of all that `fill(encoder)` adds to the message's groups and data.
+/// Returns the encoded message. `variable_length` must be the exact length of the groups and data that
+/// `fill(encoder)` adds.
 template <class M, class Fill>
 [[nodiscard]] std::vector<std::byte> encoded(std::size_t variable_length, Fill&& fill) {
     std::vector<std::byte> message(sbe::encoded_length<M> + variable_length);

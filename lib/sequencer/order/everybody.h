@@ -1,11 +1,11 @@
-/// How a gateway that outlasts its epochs asks to write to everybody.
+/// The application name with which a LastingGateway asks to write to everybody.
 #pragma once
 
 #include <string_view>
 
 namespace fulmar::sequencer {
 
-/// As the application of an OpenFor, the leader answers it with kEverybody.
+/// If an OpenFor names this application, the leader answers with the recipient kEverybody.
 inline constexpr std::string_view kEveryApplication = "*";
 
 }  // namespace fulmar::sequencer

@@ -1,5 +1,5 @@
 /// Where and how an application's own code has failed (lib/decisions/0086).
-/// threads: values.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <algorithm>
@@ -12,25 +12,26 @@
 namespace fulmar::sequencer {
 
 enum class Failure : std::uint8_t {
-    kThrows = 0,  ///< or returns an error
+    kThrows = 0,  ///< The call throws, or returns an error.
     kDies = 1,    ///< Two processes have ended in the call.
     kHangs = 2,
-    kExhausts = 3,  ///< The last process has ended in the call for lack of memory.
+    kExhausts = 3,  ///< The last process ran out of memory in the call.
 };
 
 struct Fault {
     Callback callback = Callback::kNone;
     Failure failure = Failure::kThrows;
-    std::uint64_t index = 0;  ///< of the event or the snapshot; 0 before the application's first event
+    std::uint64_t index = 0;  ///< the event's or the snapshot's index; 0 before the application's first event
     std::uint64_t timer = 0;
-    bool was_retried = false;  ///< It has failed again after an operator's `continue`.
-    /// The log has at most this many outputs unless a replica has passed the event.
+    bool was_retried = false;  ///< The call has failed again after an operator's `continue`.
+    /// The number of outputs before the failing event. If the log has more, some replica has got past that
+    /// event.
     std::uint64_t outputs_before = 0;
     std::uint32_t process = 0;  ///< the id of the process that hangs
-    std::string text{};         ///< what it has thrown, or the host on which it hangs
+    std::string text{};         ///< the exception's text, or the host on which the call hangs
 
     explicit operator bool() const { return callback != Callback::kNone; }
-    /// The replica runs on without these calls.
+    /// Whether the replica can keep running without this call, as it can without snapshots and hashes.
     [[nodiscard]] bool is_survived() const {
         return callback >= Callback::kTakeSnapshot && callback != Callback::kConstruction;
     }
@@ -54,7 +55,8 @@ struct Fault {
                            : each.kind == ChangeKind::kSkipped);
         });
     }
-    /// Calls that no entry causes come at another index in each process.
+    /// Whether two faults are in the same call. The index is ignored for calls that no entry causes, because
+    /// it differs between processes.
     [[nodiscard]] bool is_same_call(const Fault& other) const {
         return callback == other.callback && timer == other.timer &&
                (index == other.index || is_survived() || callback == Callback::kLive);

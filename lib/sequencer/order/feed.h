@@ -2,7 +2,7 @@
 ///
 /// A feed is the committed log as one member publishes it. All members' feeds have the same session id, the
 /// same term layout and the same frames at the same positions, so one image can receive them all.
-/// threads: values.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstdint>

@@ -1,11 +1,10 @@
 /// Checks that a replica's batch continues the messages that the order has from its group.
 ///
-/// The order keeps the first copy of each message, whichever replica sent it. If two replicas differ, a
-/// message of one must not follow a different message of the other, or no replica would agree with the order.
-/// So each batch says how far its replica has compared its own messages with the order, and carries a
-/// checksum of its messages since then (output_sum.h). The leader keeps the same checksums of the messages
-/// that it has appended.
-/// threads: one owner. Allocates once for each group.
+/// The order keeps the first copy of each message, whichever replica sent it. If two replicas differ, the
+/// order must not mix their messages, or no replica would agree with it. So each batch says how far its
+/// replica has compared its own messages with the order, and carries a checksum of its messages since then
+/// (output_sum.h). The leader keeps the same checksums of the messages that it has appended.
+/// threads: single-threaded. The class allocates once for each group.
 #pragma once
 
 #include <cstddef>
@@ -23,8 +22,8 @@ namespace fulmar::sequencer {
 struct CopySums {
     bool is_present = false;     ///< false for a gateway, and for an earlier build that sends none
     std::uint64_t compared = 0;  ///< the last message that the replica has compared with the order
-    std::uint32_t before = 0;    ///< the checksum from there to the start of the batch
-    std::uint32_t after = 0;     ///< the checksum from there to the end of the batch
+    std::uint32_t before = 0;    ///< the checksum from `compared` to the start of the batch
+    std::uint32_t after = 0;     ///< the checksum from `compared` to the end of the batch
 
     /// The checksums for `count` messages of a replica's outbox, starting at the number `first`.
     [[nodiscard]] static CopySums of(const Outbox& outbox, std::uint64_t first, std::uint16_t count) {
@@ -48,20 +47,20 @@ class GroupCopies {
     /// Starts over. The order has the group's messages up to `last`, and their checksums are unknown.
     void begin(std::uint64_t last);
     [[nodiscard]] bool has_begun() const { return !marks_.empty(); }
-    /// Returns false if the replica differs from the order, or has compared too little to tell. It then reads
-    /// the order and sends again.
-    /// known: the checksum of the batch's messages that the order already has.
+    /// Returns false if the replica differs from the order, or has compared too little to tell. The replica
+    /// then reads the order and sends again.
+    /// known: the checksum of those messages of the batch that the order already has.
     [[nodiscard]] bool continues(const CopySums& sums, std::uint32_t known) const;
-    /// The rest of the batch was appended. `last` is the number of its last message.
+    /// Records that the batch's new messages were appended. `last` is the number of its last message.
     void take(const CopySums& sums, std::uint32_t known, std::uint64_t last);
 
   private:
-    /// How many batches a replica may be behind with comparing. Fewer than this are ever in flight.
+    /// How many batches a replica's comparison may lag behind. Fewer than this are ever in flight.
     static constexpr std::size_t kMarks = 4096;
 
     struct Mark {
         std::uint64_t last = 0;  // the last message of an appended batch
-        std::uint32_t sum = 0;   // the checksum of all messages from begin() up to that one
+        std::uint32_t sum = 0;   // the checksum of all messages from begin() up to `last`
     };
     [[nodiscard]] const Mark& mark(std::uint64_t number) const { return marks_[number & (kMarks - 1)]; }
 

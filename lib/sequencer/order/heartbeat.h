@@ -1,10 +1,10 @@
-/// A replica registers with the leader by its first heartbeat, and then sends about four a second. Each is a
-/// visit. The leader registers the application in the log, tells the replica where to start, and asks it for
-/// snapshots.
+/// A replica's heartbeat and the leader's answer. A replica registers with the leader by its first heartbeat,
+/// and then sends about four a second, each as a visit. The leader registers the application in the log,
+/// tells the replica where to start, and asks it for snapshots. A request for a snapshot is called an ask.
 ///
-/// The request needs a login. It is refused with VisitFault::kRefused if the name is a gateway's or another
-/// principal's, and with kAgain while the registration waits for the log.
-/// threads: values.
+/// A heartbeat needs a login. It is refused with VisitFault::kRefused if the name belongs to a gateway or to
+/// another principal, and with kAgain while the registration is not committed.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstddef>
@@ -25,44 +25,53 @@ inline constexpr Duration kHeartbeatInterval = milliseconds(250);
 /// The longest name of an application or a replica.
 inline constexpr std::size_t kHeartbeatNameMax = 255;
 
-/// A state of the outgoing version at a hand-over's place.
+/// A vote in a hand-over: the hash of the outgoing version's state at the hand-over's place.
 struct StateVote {
-    std::int64_t hand_over = 0;  ///< RuleChange::logged_at of its beginning
+    std::int64_t hand_over = 0;  ///< RuleChange::logged_at of the entry that began the hand-over
     std::uint64_t state_hash = 0;
 
     bool operator==(const StateVote&) const = default;
 };
 
-/// What a replica adds for switches and skips.
+/// The part of a heartbeat that concerns switches, skips and faults.
 struct BuildReport {
-    bool is_told = false;  ///< It is false for a program that was linked before there were switches.
+    bool is_told = false;  ///< false if the replica's build predates switches, and sends no BuildReport
     VersionRange versions{};
     bool awaits_switch = false;
-    bool lacks_snapshot = false;  ///< It can begin only from a snapshot after the last switch.
+    bool lacks_snapshot = false;  ///< The replica waits for a snapshot from after the last switch.
     bool is_optional = false;
-    std::uint64_t threw_at = 0;         ///< the index at which it has thrown, or 0
-    std::uint64_t outputs_before = 0;   ///< how many outputs have an earlier cause, or kUnskippable
-    std::int64_t failed_hand_over = 0;  ///< the position of a hand-over in which it has failed, or 0
-    std::string failure{};              ///< why it has; cut to kSnapshotReasonMax
-    bool knows_repairs = false;  ///< It follows the rules of Level::kRepair. Only then is the rest told.
+    std::uint64_t threw_at = 0;  ///< the index at which the application has thrown, or 0
+    /// The number of outputs with a cause before threw_at, or kUnskippable.
+    std::uint64_t outputs_before = 0;
+    std::int64_t failed_hand_over = 0;  ///< the position of a hand-over in which the replica has failed, or 0
+    std::string failure{};              ///< why that hand-over has failed; truncated to kSnapshotReasonMax
+    /// The replica supports Level::kRepair. Only then are the fields below sent.
+    bool knows_repairs = false;
     bool checks_snapshots = false;
-    /// It waits alive at this place, because the log's next entry holds an event that has ended its build.
+    /// Set if the replica is parked at this place, because the next log entry holds an event that has crashed
+    /// its build.
     std::optional<Place> parked{};
-    /// It is empty if the replica is parked only for another application of its process. With
-    /// Failure::kHangs, the heartbeat has nothing else but its names and its instance.
+    /// The call that has failed. It is empty if the replica is parked only for another application of its
+    /// process. With Failure::kHangs, the heartbeat carries only this fault, the names and the instance.
     Fault fault{};
-    bool can_retry = false;      ///< It lives, and avoids the fault's call until an operator's `continue`.
-    bool is_overruled = false;   ///< It has yielded over a difference, and no state has been equal since.
-    std::uint64_t begun_at = 0;  ///< the index of the snapshot that it has loaded, or 0
-    /// It follows the index at which its state last agreed with another's. An older build may leave it 0.
+    /// The replica is running, and avoids the failed call until an operator's `continue`.
+    bool can_retry = false;
+    /// The replica has accepted the log's outputs in place of its own, and its state has not matched another
+    /// replica's since.
+    bool is_overruled = false;
+    std::uint64_t begun_at = 0;  ///< the index of the snapshot that the replica has loaded, or 0
+    /// The first index after the replica's state last agreed with another replica's. An older build may leave
+    /// it 0.
     std::uint64_t doubted_from = 0;
-    std::uint64_t last_kept = 0;  ///< the index of its last snapshot that the members have kept, or 0
+    /// The index of the replica's last snapshot that the members have kept, or 0.
+    std::uint64_t last_kept = 0;
 
-    bool votes = false;  ///< It votes in hand-overs. Only then is the rest told.
+    bool votes = false;  ///< The replica votes in hand-overs. Only then are the fields below sent.
     std::optional<StateVote> vote{};
-    std::uint64_t tied_at = 0;  ///< the index of a tied vote since which its state has agreed with none, or 0
-    std::vector<Doubt> unagreed{};  ///< the snapshots that it has taken from `doubted_from` on
-    std::vector<Doubt> doubts{};    ///< those of the last answer
+    /// The index of a tied vote, if the replica's state has agreed with no other since; else 0.
+    std::uint64_t tied_at = 0;
+    std::vector<Doubt> unagreed{};  ///< the replica's snapshots from `doubted_from` on
+    std::vector<Doubt> doubts{};    ///< the doubts of the last answer, repeated for a new leader
 
     bool operator==(const BuildReport&) const = default;
 };
@@ -71,30 +80,34 @@ struct BuildReport {
 struct ReplicaHeartbeat {
     std::string name;
     std::string replica;
-    std::uint64_t instance = 0;  ///< a random number that the process keeps
-    /// The id that an earlier answer has given, or 0. If it is retired, the name is not registered again.
+    std::uint64_t instance = 0;  ///< a random number that identifies the process
+    /// The application's id from an earlier answer, or 0. If that id is retired, the name is not registered
+    /// again.
     ApplicationId application = 0;
     std::uint32_t version = 0;
     ReplicaRole role = ReplicaRole::kWriter;  ///< A promoted standby is a writer.
-    bool starts_now = false;  ///< If this request registers the name, the first place is the log's end.
-    bool has_begun = false;   ///< Its state began at index 0, which is then the first place.
-    bool from_start = false;  ///< It neither loads snapshots from the members nor sends any.
+    /// If this heartbeat registers the name, the application begins at the log's end.
+    bool starts_now = false;
+    bool has_begun = false;   ///< The replica's state began at index 0, so the application begins there.
+    bool from_start = false;  ///< The replica neither loads snapshots from the members nor uploads any.
 
-    std::uint64_t applied = 0;  ///< the last index that it has handled
-    /// The log position that it reads, or that of the snapshot which it loads, takes or sends, if that is
-    /// earlier. The members keep the log from there while they have room. -1: it does not know yet.
+    std::uint64_t applied = 0;  ///< the last index that the replica has handled
+    /// The earliest log position that the replica needs: where it reads, or where the snapshot lies that it
+    /// loads, takes or uploads. The members keep the log from there on while they have room. -1: not known
+    /// yet.
     std::int64_t needs_from = -1;
     bool is_live = false;
-    std::uint64_t diverged_at = 0;  ///< the index at which it has diverged, or 0
+    std::uint64_t diverged_at = 0;  ///< the index at which the replica has diverged, or 0
 
-    /// It works on an ask. That lasts until the snapshot is kept or has failed.
+    /// The replica is working on an ask. That lasts until the snapshot is kept or has failed.
     bool is_taking = false;
-    std::uint64_t finished_ask = 0;  ///< the number of the last ask that it has finished
-    std::string failure{};           ///< why that ask has failed; cut to kSnapshotReasonMax
+    std::uint64_t finished_ask = 0;  ///< the number of the last ask that the replica has finished
+    std::string failure{};           ///< why that ask has failed; truncated to kSnapshotReasonMax
     bool is_stub = false;            ///< The failure suggests that `take_snapshot` is a stub.
     BuildReport build{};
 
-    /// The history that it has read up to `read_until`. It is 0 if the replica does not know, or is older.
+    /// The history of the log that the replica has read up to `read_until`. It is 0 if the replica does not
+    /// know it, or is of an older build.
     std::uint64_t history_high = 0;
     std::uint64_t history_low = 0;
     std::int64_t read_until = 0;
@@ -102,7 +115,8 @@ struct ReplicaHeartbeat {
     bool operator==(const ReplicaHeartbeat&) const = default;
 };
 
-/// What a replica cannot read in the log while it is parked.
+/// The instructions that the leader sends in its answers, because a parked replica cannot read them in the
+/// log.
 struct ParkingInstructions {
     bool tries_again = false;
     bool is_halted = false;
@@ -112,7 +126,7 @@ struct ParkingInstructions {
 };
 
 struct HeartbeatAnswer {
-    /// An answer lists no more snapshots than this.
+    /// The most snapshots that an answer lists.
     static constexpr std::size_t kSnapshotsMax = 64;
 
     Standing standing = Standing::kRegistered;
@@ -122,10 +136,11 @@ struct HeartbeatAnswer {
     std::uint64_t history_low = 0;
     std::int64_t log_begin = 0;      ///< where the leader's log begins
     std::uint64_t withdrawn_at = 0;  ///< the order's index when a snapshot was last withdrawn, or 0
-    /// Those of all versions whose log is still there. The newest comes first.
+    /// The application's snapshots of all versions, as far as the log after them is still kept. The newest
+    /// comes first.
     std::vector<KeptSnapshot> snapshots{};
 
-    /// If it is not 0, the replica is to take and send one snapshot for this number, once it has handled
+    /// The number of an ask, or 0. The replica must take and upload one snapshot for it, once it has handled
     /// `ask_index`. The answers repeat the number until the replica reports it as finished.
     std::uint64_t ask = 0;
     std::uint64_t ask_index = 0;
@@ -134,18 +149,19 @@ struct HeartbeatAnswer {
     Rules rules{};
     std::optional<ParkingInstructions> parking{};  ///< empty below Level::kFast, and from an older leader
     std::uint32_t level = 0;                       ///< the cluster::Level; 0 if `parking` is empty
-    // These three are empty if `parking` is.
+    // The next three fields are set only if `parking` is.
     std::optional<StateVote> majority{};  ///< the result of the last hand-over's vote
-    std::int64_t tied_in = 0;             ///< the entry of that hand-over if its vote was a tie, or 0
+    std::int64_t tied_in = 0;             ///< logged_at of that hand-over if its vote was a tie, or 0
     std::vector<Doubt> doubts{};
 
     bool operator==(const HeartbeatAnswer&) const = default;
 };
 
-/// Names that are too long are cut after kHeartbeatNameMax + 1 characters, which the leader refuses.
+/// A name that is too long is truncated to kHeartbeatNameMax + 1 characters, so that the leader still refuses
+/// it.
 [[nodiscard]] std::vector<std::byte> encode_heartbeat(const ReplicaHeartbeat& heartbeat);
 [[nodiscard]] std::vector<std::byte> encode_heartbeat_answer(const HeartbeatAnswer& answer);
-/// These two return nothing if the message is malformed or of another kind.
+/// These two functions return nothing if the message is malformed or of another kind.
 [[nodiscard]] std::optional<ReplicaHeartbeat> decode_heartbeat(std::span<const std::byte> message);
 [[nodiscard]] std::optional<HeartbeatAnswer> decode_heartbeat_answer(std::span<const std::byte> message);
 

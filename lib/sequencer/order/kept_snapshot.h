@@ -1,6 +1,6 @@
 /// Describes one application's snapshot, as replicas, members and backups know it. Only replicas read the
 /// file's records. Everybody else checks its length and its checksum.
-/// threads: values.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstddef>
@@ -14,21 +14,22 @@
 
 namespace fulmar::sequencer {
 
-/// The log assigns it when an application registers: 1, 2, 3 ... A retired name gets a new one.
+/// The id that the log assigns when an application registers: 1, 2, 3 ... A retired name gets a new id if it
+/// registers again.
 using ApplicationId = std::uint32_t;
 
 struct KeptSnapshot {
     ApplicationId application = 0;
-    std::uint32_t version = 0;  ///< of the application that wrote it
+    std::uint32_t version = 0;  ///< the version of the application that wrote the snapshot
     Place place;                ///< The snapshot has the state at this place.
     std::int64_t term = 0;      ///< the leadership term of the last message before the place
     std::uint64_t history_high = 0;
     std::uint64_t history_low = 0;
     std::uint64_t state_hash = 0;  ///< StateComparison::state_hash()
-    std::uint64_t length = 0;      ///< of the file.  units: bytes
+    std::uint64_t length = 0;      ///< the file's length in bytes
     std::uint64_t checksum = 0;    ///< FileChecksum of the file
 
-    /// Its name in a member's directory and in a backup.
+    /// The snapshot's file name in a member's directory and in a backup.
     [[nodiscard]] std::string file_name() const {
         return "application-" + std::to_string(application) + "-v" + std::to_string(version) + "-" +
                std::to_string(place.index) + ".snapshot";
@@ -36,7 +37,8 @@ struct KeptSnapshot {
     bool operator==(const KeptSnapshot&) const = default;
 };
 
-/// Finds damage in a file. The result does not depend on how the bytes are split among the calls.
+/// A streaming checksum that detects damage in a file. The result does not depend on how the bytes are split
+/// among the calls.
 class FileChecksum {
   public:
     void add(std::span<const std::byte> bytes) {

@@ -1,4 +1,5 @@
-/// A KeptSnapshot as the fields of a message or of a group's element. They use the ids 50 to 60.
+/// The SBE fields that hold a KeptSnapshot in a message or in a group's element. They use the field ids 50 to
+/// 60.
 /// threads: pure functions.
 #pragma once
 

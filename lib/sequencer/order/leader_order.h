@@ -1,9 +1,9 @@
 /// The leader's view of the order: the applied state plus everything that the leader has appended since. It
 /// checks each batch's epoch and numbers, and assigns index and time to each event.
 ///
-/// The leader creates it when the first event of its term is applied, because no event of an earlier term can
-/// follow that. It is discarded when the leadership ends.
-/// threads: one owner. Nothing is allocated for a batch.
+/// The leader creates this view when the first event of its term is applied, because no event of an earlier
+/// term can follow that. The view is discarded when the leadership ends.
+/// threads: single-threaded. Nothing is allocated for a batch.
 #pragma once
 
 #include <cstdint>
@@ -27,10 +27,10 @@ struct Stamp {
 class LeaderOrder {
   public:
     enum class Verdict : std::uint8_t {
-        kTake,    ///< Append it without its first `known` messages.
-        kKnown,   ///< The log already has all of it.
+        kTake,    ///< Append the batch without its first `known` messages.
+        kKnown,   ///< The log already has the whole batch.
         kAhead,   ///< An earlier message is missing, so the writer must resend.
-        kWait,    ///< An opening of this source is not applied yet. Ask again after it is.
+        kWait,    ///< An opening of this source is not applied yet. Ask again once it is.
         kClosed,  ///< The source is unknown or gone, or the epoch is not its current one.
     };
     struct Judged {
@@ -54,7 +54,7 @@ class LeaderOrder {
         index_ = stamp.index + count - 1;
         time_ns_ = stamp.time_ns + count - 1;
     }
-    /// The event has also used the source's next `count` numbers.
+    /// The appended event has also used the source's next `count` sequence numbers.
     void on_taken(SourceId source, std::uint16_t count) { cursors_[source].next += count; }
     /// The checksums of the messages that a group has in the log.
     [[nodiscard]] GroupCopies& copies(SourceId group) {
@@ -87,7 +87,7 @@ class LeaderOrder {
   private:
     struct Cursor {
         std::uint32_t epoch = 0;     ///< 0 if nobody may write
-        std::uint32_t openings = 0;  ///< appended but not applied yet
+        std::uint32_t openings = 0;  ///< the number of openings that are appended but not applied yet
         std::uint64_t next = 1;
     };
     [[nodiscard]] Cursor cursor(SourceId source) const {

@@ -1,6 +1,7 @@
-/// What the log says about an application's answer that was too long for it (lib/decisions/0129).
+/// What the log records about an application's answer that was too long to be logged (lib/decisions/0129).
 ///
-/// The leader writes it into the `awaited` of the Refused event, which every release ignores for this reason.
+/// The leader writes it as text into the field `awaited` of the Refused event. Released readers ignore that
+/// field for RefusalReason::kTooLong.
 /// threads: pure functions.
 #pragma once
 
@@ -19,22 +20,24 @@ namespace fulmar::sequencer {
 struct LongAnswer {
     std::uint64_t cause = 0;
     SourceId to = kEverybody;
-    std::uint32_t length = 0;  ///< kMessageLengthMax also stands for any greater length.  units: bytes
-    /// The application sends nothing further to that recipient for that cause. Earlier builds never say so.
+    std::uint32_t length = 0;  ///< in bytes; capped at kMessageLengthMax
+    /// True if the application sends nothing further to that recipient for that cause. Earlier builds never
+    /// set it.
     bool is_last = false;
 
     bool operator==(const LongAnswer&) const = default;
 };
 
-/// This bit of the version in a batch's header stands for LongAnswer::is_last. Earlier builds ignore it.
+/// A flag in the version field of a batch's header that carries LongAnswer::is_last. Earlier builds ignore
+/// it.
 inline constexpr std::uint16_t kLastAnswer = 0x4000;
 inline void mark_as_last_answer(std::span<std::byte> batch) {
     base::store_le(batch.data(), sbe::offset_of<SequencerSchema::Header, "version">,
         static_cast<std::uint16_t>(SequencerSchema::kVersion | kLastAnswer));
 }
 
-/// Describes the first message of a BatchRequest, or its announcement. Returns nothing unless it is an
-/// answer.
+/// Describes the first message of a BatchRequest, which may be only a header (see announced_length()).
+/// Returns nothing unless that message is an answer.
 [[nodiscard]] inline std::optional<LongAnswer> long_answer_of(std::span<const std::byte> batch) {
     if (first_recipient(batch) == kEverybody) {
         return std::nullopt;
@@ -56,7 +59,7 @@ inline void mark_as_last_answer(std::span<std::byte> batch) {
            " length=" + std::to_string(answer.length) + " last=" + (answer.is_last ? "1" : "0");
 }
 
-/// The reverse of to_string(). It ignores what a later version appends.
+/// The reverse of to_string(). Fields that a later version appends are ignored.
 [[nodiscard]] inline std::optional<LongAnswer> parse_long_answer(std::string_view text) {
     const auto read = [&text](std::string_view key, auto& value) {
         if (!text.starts_with(key)) {

@@ -1,7 +1,7 @@
 /// The sequencer's replicated state: the sources, and how many messages of each are in the order. Members,
 /// applications and tests all have the same state at the same log position.
 ///
-/// threads: one owner.
+/// threads: single-threaded.
 /// errors: apply() fails for an event that no correct leader writes.
 #pragma once
 
@@ -27,7 +27,8 @@ namespace fulmar::sequencer {
 struct Writer {
     static constexpr std::int64_t kNoSession = -1;
 
-    /// kNoSession: its connection has ended. Only members see that; readers of the log do not.
+    /// The writer's cluster session, or kNoSession once its connection has ended. Only members see that
+    /// change; readers of the log do not.
     std::int64_t session = kNoSession;
     std::uint64_t open_id = 0;
     std::string replica;
@@ -43,7 +44,8 @@ struct ReplicaSnapshot {
 };
 
 struct SourceState {
-    /// A fenced gateway retries only while its session lasts, so the latest open requests are enough.
+    /// The most open requests that `fenced` remembers. A fenced gateway retries only while its session lasts,
+    /// so the latest ones are enough.
     static constexpr std::size_t kFencedMax = 64;
 
     SourceId id = 0;
@@ -51,18 +53,18 @@ struct SourceState {
     std::string name;
     std::uint32_t epoch = 0;
     std::uint64_t sequence = 0;  ///< the last sequence number of this epoch
-    std::uint64_t index = 0;     ///< the index of that message; without one, where the epoch began
+    std::uint64_t index = 0;  ///< the index of this epoch's last message; without one, where the epoch began
     std::uint64_t previous = 0;  ///< the previous epoch's last sequence number; trial epochs do not count
     std::uint64_t previous_index = 0;
     std::vector<Writer> writers;
     std::vector<ReplicaSnapshot> snapshots;  ///< one for each replica that takes snapshots
     Dispute dispute;                         ///< members only: the replicas that have diverged
-    bool is_gone = false;                    ///< the log says that it has no writer any more
-    bool is_halted = false;                  ///< it is gone because an operator halted it
-    /// Members only: the principal that opened it first, or first after a halt. No other principal may open
-    /// it. If this is empty, anybody may.
+    bool is_gone = false;                    ///< The log records that the source has no writer any more.
+    bool is_halted = false;                  ///< The source is gone because an operator halted it.
+    /// Members only: the principal that first opened the source, or first opened it after a halt. No other
+    /// principal may open it. If this is empty, anybody may.
     std::vector<std::byte> principal;
-    /// The open requests of fenced gateways. A late repeat of one of them changes nothing.
+    /// The open ids of fenced gateways. A late repeat of such an open request changes nothing.
     std::vector<std::uint64_t> fenced;
 
     /// Removes all writers. A gateway's open request is remembered in `fenced`.
@@ -124,7 +126,7 @@ class OrderState {
     [[nodiscard]] Status apply(const sbe::Decoder<Diverged>& event);
     [[nodiscard]] Status apply(const sbe::Decoder<Instruction>& event);
     /// The position from which the log is needed, so that each replica can restart from its newest snapshot.
-    /// It is 0 while an application has no snapshot at all, and INT64_MAX if there is no application.
+    /// The result is 0 while an application has no snapshot at all, and INT64_MAX if there is no application.
     [[nodiscard]] std::int64_t needed_from() const;
     /// A cluster session has ended. Only members see this, so it must not change the effect of later events.
     void on_session_end(std::int64_t session);
@@ -141,8 +143,8 @@ class OrderState {
     }
     /// Returns false if the source does not have the next id, or if its name is taken.
     [[nodiscard]] bool restore(SourceState source);
-    /// This and the following functions add to the source that was restored last. `ids` are the bytes of its
-    /// `fenced`.
+    /// This function and the following ones add to the source that was restored last. `ids` holds the bytes
+    /// of that source's `fenced`.
     void restore_fenced(std::span<const std::byte> ids);
     void restore(Writer writer) { last_restored().writers.push_back(std::move(writer)); }
     void restore(ReplicaSnapshot snapshot) {

@@ -1,6 +1,6 @@
-/// A writer's outgoing messages, by sequence number. Each is kept until it is in the order.
-/// They are stored in batch format (batch.h), so sending needs no copy.
-/// threads: one owner. It allocates only when it holds more messages or bytes than ever before.
+/// A writer's outgoing messages, by sequence number. Each is kept until it is in the order. They are stored
+/// in batch format (batch.h), so sending needs no copy.
+/// threads: single-threaded. It allocates only when it holds more messages or bytes than ever before.
 #pragma once
 
 #include <algorithm>
@@ -28,13 +28,14 @@ class Outbox {
         std::uint64_t first = 0;  ///< the first message's sequence number
         std::uint64_t cause = 0;  ///< the first message's cause, which is the lowest
         std::uint16_t count = 0;
-        std::size_t length = 0;  ///< with headers and padding.  units: bytes
+        std::size_t length = 0;  ///< in bytes, with headers and padding
         bool is_of_timers = false;
     };
 
     /// Returns the message's sequence number. The first one after restart(n) is n + 1.
     std::uint64_t add(std::span<const std::byte> bytes, SourceId to, std::uint64_t cause);
-    /// Timers have written the messages from this number on. They share a run with no others.
+    /// Marks the messages from `first` on as sent by timers. Such messages never share a run with other
+    /// messages.
     void mark_as_of_timers(std::uint64_t first);
     [[nodiscard]] bool is_of_timer(std::uint64_t number) const {
         return entries_[number & mask_].cause >= kTimerBit;
@@ -63,7 +64,7 @@ class Outbox {
     [[nodiscard]] bool equals(const Run& run, std::span<const std::byte> batch) const;
     /// The running checksum (output_sum.h) up to and including this message. `number` is in the outbox, or is
     /// first() - 1. Only the difference of two sums has a meaning, and only without a release() between them.
-    /// A message is summed when it is first asked for, so a replica that sends nothing pays nothing.
+    /// The sums are computed lazily, so a replica that sends nothing pays nothing.
     [[nodiscard]] std::uint32_t sum(std::uint64_t number) const {
         if (number > summed_) {
             sum_until(number);
@@ -80,15 +81,15 @@ class Outbox {
     }
     /// Drops all messages. The next one gets the sequence number `last` + 1.
     void restart(std::uint64_t last);
-    /// Keeps all messages. The oldest one gets the sequence number `last` + 1.
+    /// Renumbers all messages, so that the oldest one gets the sequence number `last` + 1.
     void renumber(std::uint64_t last);
 
   private:
     /// The bit offset of the recipient in a message's header (batch.h).
     static constexpr int kToShift = 32;
 
-    /// This bit of an entry's cause marks a timer's message. It puts that cause out of the reach of all
-    /// others.
+    /// This bit of an entry's cause marks a timer's message. It makes the cause too distant from ordinary
+    /// causes to share a run with them.
     static constexpr std::uint64_t kTimerBit = std::uint64_t{1} << 63;
 
     /// Running totals over all messages up to some point.
@@ -97,9 +98,9 @@ class Outbox {
         mutable std::uint32_t sum = 0;  // valid up to summed_
     };
     struct Entry {
-        std::size_t at = 0;  // in buffer_
+        std::size_t at = 0;  // the message's offset in buffer_
         std::uint64_t cause = 0;
-        Total total;  // including this message
+        Total total;  // the totals up to and including this message
     };
     [[nodiscard]] const Entry& entry(std::uint64_t number) const { return entries_[number & mask_]; }
     [[nodiscard]] Message message_of(const Entry& found) const {
@@ -113,12 +114,13 @@ class Outbox {
     void make_room(std::size_t length);
     void grow_buffer(std::size_t length);
 
-    Total released_;                                       // before first_
-    std::size_t added_bytes_ = 0;                          // before next_
-    std::vector<Entry> entries_ = std::vector<Entry>(64);  // by number; a power of two
-    std::vector<std::byte> buffer_;                        // a ring; no message wraps around
-    std::size_t end_ = 0;                                  // the end of the newest message
-    std::size_t room_end_ = 0;                             // the buffer is known to be free from end_ to here
+    Total released_;               // the totals of all messages before first_
+    std::size_t added_bytes_ = 0;  // the bytes of all messages before next_
+    // A ring by sequence number; its size is a power of two.
+    std::vector<Entry> entries_ = std::vector<Entry>(64);
+    std::vector<std::byte> buffer_;  // a ring; no message wraps around
+    std::size_t end_ = 0;            // the end of the newest message
+    std::size_t room_end_ = 0;       // the buffer is known to be free from end_ to here
     std::size_t mask_ = entries_.size() - 1;
     std::uint64_t first_ = 1;
     std::uint64_t next_ = 1;

@@ -3,7 +3,7 @@
 ///
 /// Only the last kRunsMax runs are kept; consecutive batches share a run. An answer to an older message is
 /// delivered with 0. All readers of the same log keep the same runs.
-/// threads: one owner. Nothing is allocated after construction.
+/// threads: single-threaded. Nothing is allocated after construction.
 #pragma once
 
 #include <cstddef>
@@ -53,7 +53,7 @@ class OwnMessages {
         return search(index);
     }
 
-    /// For snapshots. Run 0 is the oldest.
+    /// size() and at() list the runs, for snapshots. Run 0 is the oldest.
     [[nodiscard]] std::size_t size() const { return size_; }
     [[nodiscard]] const Run& at(std::size_t run) const { return runs_[(first_ + run) % kRunsMax]; }
 
@@ -64,7 +64,7 @@ class OwnMessages {
         if (size_ == 0 || index < at(0).index) {
             return 0;
         }
-        // The last run that begins at or before it.
+        // Find the last run that begins at or before `index`.
         std::size_t low = 0;
         for (std::size_t high = size_; high - low > 1;) {
             const std::size_t middle = low + (high - low) / 2;

@@ -1,4 +1,5 @@
-/// A place in the order, between two messages of the log. threads: values.
+/// A place in the order, between two messages of the log.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +8,7 @@ namespace fulmar::sequencer {
 
 struct Place {
     std::int64_t position = 0;  ///< where the next message of the log begins
-    std::uint64_t index = 0;    ///< the last index before it; 0 at the beginning of the order
+    std::uint64_t index = 0;    ///< the last index before the place; 0 at the beginning of the order
     std::int64_t time_ns = 0;   ///< the time of that index
 
     bool operator==(const Place&) const = default;

@@ -1,5 +1,6 @@
-/// Says whether an application can be rebuilt from what a member or a backup holds (lib/decisions/0077).
-/// Whatever removes log, snapshots or members asks find_starts(), and so does whatever reports on them.
+/// Decides whether an application's state can be rebuilt from the log and the snapshots that a member or a
+/// backup holds (lib/decisions/0077). A start is a place from which a replica can do that, with or without a
+/// snapshot. All code that removes log, snapshots or members, or that reports on them, calls find_starts().
 /// threads: values and pure functions.
 #pragma once
 
@@ -17,15 +18,18 @@ namespace fulmar::sequencer {
 struct Stock {
     std::int64_t log_begin = 0;
     std::int64_t log_end = INT64_MAX;
-    /// Whether it has a snapshot that the application lists. Without this function it has all.
+    /// Returns whether the stock holds one of the application's listed snapshots. If the function is empty,
+    /// the stock holds them all.
     std::function<bool(const KeptSnapshot&)> holds{};
 };
 
 struct RebuildStart {
     Place place;
-    std::optional<KeptSnapshot> snapshot{};  ///< Without one, the application begins empty.
+    /// The snapshot to load; without one, the application begins empty.
+    std::optional<KeptSnapshot> snapshot{};
 
-    /// A replica may be unable to load the snapshot of a later version.
+    /// Whether a replica of `version` can use this start. It may be unable to load the snapshot of a later
+    /// version.
     [[nodiscard]] bool suits(std::uint32_t version) const {
         return !snapshot || snapshot->version <= version;
     }
@@ -36,17 +40,18 @@ struct RebuildStart {
 [[nodiscard]] std::vector<RebuildStart> find_starts(
     const ClaimedApplication& application, const Stock& stock);
 
-/// Returns the newest start that suits the version, or else the newest.
+/// Returns the newest start that suits `version`. If none does, returns the newest start of all.
 [[nodiscard]] std::optional<RebuildStart> best_start(
     std::span<const RebuildStart> starts, std::uint32_t version);
 
 /// Returns the change that would undo the last switch, unless there is none or it is undone already.
 [[nodiscard]] std::optional<RuleChange> undoing_of(const Rules& rules);
-/// Returns the start that this build would have after that change. It suits the former version.
+/// Returns the start that `build` would use after the change `undoing`. Returns nothing unless that start
+/// suits the version before the switch.
 [[nodiscard]] std::optional<RebuildStart> start_after(const RuleChange& undoing,
     ClaimedApplication application, const Stock& stock, VersionRange build = {0, UINT32_MAX});
 
-/// Whether a removal takes the last start, or the last one that suits the version.
+/// Whether a removal leaves no start at all, or none that suits `version` although one did before.
 [[nodiscard]] bool loses_last_start(
     std::span<const RebuildStart> before, std::span<const RebuildStart> after, std::uint32_t version);
 

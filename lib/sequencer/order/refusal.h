@@ -8,8 +8,8 @@
 
 namespace fulmar::sequencer {
 
-/// Returns the `awaited` of RefusalReason::kAway. Every release appends " is away" to that field, so all
-/// of them show the same reason. `why` is empty, or a predicate such as "is halted".
+/// Returns the text for the field `awaited` of a RefusalReason::kAway. Readers of every release append " is
+/// away" to that field, so all of them show the reason. `why` is empty, or a predicate such as "is halted".
 [[nodiscard]] inline std::string awaited_with_reason(const std::string& name, const std::string& why) {
     return why.empty() ? name : name + ", which " + why + ",";
 }

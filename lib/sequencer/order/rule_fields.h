@@ -1,5 +1,5 @@
-/// The fields of a RuleChange, which entries, snapshots and answers share.
-/// threads: values.
+/// The SBE fields that hold a RuleChange in log entries, members' snapshots and answers to heartbeats.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include "fulmar/sbe/description.h"
@@ -21,7 +21,8 @@ struct ChangeKindType
           sbe::Value<"PARKED_DONE", ChangeKind::kParkedDone>,
           sbe::Value<"PARKED_CANCELLED", ChangeKind::kParkedCancelled>> {};
 
-/// A released reader must not take a parked switch for a usual one, so the wire has other kinds for them.
+/// The offset from an ordinary ChangeKind to its parked form. Parked switches have their own kinds on the
+/// wire, so that a released reader does not mistake them for ordinary ones.
 inline constexpr int kParkedKinds =
     static_cast<int>(ChangeKind::kParkedInPlace) - static_cast<int>(ChangeKind::kInPlace);
 

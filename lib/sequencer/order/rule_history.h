@@ -1,5 +1,6 @@
-/// An application's rules at each position of a stored log. Rules itself has only those of one position.
-/// threads: values.
+/// An application's rules at each position of a stored log. By contrast, a Rules object holds those of a
+/// single position.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstdint>
@@ -12,17 +13,19 @@ namespace fulmar::sequencer {
 
 class RuleHistory {
   public:
-    /// Takes changes from entries and from members' snapshots, in any order and any number of times.
+    /// Adds a change from a log entry or from a member's snapshot. Changes may be added in any order, and
+    /// more than once.
     void add(RuleChange change);
-    /// In the order of the log.
+    /// All changes, in the order of the log.
     [[nodiscard]] std::span<const RuleChange> changes() const { return changes_; }
-    /// Returns the rules that the entries before this position make.
+    /// Returns the rules that result from the entries before `position`.
     [[nodiscard]] Rules at(std::int64_t position) const;
 
-    /// A replica applies some changes before it reads their entries, so its snapshot may depend on an entry
-    /// that follows the snapshot's place. Returns how long a log must be to hold all such entries: 0 if there
-    /// are none, and kNever if no part of this log is enough (lib/decisions/0054). listed_at: the position of
-    /// the entry that has listed the snapshot, or kNever if that is not known.
+    /// Returns the position that a log must reach for `snapshot` to be usable. A replica applies some changes
+    /// before it reads their entries, so its snapshot may depend on an entry that follows the snapshot's
+    /// place. The result is 0 if there is no such entry, and kNever if no part of this log is enough
+    /// (lib/decisions/0054).
+    /// listed_at: the position of the entry that has listed the snapshot, or kNever if that is not known.
     [[nodiscard]] std::int64_t usable_from(const KeptSnapshot& snapshot, std::int64_t listed_at) const;
     static constexpr std::int64_t kNever = INT64_MAX;
 

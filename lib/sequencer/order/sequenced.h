@@ -1,4 +1,5 @@
-/// A batch's messages as their readers see them. threads: pure functions.
+/// Decodes a batch's messages into the Sequenced values that readers receive.
+/// threads: pure functions.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,5 @@
-/// The fields that every record of a SourceState has. Each format places them as it likes, and adds its own.
+/// The fields that every encoding of a SourceState has. Each format chooses their layout, and adds fields of
+/// its own.
 /// threads: pure functions.
 #pragma once
 
@@ -9,8 +10,8 @@
 
 namespace fulmar::sequencer {
 
-/// It ends with the data `name` and `fenced`, so a record's groups are written before it. Flag is the type
-/// of `isGone`.
+/// Writes the common fields. The last ones are the variable-length `name` and `fenced`, so write a record's
+/// groups before calling this. `Flag` is the type of `isGone`.
 template <class Flag, class Encoder>
 void put_source_fields(Encoder& to, const SourceState& source) {
     to.template set<"source">(source.id)
@@ -25,7 +26,7 @@ void put_source_fields(Encoder& to, const SourceState& source) {
         .template data<"fenced">(std::as_bytes(std::span(source.fenced)));
 }
 
-/// Reads all of them but `fenced`, which OrderState::restore_fenced() takes.
+/// Reads the common fields except `fenced`, which OrderState::restore_fenced() takes.
 template <class Decoder>
 [[nodiscard]] SourceState source_of(const Decoder& from) {
     SourceState source;

@@ -1,5 +1,5 @@
-/// A hash of a replica's state, and how to read both of its forms in the log.
-/// threads: values.
+/// A hash of a replica's state, and its decoding from a StateHash or a RunningStateHash in the log.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstdint>
@@ -15,10 +15,10 @@ struct StateAt {
     std::uint64_t index = 0;
     std::uint64_t hash = 0;
     std::uint32_t version = 0;
-    bool is_running = false;  ///< It is made of Application::running_hash() instead of state_hash().
+    bool is_running = false;  ///< The hash comes from Application::running_hash(), not state_hash().
 };
 
-/// `event` is the decoder of `entry`.
+/// Reads the hash from either form of the event. `event` is the decoder of `entry`.
 [[nodiscard]] inline StateAt state_of(
     const sbe::Decoder<StateHash>& event, std::span<const std::byte> entry) {
     if (const auto running = sbe::Decoder<RunningStateHash>::decode(entry)) {

@@ -1,7 +1,7 @@
 /// The checkpoints of one stretch of the log, each with the table of sources there.
 ///
 /// A source gets a row only at the checkpoints where it has changed, so an idle source costs nothing.
-/// threads: one owner.
+/// threads: single-threaded.
 #pragma once
 
 #include <cstddef>
@@ -17,17 +17,17 @@ namespace fulmar::sequencer {
 
 struct Checkpoint {
     Place place;
-    std::int64_t term = 0;    ///< of the message before the place
-    std::size_t sources = 0;  ///< how many had been opened
+    std::int64_t term = 0;    ///< the term of the message before the place
+    std::size_t sources = 0;  ///< the number of sources that had been opened by then
 };
 
 class CheckpointRun {
   public:
-    /// spacing: the distance between checkpoints while few sources write.  units: bytes
+    /// spacing: the distance in bytes between checkpoints while few sources write.
     /// has_details: false if the run starts without a table of sources. It then keeps only places.
     CheckpointRun(std::int64_t spacing, bool has_details) : spacing_(spacing), has_details_(has_details) {}
 
-    /// Adds a checkpoint after all others. `order` is the order at `position`.
+    /// Appends a checkpoint. `order` is the state of the order at `position`.
     void add(const OrderState& order, std::int64_t position, std::int64_t term);
     /// The next checkpoint belongs before the first event that begins at or after this position.
     [[nodiscard]] std::int64_t due_at() const { return due_at_; }
@@ -40,11 +40,11 @@ class CheckpointRun {
     [[nodiscard]] SourceState source_at(const Checkpoint& checkpoint, const SourceState& now) const;
     /// Returns the whole order at one of the checkpoints. `now` is the order at any later time.
     [[nodiscard]] OrderState order_at(const Checkpoint& checkpoint, const OrderState& now) const;
-    /// How many rows of sources it holds.
+    /// The total number of rows, over all sources.
     [[nodiscard]] std::size_t rows() const;
 
   private:
-    /// What only an opening or the end of a writer changes.
+    /// The fields of a source that change only when a writer opens or ends.
     struct Epoch {
         std::uint32_t number = 0;
         std::uint64_t previous = 0;
@@ -56,7 +56,7 @@ class CheckpointRun {
 
         [[nodiscard]] bool describes(const SourceState& source) const;
     };
-    /// A source from `position` on.
+    /// A source's state from `position` on.
     struct Row {
         std::int64_t position = 0;
         std::uint64_t sequence = 0;
@@ -64,7 +64,7 @@ class CheckpointRun {
         std::shared_ptr<const Epoch> epoch;
     };
 
-    /// Returns false if the source has not changed.
+    /// Appends a row if the source has changed since its last one. Returns whether it has.
     static bool add_row(std::vector<Row>& rows, const SourceState& source, std::int64_t position);
 
     std::int64_t spacing_;

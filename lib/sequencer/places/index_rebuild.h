@@ -1,10 +1,11 @@
-/// Fills the index in the background. It reads the order from each of the member's snapshots, and then scans
-/// the log between them, the newest part first.
+/// Fills the PlaceIndex in the background. It reads the order's state from each of the member's snapshots,
+/// and then scans the log between them, the newest part first.
 ///
-/// The scan is paced, so that it leaves the disk to the log. A part that a reader waits for comes first, and
-/// is read at full speed.
-/// threads: the member's.  errors: the first failure of a file goes to on_error. The file is tried again
-/// later, and nobody waits for it meanwhile.
+/// The scan is rate-limited, so that it leaves the disk's bandwidth to the log. A part that a reader waits
+/// for comes first, and is read at full speed.
+/// threads: the member's thread.
+/// errors: the first failure of a file goes to on_error. The file is tried again later, and no request waits
+/// for it meanwhile.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +26,7 @@ namespace fulmar::sequencer {
 
 class IndexRebuild {
   public:
-    /// All of these outlive it.
+    /// All of these outlive this object.
     struct Parts {
         const cluster::MemberOptions& options;
         archive::StorageHub& storage;
@@ -36,19 +37,20 @@ class IndexRebuild {
 
     explicit IndexRebuild(const Parts& parts) : parts_(parts) {}
 
-    /// The index has its live run. snapshots: the positions of those that the member holds and has applied
-    /// the log up to, in ascending order. Returns the work done.
+    /// Advances the rebuild, and returns the work done. The index must already have its live run.
+    /// snapshots: the positions of the member's snapshots up to its applied position, in ascending order.
     int poll(Instant now, std::span<const std::int64_t> snapshots);
 
-    /// Whether it has a file open. Otherwise it needs a poll only now and then.
+    /// Whether the rebuild has a file open. Otherwise it needs only an occasional poll.
     [[nodiscard]] bool is_busy() const { return load_ != nullptr || scan_ != nullptr; }
-    /// Whether the index has a checkpoint for each of these snapshots that can be read.
+    /// Whether the index has a checkpoint for each readable snapshot among `snapshots`.
     [[nodiscard]] bool has_read(std::span<const std::int64_t> snapshots) const {
         return has_started_ && !next_snapshot(snapshots, Instant{});
     }
-    /// Asks for a stretch to be scanned now. Returns false if nothing of it is left that can be scanned.
+    /// Gives a stretch priority in the scan. Returns false if the stretch is fully scanned, or its scan has
+    /// failed.
     [[nodiscard]] bool hurry(std::int64_t stretch);
-    /// The same for the newest stretch that is not finished.
+    /// Like hurry(), for the newest stretch that is not fully scanned.
     [[nodiscard]] bool hurry_newest();
     /// How much of the log is still to be scanned.  units: bytes
     [[nodiscard]] std::int64_t bytes_left() const;
@@ -68,7 +70,8 @@ class IndexRebuild {
     int load_snapshots(std::span<const std::int64_t> snapshots);
     void finish_load(std::span<const std::int64_t> snapshots);
     int scan();
-    /// These two leave out what has failed, unless its next attempt is due at `now`.
+    /// These two functions skip a snapshot or a stretch that has failed, unless its next attempt is due at
+    /// `now`.
     [[nodiscard]] std::optional<std::int64_t> next_snapshot(
         std::span<const std::int64_t> snapshots, Instant now) const;
     [[nodiscard]] std::optional<std::int64_t> next_stretch(Instant now) const;
@@ -81,7 +84,7 @@ class IndexRebuild {
     std::unique_ptr<Load> load_;
     std::unique_ptr<StretchScan> scan_;
     Instant scan_at_{};
-    std::optional<std::int64_t> urgent_;  ///< the stretch that somebody waits for
+    std::optional<std::int64_t> urgent_;  ///< the stretch that a reader waits for
     Instant urgent_until_{};
     Failures failed_snapshots_;
     Failures failed_stretches_;

@@ -1,5 +1,5 @@
-/// Answers the requests of order/place_schema.h from the index. It reads no file.
-/// threads: the member's.
+/// Answers the requests of order/place_schema.h from the PlaceIndex, without reading any file.
+/// threads: the member's thread.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace fulmar::sequencer {
 
-/// It lives for one request.
+/// A handler is created for one request.
 class PlaceHandler {
   public:
     struct Parts {
@@ -29,7 +29,7 @@ class PlaceHandler {
 
     PlaceHandler(const Parts& parts, cluster::Visit& visit) : parts_(parts), visit_(visit) {}
 
-    /// Leaves a request of an unknown kind unanswered.
+    /// Answers or refuses the visit. A request of an unknown kind is left unanswered.
     void answer();
 
   private:
@@ -39,11 +39,13 @@ class PlaceHandler {
     void on(const sbe::Decoder<CheckHistory>& request);
     void on(const sbe::Decoder<CheckBookmark>& request);
 
-    /// Refuses the visit, and returns false, if the index cannot tell where the run's term has ended.
+    /// Refuses the visit, and returns false, if the index cannot tell where the term of the bookmarked run
+    /// has ended.
     [[nodiscard]] bool admit_term(const ClaimedRun& run, bool has_cut);
     void send_place(const PlaceIndex::Hit& hit, std::uint32_t first_source);
     void refuse_missing(LocateBy by, std::int64_t value, bool needs_details);
-    /// Has the scan of the log that a place belongs to hurried. Returns false if no scan is left there.
+    /// Gives priority to the scan of the stretch that `hit` belongs to, or of the oldest stretch if there is
+    /// no hit. Returns false if nothing is left to scan there.
     [[nodiscard]] bool hurry(const std::optional<PlaceIndex::Hit>& hit);
     void refuse_for_rebuild();
     void refuse_for_lag();

@@ -1,9 +1,10 @@
-/// All that a member knows about places in its log: runs of checkpoints, the bounds of terms, and the
-/// ends of gateways' epochs.
+/// A member's in-memory index of its log: runs of checkpoints, the bounds of terms, and the ends of gateways'
+/// epochs.
 ///
-/// The live run grows as entries are applied. Every snapshot begins another run. The log before the live run
-/// is covered once each earlier run has been scanned up to the next one.
-/// threads: one owner.
+/// The log is divided into stretches, each with one run of checkpoints. The live run grows as entries are
+/// applied. Every snapshot begins another run. The log before the live run is fully indexed once each earlier
+/// run has been scanned up to the next one.
+/// threads: single-threaded.
 #pragma once
 
 #include <cstdint>
@@ -22,15 +23,15 @@ class PlaceIndex {
         CheckpointRun run;
         std::int64_t scanned_until = 0;  ///< The run has every checkpoint before this position.
     };
-    /// By the position at which each began. A purge does not change it.
+    /// The key is the position at which a stretch began. A purge does not change the key.
     using Stretches = std::map<std::int64_t, Stretch>;
 
-    /// A checkpoint and its run. The pointers end with the next change of the index.
+    /// A checkpoint and its run. The pointers are valid until the next change of the index.
     struct Hit {
         std::int64_t stretch = 0;
         const CheckpointRun* run = nullptr;
         const Checkpoint* checkpoint = nullptr;
-        /// The log up to this position may hold a better checkpoint that has not been made yet.
+        /// If set, the log up to this position is not scanned yet, and may yield a closer checkpoint.
         std::optional<std::int64_t> unscanned_until{};
     };
     /// The terms that the message before a position may have.
@@ -39,39 +40,41 @@ class PlaceIndex {
         std::int64_t highest = INT64_MAX;
     };
 
-    /// Where the log has left a term.
+    /// Where a leadership term ends in the log.
     struct TermEnd {
         std::int64_t position = 0;  ///< after the term's events, and at or before those of later terms
-        std::uint64_t index = 0;    ///< the last one before that
+        std::uint64_t index = 0;    ///< the last index before `position`
     };
 
-    /// spacing: as for CheckpointRun.
+    /// `spacing` is the distance between checkpoints, as for CheckpointRun.
     explicit PlaceIndex(std::int64_t spacing) : spacing_(spacing) {}
 
     [[nodiscard]] std::int64_t spacing() const { return spacing_; }
     [[nodiscard]] const Stretches& stretches() const { return stretches_; }
-    /// Returns null if no stretch began there, or if it has been purged.
+    /// Returns the stretch that began at `begin`, or null if there is none or it has been purged.
     [[nodiscard]] Stretch* stretch(std::int64_t begin);
-    /// Where the live run began. It is empty before the first call of mark().
+    /// The position at which the live run began. It is empty before the first call of mark().
     [[nodiscard]] std::optional<std::int64_t> live_from() const { return live_from_; }
 
-    /// Adds a checkpoint to the live run if one is due. Returns the position of the next one. Call it
-    /// also before the first event of each term.
+    /// Adds a checkpoint to the live run if one is due, and returns the position at which the next one is
+    /// due. Call this also before the first event of each term.
     std::int64_t mark(const OrderState& order, std::int64_t position, std::int64_t term);
-    /// Begins a stretch with the order of a snapshot, unless one has begun there.
+    /// Begins a stretch with the order's state from a snapshot, unless such a stretch already begins at
+    /// `position`.
     void add_anchor(const OrderState& order, std::int64_t position, std::int64_t term);
     /// Begins a stretch that has no table of sources, and no checkpoint yet.
     void add_bare(std::int64_t position);
     /// Returns the position up to which a stretch is still to be scanned, or nothing.
     [[nodiscard]] std::optional<std::int64_t> unscanned_until(std::int64_t stretch) const;
-    /// The log now begins at `position`.
+    /// Forgets everything before `position`, where the log now begins.
     void trim(std::int64_t position);
 
-    /// Returns the last checkpoint before what is wanted, as LocateBy describes it.
+    /// Returns the last checkpoint before `value`, which is interpreted as `by` says.
     [[nodiscard]] std::optional<Hit> find(LocateBy by, std::int64_t value, bool needs_details) const;
 
     void note_term(std::int64_t term, std::int64_t base) { terms_[base] = term; }
-    /// Only the terms before the live run are known exactly.
+    /// Returns the range of terms that the message before `position` may have. It is exact only for scanned
+    /// log before the live run.
     [[nodiscard]] TermRange terms_before(std::int64_t position) const;
     void note_term_end(std::int64_t term, const TermEnd& end) { term_ends_[term] = end; }
     /// Returns nothing if the term has not ended, if the log never had it, or if the index does not cover its
@@ -80,9 +83,10 @@ class PlaceIndex {
     /// The term of the last call of mark().
     [[nodiscard]] std::int64_t live_term() const { return live_term_; }
 
-    /// The event begins at `position`, and has not been applied to `order` yet.
+    /// Records the end of a gateway's epoch. `event` begins at `position`, and must not be applied to `order`
+    /// yet.
     void note_opening(const OrderState& order, const sbe::Decoder<Opened>& event, std::int64_t position);
-    /// Returns the last message of a gateway's epoch that has ended, if the index covers its end.
+    /// Returns the last sequence number of a gateway's epoch that has ended, if the index covers that end.
     [[nodiscard]] std::optional<std::uint64_t> last_sequence(SourceId gateway, std::uint32_t epoch) const;
     /// Returns the position of the opening that has begun a gateway's epoch, if the index covers it.
     [[nodiscard]] std::optional<std::int64_t> epoch_begin(SourceId gateway, std::uint32_t epoch) const;
@@ -100,7 +104,7 @@ class PlaceIndex {
     std::optional<std::int64_t> live_from_;
     std::int64_t live_term_ = 0;
     Stretches stretches_;
-    std::map<std::int64_t, std::int64_t> terms_;  ///< by the position at which each began
+    std::map<std::int64_t, std::int64_t> terms_;  ///< maps a term's first position to the term
     std::map<std::int64_t, TermEnd> term_ends_;   ///< by term
     std::map<std::pair<SourceId, std::uint32_t>, EpochEnd> epoch_ends_;
 };

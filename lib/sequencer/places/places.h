@@ -1,10 +1,12 @@
-/// A member's knowledge of where indexes and times lie in its log (lib/decisions/0052). It answers the
-/// requests of order/place_schema.h, and tells the retention where the log can be cut.
+/// Finds where indexes and times lie in a member's log (lib/decisions/0052). It answers the requests of
+/// order/place_schema.h, and tells Retention where the log can be cut.
 ///
 /// It keeps a checkpoint about every 512 KiB, as entries are applied. After a start it rebuilds the older
-/// ones in the background, from the member's snapshots and its log. Nothing of it is stored or replicated.
-/// threads: the member's.  errors: a file that cannot be read goes to on_error. The places in it are then
-/// found from an earlier checkpoint.
+/// checkpoints in the background, from the member's snapshots and its log. The checkpoints are neither stored
+/// nor replicated.
+/// threads: the member's thread.
+/// errors: a file that cannot be read is reported to on_error. The places in that file are then found from an
+/// earlier checkpoint.
 #pragma once
 
 #include <cstdint>
@@ -32,18 +34,19 @@ class Places {
     Places(const Places&) = delete;
     Places& operator=(const Places&) = delete;
 
-    /// Call it before an event is applied that begins at or after the position that the last call returned.
-    /// That is 0 at first. Call it also before the first event of each term. Further calls do no harm.
+    /// Adds a checkpoint if one is due, and returns the position at which the next one is due. Call this
+    /// before applying an event that begins at or after the last result, which is 0 at first, and before the
+    /// first event of each term. Further calls do no harm.
     [[nodiscard]] std::int64_t mark(std::int64_t position);
-    /// Call it before an Opened event is applied.
+    /// Call this before an Opened event is applied.
     void before_opening(const sbe::Decoder<Opened>& event, std::int64_t position);
-    /// Call it with the chores. Returns the work done.
+    /// Advances the background rebuild. Call this with the member's chores. Returns the work done.
     int poll(Instant now);
     /// Answers a request of PlaceSchema.
     void on_visit(cluster::Visit& visit);
 
-    // These return only places whose sources are known in full. While checkpoints are rebuilt, they may
-    // return an earlier place than they will afterwards, or nothing.
+    // The next three functions return only places whose table of sources is fully known. While checkpoints
+    // are being rebuilt, they may return an earlier place than they will afterwards, or nothing.
 
     [[nodiscard]] std::optional<Place> at_or_before(std::int64_t position) const;
     /// Returns a place before every message of this time or a later one.

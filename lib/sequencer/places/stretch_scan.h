@@ -1,6 +1,8 @@
-/// Reads a stretch of the log from its files, and adds the checkpoints, terms and ends of epochs in it to the
-/// index. It starts at the stretch's last checkpoint, so a scan that was stopped can be continued by another.
-/// threads: one owner, which polls the hub too.  errors: error() is permanent, and ends the scan.
+/// Reads a stretch of the log from its files, and adds the stretch's checkpoints, terms and ends of epochs to
+/// the PlaceIndex. A scan starts at the stretch's last checkpoint, so a new scan can resume one that was
+/// stopped.
+/// threads: one thread, which also polls the StorageHub.
+/// errors: error() is permanent, and ends the scan.
 #pragma once
 
 #include <cstddef>
@@ -17,22 +19,23 @@ namespace fulmar::sequencer {
 
 class StretchScan {
   public:
-    /// The stretch exists, and the files have the log up to the next one. `now` is the member's own order.
+    /// The stretch must exist, and the files must hold the log up to the next stretch. `now` is the member's
+    /// present state of the order.
     StretchScan(archive::StorageHub& hub, const cluster::LogStore& log, PlaceIndex& index,
         std::int64_t stretch, const OrderState& now);
 
-    /// Does a short part of the work, and returns how much of the log that was.  units: bytes
+    /// Does a bounded step of the scan, and returns the number of bytes of log that it has read.
     std::int64_t poll(Instant now);
     void stop() { is_stopping_ = true; }
-    /// No file is open any more, and it may be destroyed.
+    /// Whether the scan has ended and closed its files, so that it may be destroyed.
     [[nodiscard]] bool is_done() const { return is_closed_; }
     [[nodiscard]] std::int64_t stretch() const { return stretch_; }
-    /// How far it has read.
+    /// The log position that the scan has reached.
     [[nodiscard]] std::int64_t position() const { return reader_.position(); }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
   private:
-    /// Returns false if no frame is there yet.
+    /// Processes the next frame. Returns false if none is available yet, or after an error.
     [[nodiscard]] bool take_frame(CheckpointRun& run, std::int64_t until);
     [[nodiscard]] Status take_message(CheckpointRun& run, std::span<const std::byte> message);
     template <class M>
@@ -44,7 +47,7 @@ class StretchScan {
     const std::uint64_t cuts_;
     std::int64_t message_at_;  ///< where the next message, or the padding before it, begins
     cluster::FrameReader reader_;
-    OrderState order_;  ///< Without details it has only the index and the time.
+    OrderState order_;  ///< In a run without details, only the index and the time are set.
     std::int64_t term_ = 0;
     wire::MessageAssembler assembler_;
     bool is_stopping_ = false;

@@ -1,5 +1,6 @@
-/// Keeps a start from before an accepted divergence, from which a corrected build can rebuild its state.
-/// Such a start is history and no claim, so it never fills the log (lib/decisions/0089).
+/// After an operator has accepted a divergence, the members keep a start (a snapshot and the log after it)
+/// from before that divergence, so that a corrected build can rebuild its state. Such a start is kept only as
+/// long as there is room. It is not a claim, so it never fills the log (lib/decisions/0089).
 /// threads: pure functions.
 #pragma once
 
@@ -12,7 +13,8 @@
 
 namespace fulmar::sequencer {
 
-/// Returns the position of the last start but one before an index. States differ before anybody sees it.
+/// Returns the position of the second newest start before `index`, or of the newest if there is only one. The
+/// newest is avoided because states differ for a while before a divergence shows.
 [[nodiscard]] inline std::int64_t start_before(
     const ClaimedApplication& application, std::int64_t log_begin, std::uint64_t index) {
     std::int64_t newest = -1;
@@ -30,7 +32,7 @@ namespace fulmar::sequencer {
            change.position >= std::max(inputs.safe_from(), inputs.end - inputs.limits.history);
 }
 
-/// Returns the position from which acceptances keep the log, or INT64_MAX.
+/// Returns the lowest position from which an accepted divergence keeps the log, or INT64_MAX.
 [[nodiscard]] inline std::int64_t oldest_accepted_start(const RetentionInputs& inputs) {
     std::int64_t oldest = INT64_MAX;
     for (const ClaimedApplication& application : inputs.claims.applications()) {
@@ -41,7 +43,7 @@ namespace fulmar::sequencer {
     return oldest;
 }
 
-/// An acceptance keeps the start that it names, and the next one.
+/// Whether an accepted divergence keeps this snapshot. Each keeps the start that it names, and the next one.
 [[nodiscard]] inline bool is_accepted_start(
     const RetentionInputs& inputs, const ClaimedApplication& application, const KeptSnapshot& snapshot) {
     return std::ranges::any_of(application.rules.changes(), [&](const RuleChange& change) {
@@ -54,7 +56,8 @@ namespace fulmar::sequencer {
     });
 }
 
-/// Whether replicas have differed twice since this start. Only a newer snapshot can then unite them.
+/// Whether two divergences were accepted since the position `start`. Only a newer snapshot can then make the
+/// replicas agree.
 [[nodiscard]] inline bool is_disputed_twice(const ClaimedApplication& application, std::int64_t start) {
     return std::ranges::count_if(application.rules.changes(), [start](const RuleChange& change) {
         return change.kind == ChangeKind::kAccepted && change.logged_at >= start;

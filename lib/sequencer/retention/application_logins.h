@@ -1,5 +1,5 @@
 /// The members' setting `sequencer.logins`, which names the login of each application (lib/decisions/0123).
-/// threads: values.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <algorithm>
@@ -15,10 +15,11 @@
 
 namespace fulmar::sequencer {
 
-/// The key is the application's name.
+/// Maps an application's name to the principal that may run it.
 using ApplicationLogins = std::map<std::string, std::string, std::less<>>;
 
-/// Returns whether this principal may use the name, or nothing if the setting leaves that to the log.
+/// Checks whether `principal` may use the application's name. Returns nothing if the setting lacks that name,
+/// in which case the log decides.
 [[nodiscard]] inline std::optional<Status> check_login(
     const ApplicationLogins& logins, std::string_view name, std::span<const std::byte> principal) {
     const auto named = logins.find(name);

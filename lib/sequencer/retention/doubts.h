@@ -1,6 +1,7 @@
-/// Finds the snapshots that may have a wrong state, because their replica has differed from others since
-/// (lib/decisions/0122). The log does not have the doubts. Replicas repeat them to the next leader.
-/// threads: the member's.  bounds: kDoubtsMax for each application, and kSendersMax.
+/// Tracks doubts: snapshots that may have a wrong state, because their replica has differed from others since
+/// it took them (lib/decisions/0122). Doubts are not logged. Replicas repeat them to the next leader instead.
+/// threads: the member's thread.
+/// bounds: kDoubtsMax doubts for each application, and kSendersMax remembered uploads.
 #pragma once
 
 #include <cstddef>
@@ -17,10 +18,10 @@ namespace fulmar::sequencer {
 
 class Doubts {
   public:
-    /// This leader has accepted the snapshot from this replica.
+    /// Records that this leader has accepted `snapshot` from `replica`.
     void on_sent(const KeptSnapshot& snapshot, const ReplicaHeartbeat& replica);
-    /// Adds the doubts that follow from what replicas say, and forgets those that have ended.
-    /// `inputs.doubts` is invalid afterwards.
+    /// Adds the doubts that follow from the replicas' heartbeats, and forgets those that have ended. This
+    /// invalidates `inputs.doubts`.
     void review(const RetentionInputs& inputs, const ClaimedApplication& application);
     void clear();
 
@@ -44,24 +45,28 @@ class Doubts {
     std::vector<KnownDoubt> doubts_;  ///< the oldest first
 };
 
-/// Whether the snapshot is doubted, and the application has another start. No replica may begin with it then.
+/// Whether the snapshot must be withdrawn: it is doubted, and the application has another start. No replica
+/// may load it then.
 [[nodiscard]] bool is_to_withdraw(
     const RetentionInputs& inputs, const ClaimedApplication& application, const KeptSnapshot& snapshot);
-/// Returns the snapshot with which a replica of this version would begin, if that one is doubted.
+/// Returns the snapshot that a starting replica of this version would load, if that snapshot is doubted.
 [[nodiscard]] std::optional<KeptSnapshot> doubted_start(
     const RetentionInputs& inputs, const ClaimedApplication& application, std::uint32_t version);
 
-/// Returns the snapshots that a starting replica passes over, so that it computes their state by itself. A
-/// running replica has taken them since its last agreement with another, and an earlier start is left.
+/// Returns the snapshots that a starting replica should skip, so that it recomputes their state and thereby
+/// checks them. These are the snapshots that a running replica has taken since it last agreed with another,
+/// provided that an earlier start is left.
 [[nodiscard]] std::vector<KeptSnapshot> uncompared_starts(
     const RetentionInputs& inputs, const ClaimedApplication& application, const ReplicaHeartbeat& starting);
 
-/// Returns the writers that agree with the order, if more writers have each computed one other result.
+/// Returns the writers that agree with the order, if they are outvoted: more writers have all computed the
+/// same different result.
 [[nodiscard]] std::vector<const RegisteredReplica*> outvoted_writers(
     const RetentionInputs& inputs, const ClaimedApplication& application);
 /// Names the running replicas whose state may be wrong, because a hand-over's vote was a tie.
 [[nodiscard]] std::string tied_replicas(const RetentionInputs& inputs, const ClaimedApplication& application);
-/// Returns the trouble of a held application, if the leader has more to say than its usual remedy.
+/// Returns the trouble of an application that is held for a dispute, if writers are outvoted or its start is
+/// doubted. Otherwise the usual remedy applies, and the result is empty.
 [[nodiscard]] std::optional<health::Trouble> explain_hold(
     const RetentionInputs& inputs, const ClaimedApplication& application);
 

@@ -1,5 +1,6 @@
-/// Finds everybody for whom the members keep the log.
-/// threads: the member's.  units: bytes, ns since 1970
+/// Finds all claims on the log: the applications, replicas and backups for which the members keep it.
+/// threads: the member's thread.
+/// units: bytes, ns since 1970
 #pragma once
 
 #include <cstdint>
@@ -17,30 +18,32 @@ namespace fulmar::sequencer {
 
 struct Claim {
     LogHolder holder;
-    /// The claim gives way when the log after its position is longer than this.
+    /// The members stop honouring the claim when the log after its position is longer than this.
     std::int64_t limit = 0;
-    /// A required application's last snapshot. The log from here on is never released.
+    /// The position of a required application's last snapshot. The log from here on is never released.
     std::optional<std::int64_t> firm{};
-    /// Alarms measure the log from here on. For a running application it is the last snapshot, because the
-    /// older one reaches half of the limit in normal operation.
+    /// The position from which alarms measure the claim. For a running application it is the newest snapshot,
+    /// because the older one reaches half of the limit in normal operation.
     std::int64_t watched = 0;
-    /// It raises no alarm, because the application does not depend on it, or has only just joined.
+    /// If true, the claim raises no alarm, because the application does not depend on it, or has only just
+    /// joined.
     bool is_quiet = false;
 };
 
-/// When the replicas of older builds were last connected. The log has no such record, so each member
-/// remembers it since its start.
+/// Records when the replicas of older builds were last connected. The log has no such record, so each member
+/// tracks it from its own start on.
 class OldReplicas {
   public:
     void observe(const OrderState& order);
-    /// An empty `replica` stands for any replica of the source. Returns 0 if it was never seen.
+    /// Returns when the replica was last connected, or 0 if it never was. An empty `replica` matches any
+    /// replica of the source.
     [[nodiscard]] std::int64_t seen_ns(SourceId source, std::string_view replica) const;
 
   private:
     std::map<SourceId, std::map<std::string, std::int64_t, std::less<>>> seen_;
 };
 
-/// Who holds most comes first, and the lost claims come last.
+/// Returns all claims, those that hold the most log first. Lost claims come last.
 [[nodiscard]] std::vector<Claim> find_claims(const RetentionInputs& inputs, const OldReplicas& old_replicas);
 
 }  // namespace fulmar::sequencer

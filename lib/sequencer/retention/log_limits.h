@@ -1,8 +1,10 @@
 /// How much log a sequencer may keep, given `log-max` and the members' disks.
 ///
-/// One follower with a full disk must neither stop the gateways nor cost anybody a claim. So claims are
-/// limited by the leader and a quorum, and only the log beyond claims is limited by every member.
-/// threads: pure functions.  units: bytes
+/// One follower with a full disk must neither stop the gateways nor end a claim. So only the disks of the
+/// leader and of a quorum limit the claims. The smallest disk limits just the log that is kept beyond the
+/// claims.
+/// threads: pure functions.
+/// units: bytes
 #pragma once
 
 #include <algorithm>
@@ -18,22 +20,23 @@ namespace fulmar::sequencer {
 struct MemberRoom {
     raft::MemberId member = raft::kNobody;
     std::int64_t log_max = 0;
-    std::int64_t disk = INT64_MAX;  ///< the log that its disk can hold besides the reserve
-    bool is_at_reserve = false;     ///< Only the reserve is free.
+    std::int64_t disk = INT64_MAX;  ///< how much log the member's disk can hold besides the reserve
+    bool is_at_reserve = false;     ///< The disk has no free space left but its reserve.
 };
 
 struct LogLimits {
     /// The leader asks an application for a snapshot after this much log at the latest.
     static constexpr std::int64_t kSnapshotIntervalMax = std::int64_t{512} << 20;
 
-    std::int64_t claims = INT64_MAX / 2;         ///< what claims may hold
-    std::int64_t history = INT64_MAX / 2;        ///< what `retention` may hold; never more than `claims`
+    std::int64_t claims = INT64_MAX / 2;         ///< the most log that claims may keep
+    std::int64_t history = INT64_MAX / 2;        ///< the most log that `retention` may keep; at most `claims`
     std::optional<raft::MemberId> limited_by{};  ///< the member whose disk sets `claims`
-    std::optional<raft::MemberId> at_reserve{};  ///< a member that has only its reserve left
-    bool holds_gateways = false;                 ///< That member leads, or no quorum has more.
+    std::optional<raft::MemberId> at_reserve{};  ///< a member whose disk has only its reserve left
+    /// Gateways must wait: the leader is at its reserve, or no quorum has room.
+    bool holds_gateways = false;
 
-    /// A running replica may hold a little more than a claim. Otherwise one that starts at the oldest index
-    /// of a full log would lose that log at once.
+    /// The most log that a running replica may keep, which is a little more than a claim. Otherwise a replica
+    /// that starts at the oldest index of a full log would lose that log at once.
     [[nodiscard]] std::int64_t readers() const { return claims + claims / 4; }
     [[nodiscard]] std::int64_t members_interval() const { return claims / 4; }
     [[nodiscard]] std::int64_t applications_interval() const {
@@ -41,8 +44,8 @@ struct LogLimits {
     }
 };
 
-/// rooms: this member's, and then those of the voters that it hears. No limit is below one segment, because
-/// only whole segments are removed.
+/// Computes the limits. No limit is below one segment, because only whole segments are removed.
+/// rooms: this member's first, and then those of the voters that it is in contact with.
 [[nodiscard]] LogLimits limits_of(
     std::span<const MemberRoom> rooms, std::size_t quorum, std::int64_t segment_length);
 

@@ -1,4 +1,5 @@
-/// Why gateways must wait for room in the log. threads: values.
+/// Why gateways must wait for room in the log.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +8,7 @@ namespace fulmar::sequencer {
 
 enum class LogPressure : std::uint8_t {
     kNone,
-    kFull,     ///< A required application has filled the limit.
+    kFull,     ///< A required application's claim has reached the limit.
     kReserve,  ///< Only the disks' reserve is left, so not even refusals are logged.
 };
 

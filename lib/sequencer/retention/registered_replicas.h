@@ -1,6 +1,8 @@
-/// The replicas that send heartbeats (order/heartbeat.h). They are not in the log, so a new leader begins
-/// with none.
-/// threads: the member's.  bounds: kMax, because a replica needs no session to register.
+/// The leader's table of the replicas that send heartbeats (order/heartbeat.h). The table is not replicated,
+/// so a new leader begins with an empty one.
+/// threads: the member's thread.
+/// bounds: kMax replicas. The limit on sessions does not apply, because a replica needs no session to
+/// register.
 #pragma once
 
 #include <cstddef>
@@ -19,23 +21,25 @@ struct RegisteredReplica {
     /// A replica counts as running for this long after its last heartbeat.
     static constexpr Duration kSilenceMax = seconds(2);
 
-    ReplicaHeartbeat said;  ///< its last heartbeat; `application` is set
+    ReplicaHeartbeat said;  ///< the replica's last heartbeat, with `application` filled in
     Instant heard;
     Instant moved_at;             ///< when `needs_from` last changed
     Instant taking_since;         ///< when `is_taking` last became true
-    std::int64_t joined_at = -1;  ///< the log's end when this leader first heard it
-    bool is_new = true;           ///< The log has not recorded its version since this leader first heard it.
+    std::int64_t joined_at = -1;  ///< the log's end when this leader got the replica's first heartbeat
+    bool is_new = true;  ///< The log has not recorded the replica's version since that first heartbeat.
 
-    // These are for SnapshotAsks.
-    bool is_wanted = false;                 ///< An operator waits for its snapshot.
-    std::uint64_t last_ask = 0;             ///< the number of its last ask that has ended
-    std::string last_failure{};             ///< why that one has failed
-    std::uint32_t failures = 0;             ///< in a row
-    Instant spared_until{};                 ///< It is not asked before this time.
-    std::optional<std::int64_t> stub_at{};  ///< the log's end after its last ask, if it seemed to be a stub
+    // The fields below are used by SnapshotAsks.
+    bool is_wanted = false;      ///< An operator waits for this replica's snapshot.
+    std::uint64_t last_ask = 0;  ///< the number of the replica's last ask that has ended
+    std::string last_failure{};  ///< why that ask has failed, or empty
+    std::uint32_t failures = 0;  ///< consecutive failed asks
+    Instant spared_until{};      ///< The replica is not asked for a snapshot before this time.
+    /// The log's end after the last ask, if the replica's take_snapshot seemed to be a stub.
+    std::optional<std::int64_t> stub_at{};
 
     [[nodiscard]] bool is_present(Instant now) const { return now - heard <= kSilenceMax; }
-    /// Whether it has a right state from which it can take snapshots.
+    /// Whether the replica can take valid snapshots: it is running and live, has not diverged, and uses
+    /// snapshots.
     [[nodiscard]] bool is_sound(Instant now) const {
         return is_present(now) && said.is_live && said.diverged_at == 0 && !said.from_start;
     }
@@ -47,7 +51,8 @@ class RegisteredReplicas {
     /// A silent replica is forgotten after this time.
     static constexpr Duration kMemory = seconds(15);
 
-    /// Returns null if there is no room for another one.
+    /// Records a heartbeat, and returns the replica's entry. Returns null if the replica is new and the table
+    /// is full.
     RegisteredReplica* take(const ReplicaHeartbeat& heartbeat, Instant now);
     void forget_silent(Instant now);
     void clear() { all_.clear(); }
@@ -55,7 +60,8 @@ class RegisteredReplicas {
     /// The replicas of one application. The span is valid until the next change.
     [[nodiscard]] std::span<RegisteredReplica> of(ApplicationId application);
     [[nodiscard]] std::span<const RegisteredReplica> of(ApplicationId application) const;
-    /// These two return null if there is none. Of namesakes, the one that was heard last counts.
+    /// These two functions return null if there is no such replica. Among replicas with the same name, the
+    /// one with the latest heartbeat is returned.
     [[nodiscard]] RegisteredReplica* find(ApplicationId application, std::uint64_t instance);
     [[nodiscard]] const RegisteredReplica* find(ApplicationId application, std::string_view replica) const;
 

@@ -1,6 +1,7 @@
 /// The rules by which the leader registers applications and accepts their snapshots.
 /// threads: pure functions.
-/// errors: one line for the replica's user. kResourceTemporarilyUnavailable means that it should ask again.
+/// errors: one line for the replica's user. kResourceTemporarilyUnavailable means that the replica should
+/// retry.
 #pragma once
 
 #include <cstddef>
@@ -14,15 +15,16 @@
 
 namespace fulmar::sequencer {
 
-/// Who has logged in. It is empty at a member without an authenticator, where all clients are alike.
+/// The identity of a logged-in client. It is empty at a member without an authenticator, where all clients
+/// are alike.
 using Principal = std::span<const std::byte>;
 
 /// Checks the names in the request, and that the caller may use them.
 [[nodiscard]] Status check_registration(
     const RetentionInputs& inputs, const ReplicaHeartbeat& heartbeat, Principal principal);
 
-/// Returns the first place of an application that registers now. `oldest` is the oldest place that every
-/// member has. The result is empty if it is needed but not known yet.
+/// Returns the place at which an application begins if it registers now. `oldest` is the oldest place that
+/// every member has. The result is empty if it depends on `oldest`, and that is not known yet.
 [[nodiscard]] std::optional<Place> first_place(
     const RetentionInputs& inputs, const ReplicaHeartbeat& heartbeat, const std::optional<Place>& oldest);
 
@@ -33,11 +35,11 @@ using Principal = std::span<const std::byte>;
 [[nodiscard]] Status check_snapshot(const RetentionInputs& inputs, const cluster::History& history,
     const KeptSnapshot& snapshot, std::string_view replica, Principal principal);
 
-/// Checks that the name means exactly one thing, or is retired already. An application goes only if the
-/// operator `gives_up` its state.
+/// Checks that a name may be retired: it must not belong to both a backup and a writer, and must exist or be
+/// retired already. An application is retired only if the operator `gives_up` its state.
 [[nodiscard]] Status check_retirement(const RetentionInputs& inputs, std::string_view name, bool gives_up);
 
-/// Returns the snapshot that an operator wants to withdraw, if it may go.
+/// Returns the snapshot that an operator wants to withdraw, or an error if it must stay.
 [[nodiscard]] Result<KeptSnapshot> check_withdrawal(
     const RetentionInputs& inputs, std::string_view name, std::uint64_t index);
 

@@ -1,5 +1,6 @@
-/// Decides how much of the log may go, and when gateways must wait.
-/// threads: pure functions.  units: bytes
+/// Decides how much of the log may be purged, and when gateways must wait.
+/// threads: pure functions.
+/// units: bytes
 #pragma once
 
 #include <cstdint>
@@ -11,8 +12,8 @@
 namespace fulmar::sequencer {
 
 struct ReleasePlan {
-    std::int64_t release = 0;   ///< The log before this position may go.
-    bool is_shortened = false;  ///< `retention` asks for more than that.
+    std::int64_t release = 0;   ///< The log before this position may be purged.
+    bool is_shortened = false;  ///< This keeps less log than `retention` asks for.
     /// The lowest position that a claim still covers, or INT64_MAX.
     std::int64_t claimed_from = INT64_MAX;
     /// When the log reaches this position, the application `filled_by` has used up the limit.

@@ -1,8 +1,9 @@
-/// Decides what a sequencer's members keep (lib/decisions/0050). The leader logs each decision, and all
-/// members follow the log. A follower only works out what operators are shown.
+/// Decides which snapshots and how much log a sequencer's members keep (lib/decisions/0050). The leader logs
+/// each decision, and all members apply it from the log. A follower computes only the view that operators are
+/// shown.
 ///
-/// It does nothing at the first level.
-/// threads: the member's. A turn without a decision costs a few comparisons, and allocates nothing.
+/// Retention does nothing at level 1.
+/// threads: the member's thread. A poll without a decision costs a few comparisons, and allocates nothing.
 #pragma once
 
 #include <algorithm>
@@ -27,16 +28,16 @@ namespace fulmar::sequencer {
 class RetentionHost {
   public:
     struct Positions {
-        std::int64_t begin = 0;  ///< of the member's log
+        std::int64_t begin = 0;  ///< where the member's log begins
         std::int64_t applied = 0;
-        std::int64_t own_snapshot = -1;  ///< the member's newest, or -1
+        std::int64_t own_snapshot = -1;  ///< the position of the member's newest snapshot, or -1
     };
 
     [[nodiscard]] virtual const cluster::History& history() const = 0;
     [[nodiscard]] virtual std::span<const cluster::BackupClaim> backups() const = 0;
     [[nodiscard]] virtual Positions positions() const = 0;
     [[nodiscard]] virtual LogLimits limits() const = 0;
-    // These three are those of Places.
+    // These three functions forward to Places (places/places.h).
     [[nodiscard]] virtual std::optional<Place> place_at_or_before(std::int64_t position) const = 0;
     [[nodiscard]] virtual std::optional<Place> place_before_time(std::int64_t time_ns) const = 0;
     [[nodiscard]] virtual std::optional<Place> oldest_place() const = 0;
@@ -44,20 +45,20 @@ class RetentionHost {
     [[nodiscard]] virtual health::Troubles snapshot_troubles() const = 0;
     /// Returns the listed snapshots that no voter holds any more.
     [[nodiscard]] virtual std::span<const KeptSnapshot> lost_snapshots() const = 0;
-    /// Returns them as `--members` takes them.
+    /// Returns the members' addresses in the form that `--members` takes.
     [[nodiscard]] virtual std::string_view member_addresses() const = 0;
-    /// Returns null if the log alone says whose each name is.
+    /// Returns the setting `sequencer.logins`, or null if only the log decides which principal owns a name.
     [[nodiscard]] virtual const ApplicationLogins* logins() const { return nullptr; }
     virtual void warn(const std::string& line) = 0;
 
     /// Returns the term if this member leads and serves.
     [[nodiscard]] virtual std::optional<std::int64_t> leading_term() const = 0;
-    // The rest is called only while it does.
+    // The functions below are called only while this member leads and serves.
     [[nodiscard]] virtual EntryStamp stamp() const = 0;
     /// Appends an entry and its Tick. Returns the position after the entry, or nothing if the log has no
     /// room.
     [[nodiscard]] virtual std::optional<std::int64_t> append(std::span<const std::byte> entry) = 0;
-    /// Has the members take their own snapshots. Returns false if the log has no room.
+    /// Makes the members take snapshots of their own state. Returns false if the log has no room.
     [[nodiscard]] virtual bool ask_members_for_snapshot() = 0;
 
   protected:
@@ -66,12 +67,13 @@ class RetentionHost {
 
 class Retention {
   public:
-    /// All three outlive it. retention: empty unless an operator has set it.
+    /// `host`, `order` and `claims` must outlive this object. `retention` is empty unless an operator has set
+    /// it.
     Retention(RetentionHost& host, const OrderState& order, const Claims& claims,
         std::optional<Duration> retention, std::uint64_t seed)
         : host_(host), order_(order), claims_(claims), retention_(retention), asks_(replicas_, seed) {}
 
-    /// Call it with the chores, on every member.
+    /// Call this with the chores, on every member.
     void poll(Instant now);
 
     [[nodiscard]] bool is_active() const { return host_.history().level >= cluster::Level::kHistory; }
@@ -84,17 +86,18 @@ class Retention {
         return std::max({plan_.claimed_from, released_, claims_.released().position});
     }
 
-    // The rest is only for the leader. kResourceTemporarilyUnavailable means that the caller should try
-    // again.
+    // Only the leader calls the functions below. kResourceTemporarilyUnavailable means that the caller should
+    // try again.
 
     // ---- replicas
 
     [[nodiscard]] Result<HeartbeatAnswer> on_heartbeat(ReplicaHeartbeat heartbeat, Principal principal);
-    /// Tells a canary where its application begins. Only the names and `application` of the request count.
+    /// Answers a canary's heartbeat with where its application begins, and registers nothing. Only the
+    /// request's names, `application` and history are used.
     [[nodiscard]] Result<HeartbeatAnswer> inform(const ReplicaHeartbeat& canary, Principal principal) const;
     [[nodiscard]] Status may_keep(
         const KeptSnapshot& snapshot, std::string_view replica, Principal principal);
-    /// Returns false if the log has no room now.
+    /// Logs that a quorum holds the snapshot. Returns false if the log has no room now.
     [[nodiscard]] bool log_kept(const KeptSnapshot& snapshot);
 
     // ---- operators
@@ -104,32 +107,34 @@ class Retention {
     }
     /// Logs that a name is retired. Its writers must be halted. Returns false if the log has no room now.
     [[nodiscard]] bool log_retired(std::string_view name);
-    /// Returns false if the log has no room now.
+    /// Logs a change of the application's rules. Returns false if the log has no room now.
     [[nodiscard]] bool log_change(
         const ClaimedApplication& application, const RuleChange& change, std::string_view reason);
-    /// A replica waits for a snapshot from after the last switch, so another one is asked for that.
+    /// Asks a running replica for a snapshot, because another replica waits for one from after the last
+    /// switch.
     void want_snapshot(const ClaimedApplication& application);
     [[nodiscard]] Status withdraw(std::string_view name, std::uint64_t index);
     [[nodiscard]] bool may_withdraw(std::string_view name, std::uint64_t index) const;
-    /// Drops the snapshots that an application's newest one replaces. No name means each application.
-    /// errors: kResourceTemporarilyUnavailable until all are gone; a dispute or a hand-over forbids it.
+    /// Drops the snapshots that an application's newest one replaces. An empty `name` means all applications.
+    /// errors: kResourceTemporarilyUnavailable until all are dropped; another error during a dispute or a
+    /// hand-over.
     [[nodiscard]] Status drop_earlier(std::string_view name);
 
-    /// Whether it has the same state as the snapshot that an operator has last withdrawn here.
+    /// Whether `snapshot` has the same state as the last one that an operator has withdrawn at this member.
     [[nodiscard]] bool repeats_withdrawn(const KeptSnapshot& snapshot) const {
         return withdrawn_hash_ == snapshot.state_hash;
     }
-    /// Whether every running replica has had the time to register with this leader.
+    /// Whether every running replica has had time to register with this leader.
     [[nodiscard]] bool knows_replicas() const;
-    /// Whether the claims show every entry that this leader has appended.
+    /// Whether every entry that this object has appended is applied to the claims.
     [[nodiscard]] bool is_settled() const { return host_.positions().applied >= appended_until_; }
     [[nodiscard]] RetentionInputs current_inputs() const;
     [[nodiscard]] const Claims& claims() const { return claims_; }
     [[nodiscard]] const RegisteredReplicas& replicas() const { return replicas_; }
-    /// Asks for snapshots that are made from now on have higher numbers than this.
+    /// The number of the latest ask for a snapshot. Later asks have higher numbers.
     [[nodiscard]] std::uint64_t last_ask() const { return asks_.last_number(); }
-    /// Has a replica take a snapshot for an ask after number `after`. Call it until it returns a result: an
-    /// empty text, or why there is no snapshot.
+    /// Makes a replica take a snapshot, for an ask with a higher number than `after`. Call this until it
+    /// returns a result, which is an empty text after success, and otherwise says why there is no snapshot.
     [[nodiscard]] std::optional<std::string> demand_snapshot(
         ApplicationId application, std::uint64_t instance, std::uint64_t after);
 
@@ -146,9 +151,10 @@ class Retention {
     [[nodiscard]] Status check_start(
         const ClaimedApplication& application, const ReplicaHeartbeat& replica) const;
 
-    /// Returns whether a doubted snapshot is to go. Its application's other start must stay until then.
+    /// Withdraws a doubted snapshot once its delay is over. Returns whether one is waiting to be withdrawn.
+    /// Nothing else may be released or dropped meanwhile, since the application needs its other start.
     bool withdraw_doubted(const RetentionInputs& inputs);
-    // Each of these three returns whether it has appended an entry.
+    // Each of these three functions returns whether it has appended an entry.
     bool drop_one(const RetentionInputs& inputs);
     bool release(const RetentionInputs& inputs);
     bool append(std::span<const std::byte> entry);
@@ -160,18 +166,18 @@ class Retention {
     const std::optional<Duration> retention_;
     Instant now_;
 
-    // Every member
+    // The state that every member keeps.
     OldReplicas old_replicas_;
     LogLimits limits_;
     ReleasePlan plan_;
     RetentionView view_;
     LogPressure pressure_ = LogPressure::kNone;
-    std::int64_t first_time_ns_ = 0;  ///< the earliest time seen; an upgraded log does not say when it began
+    std::int64_t first_time_ns_ = 0;  ///< the earliest time seen; an upgraded log does not record its start
     Instant plan_due_;
     std::int64_t plan_due_position_ = 0;
     std::uint64_t planned_changes_ = 0;
 
-    // The leader
+    // The state that only the leader keeps.
     std::optional<std::int64_t> term_;
     Instant elected_at_;
     RegisteredReplicas replicas_;
@@ -180,9 +186,9 @@ class Retention {
     Doubts doubts_;
     std::optional<std::uint64_t> withdrawn_hash_;
     std::int64_t appended_until_ = 0;
-    std::int64_t released_ = 0;  ///< by this leader, applied or not
+    std::int64_t released_ = 0;  ///< the position that this leader has released, applied or not
     Instant released_at_;
-    std::int64_t members_asked_at_ = 0;  ///< a position
+    std::int64_t members_asked_at_ = 0;  ///< the log's end when the members were last asked for snapshots
 };
 
 }  // namespace fulmar::sequencer

@@ -1,5 +1,5 @@
-/// Describes the retention for operators, and raises its alarms.
-/// threads: the member's.
+/// Builds the RetentionView that operators see, and raises the alarms about retention.
+/// threads: the member's thread.
 #pragma once
 
 #include <functional>
@@ -20,12 +20,12 @@ struct ViewFacts {
     const SnapshotAsks& asks;
     Place oldest;
     bool is_retention_set = false;
-    std::string_view members{};  ///< as `--members` takes them
+    std::string_view members{};  ///< the members' addresses, in the form that `--members` takes
     const health::Troubles& of_snapshots;
 };
 [[nodiscard]] RetentionView describe_retention(const RetentionInputs& inputs, const ViewFacts& facts);
 
-/// Prints each alarm once. One that ends and soon returns is not printed again.
+/// Prints each alarm once. An alarm that ends and soon returns is not printed again.
 class AlarmPrinter {
   public:
     void print_new(std::span<const RetentionAlarm> alarms, Instant now,

@@ -1,5 +1,6 @@
-/// All that the decisions about retention depend on, at one moment.
-/// threads: values. It refers to the member's state, so it lasts for one call.  units: bytes, ns since 1970
+/// All inputs of the decisions about retention, at one moment.
+/// threads: the member's thread. The struct refers to the member's state, so it is valid for only one call.
+/// units: bytes, ns since 1970
 #pragma once
 
 #include <algorithm>
@@ -21,7 +22,7 @@ inline constexpr Duration kDefaultRetention = seconds(24 * 3600);
 struct KnownDoubt {
     ApplicationId application = 0;
     Doubt doubt;
-    Instant since;  ///< when this leader has learnt of it
+    Instant since;  ///< when this leader learned of the doubt
 };
 
 struct RetentionInputs {
@@ -29,8 +30,8 @@ struct RetentionInputs {
     const Claims& claims;
     const RegisteredReplicas& replicas;
     std::span<const cluster::BackupClaim> backups{};
-    std::span<const KeptSnapshot> lost{};  ///< The log lists them, but no voter holds them.
-    std::span<const KnownDoubt> doubts{};  ///< Only the leader has any.
+    std::span<const KeptSnapshot> lost{};  ///< snapshots that the log lists, but no voter holds
+    std::span<const KnownDoubt> doubts{};  ///< empty except on the leader
     Instant now{};
     std::int64_t begin = 0;     ///< where this member's log begins
     std::int64_t released = 0;  ///< the released position, counting an entry that is not applied yet
@@ -44,7 +45,8 @@ struct RetentionInputs {
     [[nodiscard]] bool is_lost(const KeptSnapshot& snapshot) const {
         return std::ranges::find(lost, snapshot) != lost.end();
     }
-    /// Returns the open hand-over or the last one if it has taken the snapshot, or else null.
+    /// Returns the open hand-over or the last switch if the snapshot was taken at its place, and otherwise
+    /// null.
     [[nodiscard]] const RuleChange* hand_over_of(const KeptSnapshot& snapshot) const {
         if (const ClaimedApplication* owner = claims.find(snapshot.application)) {
             for (const RuleChange* change : {owner->rules.hand_over(), owner->rules.last_switch()}) {
@@ -55,7 +57,7 @@ struct RetentionInputs {
         }
         return nullptr;
     }
-    /// Returns null unless the snapshot is doubted.
+    /// Returns the doubt that covers the snapshot, or null.
     [[nodiscard]] const KnownDoubt* doubt_of(const KeptSnapshot& snapshot) const {
         const auto found = std::ranges::find_if(doubts, [&snapshot](const KnownDoubt& each) {
             return each.application == snapshot.application && each.doubt.covers(snapshot);
@@ -70,7 +72,7 @@ struct RetentionInputs {
     [[nodiscard]] Duration seen_interval() const {
         return std::clamp(nanoseconds(retention.ns / 8), seconds(1), seconds(3600));
     }
-    /// Whether something that was last recorded at this time may have been seen within `retention`.
+    /// Whether a version that the log last recorded at `seen_ns` may have been in use within `retention`.
     [[nodiscard]] bool is_recent(std::int64_t seen_ns) const {
         return seen_ns != 0 && order.time_ns() - seen_ns - seen_interval().ns <= retention.ns;
     }
@@ -79,7 +81,8 @@ struct RetentionInputs {
         const SourceState* source = order.find(application.name);
         return source != nullptr && source->kind == SourceKind::kGroup ? source : nullptr;
     }
-    /// Whether the application is held or evenly disputed. Nobody knows then which replica is right.
+    /// Whether at least as many of the application's replicas differ from the order as agree with it. It is
+    /// then unknown which replica is right.
     [[nodiscard]] bool is_disputed(const ClaimedApplication& application) const {
         const SourceState* source = source_of(application);
         return source != nullptr && source->dispute.verdict() != Dispute::Verdict::kNone;

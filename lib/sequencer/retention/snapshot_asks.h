@@ -1,10 +1,10 @@
-/// Decides which replica takes a snapshot, and when.
+/// Decides which replica the leader asks for a snapshot, and when. Each such request is an ask.
 ///
-/// A version needs one after each interval of log, and at once if it could not start again or its newest
-/// one is lost or doubted. A replica handles no messages during its snapshot. So an application has one ask
-/// at a time, and replicas that do not write are asked first. An application with an empty state looks like a
-/// stub, so a stub is asked again from time to time.
-/// threads: the member's.
+/// A version needs a snapshot after each interval of log. It needs one at once if it could not restart, or if
+/// its newest snapshot is lost or doubted. A replica handles no messages during its snapshot. So an
+/// application has one ask at a time, and replicas that do not write are asked first. An application with an
+/// empty state looks as if its take_snapshot were a stub, so a stub is asked again from time to time.
+/// threads: the member's thread.
 #pragma once
 
 #include <cstdint>
@@ -21,26 +21,27 @@ class SnapshotAsks {
   public:
     struct Ask {
         std::uint64_t number = 0;
-        std::uint64_t index = 0;     ///< The snapshot is to include this index.
-        std::uint64_t instance = 0;  ///< the replica
+        std::uint64_t index = 0;     ///< The snapshot must include this index.
+        std::uint64_t instance = 0;  ///< the ReplicaHeartbeat::instance of the replica that is asked
         Instant since;
     };
 
-    /// The numbers must differ from those of other leaders, so they begin at a random one.
+    /// The asks' numbers must differ from those of other leaders, so they begin at a random value from
+    /// `seed`.
     SnapshotAsks(RegisteredReplicas& replicas, std::uint64_t seed)
         : replicas_(replicas), last_number_(seed >> 1) {}
 
-    /// Ends the application's ask if that is over, and makes the next one if it is due.
+    /// Ends the application's ask if it has finished or failed, and starts the next one if that is due.
     void update(const RetentionInputs& inputs, const ClaimedApplication& application);
     /// Forgets the applications that are retired.
     void keep(const Claims& claims);
     void clear() { states_.clear(); }
 
-    /// Returns null if no replica of the application is asked.
+    /// Returns the application's open ask, or null.
     [[nodiscard]] const Ask* ask_of(ApplicationId application) const;
     /// Says why the application's last ask has failed. It is empty after a success.
     [[nodiscard]] std::string_view failure_of(ApplicationId application) const;
-    /// Later asks have higher numbers.
+    /// The number of the latest ask. Later asks have higher numbers.
     [[nodiscard]] std::uint64_t last_number() const { return last_number_; }
 
   private:
@@ -49,7 +50,7 @@ class SnapshotAsks {
         std::string failure;
     };
 
-    /// Returns whether the application's ask has ended.
+    /// Ends the open ask if it has finished or failed. Returns whether it has ended.
     [[nodiscard]] bool settle(
         const RetentionInputs& inputs, const ClaimedApplication& application, State& state);
     [[nodiscard]] RegisteredReplica* choose(
@@ -60,12 +61,14 @@ class SnapshotAsks {
     std::uint64_t last_number_;
 };
 
-/// Whether the claim of a seeming stub has reached the limit, and this replica has not failed as a stub
-/// since. The replica is asked once more then, and the claim waits for that.
+/// Whether a replica whose take_snapshot seems to be a stub gets one more ask before its log is purged. That
+/// is so when its claim has reached the limit, and it has not failed as a stub since. The claim is extended
+/// until the replica answers.
 [[nodiscard]] bool has_last_chance(
     const RetentionInputs& inputs, const ClaimedApplication& application, const RegisteredReplica& replica);
 
-/// Whether the replica has yielded over a difference, while one that has not can take the snapshot.
+/// Whether the replica should not be asked: it has accepted the log's outputs in place of its own
+/// (BuildReport::is_overruled), and a replica that has not done so can take the snapshot.
 [[nodiscard]] bool is_outranked(const RetentionInputs& inputs, const ReplicaHeartbeat& replica);
 /// Whether the replica's own report or the log says that it has diverged.
 [[nodiscard]] bool has_diverged(

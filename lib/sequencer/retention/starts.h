@@ -1,4 +1,5 @@
-/// Where an application's replicas can start, and whether the members must guarantee that.
+/// Finds where an application's replicas can start (see order/rebuild.h), and whether the members must
+/// guarantee such a start.
 /// threads: pure functions.
 #pragma once
 
@@ -18,14 +19,15 @@ struct LastSnapshots {
 [[nodiscard]] LastSnapshots last_snapshots(
     const RetentionInputs& inputs, const ClaimedApplication& application, std::uint32_t version);
 
-/// Returns the position from which a starting replica of this version reads. It lies before the log's
+/// Returns the position from which a starting replica of this version reads. The result lies before the log's
 /// beginning if the replica cannot start. A snapshot of a later version is the last resort, because the
 /// application may be unable to load it.
 [[nodiscard]] std::int64_t start_of(
     const RetentionInputs& inputs, const ClaimedApplication& application, std::uint32_t version);
 
-/// An application is required once it has written, if its writers send snapshots. Returns the version that
-/// must then be able to start: the lowest that writes now, or else the one that has written last.
+/// Returns the version that must always be able to start, or nothing if the application is not required. An
+/// application is required once it has written, if its writers send snapshots. The version is the lowest that
+/// writes now, or else the one that has written last.
 [[nodiscard]] std::optional<std::uint32_t> required_version(
     const RetentionInputs& inputs, const ClaimedApplication& application);
 

@@ -1,8 +1,8 @@
 /// Chooses the snapshots of an application that the members need not keep.
 ///
-/// The last two of each version stay while their log is there. A few older ones stay too, spread over
-/// the kept log, so that an operator can go back when a fault has spoiled the newer ones. A lost one
-/// goes when a later one is held.
+/// The last two snapshots of each version stay as long as the log after them is kept. A few older ones stay
+/// too, spread over the kept log, so that an operator can go back when a fault has corrupted the newer ones.
+/// A lost snapshot is dropped once the members hold a later one.
 /// threads: pure functions.
 #pragma once
 
@@ -13,14 +13,14 @@
 namespace fulmar::sequencer {
 
 inline constexpr std::size_t kOlderSnapshotsMax = 3;
-/// Beyond this many, an application loses its oldest snapshot, whatever its version.
+/// The most snapshots of one application. Beyond that, the oldest is dropped, regardless of its version.
 inline constexpr std::size_t kApplicationSnapshotsMax = 32;
 
 /// Returns the next snapshot to drop, or null.
 [[nodiscard]] const KeptSnapshot* next_to_drop(
     const RetentionInputs& inputs, const ClaimedApplication& application);
-/// For an operator who wants the log back: returns a snapshot of the version in use that lies before its
-/// start, or null. The start from before an accepted divergence stays.
+/// Returns a snapshot of the version in use that is older than that version's best start, or null. An
+/// operator drops these to free log. The start from before an accepted divergence is kept.
 [[nodiscard]] const KeptSnapshot* next_replaced(
     const RetentionInputs& inputs, const ClaimedApplication& application);
 

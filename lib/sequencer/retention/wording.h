@@ -9,7 +9,7 @@
 
 namespace fulmar::sequencer {
 
-/// A name is chosen by a client, and is printed on terminals.
+/// Quotes a name and makes it printable, because clients choose names, and messages are shown on terminals.
 [[nodiscard]] inline std::string quote(std::string_view name) {
     return "'" + base::printable(name) + "'";
 }

@@ -1,7 +1,9 @@
-/// Copies applications' snapshots between members. This member fetches what it should hold and lacks, one
-/// file at a time, and sends what others ask for. A leader also sends what is still arriving from a replica.
-/// threads: the member's.  errors: told to on_error, and tried again.
-/// owner: it may be destroyed only together with the storage.
+/// Copies applications' snapshots between members. This member fetches the snapshots that it lacks, one file
+/// at a time, and sends those that other members request. A leader also relays a file that is still arriving
+/// from a replica.
+/// threads: the member's thread.
+/// errors: they go to on_error, and the copy is retried.
+/// owner: this object may be destroyed only together with the storage.
 #pragma once
 
 #include <cstddef>
@@ -28,22 +30,22 @@ class Copies {
         const PeerHoldings& peers);
 
     int poll(Instant now);
-    /// Begins to fetch the first of `wanted` that is missing, unless a fetch is under way. The disk may take
-    /// `room` more bytes.
+    /// Starts to fetch the first missing snapshot of `wanted`, unless a fetch is in progress. `room` is how
+    /// many more bytes the disk may take.
     void fetch(std::span<const KeptSnapshot> wanted, std::int64_t room, Instant now);
 
     void on(raft::MemberId from, const sbe::Decoder<CopyRequest>& request, Instant now);
     void on(raft::MemberId from, const sbe::Decoder<CopyRefusal>& refusal);
 
-    /// Returns whether the last attempt to fetch it has failed for want of space.
+    /// Returns whether the last attempt to fetch `snapshot` has failed for lack of disk space.
     [[nodiscard]] bool lacks_room_for(const KeptSnapshot& snapshot) const;
-    /// Returns whether this member has long tried in vain to get a snapshot that is missing.
+    /// Returns whether this member has been trying to fetch `snapshot` for a long time without success.
     [[nodiscard]] bool has_long_lacked(const KeptSnapshot& snapshot, Instant now) const;
-    /// Returns how much is on the disk without a name yet.  units: bytes
+    /// Returns the bytes of the file that is being fetched, which still has a temporary name.
     [[nodiscard]] std::int64_t unnamed_bytes() const { return fetch_.received(); }
 
   private:
-    /// Of a file that is missing.
+    /// The attempts to fetch one missing file.
     struct Attempts {
         Instant since{};
         std::size_t failures = 0;
@@ -73,8 +75,8 @@ class Copies {
     cluster::FileFetch fetch_;
 
     std::map<SnapshotKey, Attempts> attempts_;
-    KeptSnapshot fetched_;   // while fetch_ is not idle
-    FileChecksum checksum_;  // of what has come of it
+    KeptSnapshot fetched_;   // the snapshot that is being fetched, unless fetch_ is idle
+    FileChecksum checksum_;  // the checksum of the bytes fetched so far
     raft::MemberId source_ = raft::kNobody;
     std::shared_ptr<const KeptFiles::Arrival> arrival_;
     std::map<raft::MemberId, KeptSnapshot> last_sent_;

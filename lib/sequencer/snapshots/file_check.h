@@ -1,5 +1,6 @@
-/// Reads a file from front to back, a part at a time, for its length and its checksum.
-/// threads: as StorageTask.  errors: the storage's.
+/// Reads a whole file in blocks, to compute its length and its checksum.
+/// threads: as for StorageTask.
+/// errors: those of the storage.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +28,7 @@ class FileCheck final : public archive::FileReader<FileChecksum> {
     FileCheck(archive::StorageHub& hub, std::string name)
         : FileReader(hub, std::move(name), kBlock, discard) {}
 
-    /// When done well.
+    /// The result. It is valid once the task is done without an error.
     [[nodiscard]] FileContent content() const { return {length_read(), hash()}; }
 
   private:

@@ -1,10 +1,11 @@
-/// The applications' snapshots in a member's directory: which are there, and whether they are whole.
+/// Tracks the applications' snapshot files in a member's directory: which exist, and whether they are intact.
 ///
-/// A file counts when its bytes had the right checksum as they arrived, or when it has been read to its end.
-/// It is read soon after its arrival, after a start, soon after somebody has used it, and every hour. A file
-/// that is damaged stays until a whole one replaces it.
-/// threads: one owner, which polls the hub too.  errors: told to Hooks::on_error, and tried again.
-/// owner: it may be destroyed only together with the storage.
+/// A file counts as held if its bytes had the right checksum as they arrived, or once it has been read back
+/// and verified. Each file is verified soon after its arrival, after the member's start, soon after a reader
+/// has used it, and every hour. A damaged file stays until an intact one replaces it.
+/// threads: one thread, which also polls the StorageHub.
+/// errors: they go to Hooks::on_error, and the operation is retried.
+/// owner: this object may be destroyed only together with the storage.
 #pragma once
 
 #include <cstdint>
@@ -29,12 +30,12 @@ class KeptFiles {
   public:
     struct Hooks {
         std::function<void(const Error&)> on_error;
-        /// The name now stands for another file, or for none.
+        /// Called when the file of this name was replaced or removed.
         std::function<void(const std::string& name)> on_changed;
     };
     enum class Holding : std::uint8_t {
-        kMissing,  ///< or damaged
-        kUnknown,  ///< It may be there, and has not been checked yet.
+        kMissing,  ///< The file is absent or damaged.
+        kUnknown,  ///< The file may be there, but has not been verified yet.
         kHeld,
     };
     /// The result of take_in().
@@ -45,43 +46,46 @@ class KeptFiles {
 
     KeptFiles(archive::StorageHub& hub, Hooks hooks);
 
-    /// The first call lists the directory, and removes what was never finished.
+    /// Advances renames, removals and checks. The first call lists the directory, and removes unfinished
+    /// files.
     void poll(Instant now);
-    /// Until then, nobody may create an unfinished file.
+    /// Whether the directory has been listed and cleaned. Nobody may create an unfinished file before that.
     [[nodiscard]] bool is_ready() const { return is_ready_; }
 
-    /// Says which snapshots the member should hold. Only these are checked, and none of them is removed.
+    /// Sets the snapshots that the member should hold. Only these are verified, and none of them is removed.
     void want(std::span<const KeptSnapshot> snapshots);
-    /// The log needs no file that is not wanted now, unless it lists it before `position`.
+    /// Marks all files that are not wanted now for removal. They stay until the log is applied up to
+    /// `position`, since an entry before that may still list them.
     void condemn_unwanted(std::int64_t position);
-    /// Removes what was condemned, as far as the log has been applied. A file that is being read waits a
-    /// little.
+    /// Removes marked files once the log is applied up to their mark. The removal of a file that is being
+    /// read is delayed for a while.
     void remove_condemned(std::int64_t applied, Instant now);
 
     [[nodiscard]] Holding holding(const KeptSnapshot& snapshot) const;
     [[nodiscard]] bool holds(const KeptSnapshot& snapshot) const {
         return holding(snapshot) == Holding::kHeld;
     }
-    /// The same for a reader who does not say the content. It notes that the file is in use.
+    /// Like holding(), for a reader that names only the snapshot's key. It also marks the file as in use.
     [[nodiscard]] Holding use(const SnapshotKey& key, Instant now);
 
-    /// Gives a durable file the snapshot's name. The file is removed if `arrived`, the sum of what was
-    /// written to it, is not the snapshot's.
+    /// Renames a durable file to the snapshot's name. The file is removed instead if `arrived`, the length
+    /// and checksum of what was written, differs from the snapshot's.
     [[nodiscard]] std::shared_ptr<const Arrival> take_in(
         std::string unfinished_name, const KeptSnapshot& snapshot, FileContent arrived);
 
     /// Removes an unfinished file.
     void discard(std::string unfinished_name);
 
-    /// Returns the length of all files that have their name.  units: bytes
+    /// Returns the total length of all files that have their final name.
+    /// units: bytes
     [[nodiscard]] std::int64_t bytes() const;
-    /// Grows whenever holding() may answer otherwise.
+    /// A counter that grows whenever the result of holding() may have changed.
     [[nodiscard]] std::uint64_t revision() const { return revision_; }
 
   private:
     struct File {
         std::uint64_t length = 0;
-        std::optional<FileContent> content{};  // as it was last read; of length 0 if it could not be
+        std::optional<FileContent> content{};  // as last read; its length is 0 if the read failed
         std::optional<FileContent> wanted{};
         Instant check_at{};
         std::optional<std::int64_t> condemned_at{};
@@ -112,10 +116,10 @@ class KeptFiles {
 
     std::list<Coming> coming_;
     std::unique_ptr<cluster::NameChanges> changes_;
-    std::optional<Coming> naming_;  // what changes_ is about, unless it removes condemned files
+    std::optional<Coming> naming_;  // the file that changes_ renames or discards, if any
 
     std::unique_ptr<FileCheck> check_;
-    std::optional<SnapshotKey> checked_;  // Nothing: its name has changed since the check began.
+    std::optional<SnapshotKey> checked_;  // the file that check_ reads; empty if it was replaced meanwhile
     int check_attempts_ = 0;
     Instant look_at_{};
 };

@@ -1,5 +1,6 @@
 /// How much log a member can keep.
-/// threads: values.  units: bytes
+/// threads: plain values, with no shared state.
+/// units: bytes
 #pragma once
 
 #include <cstdint>
@@ -9,7 +10,7 @@
 namespace fulmar::sequencer {
 
 struct LogAllowance {
-    /// It is log-max, or less if the disk would otherwise lose its reserve.
+    /// The allowance: `log-max`, or less if the disk would otherwise lose its reserve.
     std::int64_t bytes = 0;
     /// What the disk alone allows, besides its reserve. It is INT64_MAX while that is not known.
     std::int64_t disk_bytes = INT64_MAX;

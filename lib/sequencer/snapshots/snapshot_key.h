@@ -1,5 +1,5 @@
-/// What tells one application's snapshot from the others in a directory.
-/// threads: values.
+/// Identifies an application's snapshot among those in a directory.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <compare>
@@ -26,7 +26,7 @@ struct SnapshotKey {
         return {message.template get<"application">(), message.template get<"version">(),
             message.template get<"atIndex">()};
     }
-    /// Nothing: KeptSnapshot::file_name() gives no such name.
+    /// The reverse of file_name(). Returns nothing for any other name.
     [[nodiscard]] static std::optional<SnapshotKey> parse(std::string_view file_name);
 
     [[nodiscard]] std::string file_name() const {
@@ -36,7 +36,7 @@ struct SnapshotKey {
     auto operator<=>(const SnapshotKey&) const = default;
 };
 
-/// Returns the name of a file that is being written. A member removes such files when it starts.
+/// Returns the temporary name of a file that is being written. A member removes such files when it starts.
 [[nodiscard]] std::string unfinished_file_name(std::string_view how);
 [[nodiscard]] bool is_unfinished_file(std::string_view name);
 

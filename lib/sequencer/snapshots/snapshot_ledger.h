@@ -1,5 +1,6 @@
-/// What the keeper of applications' snapshots needs of the replicated state and of the leader.
-/// threads: the member's.
+/// The interface through which ApplicationSnapshots reads the replicated state and appends to the leader's
+/// log.
+/// threads: the member's thread.
 #pragma once
 
 #include <cstddef>
@@ -17,16 +18,18 @@ class SnapshotLedger {
     /// Returns the applications and their snapshots, as the applied log lists them.
     [[nodiscard]] virtual std::span<const ClaimedApplication> applications() const = 0;
 
-    // The rest is called only while this member leads.
+    // The functions below are called only while this member leads.
 
-    /// Returns the lowest position that a claim covers, or INT64_MAX. It is never before the released
-    /// place, and `retention` is no claim.
+    /// Returns the lowest position that a claim covers, or INT64_MAX. The result is never before the released
+    /// place. `retention` does not count as a claim.
     [[nodiscard]] virtual std::int64_t claimed_from() const = 0;
-    /// It is asked at the offer, and again before the entry is logged.
-    /// errors: why not. With kResourceTemporarilyUnavailable the replica repeats its request.
+    /// Checks whether the members may keep a snapshot. It is called when the snapshot is offered, and again
+    /// before it is logged.
+    /// errors: the reason for a refusal. After kResourceTemporarilyUnavailable the replica repeats its
+    /// request.
     [[nodiscard]] virtual Status may_keep(
         const KeptSnapshot& snapshot, std::string_view replica, std::span<const std::byte> principal) = 0;
-    /// Appends the entry. False: the log has no room now.
+    /// Appends the SnapshotKept entry. Returns false if the log has no room now.
     [[nodiscard]] virtual bool log_kept(const KeptSnapshot& snapshot) = 0;
 
   protected:

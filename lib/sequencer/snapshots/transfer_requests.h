@@ -1,6 +1,7 @@
 /// Answers the requests of order/transfer_schema.h: it decodes them, and passes them to Uploads or to the
 /// files.
-/// threads: the member's.  errors: go to the visitor.
+/// threads: the member's thread.
+/// errors: they are sent to the visitor.
 #pragma once
 
 #include "cluster_member/requests/chunk_server.h"
@@ -15,7 +16,7 @@ struct TransferContext {
     KeptFiles& files;
     cluster::ChunkServer& chunks;
     bool leads = false;
-    bool keeps_snapshots = false;  ///< The cluster's level lets it.
+    bool keeps_snapshots = false;  ///< The cluster's level supports keeping snapshots.
     Instant now{};
 };
 

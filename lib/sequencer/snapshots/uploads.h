@@ -1,8 +1,9 @@
-/// A leader's part in keeping a snapshot: it takes the file from a replica, waits until a quorum of voters
-/// holds it, and logs it. Others may read the file while it arrives (lib/decisions/0094). There is one upload
-/// for each application at a time, or the two of a hand-over.
-/// threads: the member's.  errors: go to the replica.
-/// owner: it may be destroyed only together with the storage.
+/// The leader's side of snapshot uploads: it receives the file from a replica, waits until a quorum of voters
+/// holds it, and logs it. Followers and replicas may read the file while it arrives (lib/decisions/0094).
+/// Each application has one upload at a time, or two during a hand-over.
+/// threads: the member's thread.
+/// errors: they are sent to the replica.
+/// owner: this object may be destroyed only together with the storage.
 #pragma once
 
 #include <cstddef>
@@ -28,22 +29,22 @@ namespace fulmar::sequencer {
 struct PendingSnapshot {
     std::uint64_t number = 0;
     KeptSnapshot snapshot;
-    bool is_arriving = false;  ///< This member leads, and does not hold it yet.
+    bool is_arriving = false;  ///< This member leads, and is still receiving the file.
 
     bool operator==(const PendingSnapshot&) const = default;
 };
 
 class Uploads {
   public:
-    /// An upload is given up when its replica has been silent for so long.
+    /// An upload is abandoned when its replica has been silent for this long.
     static constexpr Duration kSenderSilenceMax = seconds(10);
-    /// Another replica of the application takes its place after so long.
+    /// After this much silence, another replica of the application may replace the upload with its own.
     static constexpr Duration kSenderYieldsAfter = seconds(3);
-    /// Followers fetch one file at a time. When a whole one has waited for so long, they leave those that are
-    /// still arriving.
+    /// Followers fetch one file at a time. When a complete file has waited this long for a quorum, the leader
+    /// stops relaying files that are still arriving.
     static constexpr Duration kWholeWaitsMax = seconds(2);
 
-    /// What it needs of the member.
+    /// What Uploads needs from the member.
     class Host {
       public:
         [[nodiscard]] virtual bool is_listed(const SnapshotKey& key) const = 0;
@@ -77,27 +78,28 @@ class Uploads {
 
     // A replica's requests (order/transfer_schema.h).
     [[nodiscard]] Answer offer(const KeptSnapshot& snapshot, const Sender& sender, Instant now);
-    /// It calls `reply` once, which may be later.
+    /// Takes a part of the file. `reply` is called exactly once, possibly later, when the disk has caught up.
     void part(const SnapshotKey& key, const Sender& sender, std::uint64_t offset,
         std::span<const std::byte> bytes, Instant now, Reply reply);
     [[nodiscard]] Answer finish(const SnapshotKey& key, const Sender& sender, Instant now);
 
     void poll(Instant now);
-    /// This member leads no more, or leads in another term.
+    /// Abandons all uploads. Call this when the member stops leading, or leads in another term.
     void abandon_all();
 
     /// Returns the snapshot of an upload that is under way, or null.
     [[nodiscard]] const KeptSnapshot* under_way(const SnapshotKey& key) const;
     /// Returns the file of an upload that the leader does not hold yet, or null.
     [[nodiscard]] std::shared_ptr<const cluster::GrowingFile> arriving(const SnapshotKey& key) const;
-    /// Returns whether followers may fetch a file that arriving() has returned, or go on with it.
+    /// Returns whether followers may start or continue to fetch a file that arriving() has returned.
     [[nodiscard]] bool may_relay(const cluster::GrowingFile& file) const;
-    /// Appends what the followers should fetch, with the whole files first. An upload stays in this list
-    /// until it ends, because a follower removes what is not named, and may already have been counted.
+    /// Appends the snapshots that followers should fetch, complete files first. An upload stays in this list
+    /// until it ends, because a follower removes files that are not listed, and its copy may already have
+    /// counted for the quorum.
     void list_pending(std::vector<PendingSnapshot>& into) const;
-    /// Returns whether an entry has been appended, and not been applied yet.
+    /// Returns whether a SnapshotKept entry has been appended, but not applied yet.
     [[nodiscard]] bool is_logging() const;
-    /// Returns how much is on the disk without a name yet.  units: bytes
+    /// Returns the bytes of all uploads whose files still have a temporary name.
     [[nodiscard]] std::int64_t unnamed_bytes() const;
 
   private:
@@ -110,15 +112,15 @@ class Uploads {
         std::vector<std::byte> principal{};
         std::string peer{};
         Stage stage = Stage::kReceiving;
-        Instant since{};  // the sender was last heard while it sent, or the stage began
+        Instant since{};  // when the sender last sent something, or when the stage began
         std::uint64_t received = 0;
         FileChecksum checksum{};
         std::shared_ptr<cluster::GrowingFile> file{};
         std::unique_ptr<cluster::SnapshotOutput> output{};
-        std::vector<Reply> waiting{};  // for the disk
+        std::vector<Reply> waiting{};  // replies that wait for the disk
         std::shared_ptr<const KeptFiles::Arrival> arrival{};
         std::int64_t logged_until = 0;
-        Answer result{};  // with kEnded
+        Answer result{};  // set in the stage kEnded
 
         [[nodiscard]] bool is_active() const { return stage != Stage::kEnded; }
         [[nodiscard]] Answer progress() const { return is_active() ? Answer{.received = received} : result; }

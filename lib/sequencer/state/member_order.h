@@ -1,6 +1,6 @@
-/// All that a sequencer adds to a member's replicated state: the order and the claims. It needs no member, so
-/// tools use it too, on a member's directory or on a backup.
-/// threads: one owner.
+/// Everything that a sequencer adds to a member's replicated state: the order and the claims. The class needs
+/// no running member, so tools also use it on a member's directory or on a backup.
+/// threads: single-threaded.
 #pragma once
 
 #include <cstddef>
@@ -28,10 +28,11 @@ class MemberOrder {
     [[nodiscard]] static bool owns(std::uint16_t schema_id) {
         return schema_id == SequencerSchema::kId || schema_id == KeepingSchema::kId;
     }
-    /// Applies the log message that begins at `position`. One of another schema changes nothing.
-    /// errors: no leader writes such a message.
+    /// Applies the log message that begins at `position`. A message of another schema changes nothing.
+    /// errors: the message is one that no correct leader writes.
     [[nodiscard]] Status apply(std::span<const std::byte> message, std::int64_t position);
-    /// Members use these two where they have decoded the event, and know the writer's principal.
+    /// Members call these two overloads when they have already decoded the event, and know the writer's
+    /// principal.
     [[nodiscard]] Status apply(const sbe::Decoder<Batch>& batch, std::span<const std::byte> entry) {
         Status applied = order_.apply(batch);
         if (applied) [[likely]] {
@@ -48,7 +49,8 @@ class MemberOrder {
     [[nodiscard]] bool take_snapshot(std::size_t part, SnapshotWriter& writer) const;
     /// Whether records of a member's snapshot with this template id are the sequencer's.
     [[nodiscard]] static bool owns_record(std::uint16_t template_id);
-    /// Loads the next of those records.  errors: says why the record is not valid here.
+    /// Loads the next record for which owns_record() is true.
+    /// errors: the record is malformed or out of order.
     [[nodiscard]] Status load_snapshot(std::uint16_t template_id, std::span<const std::byte> record);
 
   private:

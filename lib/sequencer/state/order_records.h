@@ -1,5 +1,5 @@
 /// Writes the order into a member's snapshot, and loads it from one (order_records_schema.h).
-/// threads: one owner.
+/// threads: single-threaded.
 #pragma once
 
 #include <cstddef>
@@ -16,12 +16,13 @@ namespace fulmar::sequencer {
 /// order has no record, so builds without a sequencer can read such a snapshot.
 [[nodiscard]] bool write_order_records(const OrderState& order, std::size_t part, SnapshotWriter& writer);
 
-/// The records come from a disk or from another member, so nothing in them is trusted.
+/// Loads the order's records. They come from a disk or from another member, so nothing in them is trusted.
 class OrderLoader {
   public:
     explicit OrderLoader(OrderState& order) : order_(order) {}
 
-    /// errors: says why the record is not valid here.
+    /// Loads the next record.
+    /// errors: the record is malformed or out of order.
     [[nodiscard]] Status load(std::uint16_t template_id, std::span<const std::byte> record);
 
   private:

@@ -1,6 +1,6 @@
 /// The implementation of a gateway: a writer into the order and a reader of the feed. Code that must not
 /// block, such as the simulator, polls this class directly.
-/// threads: one.
+/// threads: single-threaded.
 #pragma once
 
 #include <cstdint>
@@ -23,10 +23,11 @@ namespace fulmar {
 
 class Gateway::Core {
   public:
-    /// What a gateway shares with the requester that has opened it.
+    /// The options and callbacks of a requester that owns this gateway.
     struct Owner {
         sequencer::SourceWriter::Terms terms;
-        /// Hears of the leader's answer. If it returns false, nothing is replayed, whatever the options say.
+        /// Called when the leader has confirmed the opening. If it returns false, nothing is replayed,
+        /// regardless of the options.
         std::function<bool(const sequencer::SourceWriter::Opening&)> on_opening;
         sequencer::Inbox::OnLongAnswer on_long_answer;
         std::shared_ptr<cluster_client::KnownMembers> known;
@@ -37,7 +38,8 @@ class Gateway::Core {
 
     /// Waits until begin() succeeds, for at most connect_timeout.
     [[nodiscard]] Result<Done, sequencer::Ending> await_opening();
-    /// Waits until the order has all messages, for as long as it takes some. It reports those that are left.
+    /// Waits until all open messages are in the order, and gives up after kDeliveryTimeout without progress.
+    /// Any that remain are reported to on_error.
     void await_delivery();
     /// Makes progress with the opening. Returns true once the source is open and the feed has arrived. Do not
     /// call send(), flush(), poll(), survived() or bookmark() before that.
@@ -53,7 +55,7 @@ class Gateway::Core {
 
     void end(const sequencer::Ending& ending) { writer_.end(ending); }
 
-    /// In the handler: whether a timer has written its message.
+    /// Inside the handler: whether the present message was sent by an application's timer.
     [[nodiscard]] bool is_of_timer() const { return feed_->inbox().is_of_timer(); }
     [[nodiscard]] const Previous& previous() const { return previous_; }
     [[nodiscard]] const std::optional<Survived>& survived() const { return start_->survived(); }
@@ -64,26 +66,27 @@ class Gateway::Core {
 
   private:
     static constexpr int kMessagesPerPoll = 64;
-    /// About one frame. Checking for a full batch after every message would cost more than writing the
-    /// message.
+    /// send() checks for a full batch only after this many bytes, which is about one frame. Checking after
+    /// every message would cost more than writing the message.
     static constexpr std::size_t kUnsentMax = 1'300;
     static constexpr Duration kShowInterval = milliseconds(250);
-    /// The feed has a tick every second. A publication that hears nothing takes messages for 5 s, so the
-    /// complaint must leave sooner. A pause of this process counts as one interval.
+    /// After this many intervals without a message from the feed, which has a tick every second, the gateway
+    /// reports the silence to the leader. That must happen within the 5 s for which a publication without
+    /// status messages still accepts data. A pause of this process counts as one interval.
     static constexpr std::int64_t kSilentIntervalsMax = seconds(3).ns / kShowInterval.ns;
     static constexpr Duration kDeliveryTimeout = seconds(5);
 
-    /// One round of a wait.
+    /// Idles for one round of a blocking wait.
     void pause(Waiter& waiter);
-    /// Tells the driver what becomes of the messages, and calls tell_leader().
+    /// Updates the counter that shows held or refused messages, and calls tell_leader().
     [[gnu::noinline]] void show(Instant now);
-    /// Says whom the messages are for, and whether the feed has fallen silent.
+    /// Reports to the leader which application the gateway writes to, and whether its feed is silent.
     void tell_leader(Instant now);
 
     Client& client_;
     GatewayOptions options_;
     sequencer::Outbox outbox_;
-    std::size_t unsent_bytes_ = 0;  ///< added since the writer last sent
+    std::size_t unsent_bytes_ = 0;  ///< bytes added to the outbox since the writer last sent
     std::uint64_t first_unflushed_ = 1;
     sequencer::SourceWriter writer_;
     cluster_client::Visitor visitor_;

@@ -1,10 +1,11 @@
 /// Reads the order into a gateway's inbox.
 ///
-/// An answer is delivered with the number of the message that it answers, which the inbox learns by reading
-/// that message. A replay begins shortly before its first index, so it may meet an answer to a message before
-/// that. The feed then goes back to that message, and delivers nothing twice. If a purge overtakes it there,
-/// it goes on from the oldest place that is left.
-/// threads: one.  errors: error() is permanent.
+/// An answer is delivered with the sequence number of the message that it answers (its cause), which the
+/// inbox learns by reading that message. A replay begins shortly before its first index, so it may meet an
+/// answer whose cause lies earlier. The feed then rewinds to the cause, and delivers nothing twice. If the
+/// members purge that part of the log meanwhile, the feed continues from the oldest place that is left.
+/// threads: single-threaded.
+/// errors: error() is permanent.
 #pragma once
 
 #include <cstdint>
@@ -21,11 +22,12 @@ namespace fulmar::sequencer {
 
 class GatewayFeed {
   public:
-    /// The client, the visitor and the options outlive it. The writer has opened, and `start` is finished.
+    /// The client, the visitor and the options must outlive this object. The writer must be open, and `start`
+    /// finished.
     GatewayFeed(Client& client, cluster_client::Visitor& visitor, const GatewayOptions& options,
         const SourceWriter& writer, const GatewayStart& start, Inbox::OnLongAnswer on_long_answer = {});
 
-    /// Returns true once the first message is there. It stays in the feed.
+    /// Returns true once the first message has arrived. The message is not consumed.
     [[nodiscard]] bool await(Instant now);
     /// Reads up to `messages_max` messages of the log, and returns how many.
     int poll(Instant now, const Gateway::Handler& handler, int messages_max) {
@@ -50,7 +52,8 @@ class GatewayFeed {
     }
 
   private:
-    /// Returns false if the message is of another history than the gateway's run.
+    /// Passes a message to the inbox. Returns false if it belongs to another history than the gateway's
+    /// opening.
     [[nodiscard]] bool take(std::span<const std::byte> message, const Gateway::Handler& handler) {
         if (!guard_.admits(message)) [[unlikely]] {
             return false;
@@ -58,7 +61,8 @@ class GatewayFeed {
         (void)inbox_.take(message, handler);
         return true;
     }
-    /// The log is gone at the reader's place, but the handler needs nothing from there.
+    /// Whether the log was purged at the reader's position during a rewind, where the handler needs no
+    /// messages.
     [[nodiscard]] bool is_overtaken() const {
         return reader_->error() && reader_->error()->reason == EndReason::kLogPurged &&
                reader_->position() < turned_at_;
@@ -78,10 +82,10 @@ class GatewayFeed {
     GatewayGuard guard_;
     Inbox inbox_;
     std::optional<FeedReader> reader_;
-    /// The gateway's earlier runs may have messages up to this index that the inbox has not read. It is 0 if
-    /// they have none, or if the feed does not go back any more.
+    /// The last index at which an earlier run of this gateway may have a message that the inbox has not read.
+    /// It is 0 if there is no such message, or if the feed will not rewind any more.
     std::uint64_t causes_until_ = 0;
-    /// The feed had read up to this position when it went back. It is 0 once the feed is there again.
+    /// The position that the feed had reached when it rewound. It is 0 once the feed is back there.
     std::int64_t turned_at_ = 0;
     std::optional<Locator> locator_;
     bool is_locating_oldest_ = false;

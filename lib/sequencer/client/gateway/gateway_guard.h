@@ -1,8 +1,10 @@
-/// Keeps a gateway's run within the history in which it has opened (lib/decisions/0052).
+/// Ends a gateway if the log no longer belongs to the history in which the gateway opened
+/// (lib/decisions/0052).
 ///
-/// The HistoryGuard vouches only for what the reader has read. A gateway has also opened and written, which
-/// may lie far ahead of that. Its source id, its epoch and its bookmark mean nothing in a log without these.
-/// threads: one.  errors: error() is permanent, and has the reason kOtherHistory.
+/// HistoryGuard checks only what the reader has read. A gateway's opening and its messages may lie far ahead
+/// of that. In a log that lacks them, the gateway's source id, epoch and bookmark are meaningless.
+/// threads: single-threaded.
+/// errors: error() is permanent, and has the reason kOtherHistory.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +19,7 @@ namespace fulmar::sequencer {
 
 class GatewayGuard {
   public:
-    /// These describe the gateway's opening. `term` is 0 if the leader has not said it.
+    /// The arguments describe the gateway's opening. `term` is 0 if the leader has not reported it.
     GatewayGuard(std::uint64_t open_id, std::uint64_t index, std::int64_t term)
         : open_id_(open_id), opened_at_(index), opened_in_(term), term_(term) {}
 
@@ -27,7 +29,8 @@ class GatewayGuard {
         return is_event_of_term(message, usual_term_) || admits_unusual(message);
     }
 
-    /// The newest term among the opening and the admitted events. It is 0 while the opening's is unknown.
+    /// The newest term among the opening and the admitted events. It is 0 while the opening's term is
+    /// unknown.
     [[nodiscard]] std::int64_t term() const { return term_; }
     [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
 
@@ -39,7 +42,8 @@ class GatewayGuard {
     const std::uint64_t opened_at_;
     std::int64_t opened_in_;
     std::int64_t term_;
-    std::int64_t usual_term_ = kNoTerm;  ///< term_, between the opening and an error
+    /// term_ once the opening is read; kNoTerm before, and after an error.
+    std::int64_t usual_term_ = kNoTerm;
     bool has_read_opening_ = false;
     std::optional<Ending> error_;
 };

@@ -1,6 +1,7 @@
-/// Finds where a gateway that has just opened begins to read, and what is left of the run in its bookmark. A
-/// gateway without `from` and without a bookmark asks nobody.
-/// threads: one.  errors: error() is permanent.
+/// Finds where a gateway that has just opened begins to read, and how much of its bookmarked run has
+/// survived. A gateway without `from` and without a bookmark sends no request.
+/// threads: single-threaded.
+/// errors: error() is permanent.
 #pragma once
 
 #include <cstdint>
@@ -16,18 +17,18 @@ namespace fulmar::sequencer {
 
 class GatewayStart {
   public:
-    /// The visitor outlives it.
+    /// The visitor outlives this object.
     GatewayStart(cluster_client::Visitor& visitor, const GatewayOptions& options,
         const SourceWriter::Opening& opening);
 
-    /// Returns true once the results are there, or an error.
+    /// Returns true once the results are available, or error() is set.
     bool poll(Instant now);
 
     /// The first index to deliver. It is 0 if nothing is replayed.
     [[nodiscard]] std::uint64_t from() const { return from_; }
-    /// Where the feed begins.
+    /// The history, term and position at which the gateway begins to read the feed.
     [[nodiscard]] const Trace& trace() const { return trace_; }
-    /// The last index before that. It is 0 if nothing is replayed, so that no earlier message matters.
+    /// The last index before trace(). It is 0 if nothing is replayed, since no earlier message matters then.
     [[nodiscard]] std::uint64_t index() const { return index_; }
     [[nodiscard]] const std::optional<Gateway::Survived>& survived() const { return survived_; }
     [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
@@ -36,7 +37,8 @@ class GatewayStart {
 
   private:
     void on_bookmark_checked(const cluster_client::VisitResult& result);
-    /// Members of an older version know only the previous epoch.
+    /// Checks the bookmark against the opening alone, for members of an older version. That works only for
+    /// the previous epoch.
     void check_bookmark_alone();
     void locate();
 

@@ -1,5 +1,6 @@
-/// Shows on a gateway's own driver that its messages are held or refused. The counter exists only meanwhile.
-/// threads: the client's.
+/// A counter on a gateway's own driver that shows that its messages are held back or refused. The counter
+/// exists only while that lasts.
+/// threads: the client's thread.
 #pragma once
 
 #include <cstddef>
@@ -15,16 +16,17 @@ namespace fulmar::sequencer {
 
 namespace counter_type {
 inline constexpr std::int32_t kGatewayHeld = 7493;
-inline constexpr std::int32_t kGatewayRefused = 7494;  ///< Its key has the reason, after a length of 32 bits.
+/// The key holds the reason's 32-bit length and its text.
+inline constexpr std::int32_t kGatewayRefused = 7494;
 }  // namespace counter_type
 
 class GatewayTroubleCounter {
   public:
     struct Facts {
-        std::uint64_t sequenced = 0;  ///< the gateway's last message that it has read in the order
-        std::uint64_t refused = 0;    ///< its last one that was refused because of an application
+        std::uint64_t sequenced = 0;  ///< the number of the gateway's last message that was seen in the order
+        std::uint64_t refused = 0;    ///< the number of its last message refused because of an application
         std::string_view reason;
-        std::uint64_t oldest_open = 0;  ///< 0: no message waits
+        std::uint64_t oldest_open = 0;  ///< the number of the oldest message in flight; 0: none
     };
 
     GatewayTroubleCounter(Client& client, std::string name) : client_(client), name_(std::move(name)) {}
@@ -37,7 +39,7 @@ class GatewayTroubleCounter {
     Client& client_;
     const std::string name_;
     client::PendingCounter counter_;
-    std::int32_t shown_ = 0;  ///< the counter's type, or 0
+    std::int32_t shown_ = 0;  ///< the present counter's type id; 0: there is no counter
     std::string reason_;
     std::uint64_t refused_ = 0;
     std::uint64_t oldest_open_ = 0;

@@ -1,6 +1,6 @@
 /// Selects what a gateway receives from the order: its own messages, messages addressed to it or to
 /// everybody, and its refusals.
-/// threads: one owner. Nothing is allocated per message.
+/// threads: single-threaded. Nothing is allocated per message.
 /// errors: error() says why the log no longer lets this gateway write.
 #pragma once
 
@@ -24,7 +24,7 @@ namespace fulmar::sequencer {
 
 class Inbox {
   public:
-    /// Hears of an answer to the owner that was too long for the log. It must not throw.
+    /// Called for an answer to the owning gateway that was too long for the log. It must not throw.
     using OnLongAnswer = std::function<void(SourceId from, const LongAnswer&)>;
     struct Owner {
         std::string name;
@@ -35,30 +35,33 @@ class Inbox {
         OnLongAnswer on_long_answer{};
     };
 
-    /// from: the first index to deliver.
+    /// `from` is the first index to deliver.
     Inbox(Owner owner, std::uint64_t from)
         : owner_(std::move(owner)),
           from_(from),
           handled_(from == 0 ? owner_.opened_at : std::min(from - 1, owner_.opened_at)) {}
 
     /// Processes the next message of the log. Returns how often the handler was called. If the handler
-    /// throws, pass the same message again: the handler then gets only what it has not got yet.
+    /// throws, pass the same message again: the handler then gets only the rest of the batch.
     int take(std::span<const std::byte> message, const Gateway::Handler& handler);
 
-    /// Returns the lowest index up to `until` that a message which take() would deliver answers, or 0. It is
-    /// also 0 if the inbox could not remember a message that is so old.
+    /// Finds the earliest cause, up to index `until`, among the messages that take() would deliver from
+    /// `message`. Returns 0 if there is none, or if the inbox has no room to remember a cause that old.
     [[nodiscard]] std::uint64_t first_cause(std::span<const std::byte> message, std::uint64_t until) const;
-    /// The next message is an earlier one of the log. What was delivered is not delivered again.
+    /// Prepares for reading the log again from an earlier place. Messages that were delivered are not
+    /// delivered again.
     void rewind();
 
-    /// The handler has received everything up to this index. In the handler, that includes its message.
+    /// The handler has received everything up to this index. Inside the handler, that includes the present
+    /// message.
     [[nodiscard]] std::uint64_t handled() const { return handled_; }
     /// The order has the owner's messages up to this number.
     [[nodiscard]] std::uint64_t sequenced() const { return sequenced_; }
-    /// The owner's last message that was refused because of an application, and why.
+    /// The number of the owner's last message that was refused because of an application. why_refused() has
+    /// the reason.
     [[nodiscard]] std::uint64_t refused() const { return refused_; }
     [[nodiscard]] const std::string& why_refused() const { return why_refused_; }
-    /// In the handler: whether a timer has written its message.
+    /// Inside the handler: whether the present message was sent by an application's timer.
     [[nodiscard]] bool is_of_timer() const { return is_of_timer_; }
     /// The last index that was processed.
     [[nodiscard]] std::uint64_t index() const { return index_; }

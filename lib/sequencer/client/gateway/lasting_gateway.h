@@ -1,6 +1,8 @@
-/// The protocol of a Requester: it opens a gateway, and opens the next one when the cluster has declared it
-/// gone or its driver has ended (lib/decisions/0099). It never blocks, and its owner brings the driver.
-/// threads: one.  errors: error() is permanent.
+/// The non-blocking core of a Requester. It opens a gateway, and opens a new one when the cluster has
+/// declared the old one gone or the media driver has ended (lib/decisions/0099). The caller supplies the
+/// driver's client through use().
+/// threads: single-threaded.
+/// errors: error() is permanent.
 #pragma once
 
 #include <memory>
@@ -17,81 +19,87 @@ namespace fulmar::sequencer {
 class LastingGateway {
   public:
     using Awaits = OpenRequests::Awaits;
-    /// As in GatewayOptions, for the first opening. on_message then also gets the name's earlier messages.
+    /// Where the first gateway begins to read, as in GatewayOptions. on_message then also receives the
+    /// messages that earlier gateways of this name have written.
     struct Resumption {
         std::uint64_t from;
         std::optional<Bookmark> bookmark;
     };
     /// What the first opening has found.
     struct Beginning {
-        std::uint64_t index = 0;     ///< of the opening
-        std::uint64_t previous = 0;  ///< The order has no earlier gateway's message after this index.
+        std::uint64_t index = 0;     ///< the index of the opening
+        std::uint64_t previous = 0;  ///< Earlier gateways of this name have no message after this index.
         std::optional<Gateway::Survived> survived{};
     };
 
-    /// The seed chooses among shared names.
+    /// `seed` randomizes the choice of a name under `shares_name`.
     LastingGateway(RequesterOptions options, std::uint64_t seed, const Resumption& resumption = {});
-    /// It hands the requests that wait to the driver, as far as that has room.
+    /// Offers the unsent requests to the driver, as far as it has room.
     ~LastingGateway();
     LastingGateway(const LastingGateway&) = delete;
     LastingGateway& operator=(const LastingGateway&) = delete;
 
-    /// False at first, and after the driver has ended. The former client may then be destroyed.
+    /// False until use(), and again after the driver has ended. The former client may then be destroyed.
     [[nodiscard]] bool has_client() const { return client_ != nullptr; }
-    /// Returns the members that it has learnt, or those of the options.
+    /// Returns the members learned from the cluster, or else those in the options.
     [[nodiscard]] std::string members() const { return known_->endpoints(options_.sequencer.members); }
-    /// channel: where the members reach this client.
+    /// Sets the client of the media driver. `channel` is where the members reach this client.
     void use(Client& client, std::string channel);
 
-    /// Call it only after has_opened().  errors: as Requester::request().
+    /// Queues a request. Call this only after has_opened().
+    /// errors: as for Requester::request().
     [[nodiscard]] Status request(std::span<const std::byte> bytes, Instant deadline,
         Requester::Callback callback, Awaits awaits = Awaits::kAnswer);
-    /// It throws what a callback has thrown.
+    /// Opens, sends, receives and expires requests. Rethrows the first exception of a callback.
     int poll(Instant now);
     [[nodiscard]] Instant next_due(Instant now) const;
 
     [[nodiscard]] bool has_opened() const { return max_length_ != 0; }
-    /// Says in one line why it has not opened yet.
+    /// Explains in one line why no gateway has opened yet.
     [[nodiscard]] std::string why_closed() const;
     [[nodiscard]] std::size_t open_requests() const { return requests_.size(); }
     [[nodiscard]] std::size_t unordered_requests() const { return requests_.unordered(); }
-    /// From now on the open requests do not time out, their ends go to this callback, and no other message
-    /// goes anywhere.
+    /// From now on the open requests do not time out, their outcomes go to `callback`, and on_message is not
+    /// called.
     void redirect(const Requester::Callback& callback);
     [[nodiscard]] std::size_t max_length() const { return max_length_; }
     [[nodiscard]] const std::string& name() const { return name_; }
     [[nodiscard]] SourceId id() const { return epoch_ ? epoch_->id : kEverybody; }
     [[nodiscard]] const Beginning& beginning() const { return beginning_; }
-    /// The place after the last message that it has read. In a callback, that includes present().
+    /// The place after the last message that was read. Inside a callback, that includes present().
     [[nodiscard]] Bookmark bookmark() const {
         return is_open_ ? gateway_->bookmark() : bookmark_.value_or(Bookmark{});
     }
-    /// In a callback: the message that it is reading, or null. A timeout may come with a later message.
+    /// Inside a callback: the message that is being read, or null. For a timeout, it may be a later message
+    /// that is unrelated to the request.
     [[nodiscard]] const Sequenced* present() const { return present_; }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
     [[nodiscard]] EndReason end_reason() const { return end_reason_; }
 
   private:
-    /// So many processes can share a name. A search for a free one ends after twice as many attempts.
+    /// The most processes that can share a name. The search for a free name ends after twice as many
+    /// attempts.
     static constexpr std::uint64_t kSharedNamesMax = 256;
 
     static constexpr Duration kRetryPause = milliseconds(100);
 
-    /// After so long without a poll, answers may be waiting. Timeouts then wait until those are read.
+    /// After kPause without a poll, answers may be waiting in the feed. Timeouts are then delayed for up to
+    /// kCatchUp, so that those answers are read first.
     static constexpr Duration kPause = milliseconds(250);
     static constexpr Duration kCatchUp = seconds(1);
 
     [[nodiscard]] int expire(Instant now);
     [[nodiscard]] std::string link_refusal() const;
     void open();
-    /// The leader has answered. Returns whether the feed must replay what follows the bookmark.
+    /// Called when the leader has confirmed an opening. Returns whether the feed must be replayed from the
+    /// bookmark.
     [[nodiscard]] bool on_epoch(const SourceWriter::Opening& opening);
     [[nodiscard]] int serve(Instant now);
     void send_waiting();
     void on_message(const Sequenced& message);
     void on_long_answer(SourceId from, const LongAnswer& answer);
     void on_gateway_end(Instant now);
-    /// Begins again under another of the shared names.
+    /// Starts over under another of the shared names.
     void change_name(const Ending& why);
     void end(const Ending& ending);
 
@@ -111,11 +119,11 @@ class LastingGateway {
     const Sequenced* present_ = nullptr;
     const Resumption resumption_;
     Beginning beginning_;
-    bool is_open_ = false;                        // gateway_ has begun
-    std::optional<SourceWriter::Opening> epoch_;  // the latest of this requester
-    std::uint64_t unanswered_id_ = 0;             // of an opening that the log may have
-    std::optional<Bookmark> bookmark_;            // of the latest gateway that has begun
-    std::uint64_t forgotten_ = 0;                 // No replay goes back before this index.
+    bool is_open_ = false;                        // gateway_->begin() has succeeded
+    std::optional<SourceWriter::Opening> epoch_;  // this requester's latest opening
+    std::uint64_t unanswered_id_ = 0;   // the open id of an unanswered opening, which may be in the log
+    std::optional<Bookmark> bookmark_;  // the bookmark of the last gateway that was open
+    std::uint64_t forgotten_ = 0;       // No replay goes back before this index.
     Instant polled_at_{};
     std::optional<Instant> caught_up_at_;
     Instant retry_at_{};

@@ -1,5 +1,6 @@
-/// The commands that a replica's errors advise. A replica knows no member's directory. On a member's
-/// machine the tool finds it by `--members`, and needs no login then.
+/// Formats the commands that a replica's errors recommend. A replica knows no member's directory, so the
+/// commands use `--members`. On a member's machine the tool finds the directory by that option, and then
+/// needs no login.
 /// threads: pure functions.
 #pragma once
 
@@ -9,7 +10,8 @@
 
 namespace fulmar::sequencer {
 
-/// Only the `sequencer` verbs take `members`.
+/// Returns the command as text. Pass `members` only for the `sequencer` verbs, since no others take that
+/// option.
 [[nodiscard]] inline std::string advise(config::Remedy remedy, const std::string& members = {}) {
     if (!members.empty()) {
         remedy.options.insert(remedy.options.end(), {"--members", members});
@@ -17,7 +19,7 @@ namespace fulmar::sequencer {
     return config::advised(remedy, config::kSomeDirectory) + " on a member's machine";
 }
 
-/// Ends the error of a registered application whose state is lost.
+/// Returns the advice to append to the error of a registered application whose state is lost.
 [[nodiscard]] inline std::string advise_retiring(const std::string& name, const std::string& members) {
     return "; to let the application begin empty instead, run " +
            advise({"sequencer retire", {name}}, members);

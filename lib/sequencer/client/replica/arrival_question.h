@@ -1,6 +1,6 @@
-/// Keeps asking the leader whether it is receiving the first snapshot of a hand-over. It stops if the leader
-/// does not know the request.
-/// threads: one.
+/// Polls the leader for the outgoing version's snapshot of a hand-over, so that the snapshot can be fetched
+/// while it is still being uploaded. It stops if the leader does not support the request.
+/// threads: single-threaded.
 #pragma once
 
 #include <optional>
@@ -17,7 +17,7 @@ class ArrivalQuestion {
     /// The visitor outlives the question.
     explicit ArrivalQuestion(cluster_client::Visitor& visitor) : question_(visitor) {}
 
-    /// Returns each answer once.
+    /// Returns the arriving snapshot each time that the leader reports one.
     [[nodiscard]] std::optional<KeptSnapshot> poll(
         Instant now, ApplicationId application, const RuleChange& hand_over) {
         if (!question_.is_open() && now >= ask_at_ && hand_over.logged_at != unsupported_in_) {
@@ -45,7 +45,7 @@ class ArrivalQuestion {
 
     Question question_;
     Instant ask_at_{};
-    std::int64_t unsupported_in_ = -1;  // the entry of a hand-over; its leader never changes
+    std::int64_t unsupported_in_ = -1;  // the log position of a hand-over whose leader lacks ArrivalQuery
 };
 
 }  // namespace fulmar::sequencer

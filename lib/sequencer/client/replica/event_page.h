@@ -1,6 +1,8 @@
-/// A follower leaves this to the next process of its build: the call under way, and the calls that have
-/// failed (lib/decisions/0086). It is plain bytes, and may hold anything before recover().
-/// threads: the follower's.  bounds: kRecordsMax failed calls; a further one displaces the oldest.
+/// The crash record that a follower leaves for the next process of its build: the application's call that is
+/// in progress, and the calls that have failed (lib/decisions/0086). The page is plain bytes, and may hold
+/// garbage before recover().
+/// threads: the follower's thread.
+/// bounds: kRecordsMax failed calls; a further one displaces the oldest.
 #pragma once
 
 #include <array>
@@ -14,27 +16,29 @@ namespace fulmar::sequencer {
 
 class EventPage {
   public:
-    /// Call it first. It drops what is damaged, and counts a death if the last process has ended in a call.
-    /// That death is blamed on memory if `memory_kills` has risen since that process began.
+    /// Call this first. It drops damaged records, and counts a death if the last process ended inside a call.
+    /// That death is blamed on lack of memory if `memory_kills` has risen since that process began.
     void recover(std::uint64_t memory_kills = 0);
     [[nodiscard]] EventMark& mark() { return mark_; }
     /// The call in which this process has run out of memory. The next process counts that as a death.
     [[nodiscard]] EventMark& exhausted() { return exhausted_; }
-    /// A death is not counted while this is set, because a new leader may give the index to another message.
+    /// Marks that the replica is handling uncommitted messages. A death is not counted meanwhile, because a
+    /// new leader may give the same index to another message.
     void set_uncommitted(bool is_uncommitted) {
-        std::atomic_signal_fence(std::memory_order_seq_cst);  // Only this thread's own end can come between.
+        std::atomic_signal_fence(std::memory_order_seq_cst);  // Only a crash of this thread can intervene.
         is_uncommitted_ = is_uncommitted ? 1 : 0;
         std::atomic_signal_fence(std::memory_order_seq_cst);
     }
-    /// Whether the next process would learn nothing from it.
+    /// Whether the page records no call and no failure.
     [[nodiscard]] bool is_blank() const;
 
-    /// Forgets an application's failures if they are of another history or registration.
+    /// Sets an application's identity, which stands for its history and registration. A changed identity
+    /// erases the application's failures.
     void identify(std::size_t application, std::uint64_t identity);
     void note_throw(std::size_t application, const Fault& fault);
     /// Returns the calls that have thrown once or died twice. The lowest index comes first.
     [[nodiscard]] std::vector<Fault> witnessed(std::size_t application) const;
-    /// The witnessed calls get one more try.
+    /// Allows one more attempt at each call that witnessed() returns.
     void retry(std::size_t application);
     void forget_if(std::size_t application, const std::function<bool(const Fault&)>& is_over);
 
@@ -46,7 +50,7 @@ class EventPage {
     struct Record {
         EventMark at;
         std::uint16_t deaths = 0;
-        std::uint16_t lacked_memory = 0;  ///< at the last death
+        std::uint16_t lacked_memory = 0;  ///< whether the last death was for lack of memory
         std::uint16_t has_thrown = 0;
         std::uint16_t was_retried = 0;
         std::array<char, kTextMax> text{};

@@ -1,6 +1,6 @@
 /// The implementation of a follower: it reads the feed into the applications, and sets the order of all other
 /// work in a poll. Each application is a HostedReplica.
-/// threads: one.
+/// threads: single-threaded.
 #pragma once
 
 #include <list>
@@ -14,7 +14,7 @@ namespace fulmar {
 
 class Follower::Core {
   public:
-    /// `snapshots` may be null if the options say `from_start`.
+    /// `snapshots` may be null if FollowerOptions::from_start is set.
     Core(Client& client, FollowerOptions options, std::unique_ptr<sequencer::SnapshotStore> snapshots)
         : shared_{client, std::move(options), std::move(snapshots)} {
         FULMAR_ASSERT(shared_.store != nullptr || shared_.options.from_start, "snapshots need files");
@@ -23,10 +23,10 @@ class Follower::Core {
     }
     [[nodiscard]] Client& client() const { return shared_.client; }
 
-    /// Call it before the first poll.
+    /// Sets where crash records outlive this process. Call this before the first poll.
     void remember_in(std::unique_ptr<sequencer::EventMemory> memory) { shared_.memory = std::move(memory); }
     void add(std::string_view group, std::uint32_t version, Application& application);
-    /// Call it before the first poll.
+    /// Sets the checker that verifies each snapshot. Call this before the first poll.
     void check_snapshots_with(std::unique_ptr<sequencer::SnapshotChecker> checker) {
         shared_.checker = std::move(checker);
     }
@@ -54,35 +54,37 @@ class Follower::Core {
     /// Kept small, because the applications' output is sent only after the poll. One log message can be a
     /// batch of many.
     static constexpr int kMessagesPerPoll = 32;
-    /// How often a follower checks for due heartbeats and snapshots, while it has none under way.
+    /// How often a follower checks for due heartbeats and snapshots, while none is in progress.
     static constexpr Duration kChoresInterval = milliseconds(2);
     static constexpr Duration kProgressInterval = seconds(2);
 
     /// Polls until each application has its state, and the feed is opened.
     int start(Instant now);
     void prepare(Instant now);
-    /// Gives the next application its state.
+    /// Advances the loading of the next application that has no state yet.
     int load_next(Instant now);
     void open_feed(Instant now);
 
     void attach_memory(const cluster_client::Visitor::Options& visits);
-    /// Returns whether the follower is parked before this entry, or before on_live if there is none.
+    /// Parks the follower before `entry` if an application needs that, and returns whether it is parked.
+    /// Without an entry, the question is about on_live.
     [[gnu::cold, gnu::noinline]] bool parks_before(std::optional<std::span<const std::byte>> entry);
-    /// Ends the parking when no application has an obstacle left.
+    /// Ends the parking once no application has an obstacle().
     void review_parking();
 
     int read(Instant now);
-    /// Follows read() in an eager follower.
+    /// Applies uncommitted entries from the leader's tail. An eager follower calls this after read().
     [[gnu::noinline]] int read_ahead(Instant now);
     /// Asks the leader where the order ends now.
     [[gnu::cold]] void ask_for_end();
     [[gnu::cold, gnu::noinline]] void check_end(Instant now, bool is_idle);
-    /// Precedes the first message, and the next one after a change of rules. Returns false if that must wait.
+    /// Runs before the first message, and before the next one after a change of rules. Returns false if that
+    /// message must wait for a hand-over's snapshot.
     [[gnu::cold, gnu::noinline]] bool prepare_message();
     /// Handles timeouts and reminders after an idle poll, or while a writer has not opened.
     void watch_cluster();
     void report_wait(Duration waited, const std::string& why) const;
-    /// A writer that the order does not know yet, or null.
+    /// Returns a writer whose opening is not confirmed yet, or null.
     [[nodiscard]] const sequencer::ReplicaWriter* unopened() const;
     /// Describes what the follower is waiting for, and what the operator should check.
     [[nodiscard]] std::string describe_wait() const;
@@ -91,7 +93,7 @@ class Follower::Core {
     void on_instruction(std::span<const std::byte> instruction);
     void on_unindexed(std::span<const std::byte> entry);
     [[gnu::cold]] void end_with_applications();
-    /// Says whether a restart gets past an error of the feed.
+    /// Adds advice to an error of the feed, such as whether a restart would help.
     [[nodiscard]] sequencer::Ending explain(const sequencer::Ending& of_feed) const;
     int do_chores(Instant now);
     [[nodiscard]] Hosted::Progress progress() const;
@@ -100,24 +102,26 @@ class Follower::Core {
     sequencer::FollowerServices shared_;
     std::list<Hosted> hosted_;
     std::optional<sequencer::FeedReader> feed_;
-    std::optional<sequencer::TailReader> tail_;  ///< only if it is eager
+    std::optional<sequencer::TailReader> tail_;  ///< only in an eager follower
     std::optional<sequencer::ProcessCounters> counters_;
     std::optional<sequencer::SnapshotTaker> taker_;
     bool has_connected_ = false;  ///< the feed has arrived, and all writers have opened once
     sequencer::ClusterWait wait_;
-    bool is_prepared_ = false;  ///< see prepare_message()
+    bool is_prepared_ = false;  ///< prepare_message() need not run before the next message.
     bool is_wary_ = false;      ///< An application may have to park.
     bool is_at_end_ = false;    ///< the last poll read everything that the feed had
     Instant chores_at_{};
 
-    std::optional<sequencer::EndCheck> end_check_;  ///< until the feed has reached that end
+    /// Set until the feed has reached the end that it has found.
+    std::optional<sequencer::EndCheck> end_check_;
     sequencer::ClusterWait end_wait_;
-    std::uint64_t members_changes_ = 0;  ///< of which the event memory has heard
-    bool is_current_ = false;  ///< It has reached the order's end since its start and its last long wait.
+    std::uint64_t members_changes_ = 0;  ///< KnownMembers::changes when the EventMemory was last updated
+    /// The follower has reached the order's end since its start and since its last long wait.
+    bool is_current_ = false;
     bool has_told_unconfirmed_ = false;
 
     std::list<Hosted>::iterator loading_;  ///< the first application that has no state yet
-    sequencer::Trace first_trace_;         ///< the earliest among the started applications
+    sequencer::Trace first_trace_;         ///< the earliest trace at which an application has started
     Instant progress_at_{};
 };
 

@@ -1,5 +1,5 @@
-/// What all parts of one follower use. Follower::Core owns it, and fills it in.
-/// threads: the follower's.
+/// The services and the state that all parts of one follower share. Follower::Core owns and initializes them.
+/// threads: the follower's thread.
 #pragma once
 
 #include <memory>
@@ -18,15 +18,15 @@
 
 namespace fulmar::sequencer {
 
-/// Memory that outlives a follower's process, and somebody who watches it meanwhile.
+/// Memory for an EventPage that outlives the follower's process, and a watchdog for calls that hang.
 class EventMemory {
   public:
     virtual ~EventMemory() = default;
-    /// Is called once. Returns the page that an ended process has left under this key, or a new one. The page
-    /// lives as long as this object, which also runs a HangWatch on it.
+    /// Returns the page that an earlier process has left under `key`, or a new one. Call this only once. The
+    /// page lives as long as this object, which also runs a HangWatch on it.
     /// key: a digest of the build, its applications and their versions.
     [[nodiscard]] virtual Result<EventPage*> attach(std::uint64_t key, HangWatch::Subject subject) = 0;
-    /// The follower has learnt that these are the cluster's members now.
+    /// Called when the follower has learned a new list of the cluster's members.
     virtual void on_members(const std::string& /*members*/) {}
     /// How many processes the machine has killed for lack of memory, or 0 if that is not known.
     [[nodiscard]] virtual std::uint64_t memory_kills() const { return 0; }
@@ -36,21 +36,21 @@ struct FollowerServices {
     Client& client;
     const FollowerOptions options;
     std::unique_ptr<SnapshotStore> store;              ///< may be null with FollowerOptions::from_start
-    std::optional<cluster_client::Visitor> visitor{};  ///< Both exist from the first poll on.
+    std::optional<cluster_client::Visitor> visitor{};  ///< Both visitors exist from the first poll on.
     std::optional<cluster_client::Visitor> bulk_visitor{};
     ApplicationHost host{};
-    std::unique_ptr<SnapshotChecker> checker{};  ///< null: snapshots count without a check
+    std::unique_ptr<SnapshotChecker> checker{};  ///< null: snapshots are used without a check
     std::uint64_t seed = 0;
     std::size_t max_length = 0;  ///< 0 until the feed has arrived
     std::optional<Error> error{};
     EndReason end_reason = EndReason::kNone;
-    std::unique_ptr<EventMemory> memory{};  ///< Without it the follower never parks.
+    std::unique_ptr<EventMemory> memory{};  ///< null: the follower never parks
     EventPage own_page{};
     EventPage* page = &own_page;
-    /// While it is set, the host stands at this place and applies nothing.
+    /// Set while the follower is parked. The host then stays at this place, and applies nothing.
     std::optional<Place> parked{};
-    /// While it is set, the host has applied entries after this place that may not be committed. Only outputs
-    /// may then tell of them.
+    /// Set while the host has applied entries after this place that may not be committed. Only the replicas'
+    /// outputs may then depend on those entries.
     std::optional<Place> ahead_of{};
 
     [[nodiscard]] std::uint64_t committed_index() const { return ahead_of ? ahead_of->index : host.index(); }
@@ -67,7 +67,7 @@ struct FollowerServices {
     }
 
     [[nodiscard]] bool has_folder() const { return store != nullptr && store->has_folder(); }
-    /// Whether the application's snapshots come from the members and go to them.
+    /// Whether the application loads snapshots from the members, and uploads its own to them.
     [[nodiscard]] bool uses_members(const Registration& registration) const {
         return registration.application != 0 && !options.from_start;
     }
@@ -81,7 +81,8 @@ struct FollowerServices {
     }
 };
 
-/// The order never confirms a standby's output while its application has no writer.
+/// How long a snapshot's upload waits for the order to confirm the replica's outputs. The wait needs a limit,
+/// because a standby's outputs are never confirmed while its application has no writer.
 inline constexpr Duration kOutputConfirmTimeout = seconds(2);
 
 }  // namespace fulmar::sequencer

@@ -1,5 +1,5 @@
-/// Tells the leader of a call into an application that does not return.
-/// threads: one, which is not the follower's.
+/// A watchdog that reports to the leader when a call into an application does not return.
+/// threads: one thread, other than the follower's.
 #pragma once
 
 #include <optional>
@@ -15,11 +15,11 @@ class HangWatch {
   public:
     static constexpr Duration kLookInterval = milliseconds(500);
     static constexpr Duration kEventTimeout = seconds(5);
-    /// It applies to the calls that go through the whole state.
+    /// The timeout for calls that process the whole state, such as snapshots and hashes.
     static constexpr Duration kStateTimeout = seconds(30);
 
     struct Subject {
-        std::vector<std::string> applications;  ///< by their numbers in the mark
+        std::vector<std::string> applications;  ///< their names, indexed by EventMark::application()
         std::string replica;
         std::uint64_t instance = 0;
         cluster_client::Visitor::Options visits;
@@ -30,11 +30,12 @@ class HangWatch {
     /// The mark outlives the watch.
     HangWatch(const EventMark& mark, Subject subject) : mark_(mark), subject_(std::move(subject)) {}
 
-    /// It applies to the next call that hangs.
+    /// Updates the list of members. It takes effect with the next call that hangs.
     void set_members(const std::string& members) { subject_.visits.members = members; }
-    /// Call it at least every kLookInterval. Returns whether a call hangs.
+    /// Samples the mark, and returns whether a call hangs. Call this at least every kLookInterval.
     [[nodiscard]] bool look(Instant now);
-    /// Call it often while a call hangs. It uses the client until look() returns false.
+    /// Sends the report to the leader. Call this often while a call hangs. `client` must stay valid until
+    /// look() returns false.
     void report(Instant now, Client& client);
 
   private:

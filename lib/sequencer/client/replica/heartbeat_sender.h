@@ -1,7 +1,7 @@
-/// Sends one application's heartbeats to the leader, for as long as the replica runs (order/heartbeat.h). It
-/// asks again whenever no leader answers, and also members of an older version, which may be updated
+/// Sends one application's heartbeats to the leader for as long as the replica runs (order/heartbeat.h). It
+/// keeps sending when no leader answers, and also to members of an older version, which may be upgraded
 /// meanwhile.
-/// threads: the visitor's.
+/// threads: the visitor's thread.
 #pragma once
 
 #include <optional>
@@ -18,25 +18,27 @@ namespace fulmar::sequencer {
 
 class HeartbeatSender {
   public:
-    /// The visitor outlives the sender. An overloaded leader can look like one of an older version, so a
-    /// replica that would end at the first level waits for such a leader instead.
+    /// The visitor must outlive the sender. An overloaded leader can look like one of an older version. With
+    /// `waits_for_older`, such a leader is retried instead of being reported as Standing::kFirstLevel, which
+    /// would end some replicas.
     explicit HeartbeatSender(cluster_client::Visitor& visitor, bool waits_for_older = false)
         : visitor_(visitor), question_(visitor), waits_for_older_(waits_for_older) {}
 
     [[nodiscard]] bool is_due(Instant now) const { return now >= send_at_ && !question_.is_open(); }
-    /// request: an AttendRequest or a CanaryRequest.
+    /// `request` is an encoded AttendRequest or CanaryRequest.
     void send(Instant now, std::vector<std::byte> request, Duration interval = kHeartbeatInterval);
-    /// The replica has news, so the next request is due at once.
+    /// Makes the next heartbeat due at once, because the replica has something new to report.
     void hurry() { send_at_ = {}; }
-    /// Withdraws the open request.
+    /// Cancels the open request.
     void pause() { question_.cancel(); }
     /// Returns each answer or refusal once. Members of an older version count as Standing::kFirstLevel.
     [[nodiscard]] std::optional<Result<HeartbeatAnswer, Ending>> poll(Instant now);
-    /// Says why there is no answer yet. It is empty if nothing is known.
+    /// Explains why there is no answer yet. It is empty if the reason is unknown.
     [[nodiscard]] std::string why_waiting() const;
 
   private:
-    /// A refusal lasts until an operator acts, and each refused login is logged.
+    /// The pause after a refusal. It is long, because a refusal lasts until an operator acts, and members log
+    /// each refused login.
     static constexpr Duration kAfterRefusal = seconds(30);
 
     cluster_client::Visitor& visitor_;

@@ -14,8 +14,9 @@
 ///     Halted       has lost its session to an operator's halt
 ///
 /// An application that throws or diverges stays in its state, because its writer or its beacon still reports
-/// to the members. Its Replica says why it has stopped. A parked replica also stays in its state.
-/// threads: the follower's.  errors: FollowerServices::end() and report().
+/// to the members. Its Replica records why it has stopped. A parked replica also stays in its state.
+/// threads: the follower's thread.
+/// errors: FollowerServices::end() and report().
 #pragma once
 
 #include <initializer_list>
@@ -32,7 +33,7 @@ namespace fulmar::sequencer {
 
 class HostedReplica {
   public:
-    /// They are compared, so they must stay in the order of a replica's life.
+    /// States are compared with < and >, so they must stay in the order of a replica's life.
     enum class State : std::uint8_t {
         kRegistering,
         kQueued,
@@ -46,7 +47,7 @@ class HostedReplica {
         kWriting,
         kHalted
     };
-    /// How far the whole follower is.
+    /// The progress of the whole follower.
     struct Progress {
         std::int64_t position = -1;  ///< -1 until an application has its state
         bool is_live = false;
@@ -58,65 +59,72 @@ class HostedReplica {
     HostedReplica(
         FollowerServices& shared, std::string_view group, std::uint32_t version, Application& application);
 
-    /// Call it once the visitors exist.
+    /// Call this once FollowerServices has its visitors.
     void prepare(SnapshotTaker& taker);
-    /// Tells the leader how the replica is, and acts on the answer.
+    /// Sends a heartbeat when one is due, and acts on the leader's answer.
     void poll_heartbeat(Instant now, const Progress& progress);
-    /// Call it until the replica is Loaded. It resets `wait` while the cluster is not what it waits for.
+    /// Advances the loading of the state. Call this until the replica is Loaded. It resets `wait` whenever
+    /// the delay is not the cluster's fault.
     int load(Instant now, SnapshotTaker& taker, ClusterWait& wait);
     void on_feed_opened();
     void on_max_length();
     void on_rules_changed();
     void on_retired();
-    /// The leader refuses a request from between a cut and the next history, however often it is repeated.
+    /// Sends a fresh heartbeat when a new history begins. The leader would keep refusing one that was encoded
+    /// between the branch and that history's first entry.
     void on_new_history() { restart_heartbeats(); }
-    /// Applies the switches that the leader has told of. Call it between snapshots, before the next entry.
+    /// Applies the switches from the leader's last answer. Call this before the next entry, and never during
+    /// a snapshot.
     void learn_switches();
     [[nodiscard]] bool approaches_hand_over() const { return switches_.approaches_hand_over(); }
-    /// It has no effect on a replica that writes or has written.
+    /// Makes a standby a writer. It has no effect on a replica that writes or has written.
     void promote();
     void request_snapshot() { snapshots_.request_for_folder(); }
-    /// Follows each poll of the feed. Returns the work done.
+    /// Sends the replica's output. Call this after each poll of the feed. Returns the work done.
     int write(Instant now, std::int64_t term, bool may_send);
 
-    /// Whether it may apply entries that are not committed. A snapshot and a fault need a committed index.
+    /// Whether the replica may apply uncommitted entries. It may not while a snapshot or a fault needs a
+    /// committed index.
     [[nodiscard]] bool may_read_ahead() const {
         return state_ == State::kWriting && has_repair_level_ && replica_.may_write() &&
                !replica_.rules().hand_over() && !snapshots_.needs_commit();
     }
-    /// It is null unless the replica writes, and the cluster's level has eager replicas.
+    /// The writer for eager outputs. It is null unless the replica writes, and the cluster's level supports
+    /// eager replicas.
     [[nodiscard]] ReplicaWriter* eager_writer() { return has_repair_level_ ? writer_.get() : nullptr; }
 
     [[nodiscard]] State state() const { return state_; }
     [[nodiscard]] const Replica& replica() const { return replica_; }
     [[nodiscard]] const Registration& registration() const { return registration_; }
-    /// Whether the leader may still refuse gateways only because it has not heard that this writer is live.
+    /// Whether the leader may still be refusing gateways only because it has not yet learned that this writer
+    /// is live.
     [[nodiscard]] bool awaits_release() const {
         return is_stopped_ && live_heartbeats_ < kHeartbeatsForRelease && heartbeats_ && writer_;
     }
     [[nodiscard]] ReplicaParking& parking() { return parking_; }
-    /// It is null unless the replica is Writing.
+    /// Null unless the replica is Writing.
     [[nodiscard]] const ReplicaWriter* writer() const { return writer_.get(); }
     [[nodiscard]] const ReplicaStart::Begun& begun() const { return begun_; }
-    /// The position of the members' newest snapshot when it began to load.
+    /// The position of the members' newest snapshot when the replica began to load.
     [[nodiscard]] std::int64_t offered_until() const { return offered_until_; }
     [[nodiscard]] const Findings* findings() const {
         return rehearsal_ ? &rehearsal_->comparison().findings() : nullptr;
     }
-    /// Call it only while the replica is Loading.
+    /// Describes the progress of the load. Call this only while the replica is Loading.
     [[nodiscard]] std::string describe_load() const { return start_->progress(); }
-    /// Says why the replica has no state yet.
+    /// Explains why the replica has no state yet.
     [[nodiscard]] std::string describe_wait() const;
-    /// Whether the replica has ended for a reason that the leader has yet to hear.
+    /// Whether the replica has ended for a reason that it has not yet reported to the leader.
     [[nodiscard]] bool owes_final_report() const;
-    /// The replica's error, with what helps after a throw.
+    /// The replica's error, with a remedy if the application has thrown.
     [[nodiscard]] Ending ending() const;
 
   private:
-    /// A stop that outlasts so many has a cause that this replica does not remove.
+    /// If the leader still refuses gateways after this many live heartbeats, the cause is not this replica.
     static constexpr std::uint64_t kHeartbeatsForRelease = 3;
 
-    /// Gateways wait during a hand-over, so its replicas send more heartbeats, and those that await one too.
+    /// Gateways wait during a hand-over, so heartbeats are more frequent then. They are also more frequent
+    /// while a replica is starting, awaiting a switch, or parked.
     static constexpr Duration kHandOverHeartbeatInterval = milliseconds(5);
     static constexpr Duration kWaitingHeartbeatInterval = milliseconds(50);
     static constexpr Duration kFinalReportTimeout = seconds(2);
@@ -128,9 +136,8 @@ class HostedReplica {
     void await_switch();
     void fail_load(const Ending& why);
     void finish_load(SnapshotTaker& taker);
-    [[gnu::cold]]  /// A writer that has diverged in its replay needs a session to say so.
-    [[nodiscard]] bool
-    may_open() const {
+    /// A writer that has diverged during its replay needs a session to report that.
+    [[gnu::cold]] [[nodiscard]] bool may_open() const {
         return replica_.may_write() ||
                (shared_.options.writes && !replica_.error() && !replica_.rules().is_taking_over());
     }
@@ -141,7 +148,7 @@ class HostedReplica {
     [[nodiscard]] bool has_feed() const { return state_ > State::kLoaded; }
 
     void hurry();
-    /// Withdraws the open request too, so that the next one does not wait for its answer.
+    /// Cancels the open heartbeat and makes the next one due at once, without waiting for an answer.
     void restart_heartbeats() {
         if (heartbeats_) {
             heartbeats_->pause();
@@ -152,25 +159,25 @@ class HostedReplica {
     [[nodiscard]] ReplicaHeartbeat heartbeat(const Progress& progress) const;
     [[nodiscard]] std::vector<std::byte> request(const Progress& progress) const;
     void on_answer(HeartbeatAnswer answer);
-    /// Ends a parked replica if it is halted, or if another start would get further.
+    /// Ends a parked replica if an operator has halted it, or if a restart would get past its obstacle.
     void review_obstacle(const HeartbeatAnswer& answer);
     void on_refusal(const Ending& refusal);
     void send_final_report(Instant now, const Progress& progress);
 
     FollowerServices& shared_;
-    const std::unique_ptr<Rehearsal> rehearsal_;  ///< only a canary has one
+    const std::unique_ptr<Rehearsal> rehearsal_;  ///< only in a canary
     Replica& replica_;
     State state_ = State::kRegistering;
     bool has_reported_stop_ = false;
     std::unique_ptr<ReplicaWriter> writer_;
-    std::unique_ptr<StandbyBeacon> beacon_;  ///< only a standby has one
+    std::unique_ptr<StandbyBeacon> beacon_;  ///< only in a standby
 
-    std::optional<HeartbeatSender> heartbeats_;  ///< empty if the replica sends none, or no more
+    std::optional<HeartbeatSender> heartbeats_;  ///< empty if the replica sends no heartbeats, or has stopped
     Registration registration_;
-    bool was_live_ = false;              ///< at its last heartbeat
-    bool had_opened_ = false;            ///< when it sent that heartbeat
-    bool is_stopped_ = false;            ///< by the leader's last answer
-    std::uint64_t live_heartbeats_ = 0;  ///< in a row
+    bool was_live_ = false;              ///< The replica was live at its last heartbeat.
+    bool had_opened_ = false;            ///< The writer had opened when the last heartbeat was sent.
+    bool is_stopped_ = false;            ///< ParkingInstructions::is_stopped of the leader's last answer
+    std::uint64_t live_heartbeats_ = 0;  ///< consecutive heartbeats that reported the replica as live
     bool has_reported_refusal_ = false;
     bool has_repair_level_ = false;
     std::optional<Instant> final_report_until_;
@@ -179,8 +186,8 @@ class HostedReplica {
     ReplicaSwitches switches_{shared_, replica_, registration_, [this] { restart_heartbeats(); }};
     ReplicaParking parking_{shared_, replica_, registration_, [this] { hurry(); }};
 
-    std::optional<ReplicaStart> start_;  ///< from Loading until Loaded
-    std::string awaited_;                ///< what it has last said that it waits for
+    std::optional<ReplicaStart> start_;  ///< set from Loading until Loaded
+    std::string awaited_;                ///< what the replica last reported that it waits for
     std::int64_t offered_until_ = -1;
     ReplicaStart::Begun begun_;
 };

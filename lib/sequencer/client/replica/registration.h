@@ -1,4 +1,5 @@
-/// What the cluster knows of an application, as the leader has told one of its replicas. threads: values.
+/// An application's registration with the cluster, from the leader's last answer to a replica's heartbeat.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <algorithm>
@@ -13,11 +14,12 @@
 namespace fulmar::sequencer {
 
 struct Registration {
-    /// It is 0 at level 1, and for an observer that does not register. All else then has its default.
+    /// The application's id. It is 0 at level 1, and for an observer that does not register. All other fields
+    /// then have their defaults.
     ApplicationId application = 0;
-    Place first{};                          ///< The application is told only what follows this place.
+    Place first{};                          ///< The application receives only the events after this place.
     std::vector<KeptSnapshot> kept{};       ///< the snapshots that the members keep
-    std::uint64_t withdrawn_at = 0;         ///< the order's index when an operator last withdrew one of them
+    std::uint64_t withdrawn_at = 0;         ///< the order's index when a snapshot was last withdrawn
     std::optional<std::uint32_t> active{};  ///< the active version; empty below Level::kFast
     Rules rules{};
     std::int64_t log_begin = 0;
@@ -26,7 +28,7 @@ struct Registration {
     [[nodiscard]] bool lists(const KeptSnapshot& snapshot) const {
         return std::ranges::count(kept, snapshot) > 0;
     }
-    /// Whether a hand-over is open for which the log may still list this as its first snapshot.
+    /// Whether the log may still list `snapshot` as the outgoing snapshot of an open hand-over.
     [[nodiscard]] bool may_list(const KeptSnapshot& snapshot) const {
         const RuleChange* open = rules.hand_over();
         return open != nullptr && open->outgoing() == snapshot.version &&
@@ -42,8 +44,9 @@ struct Registration {
     }
 };
 
-/// The log between the last change of rules that a starting replica was told of, and its snapshot. It has a
-/// change only if a deposed leader has answered the replica.
+/// The part of the log between the last rule change that a starting replica knew of and the snapshot that it
+/// loads. The replica never reads that part. It contains a rule change only if a deposed leader has answered
+/// the replica.
 struct UnseenLog {
     std::int64_t after = 0;
     std::int64_t before = 0;

@@ -1,8 +1,10 @@
-/// Keeps one replica from the calls that have ended earlier processes of its build (lib/decisions/0086).
+/// Keeps one replica from repeating the calls that have crashed earlier processes of its build
+/// (lib/decisions/0086).
 ///
-/// It parks the follower before an entry of the log or before on_live. It holds back a start that has died.
-/// It lets the replica run without take_snapshot or a hash.
-/// threads: the follower's.
+/// Depending on the call, it parks the follower before a log entry or before on_live, holds back the
+/// replica's start, or lets the replica run without take_snapshot or a hash function. A parked follower reads
+/// no log, but keeps sending heartbeats.
+/// threads: the follower's thread.
 #pragma once
 
 #include <functional>
@@ -13,26 +15,29 @@ namespace fulmar::sequencer {
 
 class ReplicaParking {
   public:
-    /// `on_news` is called when the leader should hear describe() at once.
+    /// `on_news` is called when the result of describe() should be sent to the leader at once.
     ReplicaParking(FollowerServices& shared, Replica& replica, const Registration& registration,
         std::function<void()> on_news)
         : shared_(shared), replica_(replica), registration_(registration), on_news_(std::move(on_news)) {}
 
-    /// Call it after the registration has taken the answer. It applies skips and `continue`.
+    /// Applies the skips and any `continue` in the leader's answer. Call this after the registration was
+    /// updated from that answer.
     void on_answer(const HeartbeatAnswer& answer);
-    /// Remembers the replica's exception for the next process.
+    /// Records the application's exception in the EventPage, for the next process.
     void on_stopped();
     void on_load_failed(std::uint64_t snapshot, const std::string& why);
     void describe(BuildReport& to) const;
 
-    /// Whether the questions below may be answered with true.
+    /// Whether any call is known to fail. If not, the stops_ functions below return false.
     [[nodiscard]] bool is_wary() const { return !witnessed_.empty(); }
-    /// These three return whether the replica must not take that step. It then has an obstacle().
+    /// These three functions return whether the replica must not take that step. If so, obstacle() names the
+    /// call.
     [[nodiscard]] bool stops_before(std::span<const std::byte> entry);
     [[nodiscard]] bool stops_before_live();
-    /// snapshot: the index of the one that it is about to load, if any.
+    /// `snapshot` is the index of the snapshot that the replica is about to load, if any.
     [[nodiscard]] bool stops_start(std::optional<std::uint64_t> snapshot);
-    /// The call before which it waits. It is empty if it waits only for another application.
+    /// The call before which the replica is parked. It is empty if the follower is parked only for another
+    /// application.
     [[nodiscard]] const Fault& obstacle() const { return obstacle_; }
     /// Whether the replica has ended by a fault of its application.
     [[nodiscard]] bool has_failed() const { return failed_load_ || replica_.guard().thrown().fault; }
@@ -45,7 +50,7 @@ class ReplicaParking {
     Replica& replica_;
     const Registration& registration_;
     const std::function<void()> on_news_;
-    bool is_heeded_ = false;  ///< A leader has answered that can end a replica's wait.
+    bool is_heeded_ = false;  ///< The leader supports parking, so it can also release a parked replica.
     std::vector<Fault> witnessed_;
     Fault obstacle_;
     Fault failed_load_;

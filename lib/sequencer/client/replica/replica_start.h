@@ -1,12 +1,14 @@
-/// Gives one application the state with which it begins (lib/decisions/0051).
+/// Loads the initial state of one application (lib/decisions/0051).
 ///
-/// That is the newest usable snapshot of the folder or of the members. A snapshot is checked whole, and
-/// against the cluster's history, before the application sees any of it. One that fails is reported, and the
-/// next one is tried. Without a snapshot the application begins empty at its first place. A replica that
-/// takes over fetches its snapshot while that is reaching the leader, so the log may not list it yet.
+/// That state is the newest usable snapshot in the folder or on the members. A snapshot is verified
+/// completely, and against the cluster's history, before the application sees any of it. A snapshot that
+/// fails is reported, and the next one is tried. Without a snapshot the application begins empty at its first
+/// place. The incoming replica of a hand-over fetches its snapshot while that is still being uploaded to the
+/// leader, so the log may not list it yet.
 ///
-/// A poll does a bounded amount of work. It waits for as long as no member answers.
-/// threads: one.  errors: error() is permanent.
+/// A poll does a bounded amount of work. There is no timeout if no member answers.
+/// threads: single-threaded.
+/// errors: error() is permanent.
 #pragma once
 
 #include <algorithm>
@@ -34,7 +36,7 @@ namespace fulmar::sequencer {
 
 class ReplicaStart {
   public:
-    /// They all outlive the start.
+    /// All of these outlive this object.
     struct Parts {
         const FollowerOptions& options;
         ApplicationHost& host;
@@ -47,9 +49,9 @@ class ReplicaStart {
     struct Begun {
         Trace trace{};                            ///< where the log must be read from
         Place snapshot{};                         ///< where the loaded snapshot lies, if there is one
-        std::shared_ptr<SnapshotFile> fetched{};  ///< its file, if it is from a member
-        bool is_from_zero = false;                ///< the state is known to begin with the order
-        std::string origin{};                     ///< for Follower::origin()
+        std::shared_ptr<SnapshotFile> fetched{};  ///< the snapshot's file, if it was fetched from a member
+        bool is_from_zero = false;  ///< The state is known to cover the order from its beginning.
+        std::string origin{};       ///< for Follower::origin()
         UnseenLog unseen{};
         std::optional<KeptSnapshot>
             unlisted{};  ///< the snapshot, if the log did not list it when it was chosen
@@ -61,33 +63,36 @@ class ReplicaStart {
     int poll(Instant now);
 
     [[nodiscard]] bool is_done() const { return stage_ == Stage::kDone; }
-    /// The index of the snapshot that the next poll gives to the application, or that it has rejected.
+    /// The index of the snapshot that is being loaded into the application, or that the application has
+    /// rejected.
     [[nodiscard]] std::optional<std::uint64_t> loading() const {
         return stage_ == Stage::kLoad ? std::optional(begun_.snapshot.index) : std::nullopt;
     }
-    /// Says why the application has rejected it.
+    /// Why the application has rejected the snapshot.
     [[nodiscard]] const std::string& rejection() const { return rejection_; }
-    /// Its version is not active, or has no snapshot yet. The application is still empty.
+    /// Whether the replica waits because its version is not active, or has no snapshot yet. The application
+    /// is still empty then.
     [[nodiscard]] bool is_waiting() const { return !awaited_.empty(); }
-    /// Says what it waits for then.
+    /// Describes what the replica waits for while is_waiting().
     [[nodiscard]] const std::string& awaited() const { return awaited_; }
-    /// It fetches a snapshot that another replica is still sending, which may pause for long.
+    /// Whether the replica is fetching a snapshot that another replica is still uploading. Such a fetch may
+    /// pause for long.
     [[nodiscard]] bool follows_sender() const { return stage_ == Stage::kFetch && begun_.unlisted; }
-    /// It is valid once is_done().
+    /// The result of the start. It is valid once is_done().
     [[nodiscard]] Begun& begun() { return begun_; }
     [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
-    /// The log is needed from here on. It is -1 while that is not known.
+    /// The position from which the replica needs the log, or -1 while that is not known.
     [[nodiscard]] std::int64_t position() const {
         return stage_ == Stage::kList || stage_ == Stage::kChoose || stage_ == Stage::kFindEnd ||
                        stage_ == Stage::kLocate
                    ? -1
                    : begun_.trace.position;
     }
-    /// It changes whenever a part of a snapshot has been fetched or read.
+    /// A measure of progress, which changes whenever a part of a snapshot has been fetched or read.
     [[nodiscard]] std::uint64_t bytes_done() const { return download_ ? download_->received() : offset_; }
     /// Says how far a snapshot has been fetched, checked or loaded. It is empty in the other stages.
     [[nodiscard]] std::string progress() const;
-    /// Says why the members do not answer. It is empty if nothing is known.
+    /// Explains why the members do not answer. It is empty if the reason is unknown.
     [[nodiscard]] std::string why_waiting() const;
 
   private:
@@ -108,25 +113,26 @@ class ReplicaStart {
 
     void list_folder();
     [[nodiscard]] Result<SnapshotCheck::Head> read_head(const std::string& file);
-    /// `arriving` is the last choice.
+    /// Picks the next snapshot to try. `arriving`, which is still being uploaded, is used only if there is no
+    /// other.
     void choose(const std::optional<KeptSnapshot>& arriving);
-    /// Whether a state of this version at this place leads to the present rules.
+    /// Whether the application's rules let a replica start from a state of this version at this place.
     [[nodiscard]] bool may_begin_with(std::uint32_t version, const Place& place) const;
     [[nodiscard]] bool takes_over() const;
-    /// Says why the replica's version may not run now, or is empty.
+    /// Explains why the replica's version may not run now. It is empty if the version may run.
     [[nodiscard]] std::string why_inactive() const;
     /// The version that the replica acts as at this position.
     [[nodiscard]] std::uint32_t version_at(std::int64_t position) const;
     /// Takes the rules of the leader's last answer. Returns whether they have changed.
     [[nodiscard]] bool renew_rules();
-    /// Whether the chosen snapshot was still arriving, and can no longer be listed.
+    /// Whether the chosen snapshot was still being uploaded, and the log can no longer list it.
     [[nodiscard]] bool is_overtaken() const;
     void begin_load();
     void on_history();
     int fetch(Instant now);
     void check();
     void load();
-    /// Reads the next piece of the file. It is empty at the end.
+    /// Reads the next piece of the file. The piece is empty at the file's end.
     [[nodiscard]] Result<std::span<const std::byte>> read_piece();
     void begin_empty();
     void on_located();
@@ -146,7 +152,7 @@ class ReplicaStart {
     std::vector<SnapshotCandidate> files_;
     std::vector<SnapshotCandidate> rejected_;
     SnapshotCandidate candidate_;
-    Rules rules_;  // those under which the candidate is usable
+    Rules rules_;  // the rules under which the candidate was found usable
     std::string awaited_;
     Instant choose_at_{};
     ArrivalQuestion arrival_;
@@ -168,8 +174,8 @@ class ReplicaStart {
     return !group.empty() && std::max(group.size(), options.replica.size()) <= kSequencerNameMax;
 }
 
-/// Whether the follower tells the leader of this application. Only one that does not write may do without
-/// that.
+/// Whether the follower sends heartbeats for this application. Only a follower that does not write may omit
+/// them.
 [[nodiscard]] inline bool sends_heartbeats(const FollowerOptions& options, std::string_view group) {
     return options.writes || options.registers || options.canary ||
            (!options.replica.empty() && has_valid_names(options, group));

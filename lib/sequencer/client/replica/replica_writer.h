@@ -1,6 +1,7 @@
 /// Sends a replica's output into the order, and reports its progress to the leader. It starts only after the
 /// replica has caught up once, because earlier output may be in the order already.
-/// threads: one.  errors: error() is permanent. A replica that may no longer write is not an error here.
+/// threads: single-threaded.
+/// errors: error() is permanent. A replica that may no longer write is not an error here.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +19,7 @@ namespace fulmar::sequencer {
 
 class ReplicaWriter {
   public:
-    /// order: the state of the order as far as the replica has read it.
+    /// `order` is the state of the order as far as the replica has read it.
     ReplicaWriter(Client& client, const FollowerOptions& options, Replica& replica, const OrderState& order)
         : replica_(replica),
           order_(order),
@@ -32,16 +33,19 @@ class ReplicaWriter {
                   .is_eager = options.is_eager},
               replica.outbox()) {}
 
-    /// applied: the last committed index that the replica has processed. An eager one may be further.
-    /// term: the one that the log is in there. No output is sent to the leader of a later term, because it
-    /// may answer messages that this leader's log has lost.
+    /// Sends outputs and reports, and returns the work done.
+    /// applied: the last committed index that the replica has processed. An eager replica may be further.
+    /// term: the log's leadership term at that index. No output is sent to the leader of a later term,
+    /// because the output may answer messages that this leader's log has lost.
     int poll(Instant now, std::uint64_t applied, std::int64_t term, bool is_live);
     [[nodiscard]] Instant next_due(Instant now) const { return writer_.next_due(now); }
-    /// The term of the leader that it writes to, or -1 before it has caught up and while it has no session.
+    /// The term of the leader that the replica writes to. It is -1 before the replica has caught up, and
+    /// while it has no session.
     [[nodiscard]] std::int64_t declared_term() const { return declared_term_; }
     /// Sends a ReadsAhead. Returns false if that cannot be sent now.
     [[nodiscard]] bool report_ahead(std::int32_t tail, std::uint64_t handled);
-    /// The replica can restart from here, so it no longer needs the earlier log.
+    /// Queues a report that the replica can restart from this snapshot, and no longer needs the log before
+    /// it.
     void on_snapshot(std::uint64_t index, std::int64_t position) { snapshot_ = SnapshotAt{index, position}; }
     void on_failed_snapshot(std::int64_t position, std::string_view why) {
         failure_ = SnapshotFailure{position, std::string(why.substr(0, kSnapshotReasonMax))};
@@ -54,7 +58,8 @@ class ReplicaWriter {
         writer_.follow_members(known);
     }
 
-    /// The cluster knows rules, and the replica has read a change of them, if any. The leader must hear that.
+    /// Makes the writer declare the replica's version to the leader (ActsAs). Call this when the cluster
+    /// supports rules, and after each change of them.
     void on_rules() {
         declares_ = true;
         report_version_at_ = {};
@@ -73,14 +78,14 @@ class ReplicaWriter {
     [[nodiscard]] std::string_view step() const { return writer_.step(); }
 
   private:
-    /// An earlier deadline is reported without this delay, because the leader schedules its tick by the
-    /// earliest deadline it knows.
+    /// The interval of progress reports. An earlier timer deadline is reported at once, because the leader
+    /// schedules its tick by the earliest deadline that it knows.
     static constexpr Duration kReportInterval = milliseconds(10);
     static constexpr Duration kRepeatInterval = milliseconds(90);
     static constexpr std::uint64_t kReportMessages = 1024;
     /// A divergence is reported repeatedly, because the report is lost if the leader dies.
     static constexpr Duration kDivergenceInterval = seconds(1);
-    /// A new leader does not know the replica's version.
+    /// The version is reported repeatedly, because a new leader does not know it.
     static constexpr Duration kVersionInterval = seconds(1);
 
     void report_progress(Instant now, std::uint64_t applied);
@@ -98,13 +103,13 @@ class ReplicaWriter {
     SourceWriter writer_;
     bool has_been_live_ = false;
     bool declares_ = false;
-    std::uint32_t numbering_ = 0;      ///< the replica's, when the writer last began with its outbox
-    std::int64_t declared_term_ = -1;  ///< of the leader that has heard ActsAs on this session
+    std::uint32_t numbering_ = 0;      ///< GroupAgreement::numbering() when the writer was last rewound
+    std::int64_t declared_term_ = -1;  ///< the term of the leader that has got ActsAs on this session
     Instant declare_at_{};
     Instant report_at_{};
     std::uint64_t reported_applied_ = 0;
     std::int64_t reported_deadline_ = 0;
-    StateAt unreported_;                     ///< A newer hash does not replace one that waits for its commit.
+    StateAt unreported_;  ///< the next state hash to report; a newer one does not replace it
     std::uint64_t reported_hash_index_ = 0;  ///< the index of the last state hash
     Instant report_divergence_at_{};
     Instant report_version_at_{};

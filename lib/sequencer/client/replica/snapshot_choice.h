@@ -12,15 +12,17 @@
 namespace fulmar::sequencer {
 
 struct SnapshotCandidate {
-    /// Of a file in the folder, only the head is known. In format version 1 that is only the place.
+    /// For a file in the folder, only the fields of its SnapshotHead are set. In format version 1, only the
+    /// place is set.
     KeptSnapshot snapshot{};
-    std::string file{};  ///< its name in the folder; empty if the members have it
+    std::string file{};  ///< the file's name in the folder; empty for a snapshot on the members
     bool has_head = true;
 
     bool operator==(const SnapshotCandidate&) const = default;
 };
 
-/// Says why a file of the folder does not belong to the registered application. It is empty if it does.
+/// Explains why a file in the folder may not be used under the application's registration. It is empty if the
+/// file may be used.
 [[nodiscard]] std::string why_outdated(const SnapshotCandidate& file, const Registration& registration);
 
 /// Sorts the best candidate to the front. Snapshots of the replica's own version come first, then those of

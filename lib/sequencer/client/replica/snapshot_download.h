@@ -1,7 +1,8 @@
-/// Fetches a kept snapshot from the members into a file, and checks all of it. It continues with another
-/// member if one fails, and tries each of them before it calls the snapshot damaged or gone. It waits for as
-/// long as no member answers.
-/// threads: the visitor's.  errors: outcome() and error().
+/// Downloads a kept snapshot from the members into a file, and verifies all of it. If one member fails, the
+/// download continues with another. It tries every member before it reports the snapshot as damaged or gone.
+/// There is no timeout if no member answers.
+/// threads: the visitor's thread.
+/// errors: outcome() and error().
 #pragma once
 
 #include <cstdint>
@@ -23,29 +24,30 @@ class SnapshotDownload {
     enum class Outcome : std::uint8_t {
         kOpen,
         kChecked,
-        kUnusable,  ///< No member has an intact copy. Another snapshot may do.
-        kFailed,    ///< The disk or the login has failed, so no other snapshot would do.
+        kUnusable,  ///< No member has an intact copy. Another snapshot may work.
+        kFailed,    ///< The disk or the login has failed, so no other snapshot would work.
     };
 
-    /// The visitor is a bulk one. It and the store outlive the download. `name` is the application's.
+    /// `visitor` must be a bulk visitor. It and the store must outlive the download. `name` is the
+    /// application's name.
     SnapshotDownload(cluster_client::Visitor& visitor, SnapshotStore& store, const KeptSnapshot& snapshot,
         std::string name);
 
-    /// It gives up after the first copy, because the leader is still receiving the snapshot and has the only
-    /// one.
+    /// Makes the download give up after one failed copy. Use this while the leader is still receiving the
+    /// snapshot, and so has the only copy.
     void try_once() { untried_.clear(); }
-    /// Polls the visitor too. Returns the work done.
+    /// Advances the download, and polls the visitor. Returns the work done.
     int poll(Instant now);
 
     [[nodiscard]] Outcome outcome() const { return outcome_; }
-    /// It is set with kUnusable and kFailed.
+    /// Set if the outcome is kUnusable or kFailed.
     [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
-    /// It is complete with kChecked.
+    /// The downloaded file. It is complete once the outcome is kChecked.
     [[nodiscard]] const std::shared_ptr<SnapshotFile>& file() const { return file_; }
     /// The member that has sent the last bytes.
     [[nodiscard]] std::int32_t member() const { return member_; }
     [[nodiscard]] std::uint64_t received() const { return checksum_.length(); }
-    /// Says why the last request has failed. It is empty if none has.
+    /// Why the last request has failed. It is empty if none has failed.
     [[nodiscard]] const std::string& trouble() const { return trouble_; }
 
   private:
@@ -70,7 +72,7 @@ class SnapshotDownload {
     SnapshotCheck check_;
     FileChecksum checksum_;
     std::int32_t member_ = -1;
-    std::string damage_;   // of the present copy
+    std::string damage_;   // what is wrong with the present copy, or empty
     std::string verdict_;  // why the copies so far were of no use
     std::string trouble_;
     Outcome outcome_ = Outcome::kOpen;

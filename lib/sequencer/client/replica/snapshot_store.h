@@ -1,5 +1,5 @@
 /// Holds the files of a follower's snapshots. drivers/sequencer_runtime implements it.
-/// threads: the follower's. Syncing runs on another thread.
+/// threads: the follower's thread. Syncing runs on another thread.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +15,8 @@
 
 namespace fulmar::sequencer {
 
-/// errors: name the file.
+/// One snapshot's file.
+/// errors: each error names the file.
 class SnapshotFile {
   public:
     virtual ~SnapshotFile() = default;
@@ -28,10 +29,10 @@ class SnapshotFile {
 class SnapshotStore {
   public:
     virtual ~SnapshotStore() = default;
-    /// Creates an empty file. It disappears with its last reference, unless it is stored.
+    /// Creates an empty temporary file. It is deleted with its last reference, unless store() has stored it.
     [[nodiscard]] virtual Result<std::shared_ptr<SnapshotFile>> create() = 0;
 
-    /// Whether snapshots outlive the process. The functions below are called only if they do.
+    /// Whether snapshots outlive the process. The functions below are called only if this is true.
     [[nodiscard]] virtual bool has_folder() const = 0;
     /// The names of the stored snapshots.
     [[nodiscard]] virtual std::vector<std::string> names() const = 0;
@@ -40,13 +41,14 @@ class SnapshotStore {
     [[nodiscard]] virtual Result<std::shared_ptr<SnapshotFile>> open(const std::string& name) = 0;
     /// Hides a stored snapshot from names() without deleting it, because an operator may want it.
     virtual void set_aside(const std::string& name) = 0;
-    /// Starts to store a complete file of create() durably and atomically, as `snapshot-INDEX` followed by
-    /// `suffix`. Of the others with that suffix it keeps the newest one. The store must not be busy.
+    /// Starts to store a complete file from create() durably and atomically, as `snapshot-INDEX` followed by
+    /// `suffix`. Of the other snapshots with that suffix, only the newest is kept. The store must not be
+    /// busy.
     virtual void store(std::shared_ptr<SnapshotFile> file, std::uint64_t index, std::string_view suffix) = 0;
     [[nodiscard]] virtual bool is_busy() const = 0;
     /// Blocks until the store is no longer busy.
     virtual void wait() = 0;
-    /// Returns why the last store() has failed, once.
+    /// Returns the error of the last store(), if any, and clears it.
     [[nodiscard]] virtual std::optional<Error> take_error() = 0;
     /// Writes a report for operators. Returns its path.
     [[nodiscard]] virtual Result<std::string> keep(const std::string& name, const std::string& text) = 0;

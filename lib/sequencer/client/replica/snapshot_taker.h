@@ -1,9 +1,11 @@
-/// Takes the snapshots of a follower's replicas, one at a time, and stores them in its folder.
+/// Takes the snapshots of a follower's replicas, one at a time, and stores them in the follower's folder.
 ///
-/// A hand-over's snapshot goes first, and only to the members. The members also get those that the leader has
-/// asked for. The folder gets these too, and one at each interval. If the follower has a checker, neither
-/// gets a snapshot that has not passed its check. A canary's snapshots are only checked.
-/// threads: the follower's.  errors: a failed snapshot is reported and counted, and the replica continues.
+/// A hand-over's snapshot has priority, and goes only to the members. A snapshot that the leader has asked
+/// for goes to the members and to the folder. The folder also gets a snapshot at each interval. If the
+/// follower has a checker, a snapshot must pass its check before the members or the folder keep it. A
+/// canary's snapshots are only checked.
+/// threads: the follower's thread.
+/// errors: a failed snapshot is reported and counted, and the replica continues.
 #pragma once
 
 #include <span>
@@ -28,22 +30,23 @@ class SnapshotTaker {
 
     SnapshotTaker(FollowerServices& shared, ProcessCounters& counters)
         : shared_(shared), counters_(counters) {}
-    /// Call it before anything else. The subject's parts outlive the taker.
+    /// Adds a replica. Call this before any other function. The subject's parts must outlive the taker.
     void add(const Subject& subject) { subjects_.push_back(subject); }
 
     /// Stores the snapshot that a starting replica has fetched. poll_store() completes that.
     void store_fetched(const Replica& of, std::shared_ptr<SnapshotFile> file, const Place& place);
     void poll_store();
-    /// Begins the first interval. Call it before poll().
+    /// Starts the first snapshot interval. Call this before poll().
     void schedule(Instant now);
-    /// `trace` names the log that the host has applied. Returns the work done.
+    /// `trace` is the history, term and position that the host has reached. Returns the work done.
     int poll(Instant now, const Trace& trace);
     /// Takes a last snapshot of each replica, and blocks until they are stored or have failed.
     void finish(const Trace& trace);
 
-    /// No message may be applied while one of these two holds.
+    /// No message may be applied while is_taking() or owes_hand_over() is true.
     [[nodiscard]] bool is_taking() const { return taking_.has_value(); }
-    [[nodiscard]] bool owes_hand_over() const;  ///< or has loaded a snapshot that is not listed yet
+    /// Whether a replica owes a hand-over's snapshot, or has loaded one that the log does not list yet.
+    [[nodiscard]] bool owes_hand_over() const;
     [[nodiscard]] bool is_storing() const { return storing_.has_value(); }
     [[nodiscard]] bool is_uploading() const;
 
@@ -74,16 +77,18 @@ class SnapshotTaker {
     void begin_due(const Trace& trace);
     [[nodiscard]] HostSnapshot snapshot_of(const Subject& subject, const Trace& trace);
     void begin(Taking taking);
-    /// A replica that sends no snapshots still tells its state's hash in a hand-over.
+    /// Whether the replica uploads no snapshots, and only reports its state's hash as its vote in a
+    /// hand-over.
     [[nodiscard]] bool only_votes(const Taking& taking) const;
     void step();
     void on_taken(const Taking& taken);
     void poll_checks();
     void on_passed(const Checking& checked);
     void on_rejected(const Checking& checked, const Error& why);
-    /// Abandons the checks for which no gateway waits.
+    /// Abandons all checks except those of hand-overs, for which gateways wait.
     void drop_checks();
-    /// Whether a snapshot that was asked of it has passed its check, and is on its way.
+    /// Whether the snapshot that the leader has asked of this replica has passed its check, and is being
+    /// uploaded.
     [[nodiscard]] bool sends_asked(const Subject& subject) const;
     void abandon(const Taking& taking, const Error& why);
     void store(Subjects of, std::shared_ptr<SnapshotFile> file, const Place& place);
@@ -93,10 +98,10 @@ class SnapshotTaker {
     ProcessCounters& counters_;
     std::vector<Subject> subjects_;
     std::optional<Taking> taking_;
-    std::vector<Checking> checking_;  ///< one, or one for each open hand-over
+    std::vector<Checking> checking_;  ///< at most one check, or one for each open hand-over
     std::optional<Storing> storing_;
     Instant due_at_{};
-    std::int64_t failures_ = 0;  ///< since the last snapshot has succeeded
+    std::int64_t failures_ = 0;  ///< failed snapshots since the last successful one
 };
 
 }  // namespace fulmar::sequencer

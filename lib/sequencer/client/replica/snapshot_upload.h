@@ -1,6 +1,8 @@
-/// Sends a snapshot's file to the leader, until the log lists it (order/transfer_schema.h). It begins again
-/// when the leader changes. A poll reads only a few parts, so the replica keeps answering meanwhile.
-/// threads: the visitor's.  errors: result().
+/// Uploads a snapshot's file to the leader, until the log lists the snapshot (order/transfer_schema.h). The
+/// upload starts over when the leader changes. A poll reads only a few parts, so the replica keeps answering
+/// meanwhile.
+/// threads: the visitor's thread.
+/// errors: result().
 #pragma once
 
 #include <cstddef>
@@ -22,34 +24,35 @@ inline constexpr Duration kUploadPause = milliseconds(100);
 
 class SnapshotUpload {
   public:
-    /// The visitor is a bulk one, and outlives the upload. After a refusal that may pass, it waits for
-    /// `pause`.
+    /// `visitor` must be a bulk visitor, and must outlive the upload. After a transient refusal, the upload
+    /// waits for `pause`.
     SnapshotUpload(cluster_client::Visitor& visitor, std::shared_ptr<const SnapshotFile> file,
         const KeptSnapshot& snapshot, std::string replica, Duration pause = kUploadPause);
     ~SnapshotUpload() { cancel(); }
     SnapshotUpload(const SnapshotUpload&) = delete;
     SnapshotUpload& operator=(const SnapshotUpload&) = delete;
 
-    /// While it is held, the last byte stays here, so the members cannot keep the snapshot.
+    /// While the upload is held, its last byte is not sent, so the members cannot keep the snapshot yet.
     void hold(bool is_held) { is_held_ = is_held; }
-    /// Polls the visitor too. Returns the work done.
+    /// Advances the upload, and polls the visitor. Returns the work done.
     int poll(Instant now);
-    /// It is empty until the members keep the snapshot, or the upload has failed.
+    /// Empty until the members keep the snapshot, or the upload has failed.
     [[nodiscard]] const std::optional<Status>& result() const { return result_; }
     [[nodiscard]] const KeptSnapshot& snapshot() const { return snapshot_; }
     /// The number of bytes that the leader has taken.
     [[nodiscard]] std::uint64_t sent() const { return received_; }
 
   private:
-    /// The other members fetch the file while the leader seems to make no progress.
+    /// The upload fails after this long without progress. The limit is high, because the leader shows no
+    /// progress while the other members fetch the file.
     static constexpr Duration kStallMax = seconds(600);
-    /// How often the leader may lose bytes that it had taken.
+    /// The upload fails if the leader loses received bytes more often than this.
     static constexpr int kSetbacksMax = 8;
     static constexpr int kPartsPerPoll = 2;
 
     struct Open {
         cluster_client::VisitId id = 0;
-        std::uint64_t end = 0;  // of the part; 0 for other requests
+        std::uint64_t end = 0;  // the end offset of the part; 0 for other requests
     };
 
     int ask();
@@ -64,7 +67,7 @@ class SnapshotUpload {
     const Duration pause_;
     std::deque<Open> open_;
     std::vector<std::byte> part_;
-    bool is_offered_ = false;  // the leader knows the upload
+    bool is_offered_ = false;  // The leader has accepted the offer.
     bool is_held_ = false;
     Instant remind_at_{};
     std::uint64_t next_ = 0;

@@ -2,7 +2,8 @@
 ///
 /// A standby has no session and does not know who leads, so it sends to every member. The beacon uses
 /// separate streams, because a suspended member of an earlier build stops reading a stream at this message.
-/// threads: one.  errors: none, since the standby works without it.
+/// threads: single-threaded.
+/// errors: none, since the standby works without the beacon.
 #pragma once
 
 #include <cstdint>

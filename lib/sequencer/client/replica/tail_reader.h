@@ -1,9 +1,11 @@
 /// Lets an eager replica apply the leader's entries before they are committed (lib/decisions/0097).
 ///
-/// It reads the tail that a leader on the same media driver writes for it. It applies an entry only if that
-/// continues what the host has, in the term that the feed has reached. The feed then delivers the same
-/// entries again. Two entries with one term and one position are equal, so their terms confirm them.
-/// threads: the follower's.  errors: FollowerServices::end() if a new leader has cut what was applied.
+/// The reader reads the tail: a stream of uncommitted entries from a leader on the same media driver. It
+/// applies an entry only if that directly follows the host's position, in the term that the feed has reached.
+/// The feed later delivers the same entries again. Two entries with the same term and position are equal, so
+/// comparing terms is enough to confirm them.
+/// threads: the follower's thread.
+/// errors: FollowerServices::end() is called if a new leader has dropped entries that were applied.
 #pragma once
 
 #include <cstdint>
@@ -20,17 +22,20 @@ class TailReader {
   public:
     explicit TailReader(FollowerServices& shared);
 
-    /// term: the one that the feed is in. If `may_apply` is false, it only drops what the feed has overtaken.
-    /// Returns how many entries it has applied.
+    /// Applies entries from the tail, and returns how many. `term` is the feed's present term. If `may_apply`
+    /// is false, it only discards entries that the feed has already delivered.
     int poll(Instant now, std::int64_t term, bool may_apply);
-    /// Takes the feed's next entry while FollowerServices::ahead_of is set. Returns false after a cut.
+    /// Checks the feed's next entry against what was applied, while FollowerServices::ahead_of is set.
+    /// Returns false if a new leader has dropped the applied entry.
     [[nodiscard]] bool confirm(std::span<const std::byte> entry, std::int64_t position);
-    /// Call it after the replicas have sent their outputs. It asks for the tail, and ends the leader's wait.
+    /// Sends a ReadsAhead, which asks for the tail and releases the entries that the leader defers. Call this
+    /// after the replicas have sent their outputs.
     void report(Instant now, ReplicaWriter& writer);
 
   private:
     void subscribe(Instant now);
-    /// Tells the user whether the option has an effect.
+    /// Reports through on_progress when the replica gains or loses its tail, and thus whether `is_eager` has
+    /// an effect.
     void watch_tail(Instant now);
     [[nodiscard]] bool apply(std::span<const std::byte> entry, std::int64_t position);
 
@@ -39,10 +44,10 @@ class TailReader {
     client::Requested<Subscription> subscription_;
     Instant subscribe_at_{};
     bool has_tail_ = false;
-    Instant tell_at_ = Instant::never();  ///< when it says that it has got no tail after its start
+    Instant tell_at_ = Instant::never();  ///< when to report that no tail has arrived since the start
     bool may_apply_ = false;
-    std::int64_t term_ = 0;           ///< of the entries that are not confirmed yet
-    std::int64_t reported_term_ = 0;  ///< of the leader that it has last sent a request to
+    std::int64_t term_ = 0;           ///< the term of the entries that are not confirmed yet
+    std::int64_t reported_term_ = 0;  ///< the term of the leader that got the last ReadsAhead
     Instant report_at_{};
 };
 
