@@ -1,4 +1,4 @@
-/// Visits: the requests of programs without a session, and the answers of members (lib/decisions/0048).
+/// Visits: the requests of programs without a session, and the answers of members (lib/decisions/0117).
 ///
 /// A request is an SBE message of any schema, and follows its envelope. Requests travel on a stream of their
 /// own to the address where clients reach a member. Each one is idempotent, so the visitor may repeat it.

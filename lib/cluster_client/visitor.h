@@ -1,4 +1,4 @@
-/// Asks the members of a cluster without a session (lib/decisions/0048).
+/// Asks the members of a cluster without a session (lib/decisions/0117).
 ///
 ///     const VisitId id = visitor.ask(VisitTarget::leader(), encode_visit<M>([&](auto& request) { ... }));
 ///     visitor.poll(now);

@@ -1,4 +1,4 @@
-/// Answers "does the service work?" with one cause among a cluster's troubles (lib/decisions/0103).
+/// Answers "does the service work?" with one cause among a cluster's troubles (lib/decisions/0125).
 /// threads: values and pure functions.
 #pragma once
 

@@ -1,4 +1,4 @@
-/// The folder from which a cluster is deployed (lib/decisions/0102). It has a subfolder for each member's
+/// The folder from which a cluster is deployed (lib/decisions/0119). It has a subfolder for each member's
 /// host, each gateway, operator and reader, and the backup. Their files are its only state.
 /// threads: one; blocks on files.  errors: kGeneric, one line. Nothing changes before Folder::commit.
 #pragma once

@@ -1,5 +1,5 @@
 /// Finds the cause among a member's troubles, remembers since when it has been there, and shows it in a
-/// counter (lib/decisions/0103).
+/// counter (lib/decisions/0125).
 /// threads: the member's.
 #pragma once
 

@@ -1,7 +1,7 @@
 /// Carries out the commands of operators, who use a member's directory or log in as admins.
 ///
 /// A follower passes a command on to its leader and hands the answer back. It keeps nothing meanwhile: the
-/// operator's tool asks again when the leader changes (lib/decisions/0041).
+/// operator's tool asks again when the leader changes (lib/decisions/0101).
 /// threads: the member's.  bounds: kWaitingMax commands wait; more are refused.
 #pragma once
 

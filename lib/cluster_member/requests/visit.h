@@ -1,4 +1,4 @@
-/// One request of a visitor, as a member's handler sees it (lib/decisions/0048).
+/// One request of a visitor, as a member's handler sees it (lib/decisions/0117).
 ///
 /// A handler answers it, refuses it, or defers it. If no handler does any of these, the visitor is told
 /// VisitFault::kUnknown. The same request may come again after it has been answered, but not while it is

@@ -1,4 +1,4 @@
-/// Takes the requests of visitors, logs them in, and hands each request to a handler (lib/decisions/0048).
+/// Takes the requests of visitors, logs them in, and hands each request to a handler (lib/decisions/0117).
 ///
 /// Every member does this, also without a leader. A visit writes nothing into the log. Requests come on a
 /// stream of their own, and do not wait behind clients.

@@ -1,5 +1,5 @@
 /// Follows the log's rules for one replica: which version its application acts as, and which messages and
-/// timers it skips (lib/decisions/0069 to 0071).
+/// timers it skips (lib/decisions/0069, 0086 and 0121).
 ///
 /// A replica starts with the rules that the leader has told it, and then reads each change in the log. It
 /// switches in place if its build can act as the new version. It ends if a change makes its state useless, so

@@ -54,7 +54,7 @@ begin
 end;
 
 -- The messages that still wait for the member's state die with its process. Those on their way to it do not reach its next disk,
--- because a message is accepted only by the process that it was sent to (lib/decisions/0013).
+-- because a message is accepted only by the process that it was sent to (lib/decisions/0116).
 procedure end_process(i: Id; is_disk_lost: boolean);
 var s: 0..UNDER_WAY;
 begin

@@ -1,5 +1,5 @@
 /// One replica's part in switches between versions: whether it may run under the leader's rules, and the
-/// snapshot that it must provide for a hand-over (lib/decisions/0070). The SnapshotTaker writes the file.
+/// snapshot that it must provide for a hand-over (lib/decisions/0121). The SnapshotTaker writes the file.
 /// threads: the follower's thread.
 #pragma once
 
