@@ -137,11 +137,11 @@ class HostedReplica {
     void fail_load(const Ending& why);
     void finish_load(SnapshotTaker& taker);
     /// A writer that has diverged during its replay needs a session to report that.
-    [[gnu::cold]] [[nodiscard]] bool may_open() const {
+    [[nodiscard]] bool may_open() const {
         return replica_.may_write() ||
                (shared_.options.writes && !replica_.error() && !replica_.rules().is_taking_over());
     }
-    void start_writing();
+    [[gnu::cold]] void start_writing();
     [[gnu::cold]] void halt();
     /// Reports once why the application has stopped running or writing.
     [[gnu::cold]] void report_stop();
