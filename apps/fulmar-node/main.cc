@@ -10,7 +10,7 @@
 #include "apps/fulmar-node/reloader.h"
 #include "apps/watch/member_record.h"
 #include "apps/watch/status_pages.h"
-#include "config/advice.h"
+#include "config/advice_text.h"
 #include "drivers/driver_runtime/signals.h"
 #include "drivers/driver_runtime/version.h"
 #include "drivers/memory_map/system_clock.h"

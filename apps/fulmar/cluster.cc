@@ -16,9 +16,8 @@
 #include "apps/fulmar/cluster_verbs.h"
 #include "apps/fulmar/command.h"
 #include "cluster/member_record.h"
-#include "cluster/member_record_schema.h"
-#include "cluster/visit_schema.h"
 #include "drivers/flags/number_flags.h"
+#include "sequencer/leader/control/operator_wire.h"
 
 namespace fulmar::cli {
 
@@ -49,16 +48,6 @@ std::optional<bool> has_vote(const MemberStatus& status, std::int32_t id) {
 bool changes_members(OperatorVerb verb) {
     return verb == OperatorVerb::kAdd || verb == OperatorVerb::kPromote || verb == OperatorVerb::kDemote ||
            verb == OperatorVerb::kRemove;
-}
-
-/// Returns what follows the request.
-std::vector<std::byte> wanted_address(const ClusterOptions& options) {
-    if (options.address.empty()) {
-        return {};
-    }
-    return cluster::encode_visit<cluster::SeatWanted>([&options](sbe::Encoder<cluster::SeatWanted>& wanted) {
-        wanted.data<"address">(options.address).data<"ingress">(options.ingress);
-    });
 }
 
 struct Verb {
@@ -127,14 +116,14 @@ Result<bool> carry_out(MemberLine& line, const Verb& known, const MemberStatus& 
         return true;
     }
     // Such a leader would answer that it is done, because it knows no higher level.
-    const std::string old_leader = fmt::format("member {} runs an older version", before->get<"leaderId">());
-    if (known.verb == OperatorVerb::kUpgrade &&
-        before->data<"upgradeObstacles">().find(old_leader) != std::string_view::npos) {
+    if (known.verb == OperatorVerb::kUpgrade && sequencer::is_leader_outdated(*before)) {
         return fail(ErrorCode::kGeneric,
-            "the level stays as it is, since " + old_leader + ": run this version on every member");
+            fmt::format(
+                "the level stays as it is, since member {} runs an older version: run this version on every member",
+                before->get<"leaderId">()));
     }
     const Instant end = line.now() + options.login.timeout();
-    FULMAR_TRY_VOID(line.command(known.verb, member, wanted_address(options)));
+    FULMAR_TRY_VOID(line.command({known.verb, member, options.address, options.ingress}));
     // A member may never hear that it was removed.
     const bool is_own_removal = known.verb == OperatorVerb::kRemove && member == before->get<"memberId">();
     std::optional<std::int64_t> logged_until;
@@ -163,10 +152,9 @@ Result<std::int32_t> member_meant(
     const auto lost = members_that_are(status, cluster::Standing::kOtherDisk);
     if (lost.size() != 1) {
         return fail(ErrorCode::kGeneric,
-            line.with_reach(fmt::format(
-                "{} known to have lost their disks: add the id of the one to take in, as `fulmar cluster "
-                "status` shows it",
-                lost.empty() ? "no members are" : "several members are")));
+            fmt::format("{} known to have lost their disks: add the id of the one to take in, as {} shows it",
+                lost.empty() ? "no members are" : "several members are",
+                line.reach().advised("cluster status")));
     }
     return lost.front();
 }
@@ -246,7 +234,7 @@ Status run_verb(const ClusterOptions& options, const Verb& known) {
     FULMAR_TRY(is_finished, carry_out(*line, known, before, member, options));
     print_outcome(options.common,
         fmt::format(fmt::runtime(is_finished ? known.done : known.begun), member,
-            line->with_reach("`fulmar cluster status`")) +
+            line->reach().advised("cluster status")) +
             warnings_after(*line, known.verb, is_finished) +
             (known.verb == OperatorVerb::kRemove ? denial_of(before, member) : ""),
         is_finished);

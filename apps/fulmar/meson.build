@@ -36,6 +36,6 @@ fulmar_exe = executable('fulmar',
     'sequencer/tape_source.cc', 'sequencer/versions.cc', 'sequencer/view.cc', 'sequencer/order_troubles.cc',
     cpp_args: ['-DFULMAR_VERSION="' + meson.project_version() + '"'],
     include_directories: [lib_inc, root_inc],
-    dependencies: [site_dep, start_dep, status_dep, stored_dep, daemon_dep, archive_client_dep, archive_runtime_dep, cluster_log_dep, cluster_dep, sequencer_client_dep, sequencer_leader_dep, storage_file_dep, client_runtime_dep, driver_runtime_dep, client_dep, archive_dep, config_dep, net_dep, ring_dep, schema_file_dep, wire_dep, layout_dep, memory_map_dep, metrics_dep, pmd_glue_dep, cluster_file_dep, watch_dep, cli11_dep, fmt_dep, json_dep],
+    dependencies: [site_dep, start_dep, status_dep, stored_dep, daemon_dep, archive_client_dep, archive_runtime_dep, cluster_log_dep, cluster_dep, sequencer_client_dep, sequencer_leader_dep, operator_client_dep, storage_file_dep, client_runtime_dep, driver_runtime_dep, client_dep, archive_dep, config_dep, net_dep, ring_dep, schema_file_dep, wire_dep, layout_dep, memory_map_dep, metrics_dep, pmd_glue_dep, cluster_file_dep, watch_dep, cli11_dep, fmt_dep, json_dep],
     override_options: lightly_optimized,
     install: true)

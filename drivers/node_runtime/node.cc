@@ -12,7 +12,7 @@
 #include "archive_server/credentials.h"
 #include "cluster/error_file.h"
 #include "cluster_log/ring_format.h"
-#include "config/advice.h"
+#include "config/advice_text.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/archive_runtime/directory_watch.h"
 #include "drivers/archive_runtime/error_file.h"

@@ -11,7 +11,7 @@
 #include "archive/start_up.h"
 #include "archive/storage_hub.h"
 #include "archive_server/options.h"
-#include "config/advice.h"
+#include "config/advice_text.h"
 #include "fulmar/client.h"
 #include "layout/link_counters.h"
 #include "port/clock.h"

@@ -65,15 +65,17 @@ struct LayerPorts {
     std::uint64_t seed = 0;  ///< a random number that is new at each start
 };
 
+/// An operator's question, as the request has it.
 struct OperatorQuestion {
     OperatorVerb verb{};
     std::int64_t correlation_id = 0;
-    std::int32_t first = 0;  ///< where the requested part begins, if a long answer is fetched in parts
+    std::int32_t argument = 0;  ///< the request's field `memberId`, whose meaning the layer defines
 };
 
-/// The result of an operator's command.
+/// The result of an operator's command, as the answer has it.
 struct CommandOutcome {
-    std::string_view refusal;   ///< empty if the command was carried out, or has begun
+    /// Empty if the command was carried out, or has begun. A layer may encode more for its own commands.
+    std::string_view refusal;
     bool is_transient = false;  ///< The same command may succeed in a moment.
 };
 inline constexpr CommandOutcome kUnknownCommand{

@@ -4,6 +4,7 @@
 
 #include "base/printable.h"
 #include "config/advice.h"
+#include "config/advice_text.h"
 
 namespace fulmar::health {
 namespace {

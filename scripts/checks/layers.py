@@ -43,6 +43,7 @@ ALLOWED = {
     'sequencer/places': ON_MEMBER,
     'sequencer/retention': ON_MEMBER | {'sequencer/snapshots', 'sequencer/places'},
     'sequencer/leader': ON_MEMBER | {'sequencer/snapshots', 'sequencer/places', 'sequencer/retention'},
+    'operator_client': {'sequencer/leader', 'cluster_client', 'cluster', 'connecting', 'config', 'base', 'fulmar'},
     'backup': {'sequencer/order', 'sequencer/state', 'cluster_client', 'cluster_log', 'cluster', 'archive', 'raft', 'client',
                'config', 'port', 'wire', 'base', 'fulmar'},
     'archive_streams': {'archive', 'client', 'wire', 'base', 'fulmar'},

@@ -8,6 +8,6 @@ test('scenario feed',
         dependencies: [sim_world_dep, sequencer_client_dep, sequencer_leader_dep, storage_memory_dep, unit_dep]),
     suite: 'scenario', protocol: 'exitcode', timeout: 120)
 test('scenario sequencer',
-    executable('sequencer_scenario_test', 'eager_test.cc', 'requester_test.cc', 'wrong_state_test.cc', link_with: sim_profiles,
-        dependencies: [sim_world_dep, cluster_services_dep, unit_dep]),
+    executable('sequencer_scenario_test', 'eager_test.cc', 'operator_test.cc', 'requester_test.cc', 'wrong_state_test.cc',
+        link_with: sim_profiles, dependencies: [sim_world_dep, operator_client_dep, cluster_services_dep, unit_dep]),
     suite: 'scenario', protocol: 'exitcode', timeout: 120)

@@ -5,7 +5,7 @@
 
 #include "sequencer/client/gateway/gateway_core.h"
 #include "sequencer/client/replica/follower_core.h"
-#include "sequencer/leader/control/operator_schema.h"
+#include "sequencer/leader/control/operator_wire.h"
 #include "tests/scenario/sequencer_stage.h"
 #include "tests/sim/snapshot_shelf.h"
 
@@ -110,37 +110,39 @@ class BankScene : public SequencerStage {
         REQUIRE(run_until([&] { return bank(wrong).replica().divergence().has_value(); }, seconds(1)));
         run_for(milliseconds(50));
     }
-    /// Gives the leader a command. The result is empty until it has answered.
-    const std::optional<std::string>& give(ControlVerb verb, std::string_view argument = "") {
-        const auto command = cluster::encode_visit<sequencer::SequencerCommand>(
-            [&](sbe::Encoder<sequencer::SequencerCommand>& to) {
-                to.set<"timeout">(seconds(10).ns).set<"verb">(verb);
-                to.data<"name">("bank").data<"replica">(argument);
-            });
+    /// Gives the leader a command about the bank.
+    void give(sequencer::ControlCommand command) {
+        command.name = "bank";
         outcome_.reset();
         const_cast<cluster::Layer&>(*member(leader()).layer())
-            .execute(command, leader(), clock_of(leader()),
-                [this](const cluster::CommandOutcome& outcome) { outcome_ = outcome.refusal; });
-        return outcome_;
+            .execute(sequencer::encode_command(command, 0, seconds(10)), leader(), clock_of(leader()),
+                [this, command](const cluster::CommandOutcome& outcome) {
+                    outcome_ = sequencer::decode_outcome(command, outcome.refusal);
+                });
     }
-    std::string await_outcome() {
+    sequencer::ControlOutcome await_outcome() {
         REQUIRE(run_until([this] { return outcome_.has_value(); }, seconds(12)));
-        return outcome_.value_or("");
+        return outcome_.value_or(sequencer::ControlOutcome{});
     }
-    std::string execute(ControlVerb verb, std::string_view argument = "") {
-        (void)give(verb, argument);
-        return await_outcome();
+    /// Returns the leader's refusal.
+    std::string execute(const sequencer::ControlCommand& command) {
+        give(command);
+        return await_outcome().refusal;
+    }
+    std::string explain_continuing() {
+        give({.verb = ControlVerb::kContinue, .wants_explanation = true});
+        return await_outcome().explanation;
     }
     /// The slow replicas stand still from the hand-over's beginning on.
     std::string hand_over(std::initializer_list<Started> slow) {
         (void)launch({.replica = "new", .awaits_switch = true}, 2);
         run_for(seconds(1));
-        (void)give(ControlVerb::kSwitch, "2");
+        give({.verb = ControlVerb::kSwitch, .version = 2});
         REQUIRE(run_until([this] { return shows(health::Kind::kHandingOver); }, seconds(3)));
         for (const Started& each : slow) {
             pause(each, milliseconds(60));
         }
-        return await_outcome();
+        return await_outcome().refusal;
     }
     [[nodiscard]] bool shows(health::Kind kind) {
         const cluster::Layer& layer = *member(leader()).layer();
@@ -154,7 +156,7 @@ class BankScene : public SequencerStage {
 
     std::deque<sim::SnapshotShelf::Files> folders_;
     sim::SimProcess* customer_ = nullptr;
-    std::optional<std::string> outcome_;
+    std::optional<sequencer::ControlOutcome> outcome_;
 };
 
 }  // namespace
@@ -172,11 +174,12 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: the snapshot of a replica that has lo
     const Started c = live({.replica = "c"});
     const Started b = live({.replica = "b"});
     bank(b).balance = 30;
-    REQUIRE(execute(ControlVerb::kSnapshot, "b") == "");
-    const std::string index = std::to_string(bank(b).replica().states().last_sent());
+    REQUIRE(execute({.verb = ControlVerb::kSnapshot, .replica = "b"}) == "");
+    const std::uint64_t index = bank(b).replica().states().last_sent();
     REQUIRE(hand_over({a, c}) == "");
     run_for(seconds(3));
-    CHECK(execute(ControlVerb::kDropSnapshot, index).find("withdrawn already") != std::string::npos);
+    CHECK(execute({.verb = ControlVerb::kDropSnapshot, .index = index}).find("withdrawn already") !=
+          std::string::npos);
 }
 
 TEST_CASE_FIXTURE(BankScene, "wrong state: a tie cancels the hand-over, and names the replicas") {
@@ -198,9 +201,10 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a hand-over waits for a majority that
     }
     bank(a).busy_until = bank(c).busy_until = clock_of(kClients) + length;
     if (length > seconds(5)) {
-        CHECK(execute(ControlVerb::kSwitch, "2").find("without 'a' and 'c'") != std::string::npos);
+        CHECK(execute({.verb = ControlVerb::kSwitch, .version = 2}).find("without 'a' and 'c'") !=
+              std::string::npos);
     }
-    CHECK(execute(ControlVerb::kSwitch, "2") == "");
+    CHECK(execute({.verb = ControlVerb::kSwitch, .version = 2}) == "");
     CHECK(ask() == 99);
 }
 
@@ -210,7 +214,7 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a tie shows until its replicas have r
     REQUIRE(ask() == 99);
     run_for(milliseconds(50));
     bank(b).balance = 30;
-    REQUIRE(execute(ControlVerb::kSnapshot, "b") == "");
+    REQUIRE(execute({.verb = ControlVerb::kSnapshot, .replica = "b"}) == "");
     REQUIRE(hand_over({a}) != "");
     for (const Started& each : {a, b}) {
         run_for(seconds(2));
@@ -233,7 +237,7 @@ TEST_CASE_FIXTURE(
     REQUIRE(hand_over({a}) != "");
     b.process.die(seconds(3600));
     run_for(seconds(12));
-    CHECK(execute(ControlVerb::kSwitch, "2") == "");
+    CHECK(execute({.verb = ControlVerb::kSwitch, .version = 2}) == "");
     CHECK(ask() == 99);
 }
 
@@ -248,11 +252,13 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: writers compare even a slow hash afte
             [now = Instant{}]() mutable { return now = now + seconds(1); });
     }
     REQUIRE(ask() == 99);
-    REQUIRE(execute(ControlVerb::kSnapshot, "a") == "");  // They learn what the hash costs.
+    // They learn what the hash costs.
+    REQUIRE(execute({.verb = ControlVerb::kSnapshot, .replica = "a"}) == "");
     REQUIRE(ask() == 99);
     run_for(milliseconds(50));
     bank(all[1]).balance = 30;
-    (void)execute(ControlVerb::kSnapshot, "b");  // It fails if the comparison is quicker than its answer.
+    (void)execute({.verb = ControlVerb::kSnapshot,
+        .replica = "b"});  // It fails if the comparison is quicker than its answer.
     run_for(seconds(2));
     for (const Started& each : all) {
         CHECK(bank(each).replica().divergence().has_value() == (bank(each).balance == 30));
@@ -269,13 +275,13 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a returning replica passes over a sna
         bank(each).replica().states().compare_by_time([] { return Instant{}; });
     }
     REQUIRE(ask() == 99);
-    REQUIRE(execute(ControlVerb::kSnapshot, "a") == "");
+    REQUIRE(execute({.verb = ControlVerb::kSnapshot, .replica = "a"}) == "");
     run_for(seconds(1));
     a.process.die(seconds(15));
     run_for(seconds(12));
     REQUIRE(ask() == 99);
     bank(b).balance = 30;
-    REQUIRE(execute(ControlVerb::kSnapshot, "b") == "");
+    REQUIRE(execute({.verb = ControlVerb::kSnapshot, .replica = "b"}) == "");
     run_for(seconds(3));
     await_live(a);
     CHECK(bank(a).balance == 99);
@@ -288,13 +294,13 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a diverged replica restarts from none
     run_for(milliseconds(50));
     bank(b).balance = 30;
     SUBCASE("the members have one") {
-        REQUIRE(execute(ControlVerb::kSnapshot, "b") == "");
+        REQUIRE(execute({.verb = ControlVerb::kSnapshot, .replica = "b"}) == "");
     }
     SUBCASE("only its folder has some") {
         run_for(seconds(1));
     }
     expose(b);
-    REQUIRE(execute(ControlVerb::kContinue) == "");
+    REQUIRE(execute({ControlVerb::kContinue}) == "");
     for (const Started& each : {b, a}) {
         each.process.die({});
         await_live(each);
@@ -310,7 +316,7 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: `continue` does not count on a replic
     run_for(seconds(1));
     a.process.die(seconds(3600));
     run_for(milliseconds(100));
-    CHECK(execute(ControlVerb::kContinue, sequencer::kExplain).find("had diverged") != std::string::npos);
+    CHECK(explain_continuing().find("had diverged") != std::string::npos);
     CHECK(ask() == 30);
 }
 
@@ -322,8 +328,8 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: `continue` revives no diverged writer
     expose(b);
     a.process.die(seconds(3600));
     run_for(seconds(3));
-    CHECK(execute(ControlVerb::kContinue, sequencer::kExplain).find("promote bank") != std::string::npos);
-    CHECK(execute(ControlVerb::kPromote) == "");
+    CHECK(explain_continuing().find("promote bank") != std::string::npos);
+    CHECK(execute({ControlVerb::kPromote}) == "");
     CHECK(ask() == 99);
 }
 

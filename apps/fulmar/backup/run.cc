@@ -19,7 +19,7 @@
 #include "backup/backup_run.h"
 #include "backup/prune.h"
 #include "base/looks.h"
-#include "config/advice.h"
+#include "config/advice_text.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/flags/number_flags.h"
 #include "drivers/output/output.h"

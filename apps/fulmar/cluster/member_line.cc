@@ -1,67 +1,25 @@
 #include "apps/fulmar/cluster/member_line.h"
 
-#include <algorithm>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "apps/fulmar/cluster/await_call.h"
 #include "apps/fulmar/cluster/operator_line.h"
 #include "apps/fulmar/cluster/remote_line.h"
 #include "apps/fulmar/cluster_option.h"
-#include "base/bytes.h"
+#include "base/printable.h"
 #include "health/trouble_list.h"
 
 namespace fulmar::cli {
 
-Unexpected<Error> MemberLine::no_outcome() {
-    return fail(ErrorCode::kGeneric,
-        stop_requested()
-            ? "interrupted: the command may still be carried out"
-            : "the leader has not answered in time, so the command may or may not have been carried "
-              "out: look at the status, and give it again");
+CallResult<operator_client::AnswerBytes> MemberLine::ask(const sequencer::StatusQuestion& question) {
+    operator_client::RequestCall call(connection_, operator_client::request_for(question));
+    return await_call(client_, call, driver_);
 }
 
-Result<MemberStatus> MemberLine::await_leader(Instant end) {
-    for (;;) {
-        FULMAR_TRY(seen, status());
-        if (seen->get<"leaderId">() >= 0) {
-            return seen;
-        }
-        if (now() > end || !wait_seconds(kRepeatPause_s)) {
-            return fail(ErrorCode::kGeneric,
-                with_reach("there is no leader now: `fulmar cluster status` says why; a new member may not "
-                           "know the leader, so if another member leads, run this command on its host"));
-        }
-    }
-}
-
-Status MemberLine::status_of(const sbe::Decoder<cluster::OperatorAnswer>& outcome) const {
-    const std::string_view refusal = outcome.data<"refusal">();
-    return refusal.empty() ? Status(Done{}) : fail(ErrorCode::kGeneric, with_reach(base::printable(refusal)));
-}
-
-Status MemberLine::command(cluster::OperatorVerb verb, std::int32_t member, std::span<const std::byte> rest) {
-    const Instant end = now() + timeout_;
-    for (;;) {
-        FULMAR_TRY(before, verb == cluster::OperatorVerb::kShutdown ? status() : await_leader(end));
-        FULMAR_TRY(bytes, ask_with(verb, member, rest));
-        FULMAR_TRY(outcome, Outcome::read(std::move(bytes)));
-        Status done = status_of(*outcome);
-        // An older member only takes commands while it serves, and does not say whether to try again.
-        const std::int32_t leader = before->get<"leaderId">();
-        const bool is_older_and_idle =
-            before->acting_version() < kHealthVersion && before->get<"isServing">() == 0;
-        if (!done && is_older_and_idle && leader >= 0 && leader != before->get<"memberId">()) {
-            return fail(ErrorCode::kGeneric,
-                fmt::format(
-                    "this member is of an older version, and does not lead: run the same command on the "
-                    "machine of member {}, with its `driver-dir` as --dir",
-                    leader));
-        }
-        if (done || !(is_older_and_idle || is_worth_repeating(*outcome)) || now() > end ||
-            !wait_seconds(kRepeatPause_s)) {
-            return done;
-        }
-    }
+CallResult<Done> MemberLine::command(const operator_client::ClusterCommand& command) {
+    operator_client::ClusterCall call(connection_, command, now());
+    return await_call(client_, call, driver_);
 }
 
 std::shared_ptr<StatusOptions> add_status_options(CLI::App& verb) {
@@ -75,7 +33,7 @@ std::shared_ptr<StatusOptions> add_status_options(CLI::App& verb) {
     return options;
 }
 
-Result<std::unique_ptr<MemberLine>> open_line(const StatusOptions& options, std::string_view verb) {
+CallResult<std::unique_ptr<MemberLine>> open_line(const StatusOptions& options, std::string_view verb) {
     if (options.is_remote()) {
         return open_remote_line(options.common, verb, options.login);
     }
@@ -158,14 +116,6 @@ void print_outcome(const Common& common, const std::string& text, bool is_finish
     } else {
         fmt::print("{}\n", base::printable(text));
     }
-}
-
-std::optional<std::int64_t> correlation_of(std::span<const std::byte> answer) {
-    constexpr std::size_t kAt = sbe::header_length<cluster::OperatorAnswer>;
-    if (answer.size() < kAt + sizeof(std::int64_t)) {
-        return std::nullopt;
-    }
-    return base::load_le<std::int64_t>(answer.data(), kAt);
 }
 
 }  // namespace fulmar::cli

@@ -1,108 +1,48 @@
-/// A way to ask one member how it is, and to command it: by its driver's directory, or over the network.
+/// Asks one member how it is and commands it, and waits for each answer. The line uses the directory of the
+/// member's driver (operator_line.h), or the network (remote_line.h). lib/operator_client has the protocol.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
-#include <span>
 #include <string>
 #include <string_view>
-#include <utility>
-#include <vector>
 
 #include "apps/fulmar/cluster/member_options.h"
+#include "apps/fulmar/cluster/status_source.h"
+#include "apps/fulmar/cluster/tool_client.h"
 #include "apps/fulmar/command.h"
-#include "base/printable.h"
-#include "cluster/operator_schema.h"
 #include "config/advice.h"
-#include "fulmar/sbe/decoder.h"
 #include "health/trouble.h"
+#include "operator_client/calls.h"
 
 namespace fulmar::cli {
 
-/// From this version of the operators' schema on, a member tells its health, takes a sequencer's commands by
-/// its directory, and passes commands on to its leader.
-inline constexpr std::uint16_t kHealthVersion = 5;
-
-/// A member's answer of type M, together with its bytes.
-template <class M>
-class MemberAnswer {
+class MemberLine : public StatusSource {
   public:
-    /// errors: the member has refused, or its answer cannot be read.
-    [[nodiscard]] static Result<MemberAnswer> read(std::vector<std::byte> bytes) {
-        auto kept = std::make_shared<const std::vector<std::byte>>(std::move(bytes));
-        if (const auto decoder = sbe::Decoder<M>::decode(*kept)) {
-            return MemberAnswer(std::move(kept), *decoder);
-        }
-        const auto refused = sbe::Decoder<cluster::OperatorAnswer>::decode(*kept);
-        return fail(ErrorCode::kGeneric,
-            refused ? base::printable(refused->template data<"refusal">())
-                    : "the member's answer cannot be read: use the `fulmar` of the member's version");
-    }
-
-    const sbe::Decoder<M>& operator*() const { return decoder_; }
-    const sbe::Decoder<M>* operator->() const { return &decoder_; }
-
-  private:
-    MemberAnswer(std::shared_ptr<const std::vector<std::byte>> bytes, const sbe::Decoder<M>& decoder)
-        : bytes_(std::move(bytes)), decoder_(decoder) {}
-
-    std::shared_ptr<const std::vector<std::byte>> bytes_;
-    sbe::Decoder<M> decoder_;
-};
-
-using MemberStatus = MemberAnswer<cluster::StatusAnswer>;
-
-class MemberLine {
-  public:
-    /// timeout: for each question, and for each command as a whole.
-    explicit MemberLine(Duration timeout) : timeout_(timeout) {}
     virtual ~MemberLine() = default;
     MemberLine(const MemberLine&) = delete;
     MemberLine& operator=(const MemberLine&) = delete;
 
-    /// Waits for the answer, which is returned as it came. member: whom the verb is about.
-    /// errors: nobody answers in time, or a signal came.
-    [[nodiscard]] Result<std::vector<std::byte>> ask(cluster::OperatorVerb verb, std::int32_t member) {
-        return ask_with(verb, member, {});
-    }
-
-    [[nodiscard]] Result<MemberStatus> status() {
-        FULMAR_TRY(bytes, ask(cluster::OperatorVerb::kStatus, -1));
-        return MemberStatus::read(std::move(bytes));
-    }
-
-    /// Gives a command, and repeats it while the member says that it has done nothing yet. `rest` follows the
-    /// request.  errors: why it was not carried out.
-    [[nodiscard]] Status command(
-        cluster::OperatorVerb verb, std::int32_t member, std::span<const std::byte> rest = {});
-    /// From now on the line leads to this member.  errors: it cannot, and stays as it is.
+    [[nodiscard]] CallResult<operator_client::AnswerBytes> ask(
+        const sequencer::StatusQuestion& question) override;
+    /// errors: why the command was not carried out.
+    [[nodiscard]] CallResult<Done> command(const operator_client::ClusterCommand& command);
+    /// Sends later requests to this member.  errors: it cannot be reached this way, and nothing changes.
     [[nodiscard]] virtual Status turn_to(std::int32_t member) = 0;
-    /// Completes the commands in `advice`, so that they reach the members as this line does.
-    [[nodiscard]] virtual std::string with_reach(std::string advice) const = 0;
-    [[nodiscard]] virtual Instant now() const = 0;
-    /// Returns a clause about a recent refusal by or of the tool's driver, or an empty text.
+    /// Returns a clause about a sealed link of the tool's driver that was refused lately, or an empty text.
     [[nodiscard]] virtual std::string link_refusal() const { return {}; }
+    [[nodiscard]] const operator_client::Reach& reach() const { return connection_.reach(); }
+    [[nodiscard]] Instant now() const { return client_.now(); }
 
   protected:
-    using Outcome = MemberAnswer<cluster::OperatorAnswer>;
-    /// The pause before a command is repeated, and between two looks at the leader.
-    static constexpr double kRepeatPause_s = 0.02;
-
-    [[nodiscard]] virtual Result<std::vector<std::byte>> ask_with(
-        cluster::OperatorVerb verb, std::int32_t member, std::span<const std::byte> rest) = 0;
-    /// Returns the first status that names a leader. A command would get lost on its way to a dead one.
-    [[nodiscard]] Result<MemberStatus> await_leader(Instant end);
-    [[nodiscard]] Status status_of(const sbe::Decoder<cluster::OperatorAnswer>& outcome) const;
-    [[nodiscard]] static bool is_worth_repeating(const sbe::Decoder<cluster::OperatorAnswer>& outcome) {
-        return outcome.get<"isTransient">().value_or(0) != 0;
-    }
-    [[nodiscard]] static Unexpected<Error> no_outcome();
-    [[nodiscard]] Duration timeout() const { return timeout_; }
+    /// The derived class owns all three. `driver` is null if the driver's end is not to be watched.
+    MemberLine(Client& client, operator_client::Connection& connection, DriverCheck* driver)
+        : client_(client), connection_(connection), driver_(driver) {}
 
   private:
-    const Duration timeout_;
+    Client& client_;
+    operator_client::Connection& connection_;
+    DriverCheck* const driver_;
 };
 
 /// The options of a verb that shows a status.
@@ -115,7 +55,7 @@ struct StatusOptions {
 
 [[nodiscard]] std::shared_ptr<StatusOptions> add_status_options(CLI::App& verb);
 /// With --members the line leads to the leader if that answers, and else to the member that knows most.
-[[nodiscard]] Result<std::unique_ptr<MemberLine>> open_line(
+[[nodiscard]] CallResult<std::unique_ptr<MemberLine>> open_line(
     const StatusOptions& options, std::string_view verb);
 
 /// Returns how the operator who has asked for this status reaches its member.
@@ -128,8 +68,5 @@ struct StatusOptions {
 void print_outcome(const Common& common, const std::string& text, bool is_finished = true);
 
 using config::shell_word;
-
-/// The correlation id with which each answer of a member begins.
-[[nodiscard]] std::optional<std::int64_t> correlation_of(std::span<const std::byte> answer);
 
 }  // namespace fulmar::cli

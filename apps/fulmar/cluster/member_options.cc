@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "apps/fulmar/cluster_option.h"
-#include "config/advice.h"
 #include "drivers/client_runtime/route_search.h"
 #include "drivers/flags/number_flags.h"
 #include "drivers/secret_file/credentials.h"
@@ -20,16 +19,18 @@ Duration timeout_of(double timeout_s) {
     return nanoseconds(static_cast<std::int64_t>(std::min(timeout_s, kYear) * 1e9));
 }
 
-std::string MemberLogin::as_options() const {
-    const auto option = [](const std::string& name, const std::string& value) {
-        return value.empty() ? "" : " " + name + " " + config::shell_word(value);
-    };
-    if (const drivers::ClusterFile* file = cluster_in_use();
-        file != nullptr && file->members == addresses.members && file->credentials_file == credentials_file) {
-        return "--cluster " + config::shell_word(file->path) + option("--channel", addresses.channel);
+std::vector<std::string> MemberLogin::as_options() const {
+    const drivers::ClusterFile* file = cluster_in_use();
+    std::vector<std::string> options{"--members", addresses.members};
+    if (file != nullptr && file->members == addresses.members && file->credentials_file == credentials_file) {
+        options = {"--cluster", file->path};
+    } else if (!credentials_file.empty()) {
+        options.insert(options.end(), {"--credentials-file", credentials_file});
     }
-    return "--members " + config::shell_word(addresses.members) +
-           option("--credentials-file", credentials_file) + option("--channel", addresses.channel);
+    if (!addresses.channel.empty()) {
+        options.insert(options.end(), {"--channel", addresses.channel});
+    }
+    return options;
 }
 
 Result<ClusterClientOptions> MemberLogin::session_options(Client& client, std::string client_name) const {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "apps/fulmar/command.h"
 #include "fulmar/client.h"
@@ -26,7 +27,7 @@ struct MemberLogin {
 
     [[nodiscard]] Duration timeout() const { return timeout_of(timeout_s); }
     /// Returns the options by which another command reaches the same members with the same login.
-    [[nodiscard]] std::string as_options() const;
+    [[nodiscard]] std::vector<std::string> as_options() const;
     /// errors: the file of credentials cannot be read, or there is no route to the members.
     [[nodiscard]] Result<ClusterClientOptions> session_options(Client& client, std::string client_name) const;
 };

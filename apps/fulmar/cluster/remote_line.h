@@ -1,5 +1,4 @@
-/// Questions and commands to the members of a cluster over the network
-/// (cluster_member/operators/remote_status.h).
+/// Questions and commands to the members of a cluster over the network.
 #pragma once
 
 #include <memory>
@@ -12,7 +11,7 @@ namespace fulmar::cli {
 /// Asks all members, and returns a line to the leader. If no leader answers, the line leads to the member
 /// with the highest term and the longest log.
 /// errors: no member answers, the members are of an older version, or they refuse the credentials.
-[[nodiscard]] Result<std::unique_ptr<MemberLine>> open_remote_line(
+[[nodiscard]] CallResult<std::unique_ptr<MemberLine>> open_remote_line(
     const Common& common, std::string_view verb, const MemberLogin& login);
 
 }  // namespace fulmar::cli

@@ -13,6 +13,7 @@
 #include "apps/fulmar/cluster/member_troubles.h"
 #include "apps/fulmar/cluster/status_history.h"
 #include "base/units.h"
+#include "config/advice_text.h"
 #include "raft/types.h"
 
 namespace fulmar::cli {
@@ -196,7 +197,8 @@ void print_status(const MemberStatus& status, const health::Reader& reader) {
 /// The line is closed before anything is printed, so that a closed pipe leaves no driver's directory behind.
 Result<MemberStatus> fetch_status(const StatusOptions& options) {
     FULMAR_TRY(line, open_line(options, "cluster"));
-    return line->status();
+    FULMAR_TRY(status, line->status());
+    return status;
 }
 
 }  // namespace

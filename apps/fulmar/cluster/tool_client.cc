@@ -20,7 +20,6 @@ namespace fulmar::cli {
 namespace {
 
 constexpr Duration kDriverCheckInterval = milliseconds(100);
-constexpr std::string_view kDriverEnd = "this machine's member or driver has ended";
 
 /// A process of another container seems to be gone too, but it holds the lock on its directory. The drivers
 /// that take no lock are those without a history.
@@ -52,7 +51,7 @@ bool has_driver_ended(const std::string& dir) {
     return !driver || driver->heartbeat_age_ms() < 0 || was_killed(*driver);
 }
 
-Status DriverCheck::poll(const Client& client) {
+operator_client::CallResult<Done> DriverCheck::poll(const Client& client) {
     if (client.now() < due_) {
         return Done{};
     }
@@ -60,13 +59,9 @@ Status DriverCheck::poll(const Client& client) {
     if (!client.terminal_error() && !has_driver_ended(client.dir())) {
         return Done{};
     }
-    return fail(ErrorCode::kGeneric,
-        fmt::format("{} in {}: ask another member, and look at its status before you repeat a command",
-            kDriverEnd, client.dir()));
-}
-
-bool is_driver_end(const Error& error) {
-    return error.message.starts_with(kDriverEnd);
+    return Unexpected{operator_client::CallError(operator_client::CallCause::kDriverEnded,
+        "this machine's member or driver has ended in " + client.dir() +
+            ": ask another member, and look at its status before you repeat a command")};
 }
 
 Result<ToolClient> ToolClient::open(const Common& common, std::string_view verb) {

@@ -8,6 +8,7 @@
 #include "apps/fulmar/command.h"
 #include "fulmar/client.h"
 #include "fulmar/driver.h"
+#include "operator_client/call_result.h"
 
 namespace fulmar::cli {
 
@@ -19,14 +20,12 @@ namespace fulmar::cli {
 /// Lets a verb that waits for an answer see the end of its driver, which may be a member's.
 class DriverCheck {
   public:
-    /// Call it in each round.  errors: one for which is_driver_end() is true.
-    [[nodiscard]] Status poll(const Client& client);
+    /// Call it in each round.  errors: one whose cause is kDriverEnded.
+    [[nodiscard]] operator_client::CallResult<Done> poll(const Client& client);
 
   private:
     Instant due_;
 };
-
-[[nodiscard]] bool is_driver_end(const Error& error);
 
 class ToolClient {
   public:

@@ -1,7 +1,5 @@
 // fulmar sequencer continue, halt, promote, retire, skip, snapshot and switch: what operators do to writers
 // by way of the log.
-#include <algorithm>
-#include <array>
 #include <chrono>
 #include <fmt/format.h>
 #include <memory>
@@ -10,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "apps/fulmar/cluster/await_call.h"
 #include "apps/fulmar/cluster/member_options.h"
 #include "apps/fulmar/cluster/operator_line.h"
 #include "apps/fulmar/cluster/tool_client.h"
@@ -18,91 +17,27 @@
 #include "apps/fulmar/stream_options.h"
 #include "cluster_client/connector.h"
 #include "config/text.h"
-#include "fulmar/sbe/decoder.h"
-#include "fulmar/sbe/encoder.h"
-#include "sequencer/leader/control/operator_schema.h"
-#include "sequencer/order/schema.h"
+#include "operator_client/sequencer_calls.h"
+#include "sequencer/leader/control/operator_wire.h"
 
 namespace fulmar::cli {
 
 namespace {
 
-using sequencer::ControlAnswer;
-using sequencer::ControlRequest;
+using sequencer::ControlCommand;
+using sequencer::ControlOutcome;
 using sequencer::ControlVerb;
-
-constexpr std::size_t kSourceNameMax = 255;
-/// The leader says itself when replicas take too long. Who hears nothing for so much longer has no leader.
-constexpr Duration kControlAnswerTimeout = seconds(2);
+using sequencer::SwitchWay;
 
 struct ControlOptions {
     Common common;
     MemberLogin login;
-    std::string name;
-    std::string replica;  ///< or an index, a version, kGiveUp or kEarlier
-    std::uint64_t drop = 0;
+    ControlCommand command;  ///< Its verb is set for each step.
     bool frees_log = false;
 };
 
-/// Sends one command to the leader, and again to the next leader, until it is answered.
-class ControlCall final : private cluster_client::Companion {
-  public:
-    ControlCall(
-        Client& client, cluster_client::Session& session, ControlVerb verb, const ControlOptions& options)
-        : session_(session),
-          correlation_id_(client.next_correlation_id()),
-          verb_(verb),
-          options_(options),
-          deadline_(client.now() + options.login.timeout()) {
-        session_.set_companion(this);
-    }
-    ~ControlCall() { session_.set_companion(nullptr); }
-    ControlCall(const ControlCall&) = delete;
-    ControlCall& operator=(const ControlCall&) = delete;
-
-    void poll(Instant now) {
-        (void)session_.poll(now);
-        is_sent_ = is_sent_ || (session_.is_open() && send(now));
-    }
-    /// Why it is not done, or nothing, once the leader has said so.
-    [[nodiscard]] const std::optional<std::string>& refusal() const { return refusal_; }
-
-  private:
-    [[nodiscard]] std::uint16_t schema_id() const override { return sequencer::SequencerSchema::kId; }
-    void on_message(std::span<const std::byte> message) override {
-        const auto answer = sbe::Decoder<ControlAnswer>::decode(message);
-        if (answer && answer->get<"clusterSessionId">() == session_.id() &&
-            answer->get<"correlationId">() == correlation_id_) {
-            refusal_ = std::string(answer->data<"refusal">());
-        }
-    }
-    void on_new_leader() override { is_sent_ = false; }
-    /// Each leader gets the time that is left.
-    [[nodiscard]] bool send(Instant now) {
-        std::array<std::byte, sbe::encoded_length<ControlRequest> + 2 * kSourceNameMax> buffer;
-        sbe::Encoder<ControlRequest> request(buffer);
-        request.set<"clusterSessionId">(session_.id())
-            .set<"correlationId">(correlation_id_)
-            .set<"timeout">(std::max((deadline_ - now).ns, std::int64_t{0}))
-            .set<"verb">(verb_);
-        request.data<"name">(options_.name);
-        request.data<"replica">(options_.replica);
-        const std::span<const std::byte> bytes = *request.finish();
-        return session_.offer_as_is({&bytes, 1}).is_ok();
-    }
-    /// The leader has it then, and says nothing until it is done, however long that takes.
-    [[nodiscard]] bool is_waiting() const override { return !is_sent_; }
-
-    cluster_client::Session& session_;
-    const std::int64_t correlation_id_;
-    const ControlVerb verb_;
-    const ControlOptions& options_;
-    const Instant deadline_;
-    bool is_sent_ = false;
-    std::optional<std::string> refusal_;
-};
-
-Result<std::unique_ptr<cluster_client::Session>> open_session(Client& client, const ControlOptions& options) {
+CallResult<std::unique_ptr<cluster_client::Session>> open_session(
+    Client& client, const ControlOptions& options) {
     FULMAR_TRY(session, options.login.session_options(client, "fulmar-sequencer"));
     FULMAR_TRY(connector, cluster_client::Connector::create(client, std::move(session)));
     Waiter waiter(client);
@@ -120,48 +55,33 @@ Result<std::unique_ptr<cluster_client::Session>> open_session(Client& client, co
     }
 }
 
-Status command_as_admin(const ControlOptions& options, ControlVerb verb) {
+CallResult<ControlOutcome> command_as_admin(const ControlOptions& options) {
     FULMAR_TRY(client, ToolClient::open(options.common, "sequencer"));
     FULMAR_TRY(session, open_session(*client, options));
-    ControlCall call(*client, *session, verb, options);
-    const Instant end = client->now() + options.login.timeout() + kControlAnswerTimeout;
-    Waiter waiter(*client);
+    operator_client::SequencerSessionCall call(*session, options.command,
+        {client->next_correlation_id(), client->now() + options.login.timeout(),
+            {.options = options.login.as_options()}});
     DriverCheck driver;
-    while (!call.refusal()) {
-        FULMAR_TRY_VOID(driver.poll(*client));
-        call.poll(client->now());
-        if (!session->is_open()) {
-            return Unexpected{Error(*session->error())};
-        }
-        if (client->now() > end || !await_news(waiter)) {
-            return fail(ErrorCode::kGeneric, "the cluster has not answered; is it a sequencer?");
-        }
-    }
-    session->close();
-    return call.refusal()->empty()
-               ? Status(Done{})
-               : fail(ErrorCode::kGeneric, config::with_members(*call.refusal(), options.login.as_options()));
+    return await_call(*client, call, &driver);
 }
 
 /// Uses a member's directory unless the operator logs in, or names a cluster that has no member here.
-Status give_command_once(const ControlOptions& options, ControlVerb verb) {
+CallResult<ControlOutcome> give_command_once(const ControlOptions& options) {
     FULMAR_TRY(line, OperatorLine::open_instead_of_login(options.common, "sequencer", options.login));
-    if (line != nullptr) {
-        return line->command(verb, options.name, options.replica);
-    }
-    return command_as_admin(options, verb);
+    return line != nullptr ? line->control(options.command) : command_as_admin(options);
 }
 
 /// With --members the command outlasts this machine's member, as it outlasts a leader. `options` then name
 /// that member's directory no longer.
-Status give_command(ControlOptions& options, ControlVerb verb) {
+CallResult<ControlOutcome> give_command(ControlOptions& options, ControlVerb verb) {
+    options.command.verb = verb;
     const auto begin = std::chrono::steady_clock::now();
     ControlOptions attempt = options;
     for (;;) {
-        Status done = give_command_once(attempt, verb);
+        CallResult<ControlOutcome> done = give_command_once(attempt);
         const std::chrono::duration<double> taken = std::chrono::steady_clock::now() - begin;
         attempt.login.timeout_s = options.login.timeout_s - taken.count();
-        if (done || !is_driver_end(done.error()) || options.login.addresses.members.empty() ||
+        if (!has_failed_by(done, CallCause::kDriverEnded) || options.login.addresses.members.empty() ||
             attempt.login.timeout_s <= 0) {
             return done;
         }
@@ -171,39 +91,41 @@ Status give_command(ControlOptions& options, ControlVerb verb) {
     }
 }
 
-std::string outcome_text(const ControlOptions& options, ControlVerb verb) {
-    const std::string name = "'" + options.name + "'";
-    const std::string replica = "replica '" + options.replica + "' of " + name;
-    switch (verb) {
+std::string outcome_text(const ControlCommand& command) {
+    const std::string name = "'" + command.name + "'";
+    const std::string replica = "replica '" + command.replica + "' of " + name;
+    const std::string index = std::to_string(command.index);
+    const std::string version = std::to_string(command.version);
+    switch (command.verb) {
         case ControlVerb::kHalt: return name + " is halted: its writers end, and nobody waits for it";
         case ControlVerb::kContinue:
             return name + " goes on with the replicas that agree with the order, and parked ones try again";
         case ControlVerb::kPromote:
-            return (options.replica.empty() ? "a standby of " + name : replica) + " writes now";
+            return (command.replica.empty() ? "a standby of " + name : replica) + " writes now";
         case ControlVerb::kRetire:
             return name + " is retired: its programs end, and the members keep nothing for it";
         case ControlVerb::kDropSnapshot:
-            return "the snapshot of " + name + " at index " + options.replica +
+            return "the snapshot of " + name + " at index " + index +
                    " is withdrawn: replicas that start now use another one";
         case ControlVerb::kSkip:
-            return name + " skips index " + options.replica +
+            return name + " skips index " + index +
                    ": parked replicas go on, and those that have ended can start again";
         case ControlVerb::kCancelSwitch:
             return "the hand-over of " + name + " is cancelled: its active version goes on";
-        case ControlVerb::kSwitch: return name + " has switched to version " + options.replica;
-        case ControlVerb::kPlanSwitch: return name + " would switch to version " + options.replica;
+        case ControlVerb::kSwitch: return name + " has switched to version " + version;
+        case ControlVerb::kPlanSwitch: return name + " would switch to version " + version;
         case ControlVerb::kPlanChecks:
         case ControlVerb::kSnapshot: break;
     }
-    if (!options.replica.empty()) {
+    if (!command.replica.empty()) {
         return replica + " has stored a snapshot";
     }
-    return "each replica" + (options.name.empty() ? "" : " of " + name) +
+    return "each replica" + (command.name.empty() ? "" : " of " + name) +
            " that keeps snapshots has stored one";
 }
 
 std::string check_name(const std::string& name) {
-    return name.size() <= kSourceNameMax ? "" : "names have at most 255 characters";
+    return name.size() <= ControlCommand::kNameMax ? "" : "names have at most 255 characters";
 }
 
 std::string check_index(const std::string& text) {
@@ -231,49 +153,50 @@ CLI::Option* add_name(CLI::App& verb, const char* what, std::string& name, const
 
 /// Says what a hand-over would not check, and returns that for JSON. An older leader cannot tell.
 nlohmann::ordered_json warn_of_unchecked(ControlOptions& options) {
-    const Status checked = give_command(options, ControlVerb::kPlanChecks);
-    if (checked || !checked.error().message.starts_with(sequencer::switch_way::kUnchecked)) {
+    const auto checked = give_command(options, ControlVerb::kPlanChecks);
+    if (!checked || checked->unchecked.empty()) {
         return nullptr;
     }
+    const std::string warning = "a loss of state would go unnoticed: " + checked->unchecked;
     if (!options.common.json) {
-        fmt::print("{}\n", checked.error().message);
+        fmt::print("{}\n", warning);
         (void)std::fflush(stdout);
     }
-    return checked.error().message;
+    return warning;
 }
 
 /// Asks for the way first, so that the operator knows whether gateways are about to wait.
 Status switch_version(ControlOptions& options, bool is_dry_run) {
-    namespace ways = sequencer::switch_way;
-    Status plan = give_command(options, ControlVerb::kPlanSwitch);
-    const std::string way = plan ? "" : plan.error().message;
-    if (way != ways::kInPlace && way != ways::kByHandOver && way != ways::kByUndoing && way != ways::kNone) {
-        return plan;
+    FULMAR_TRY(plan, give_command(options, ControlVerb::kPlanSwitch));
+    if (!plan.way) {
+        return Done{};
     }
-    const auto unchecked = way == ways::kByHandOver ? warn_of_unchecked(options) : nullptr;
-    const bool switches = !is_dry_run && way != ways::kNone;
-    if (switches && way == ways::kByHandOver && !options.common.json) {
+    const SwitchWay way = *plan.way;
+    const ControlCommand planned = options.command;
+    const auto unchecked = way == SwitchWay::kByHandOver ? warn_of_unchecked(options) : nullptr;
+    const bool switches = !is_dry_run && way != SwitchWay::kAlreadyActive;
+    if (switches && way == SwitchWay::kByHandOver && !options.common.json) {
         fmt::print(stderr,
             "handing over to version {}, for up to {} s; gateways wait unless the application is optional\n",
-            options.replica, options.login.timeout().ns / seconds(1).ns);
+            planned.version, options.login.timeout().ns / seconds(1).ns);
     }
     if (switches) {
         FULMAR_TRY_VOID(give_command(options, ControlVerb::kSwitch));
     }
-    std::string text =
-        way == ways::kNone
-            ? fmt::format("version {} of '{}' is {}", options.replica, options.name, way)
-            : outcome_text(options, switches ? ControlVerb::kSwitch : ControlVerb::kPlanSwitch) + " " + way;
-    if (way == ways::kByHandOver) {
+    const std::string how(sequencer::to_string(way));
+    std::string text = way == SwitchWay::kAlreadyActive
+                           ? fmt::format("version {} of '{}' is {}", planned.version, planned.name, how)
+                           : outcome_text(switches ? options.command : planned) + " " + how;
+    if (way == SwitchWay::kByHandOver) {
         text +=
             "; a hand-over does not compare the migrated state with the former one, but the new build's --replay does";
     }
-    if (way == ways::kByUndoing) {
+    if (way == SwitchWay::kByUndoing) {
         text += "; the other version has written nothing, but its effects outside the order are not undone";
     }
     if (options.common.json) {
         print_json(
-            {{"pass", true}, {"finished", true}, {"outcome", text}, {"way", way}, {"unchecked", unchecked}});
+            {{"pass", true}, {"finished", true}, {"outcome", text}, {"way", how}, {"unchecked", unchecked}});
     } else {
         print_outcome(options.common, text);
     }
@@ -283,18 +206,18 @@ Status switch_version(ControlOptions& options, bool is_dry_run) {
 /// An application claims the log from the older of its last two snapshots, so only the new one may stay.
 Status free_log(ControlOptions& options) {
     FULMAR_TRY_VOID(give_command(options, ControlVerb::kSnapshot));
-    options.replica = sequencer::kEarlier;
-    Status done = give_command(options, ControlVerb::kDropSnapshot);
-    if (!done && done.error().message.starts_with("'" + options.replica + "' is no index")) {
+    options.command.drops_earlier = true;
+    const auto done = give_command(options, ControlVerb::kDropSnapshot);
+    if (has_failed_by(done, CallCause::kLeaderOlder)) {
         return fail(ErrorCode::kNotSupported,
             "the snapshots are stored, but the leader is of an older version, which cannot drop the earlier ones: upgrade it");
     }
-    if (done) {
-        print_outcome(options.common,
-            (options.name.empty() ? "each application" : "'" + options.name + "'") +
-                " claims only the log after its new snapshot; the members remove the rest unless `retention` or another claim keeps it");
-    }
-    return done;
+    FULMAR_TRY_VOID(done);
+    const std::string& name = options.command.name;
+    print_outcome(options.common,
+        (name.empty() ? "each application" : "'" + name + "'") +
+            " claims only the log after its new snapshot; the members remove the rest unless `retention` or another claim keeps it");
+    return Done{};
 }
 
 Run run_control(std::shared_ptr<ControlOptions> options, ControlVerb asked, std::string name) {
@@ -304,19 +227,13 @@ Run run_control(std::shared_ptr<ControlOptions> options, ControlVerb asked, std:
             const Status done = free_log(*options);
             return done ? kExitPass : report(name, done.error());
         }
-        const ControlVerb verb = options->drop == 0 ? asked : ControlVerb::kDropSnapshot;
-        if (options->drop != 0) {
-            options->replica = std::to_string(options->drop);
-        }
-        const Status done = give_command(*options, verb);
-        if (!done && done.error().message.starts_with(sequencer::kExplained)) {
-            print_outcome(options->common, done.error().message.substr(sequencer::kExplained.size()));
-            return kExitPass;
-        }
+        const bool drops = asked == ControlVerb::kSnapshot && options->command.index != 0;
+        const auto done = give_command(*options, drops ? ControlVerb::kDropSnapshot : asked);
         if (!done) {
             return report(name, done.error());
         }
-        print_outcome(options->common, outcome_text(*options, verb));
+        print_outcome(
+            options->common, done->explanation.empty() ? outcome_text(options->command) : done->explanation);
         return kExitPass;
     };
 }
@@ -327,14 +244,15 @@ Run add_sequencer_continue(CLI::App& sequencer) {
     auto* verb = sequencer.add_subcommand("continue",
         "release an application that is held because its replicas differ, or let parked replicas try again");
     auto options = add_control_options(*verb);
-    add_name(*verb, "APPLICATION", options->name, "the name under which its replicas write")->required();
+    add_name(*verb, "APPLICATION", options->command.name, "the name under which its replicas write")
+        ->required();
     verb->footer(
         "An application is held when more of its replicas differ from the order than agree with it; `fulmar\n"
         "sequencer status` names them. From this command on the order stands as it is: the replicas that agree\n"
         "with it write again, and those that differ write nothing. `fulmar sequencer halt` ends all of them instead.\n"
         "If as many differ as agree, the application runs on but takes no snapshots until this command.\n"
         "If none agrees, those that differ write again. A corrected build passes the accepted answers at each start.");
-    options->replica = sequencer::kExplain;
+    options->command.wants_explanation = true;
     return run_control(std::move(options), ControlVerb::kContinue, "continue");
 }
 
@@ -342,7 +260,8 @@ Run add_sequencer_halt(CLI::App& sequencer) {
     auto* verb = sequencer.add_subcommand(
         "halt", "stop everything that writes under a name: a gateway, or all replicas of an application");
     auto options = add_control_options(*verb);
-    add_name(*verb, "SOURCE", options->name, "the name, as `fulmar sequencer status` shows it")->required();
+    add_name(*verb, "SOURCE", options->command.name, "the name, as `fulmar sequencer status` shows it")
+        ->required();
     verb->footer(
         "The programs that write under the name are notified and stop. A program that opens the name again\n"
         "may write: a gateway in a new epoch, an application's replicas from where they stopped. The members\n"
@@ -353,8 +272,9 @@ Run add_sequencer_halt(CLI::App& sequencer) {
 Run add_sequencer_promote(CLI::App& sequencer) {
     auto* verb = sequencer.add_subcommand("promote", "let an application's standby write what it computes");
     auto options = add_control_options(*verb);
-    add_name(*verb, "APPLICATION", options->name, "the name under which its replicas write")->required();
-    add_name(*verb, "REPLICA", options->replica, "the standby's --replica; default: every standby");
+    add_name(*verb, "APPLICATION", options->command.name, "the name under which its replicas write")
+        ->required();
+    add_name(*verb, "REPLICA", options->command.replica, "the standby's --replica; default: every standby");
     verb->footer(
         "The command ends when the standby writes. Other replicas go on as before: the order has each message\n"
         "once. A promoted replica that is started again with --standby is a standby again.");
@@ -365,9 +285,10 @@ Run add_sequencer_retire(CLI::App& sequencer) {
     auto* verb = sequencer.add_subcommand(
         "retire", "give up an application, a gateway or a backup, and all that the members keep for it");
     auto options = add_control_options(*verb);
-    add_name(*verb, "NAME", options->name, "the name, as `fulmar sequencer status` shows it")->required();
+    add_name(*verb, "NAME", options->command.name, "the name, as `fulmar sequencer status` shows it")
+        ->required();
     verb->add_flag_callback(
-        "--give-up", [options] { options->replica = sequencer::kGiveUp; },
+        "--give-up", [options] { options->command.gives_up_state = true; },
         "erase an application's state; without this, an application is not retired");
     verb->footer(
         "The programs that run under the name end. The members remove its snapshots, keep no log for it, and\n"
@@ -379,11 +300,12 @@ Run add_sequencer_retire(CLI::App& sequencer) {
 Run add_sequencer_snapshot(CLI::App& sequencer) {
     auto* verb = sequencer.add_subcommand("snapshot", "have applications store snapshots now");
     auto options = add_control_options(*verb);
-    auto* application = add_name(*verb, "APPLICATION", options->name, "the application; default: all");
+    auto* application =
+        add_name(*verb, "APPLICATION", options->command.name, "the application; default: all");
     auto* replica =
-        add_name(*verb, "REPLICA", options->replica, "the replica; default: each one that writes");
-    verb->add_option(
-            "--drop", options->drop, "take none, but withdraw the application's snapshot at this index")
+        add_name(*verb, "REPLICA", options->command.replica, "the replica; default: each one that writes");
+    verb->add_option("--drop", options->command.index,
+            "take none, but withdraw the application's snapshot at this index")
         ->type_name("INDEX")
         ->check(check_index)
         ->needs(application)
@@ -402,8 +324,14 @@ Run add_sequencer_skip(CLI::App& sequencer) {
     auto* verb = sequencer.add_subcommand(
         "skip", "let an application pass a message or a timer at which all its replicas throw or die");
     auto options = add_control_options(*verb);
-    add_name(*verb, "APPLICATION", options->name, "the name under which its replicas write")->required();
-    add_name(*verb, "INDEX", options->replica, "the index that `fulmar sequencer status` names")
+    add_name(*verb, "APPLICATION", options->command.name, "the name under which its replicas write")
+        ->required();
+    // CLI11 would read a number with a leading zero as octal.
+    const auto set_index = [options](const std::string& text) {
+        options->command.index = static_cast<std::uint64_t>(config::parse_int64(text).value_or(0));
+    };
+    verb->add_option_function<std::string>(
+            "INDEX", set_index, "the index that `fulmar sequencer status` names")
         ->required()
         ->check(check_index);
     verb->footer(
@@ -416,10 +344,10 @@ Run add_sequencer_switch(CLI::App& sequencer) {
     auto* verb =
         sequencer.add_subcommand("switch", "make another version of an application active, or go back");
     auto options = add_control_options(*verb);
-    add_name(*verb, "APPLICATION", options->name, "the name under which its replicas write")->required();
+    add_name(*verb, "APPLICATION", options->command.name, "the name under which its replicas write")
+        ->required();
     auto* to = verb->add_option_function<std::uint32_t>(
-        "--to", [options](std::uint32_t version) { options->replica = std::to_string(version); },
-        "the version");
+        "--to", [options](std::uint32_t version) { options->command.version = version; }, "the version");
     auto* dry_run =
         verb->add_flag("--dry-run")->description("say how it would switch, or why it cannot")->needs(to);
     auto* cancel = verb->add_flag("--cancel")->description("end an open hand-over")->excludes(dry_run);

@@ -10,6 +10,7 @@
 #include "apps/fulmar/stream_options.h"
 #include "base/units.h"
 #include "cluster/end_schema.h"
+#include "config/advice_text.h"
 #include "drivers/memory_map/system_clock.h"
 #include "sequencer/client/end_check.h"
 #include "sequencer/client/feed_reader.h"
@@ -36,7 +37,7 @@ Error explain_for_export(const sequencer::Ending& ending) {
     if (ending.reason != EndReason::kOtherHistory) {
         return static_cast<const Error&>(ending);
     }
-    return {ending.code, ending.message.substr(0, ending.message.rfind("; ")) +
+    return {ending.code, config::without_advice(ending.message) +
                              "; the last lines may be of a history that is lost, so export them again"};
 }
 

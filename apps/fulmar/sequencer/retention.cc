@@ -9,7 +9,7 @@
 
 #include "backup/utc_text.h"
 #include "base/units.h"
-#include "sequencer/leader/control/operator_schema.h"
+#include "sequencer/leader/control/operator_wire.h"
 
 namespace fulmar::cli {
 namespace {
@@ -50,8 +50,9 @@ HolderWords words_of_holder(const sequencer::LogHolder& holder, const OrderStatu
     const VersionStatus* versions =
         source != status.sources.end() && source->versions ? &*source->versions : nullptr;
     const sequencer::ApplicationRetention* application = status.retention.find(holder.name);
-    if ((application != nullptr && application->is_required) || holder.detail.starts_with("former") ||
-        (versions != nullptr && holder.detail != fmt::format("version {}", versions->active))) {
+    const auto active = versions != nullptr ? std::optional(versions->active) : std::nullopt;
+    if ((application != nullptr && application->is_required) ||
+        sequencer::names_inactive_version(holder.detail, active)) {
         return {"inactive_version", "inactive version"};
     }
     return versions != nullptr && versions->is_optional
@@ -98,10 +99,10 @@ nlohmann::ordered_json kept_application_json(
 
 }  // namespace
 
-Result<RetentionView> view_retention(MemberLine& line) {
+Result<RetentionView> view_retention(StatusSource& line) {
     RetentionView view;
     for (std::int32_t first = 0;;) {
-        FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kRetention, first));
+        FULMAR_TRY(bytes, line.ask({StatusTopic::kRetention, first}));
         FULMAR_TRY(answer, MemberAnswer<RetentionAnswer>::read(std::move(bytes)));
         view.is_active = answer->get<"isActive">() != 0;
         view.oldest = {.index = answer->get<"oldestIndex">(), .time_ns = answer->get<"oldestTime">()};

@@ -10,7 +10,7 @@
 namespace fulmar::cli {
 
 /// The member must be at level 2.  errors: the line's.
-[[nodiscard]] Result<sequencer::RetentionView> view_retention(MemberLine& line);
+[[nodiscard]] Result<sequencer::RetentionView> view_retention(StatusSource& line);
 
 [[nodiscard]] nlohmann::ordered_json retention_json(const OrderStatus& status);
 /// Prints all but the alarms.

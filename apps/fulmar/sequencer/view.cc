@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "apps/fulmar/command.h"
+#include "sequencer/leader/control/operator_wire.h"
+
 namespace fulmar::cli {
 
 namespace {
@@ -64,8 +67,8 @@ void take_sources(const sbe::Decoder<SequencerAnswer>& answer, OrderStatus& stat
     }
 }
 
-Status take_standbys(MemberLine& line, OrderStatus& status) {
-    FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kStandbys, -1));
+CallResult<Done> take_standbys(StatusSource& line, OrderStatus& status) {
+    FULMAR_TRY(bytes, line.ask({StatusTopic::kStandbys}));
     FULMAR_TRY(answer, MemberAnswer<sequencer::StandbysAnswer>::read(std::move(bytes)));
     for (const auto standby : answer->group<"standbys">()) {
         const auto application =
@@ -78,9 +81,9 @@ Status take_standbys(MemberLine& line, OrderStatus& status) {
     return Done{};
 }
 
-Status take_canaries(MemberLine& line, OrderStatus& status) {
-    FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kStandbys, sequencer::kCanariesInstead));
-    if (sbe::Decoder<sequencer::StandbysAnswer>::decode(bytes)) {
+CallResult<Done> take_canaries(StatusSource& line, OrderStatus& status) {
+    FULMAR_TRY(bytes, line.ask({StatusTopic::kCanaries}));
+    if (sequencer::is_declined(bytes)) {
         return Done{};  // The member is too old to know canaries.
     }
     FULMAR_TRY(answer, MemberAnswer<sequencer::CanariesAnswer>::read(std::move(bytes)));
@@ -94,8 +97,8 @@ Status take_canaries(MemberLine& line, OrderStatus& status) {
     return Done{};
 }
 
-Status take_unchecked(MemberLine& line, OrderStatus& status) {
-    FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kStandbys, sequencer::kUncheckedInstead));
+CallResult<Done> take_unchecked(StatusSource& line, OrderStatus& status) {
+    FULMAR_TRY(bytes, line.ask({StatusTopic::kUnchecked}));
     const auto answer = sbe::Decoder<sequencer::UncheckedAnswer>::decode(bytes);
     if (!answer) {
         return Done{};
@@ -111,9 +114,9 @@ Status take_unchecked(MemberLine& line, OrderStatus& status) {
     return Done{};
 }
 
-Status take_versions(MemberLine& line, OrderStatus& status) {
-    FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kStandbys, sequencer::kVersionsInstead));
-    if (sbe::Decoder<sequencer::StandbysAnswer>::decode(bytes)) {
+CallResult<Done> take_versions(StatusSource& line, OrderStatus& status) {
+    FULMAR_TRY(bytes, line.ask({StatusTopic::kVersions}));
+    if (sequencer::is_declined(bytes)) {
         return Done{};  // The cluster is below level 3.
     }
     FULMAR_TRY(answer, MemberAnswer<sequencer::VersionsAnswer>::read(std::move(bytes)));
@@ -139,8 +142,8 @@ Status take_versions(MemberLine& line, OrderStatus& status) {
 }
 
 /// Asks the member for its sources from number `first` on. One answer may hold a part of them.
-Result<MemberAnswer<SequencerAnswer>> ask_for_sources(MemberLine& line, std::int32_t first) {
-    FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kSequencer, first));
+CallResult<MemberAnswer<SequencerAnswer>> ask_for_sources(StatusSource& line, std::int32_t first) {
+    FULMAR_TRY(bytes, line.ask({StatusTopic::kSources, first}));
     return MemberAnswer<SequencerAnswer>::read(std::move(bytes));
 }
 
@@ -162,7 +165,7 @@ const SourceStatus* OrderStatus::log_holder() const {
     return holder;
 }
 
-Result<OrderStatus> view_order(MemberLine& line, bool measures_rate) {
+CallResult<OrderStatus> view_order(StatusSource& line, bool measures_rate) {
     FULMAR_TRY(before, ask_for_sources(line, 0));
     if (measures_rate && !wait_seconds(kRateSeconds)) {
         return fail(ErrorCode::kGeneric, "interrupted");

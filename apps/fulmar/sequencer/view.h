@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/fulmar/cluster/member_line.h"
+#include "apps/fulmar/cluster/status_source.h"
 #include "sequencer/leader/control/operator_schema.h"
 #include "sequencer/leader/status/counters.h"
 #include "sequencer/retention/retention_view.h"
@@ -98,6 +98,6 @@ struct OrderStatus {
 
 /// It takes a quarter of a second if it measures the rate.  errors: the line's, or the cluster is no
 /// sequencer.
-[[nodiscard]] Result<OrderStatus> view_order(MemberLine& line, bool measures_rate = true);
+[[nodiscard]] CallResult<OrderStatus> view_order(StatusSource& line, bool measures_rate = true);
 
 }  // namespace fulmar::cli

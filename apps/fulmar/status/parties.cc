@@ -24,7 +24,7 @@ Result<std::vector<Party>> ask_for_parties(MemberLine& line, const MemberStatus&
     if (!is_sequencer || parties.empty()) {
         return parties;
     }
-    FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kStandbys, sequencer::kPlacementsInstead));
+    FULMAR_TRY(bytes, line.ask({StatusTopic::kPlacements}));
     if (const auto answer = sbe::Decoder<sequencer::PlacementsAnswer>::decode(bytes)) {
         for (const auto writer : answer->group<"writers">()) {
             const std::string name(writer.data<"name">());

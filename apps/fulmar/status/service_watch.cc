@@ -19,11 +19,6 @@ namespace {
 /// A follower's own view is good enough, so its leader gets little time.
 constexpr double kLeaderDetour_s = 1;
 
-bool is_silence(const Error& error) {
-    return error.message.starts_with("no member answers") || error.message.starts_with("no answer came") ||
-           error.message.find("has stopped answering") != std::string::npos;
-}
-
 bool is_led_by_another(const MemberStatus& status) {
     return status->get<"leaderId">() >= 0 && status->get<"leaderId">() != status->get<"memberId">();
 }
@@ -50,8 +45,8 @@ std::optional<health::Trouble> address_conflict_in(const std::string& dir) {
 }
 
 /// Returns nothing if the member refuses the question, since it is no sequencer.
-Result<std::optional<OrderStatus>> order_if_any(MemberLine& line) {
-    FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kSequencer, 0));
+CallResult<std::optional<OrderStatus>> order_if_any(MemberLine& line) {
+    FULMAR_TRY(bytes, line.ask({StatusTopic::kSources}));
     if (!sbe::Decoder<sequencer::SequencerAnswer>::decode(bytes)) {
         return std::optional<OrderStatus>();
     }
@@ -60,11 +55,11 @@ Result<std::optional<OrderStatus>> order_if_any(MemberLine& line) {
 }
 
 /// A cluster file's driver may be that of a member which has just ended. The tool then starts its own.
-Result<std::unique_ptr<MemberLine>> open_by_any_driver(StatusOptions options, std::string_view verb) {
+CallResult<std::unique_ptr<MemberLine>> open_by_any_driver(StatusOptions options, std::string_view verb) {
     const auto* const file = cluster_in_use();
     if (file != nullptr && options.common.dir == file->driver_dir) {
         if (is_driver_running(file->driver_dir)) {
-            if (auto line = open_line(options, verb); line || is_silence(line.error())) {
+            if (auto line = open_line(options, verb); line || has_failed_by(line, CallCause::kSilence)) {
                 return line;
             }
         }
@@ -75,7 +70,7 @@ Result<std::unique_ptr<MemberLine>> open_by_any_driver(StatusOptions options, st
 
 }  // namespace
 
-Status ServiceWatch::open() {
+CallResult<Done> ServiceWatch::open() {
     FULMAR_TRY(line, open_by_any_driver(options_, verb_.get_name()));
     line_ = std::move(line);
     if (options_.is_remote()) {
@@ -86,7 +81,7 @@ Status ServiceWatch::open() {
     if (is_led_by_another(own) && !is_leader_closed_) {
         auto onward = open_remote_line({.dir = local_dir_}, verb_.get_name(),
             {.addresses = {.members = health_in(own).addresses}, .timeout_s = kLeaderDetour_s});
-        is_leader_closed_ = !onward && !is_silence(onward.error());
+        is_leader_closed_ = !onward && !has_failed_by(onward, CallCause::kSilence);
         if (onward) {
             if (const auto told = (*onward)->status();
                 told && (*told)->get<"role">() == cluster::StatusRole::kLeader) {
@@ -97,7 +92,7 @@ Status ServiceWatch::open() {
     return Done{};
 }
 
-Result<ServiceView> ServiceWatch::ask() {
+CallResult<ServiceView> ServiceWatch::ask() {
     if (line_ == nullptr) {
         FULMAR_TRY_VOID(open());
     }
@@ -136,14 +131,14 @@ Result<ServiceView> ServiceWatch::ask() {
 }
 
 Result<ServiceView> ServiceWatch::look() {
-    const auto is_settled = [](const Result<ServiceView>& view) {
+    const auto is_settled = [](const CallResult<ServiceView>& view) {
         return view && view->member && (*view->member)->get<"isServing">() != 0;
     };
     const bool is_line_old = line_ != nullptr;
-    Result<ServiceView> view = ask();
+    CallResult<ServiceView> view = ask();
     // The leader may have changed since the line was opened, or its driver may have ended.
     const bool is_misled = view && view->member && options_.is_remote() && is_led_by_another(*view->member);
-    if (!is_settled(view) && (is_line_old || is_misled || (!view && is_driver_end(view.error())))) {
+    if (!is_settled(view) && (is_line_old || is_misled || has_failed_by(view, CallCause::kDriverEnded))) {
         line_.reset();
         view = ask();
     }
@@ -153,10 +148,11 @@ Result<ServiceView> ServiceWatch::look() {
     if (stop_requested()) {
         return fail(ErrorCode::kGeneric, "interrupted");
     }
-    if (!view && (is_silence(view.error()) || is_driver_end(view.error()))) {
+    if (has_failed_by(view, CallCause::kSilence) || has_failed_by(view, CallCause::kDriverEnded)) {
         return ServiceView{.verdict = {silence_as_cause(view.error().message)}};
     }
-    return view;
+    FULMAR_TRY(seen, std::move(view));
+    return seen;
 }
 
 }  // namespace fulmar::cli

@@ -30,8 +30,8 @@ class ServiceWatch {
     [[nodiscard]] Result<ServiceView> look();
 
   private:
-    [[nodiscard]] Status open();
-    [[nodiscard]] Result<ServiceView> ask();
+    [[nodiscard]] CallResult<Done> open();
+    [[nodiscard]] CallResult<ServiceView> ask();
 
     const StatusOptions options_;
     const CLI::App& verb_;

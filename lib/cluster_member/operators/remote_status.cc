@@ -75,7 +75,7 @@ void RemoteStatus::take(const sbe::Decoder<RemoteRequest>& request, std::span<co
     visitor->question = Question{.correlation_id = request.get<"correlationId">(),
         .challenge_id = request.get<"challengeId">(),
         .verb = request.get<"verb">(),
-        .first = request.get<"memberId">(),
+        .member_id = request.get<"memberId">(),
         .credentials = {credentials.begin(), credentials.end()},
         .address_request = {address_request.begin(), address_request.end()},
         .role_refusal = may ? "" : explain_role(*peer, Right::kCommand)};
@@ -91,7 +91,7 @@ void RemoteStatus::answer(Visitor& visitor, const Question& question, Instant no
     }
     const std::int64_t id = question.correlation_id;
     if (is_question(question.verb)) {
-        visitor.egress->post(answers_.status(handler, {question.verb, id, question.first}, now), {});
+        visitor.egress->post(answers_.status(handler, {question.verb, id, question.member_id}, now), {});
     } else if (options_.remote_commands && options_.is_admin(*principal)) {
         give(visitor, question, *principal, now, handler);
     } else {
@@ -114,7 +114,7 @@ void RemoteStatus::give(Visitor& visitor, const Question& question, std::span<co
     sbe::Encoder<OperatorRequest>(command)
         .set<"correlationId">(visitor.given->own_id)
         .set<"verb">(question.verb)
-        .set<"memberId">(question.first);
+        .set<"memberId">(question.member_id);
     for (const std::vector<std::byte>& part : {question.address_request, encode_login_author(principal)}) {
         command.insert(command.end(), part.begin(), part.end());
     }

@@ -44,7 +44,7 @@ class RemoteStatus {
         std::int64_t correlation_id = 0;
         std::int64_t challenge_id = 0;
         OperatorVerb verb = OperatorVerb::kStatus;
-        std::int32_t first = 0;
+        std::int32_t member_id = 0;
         std::vector<std::byte> credentials;
         std::vector<std::byte> address_request;  ///< the SeatWanted that follows a command, if any
         std::string role_refusal;                ///< It is empty if its peer may ask this.

@@ -119,10 +119,6 @@ class Leader {
 
     /// Ends the writers of a source. Returns nothing if the caller must try again later.
     [[nodiscard]] std::optional<Status> halt(std::string_view name);
-    /// Instructs replicas. The operator gets the answer when they have done it.
-    void instruct(const sbe::Decoder<ControlRequest>& request, Instant now) {
-        instructions_.take(request, now);
-    }
     [[nodiscard]] ReplicaInstructions& instructions() { return instructions_; }
 
     // ---- for status, counters and warnings

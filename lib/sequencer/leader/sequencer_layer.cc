@@ -13,7 +13,7 @@
 #include "sequencer/leader/application_listing.h"
 #include "sequencer/leader/control/control_requests.h"
 #include "sequencer/leader/control/operator_commands.h"
-#include "sequencer/leader/control/operator_schema.h"
+#include "sequencer/leader/control/operator_wire.h"
 #include "sequencer/leader/feed_publisher.h"
 #include "sequencer/leader/feed_replays.h"
 #include "sequencer/leader/leader.h"
@@ -169,39 +169,23 @@ class SequencerLayer final : public OrderLayer {
     }
 
     Result<std::span<const std::byte>> answer(
-        const cluster::OperatorQuestion& question, Instant now, std::span<std::byte> buffer) override {
-        if (question.verb == cluster::OperatorVerb::kRetention) {
-            return encode_retention(retention_handler_.retention().view(), question, buffer);
+        const cluster::OperatorQuestion& asked, Instant now, std::span<std::byte> buffer) override {
+        const StatusQuestion question = decode_question(asked);
+        switch (can_answer(question.topic) ? question.topic : kTopicWhenDeclined) {
+            case StatusTopic::kRetention:
+                return encode_retention(retention_handler_.retention().view(), question, buffer);
+            case StatusTopic::kStandbys: return encode_standbys(status_view(now), question, buffer);
+            case StatusTopic::kCanaries:
+                return encode_canaries(retention_handler_.canaries(), question, buffer);
+            case StatusTopic::kVersions:
+                return encode_versions(claims(), retention_handler_.switches(), question, buffer);
+            case StatusTopic::kUnchecked:
+                return encode_unchecked(claims(), retention_handler_.switches(), question, buffer);
+            case StatusTopic::kPlacements: return encode_placements(leader_, question, buffer);
+            case StatusTopic::kMember:  // The member answers that itself.
+            case StatusTopic::kSources: break;
         }
-        if (question.verb == cluster::OperatorVerb::kStandbys && question.first == kCanariesInstead) {
-            return encode_canaries(retention_handler_.canaries(), question, buffer);
-        }
-        if (question.verb == cluster::OperatorVerb::kStandbys && question.first == kVersionsInstead &&
-            has_rules()) {
-            return encode_versions(claims(), retention_handler_.switches(), question, buffer);
-        }
-        if (question.verb == cluster::OperatorVerb::kStandbys && question.first == kUncheckedInstead &&
-            has_rules() && leader_.is_leading()) {
-            return encode_unchecked(claims(), retention_handler_.switches(), question, buffer);
-        }
-        if (question.verb == cluster::OperatorVerb::kStandbys && question.first == kPlacementsInstead &&
-            leader_.is_leading()) {
-            return encode_placements(leader_, question, buffer);
-        }
-        const StatusView view{.applied = applied(),
-            .leader = leader_,
-            .log = log_extent(),
-            .member_id = member_.options.id,
-            .leader_id = cluster::present_leader(member_.consensus),
-            .consensus_end = member_.consensus.log_end(),
-            .clock_ns = member_.health.clock_ns(now),
-            .leads = leads(),
-            .is_suspended = member_.state.is_suspended(),
-            .claims = &claims(),
-            .leaders_inputs = static_cast<InputVerdict>(
-                member_.health.health().peer(member_.consensus.leader()).layer_state)};
-        return question.verb == cluster::OperatorVerb::kStandbys ? encode_standbys(view, question, buffer)
-                                                                 : encode_status(view, question, buffer);
+        return encode_status(status_view(now), question, buffer);
     }
 
     void execute(
@@ -229,6 +213,30 @@ class SequencerLayer final : public OrderLayer {
             return std::nullopt;
         }
         return ControlledAction::kContinue;
+    }
+
+    [[nodiscard]] bool can_answer(StatusTopic topic) const {
+        switch (topic) {
+            case StatusTopic::kVersions: return has_rules();
+            case StatusTopic::kUnchecked: return has_rules() && leader_.is_leading();
+            case StatusTopic::kPlacements: return leader_.is_leading();
+            default: return true;
+        }
+    }
+
+    [[nodiscard]] StatusView status_view(Instant now) const {
+        return {.applied = applied(),
+            .leader = leader_,
+            .log = log_extent(),
+            .member_id = member_.options.id,
+            .leader_id = cluster::present_leader(member_.consensus),
+            .consensus_end = member_.consensus.log_end(),
+            .clock_ns = member_.health.clock_ns(now),
+            .leads = leads(),
+            .is_suspended = member_.state.is_suspended(),
+            .claims = &claims(),
+            .leaders_inputs = static_cast<InputVerdict>(
+                member_.health.health().peer(member_.consensus.leader()).layer_state)};
     }
 
     [[nodiscard]] bool leads() const { return member_.leadership.is_ours; }

@@ -135,22 +135,13 @@ enum class ControlVerb : std::uint8_t {
     kSnapshot = 2,      ///< A replica takes a snapshot now.
     kContinue = 3,      ///< Releases an application that is held because its replicas differ.
     kRetire = 4,        ///< Halts a name, and ends its claims.
-    kDropSnapshot = 5,  ///< Withdraws a snapshot. The field `replica` holds its index in decimal.
-    kSwitch = 6,        ///< Makes a version active. The field `replica` holds the version.
-    /// A dry run of kSwitch. If the switch is possible, the refusal is one of the `switch_way` texts.
-    kPlanSwitch = 7,
+    kDropSnapshot = 5,  ///< Withdraws a snapshot.
+    kSwitch = 6,        ///< Makes a version active.
+    kPlanSwitch = 7,    ///< Changes nothing, and tells how kSwitch would proceed.
     kCancelSwitch = 8,  ///< Ends an open hand-over.
-    kSkip = 9,          ///< Skips a message. The field `replica` holds its index.
-    /// Changes nothing. The refusal begins with kUnchecked if a hand-over's snapshots would not be checked.
-    kPlanChecks = 10,
+    kSkip = 9,          ///< Skips a message.
+    kPlanChecks = 10,   ///< Changes nothing, and tells what a hand-over would not check.
 };
-namespace switch_way {
-inline constexpr std::string_view kUnchecked = "a loss of state would go unnoticed: ";
-inline constexpr std::string_view kInPlace = "in place";
-inline constexpr std::string_view kByHandOver = "by hand-over";
-inline constexpr std::string_view kByUndoing = "by undoing the last switch";
-inline constexpr std::string_view kNone = "already active";
-}  // namespace switch_way
 
 /// Whether the verb can appear in an Instruction.
 [[nodiscard]] constexpr bool is_instruction(ControlVerb verb) {
@@ -213,7 +204,7 @@ struct ReplayStop
 
 /// An operator's command about a source. Members accept it only from the admins in their configuration.
 /// timeout: how many nanoseconds the operator waits for replicas.
-/// replica: empty means every replica.
+/// replica: the verb's argument, which leader/control/operator_wire.h encodes.
 struct ControlRequest : sbe::Message<SequencerSchema, "ControlRequest", 23, SessionField,
                             sbe::Field<"correlationId", 7, std::int64_t>,
                             sbe::Field<"timeout", 8, std::int64_t>, sbe::Field<"verb", 9, ControlVerbType>,
@@ -284,7 +275,7 @@ struct ActsAsWithRepairs
 // ---- from the leader to a writer
 
 /// The answer to a ControlRequest.
-/// refusal: one line that says why the command failed. It is empty if the command succeeded.
+/// refusal: the outcome, which leader/control/operator_wire.h encodes.
 struct ControlAnswer
     : sbe::Message<SequencerSchema, "ControlAnswer", 42, SessionField,
           sbe::Field<"correlationId", 7, std::int64_t>, sbe::Data<"refusal", 8, sbe::VarUtf8>> {};

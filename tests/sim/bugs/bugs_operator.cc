@@ -101,12 +101,19 @@ bool ObedientOperator::paste(const std::string& command, ClusterHost& leading) {
     if (!verbs.contains(verb) || time_.now < refused_[command]) {
         return false;
     }
+    sequencer::ControlCommand given{verbs.at(verb), application};
+    if (given.verb == kSwitch) {
+        given.version = static_cast<std::uint32_t>(std::stoul(argument));
+    } else if (given.verb == kSkip || given.verb == kDropSnapshot) {
+        given.index = std::stoull(argument);
+    } else {
+        given.replica = argument;
+    }
     verdict_.note("the operator runs: " + command);
     commanded_ = leading.member();
     answer_due_ = time_.now + kCommandTimeout * 2;
-    layer_of(leading).execute(sequencer_command(verbs.at(verb), application, argument, kCommandTimeout),
-        leading.id(), leading.node().clock().now(),
-        [this, verb, command](const cluster::CommandOutcome& outcome) {
+    layer_of(leading).execute(sequencer_command(given, kCommandTimeout), leading.id(),
+        leading.node().clock().now(), [this, verb, command](const cluster::CommandOutcome& outcome) {
             verdict_.note(
                 "the operator hears: " + std::string(outcome.refusal.empty() ? "done" : outcome.refusal));
             counts_.add(BugCount::kContinued, verb == "continue" && outcome.refusal.empty() ? 1 : 0);

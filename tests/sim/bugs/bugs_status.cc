@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "apps/fulmar/command.h"
 #include "apps/fulmar/sequencer/order_troubles.h"
 #include "cluster_member/operators/operator_answers.h"
 #include "health/trouble_list.h"
+#include "sequencer/leader/control/operator_wire.h"
 
 /// The tool waits only to measure a rate.
 bool fulmar::cli::wait_seconds(double /*seconds*/) {
@@ -14,23 +16,17 @@ bool fulmar::cli::wait_seconds(double /*seconds*/) {
 namespace fulmar::sim {
 namespace {
 
-class DirectLine final : public cli::MemberLine {
+class DirectSource final : public cli::StatusSource {
   public:
-    explicit DirectLine(ClusterHost& host) : MemberLine({}), host_(host), answers_(&layer_of(host)) {}
+    explicit DirectSource(ClusterHost& host) : host_(host), answers_(&layer_of(host)) {}
 
-    Status turn_to(std::int32_t /*member*/) override {
-        return fail(ErrorCode::kNotSupported, "it has one member");
-    }
-    [[nodiscard]] std::string with_reach(std::string advice) const override { return advice; }
-    [[nodiscard]] Instant now() const override { return host_.node().clock().now(); }
-
-  private:
-    Result<std::vector<std::byte>> ask_with(
-        cluster::OperatorVerb verb, std::int32_t member, std::span<const std::byte> /*rest*/) override {
-        const auto bytes = answers_.status(host_.member()->operators(), {verb, 1, member}, now());
+    cli::CallResult<std::vector<std::byte>> ask(const sequencer::StatusQuestion& question) override {
+        const auto bytes = answers_.status(
+            host_.member()->operators(), sequencer::encode_question(question), host_.node().clock().now());
         return std::vector(bytes.begin(), bytes.end());
     }
 
+  private:
     ClusterHost& host_;
     cluster::OperatorAnswers answers_;
 };
@@ -42,7 +38,7 @@ cluster::Layer& layer_of(ClusterHost& host) {
 }
 
 Result<health::Troubles> read_troubles(ClusterHost& host) {
-    DirectLine line(host);
+    DirectSource line(host);
     FULMAR_TRY(order, cli::view_order(line));
     FULMAR_TRY(member, line.status());
     order.retention.is_active = true;  // The member lists its alarms too.

@@ -162,7 +162,9 @@ void BugsWorld::hand_over_parked() {
     await("the bug strikes", [this] { return bugs_.has_struck(); });
     has_second_version_ = true;
     add_faulty("next", {2, 2}, true);
-    command_ = sequencer_command(sequencer::ControlVerb::kSwitch, HistoryOracle::kRequired, "2");
+    command_ = sequencer_command({.verb = sequencer::ControlVerb::kSwitch,
+        .name = std::string(HistoryOracle::kRequired),
+        .version = 2});
     await("version 2 is active", [this] {
         if (ClusterHost* leading = leader(); leading != nullptr && &operator_->node() != &leading->node()) {
             operator_->move_to(leading->node());

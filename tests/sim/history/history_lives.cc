@@ -7,7 +7,7 @@
 
 #include "cluster/operator_schema.h"
 #include "cluster/visit_schema.h"
-#include "sequencer/leader/control/operator_schema.h"
+#include "sequencer/leader/control/operator_wire.h"
 
 namespace fulmar::sim {
 
@@ -186,14 +186,8 @@ std::string BackupLife::end() const {
     return error ? error->message : "";
 }
 
-std::vector<std::byte> sequencer_command(
-    sequencer::ControlVerb verb, std::string_view application, std::string_view argument, Duration timeout) {
-    return cluster::encode_visit<sequencer::SequencerCommand>(
-        [&](sbe::Encoder<sequencer::SequencerCommand>& command) {
-            command.set<"timeout">(timeout.ns).set<"verb">(verb);
-            command.data<"name">(application);
-            command.data<"replica">(argument);
-        });
+std::vector<std::byte> sequencer_command(const sequencer::ControlCommand& command, Duration timeout) {
+    return sequencer::encode_command(command, 0, timeout);
 }
 
 int CommandLife::poll(Instant now) {

@@ -15,6 +15,7 @@
 #include "sequencer/client/gateway/gateway_core.h"
 #include "sequencer/client/locator.h"
 #include "sequencer/client/replica/follower_core.h"
+#include "sequencer/leader/control/operator_types.h"
 #include "tests/sim/history/history_oracle.h"
 #include "tests/sim/sim_process.h"
 #include "tests/sim/snapshot_shelf.h"
@@ -179,8 +180,8 @@ class BackupLife final : public SimProcess::Life {
 };
 
 /// Encodes an operator's command.
-[[nodiscard]] std::vector<std::byte> sequencer_command(sequencer::ControlVerb verb,
-    std::string_view application, std::string_view argument, Duration timeout = seconds(1));
+[[nodiscard]] std::vector<std::byte> sequencer_command(
+    const sequencer::ControlCommand& command, Duration timeout = seconds(1));
 
 /// Repeats a command on a member's machine, for as long as the world has one.
 class CommandLife final : public SimProcess::Life {

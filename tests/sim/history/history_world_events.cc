@@ -82,8 +82,8 @@ void HistoryWorld::retire() {
         return has_lost_log() || (life != nullptr && life->has_reached(oracle_.last_input()));
     });
     late_->home.last_end = has_lost_log() ? EndReason::kLogPurged : EndReason::kNone;
-    command_ =
-        sequencer_command(sequencer::ControlVerb::kRetire, late_->home.application, sequencer::kGiveUp);
+    command_ = sequencer_command(
+        {.verb = sequencer::ControlVerb::kRetire, .name = late_->home.application, .gives_up_state = true});
     await("the late application is retired",
         [this] { return oracle_.claims().find(late_->home.application) == nullptr; });
     command_.clear();

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "fulmar/sbe/encoder.h"
+#include "sequencer/leader/control/operator_wire.h"
 
 namespace fulmar::sim {
 
@@ -62,40 +62,36 @@ int OperatorLife::poll(Instant now) {
 /// What is held is let go on after a while. Else it commands whoever there may be.
 void OperatorLife::begin(Instant now) {
     next_ = now + milliseconds(draws_.between(5, 60));
+    sequencer::ControlCommand command{.name = "engine"};
     if (oracle_.is_held() && (is_stopping_ || draws_.chance(0.3))) {
-        command_ = {.verb = ControlVerb::kContinue, .replica = ""};
+        command.verb = ControlVerb::kContinue;
     } else if (const std::uint64_t poison = oracle_.versions().poison(); poison != 0) {
-        command_ = {.verb = ControlVerb::kSkip, .replica = std::to_string(poison)};
+        command.verb = ControlVerb::kSkip;
+        command.index = poison;
     } else if (!is_stopping_ && oracle_.options().switches && draws_.chance(0.8)) {
         const bool cancels = oracle_.versions().is_handing_over() && draws_.chance(0.5);
-        command_ = {.verb = cancels ? ControlVerb::kCancelSwitch : ControlVerb::kSwitch,
-            .replica = oracle_.versions().active() == 1 ? "2" : "1"};
+        command.verb = cancels ? ControlVerb::kCancelSwitch : ControlVerb::kSwitch;
+        command.version = oracle_.versions().active() == 1 ? 2 : 1;
     } else if (!is_stopping_) {
-        command_ = {.verb = draws_.chance(0.5) ? ControlVerb::kPromote : ControlVerb::kSnapshot,
-            .replica = draws_.chance(0.3) ? "" : replicas_[draws_.below(replicas_.size())]};
+        command.verb = draws_.chance(0.5) ? ControlVerb::kPromote : ControlVerb::kSnapshot;
+        command.replica = draws_.chance(0.3) ? "" : replicas_[draws_.below(replicas_.size())];
     } else {
         return;
     }
-    command_.committed = oracle_.committed();
-    timeout_ns_ = milliseconds(draws_.between(20, command_.verb == ControlVerb::kSwitch ? 600 : 200)).ns;
+    command_ = {command, oracle_.committed()};
+    timeout_ns_ = milliseconds(draws_.between(20, command.verb == ControlVerb::kSwitch ? 600 : 200)).ns;
     give_up_at_ = now + nanoseconds(timeout_ns_) + kControlAnswerTimeout;
     ++number_;
-    oracle_.note("the operator gives command " + std::to_string(static_cast<int>(command_.verb)) + " to '" +
-                 command_.replica + "'");
+    oracle_.note("the operator gives command " + std::to_string(static_cast<int>(command.verb)) + " to '" +
+                 command.replica + "'");
     is_asking_ = true;
     is_sent_ = false;
 }
 
 void OperatorLife::send() {
-    std::array<std::byte, sbe::encoded_length<sequencer::ControlRequest> + 64> buffer;
-    sbe::Encoder<sequencer::ControlRequest> request(buffer);
-    request.set<"clusterSessionId">(session_->id())
-        .set<"correlationId">(number_)
-        .set<"timeout">(timeout_ns_)
-        .set<"verb">(command_.verb);
-    request.data<"name">("engine");
-    request.data<"replica">(command_.replica);
-    const std::span<const std::byte> bytes = *request.finish();
+    const std::vector<std::byte> request =
+        sequencer::encode_session_command(command_.given, session_->id(), number_, nanoseconds(timeout_ns_));
+    const std::span<const std::byte> bytes(request);
     is_sent_ = session_->offer_as_is({&bytes, 1}).is_ok();
 }
 
@@ -105,8 +101,10 @@ void OperatorLife::on_message(std::span<const std::byte> message) {
         return;
     }
     is_asking_ = false;
-    oracle_.note("the operator hears: " + std::string(answer->data<"refusal">()));
-    if (answer->data<"refusal">().empty()) {
+    const sequencer::ControlOutcome outcome =
+        sequencer::decode_outcome(command_.given, answer->data<"refusal">());
+    oracle_.note("the operator hears: " + outcome.refusal);
+    if (outcome.refusal.empty()) {
         oracle_.on_done(command_);
     }
 }

@@ -327,12 +327,12 @@ void SequencerOracle::judge_commands(std::int64_t until) {
 bool SequencerOracle::has_snapshot_for(const Command& command) {
     const auto next = std::ranges::upper_bound(log_, command.committed, {}, &Entry::position);
     const std::uint64_t index = next == log_.end() ? index_ : next->index;
-    return snapshots_[command.replica] > command.committed || (kept_index_ && *kept_index_ >= index);
+    return snapshots_[command.given.replica] > command.committed || (kept_index_ && *kept_index_ >= index);
 }
 
 void SequencerOracle::judge_done(const Command& command) {
-    const std::string& replica = command.replica;
-    switch (command.verb) {
+    const std::string& replica = command.given.replica;
+    switch (command.given.verb) {
         case sequencer::ControlVerb::kPromote:
             ++counts_.promoted;
             if (replica.empty() ? opened_.empty() : !opened_.contains(replica)) {

@@ -19,6 +19,7 @@
 
 #include "fulmar/application.h"
 #include "fulmar/sbe/decoder.h"
+#include "sequencer/leader/control/operator_types.h"
 #include "sequencer/order/schema.h"
 #include "tests/sim/request_ledger.h"
 #include "tests/sim/sequencer/sequencer_versions.h"
@@ -47,8 +48,7 @@ class SequencerOracle {
     };
     /// What an operator wants of the application, of one replica or of any.
     struct Command {
-        sequencer::ControlVerb verb = sequencer::ControlVerb::kPromote;
-        std::string replica;
+        sequencer::ControlCommand given;
         std::int64_t committed = 0;  ///< when it was given
     };
 

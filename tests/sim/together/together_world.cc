@@ -78,7 +78,8 @@ void TogetherWorld::live() {
     for (Replica& replica : replicas_) {
         replica.home.throws_after = oracle_.index() + 50;  // No replica is that far yet.
     }
-    command_ = sequencer_command(sequencer::ControlVerb::kSnapshot, HistoryOracle::kRequired, "");
+    command_ = sequencer_command(
+        {.verb = sequencer::ControlVerb::kSnapshot, .name = std::string(HistoryOracle::kRequired)});
     run_for(milliseconds(draws_.between(0, 1'000)));
     command_.clear();
 
@@ -135,8 +136,9 @@ void TogetherWorld::step() {
     move_eager_to(*leading);
     skip_.clear();
     if (const std::uint64_t poison = oracle_.versions().poison(); poison != 0) {
-        skip_ = sequencer_command(
-            sequencer::ControlVerb::kSkip, HistoryOracle::kRequired, std::to_string(poison));
+        skip_ = sequencer_command({.verb = sequencer::ControlVerb::kSkip,
+            .name = std::string(HistoryOracle::kRequired),
+            .index = poison});
     }
     if (changing_ != nullptr) {
         advance_change(*leading->member());
@@ -187,8 +189,9 @@ void TogetherWorld::await_service() {
 
 std::uint32_t TogetherWorld::command_switch() {
     const std::uint32_t other = oracle_.versions().active() == 1 ? 2 : 1;
-    command_ =
-        sequencer_command(sequencer::ControlVerb::kSwitch, HistoryOracle::kRequired, std::to_string(other));
+    command_ = sequencer_command({.verb = sequencer::ControlVerb::kSwitch,
+        .name = std::string(HistoryOracle::kRequired),
+        .version = other});
     return other;
 }
 
@@ -260,7 +263,8 @@ void TogetherWorld::cancel_hand_over() {
     }
     run_for(milliseconds(draws_.between(0, 800)));
     if (draws_.chance(0.7)) {
-        command_ = sequencer_command(sequencer::ControlVerb::kCancelSwitch, HistoryOracle::kRequired, "");
+        command_ = sequencer_command(
+            {.verb = sequencer::ControlVerb::kCancelSwitch, .name = std::string(HistoryOracle::kRequired)});
     }
     await("the hand-over ends", [this] { return !oracle_.versions().is_handing_over(); });
     command_.clear();

@@ -6,7 +6,7 @@
 #include <doctest/doctest.h>
 
 #include "base/printable.h"
-#include "config/advice.h"
+#include "config/advice_text.h"
 #include "config/count.h"
 #include "config/duration.h"
 #include "config/protocol_limits.h"

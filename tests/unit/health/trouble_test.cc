@@ -5,7 +5,7 @@
 
 #include <doctest/doctest.h>
 
-#include "config/advice.h"
+#include "config/advice_text.h"
 #include "health/member_health.h"
 #include "health/trouble_list.h"
 

@@ -1,4 +1,5 @@
 // What a leader does with an application whose replicas differ from the order.
+#include "sequencer/leader/control/operator_wire.h"
 #include "sequencer/order/group_copies.h"
 #include "tests/unit/sequencer_leader/leader_scene.h"
 
@@ -63,13 +64,8 @@ class Disputes : public LeaderScene {
     }
     /// Why it is refused; "-": it is not answered.
     std::string let_go_on() {
-        CHECK(say(encode<ControlRequest>([&](auto& request) {
-            request.template set<"clusterSessionId">(admin)
-                .template set<"correlationId">(7)
-                .template set<"timeout">(seconds(1).ns)
-                .template set<"verb">(ControlVerb::kContinue);
-            request.template data<"name">("engine");
-        })) == ControlledAction::kContinue);
+        CHECK(say(encode_session_command({ControlVerb::kContinue, "engine"}, admin, 7, seconds(1))) ==
+              ControlledAction::kContinue);
         run(milliseconds(10));
         const auto heard = last_of<ControlAnswer>(admin);
         return heard ? std::string(heard->template data<"refusal">()) : "-";

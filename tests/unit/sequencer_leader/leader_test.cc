@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "sequencer/leader/control/operator_wire.h"
 #include "tests/unit/sequencer_leader/leader_scene.h"
 
 namespace fulmar::sequencer::test {
@@ -11,12 +12,7 @@ namespace {
 using Texts = std::vector<std::string>;
 
 ControlledAction ask_to_halt(LeaderScene& at, SessionId session, std::string_view name) {
-    return at.say(encode<ControlRequest>([&](auto& request) {
-        request.template set<"clusterSessionId">(session)
-            .template set<"correlationId">(7)
-            .template set<"verb">(ControlVerb::kHalt);
-        request.template data<"name">(name);
-    }));
+    return at.say(encode_session_command({ControlVerb::kHalt, std::string(name)}, session, 7, {}));
 }
 
 /// That there is one is all that matters to sessions that are open.

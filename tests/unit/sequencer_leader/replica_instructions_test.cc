@@ -1,4 +1,5 @@
 // What becomes of an operator's wish that replicas write or take snapshots.
+#include "sequencer/leader/control/operator_wire.h"
 #include "tests/unit/sequencer_leader/leader_scene.h"
 
 namespace fulmar::sequencer::test {
@@ -11,14 +12,9 @@ class Operators : public LeaderScene {
 
     void ask(ControlVerb verb, std::string_view application, std::string_view replica = "",
         Duration timeout = seconds(1)) {
-        CHECK(say(encode<ControlRequest>([&](auto& request) {
-            request.template set<"clusterSessionId">(admin)
-                .template set<"correlationId">(++last_request_)
-                .template set<"timeout">(timeout.ns)
-                .template set<"verb">(verb);
-            request.template data<"name">(application);
-            request.template data<"replica">(replica);
-        })) == ControlledAction::kContinue);
+        const ControlCommand command{verb, std::string(application), std::string(replica)};
+        CHECK(say(encode_session_command(command, admin, ++last_request_, timeout)) ==
+              ControlledAction::kContinue);
         run(milliseconds(5));
     }
     /// "-": there is none yet.

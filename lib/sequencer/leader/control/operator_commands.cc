@@ -1,14 +1,12 @@
 #include "sequencer/leader/control/operator_commands.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "cluster/state_machine.h"
-#include "sequencer/leader/control/operator_schema.h"
+#include "sequencer/leader/control/operator_wire.h"
 #include "sequencer/leader/leader.h"
 #include "sequencer/retention/retention.h"
-#include "sequencer/retention/wording.h"
 
 namespace fulmar::sequencer {
 namespace {
@@ -16,13 +14,6 @@ namespace {
 constexpr Duration kLoggingTimeoutMax = seconds(3600);
 /// A hand-over is cancelled at its deadline, and the answer waits for that entry.
 constexpr Duration kCancelTimeout = seconds(1);
-
-std::optional<std::uint64_t> decimal_in(const std::string& text) {
-    std::uint64_t number = 0;
-    const char* const end = text.data() + text.size();
-    const auto parsed = std::from_chars(text.data(), end, number);
-    return parsed.ec == std::errc() && parsed.ptr == end ? std::optional(number) : std::nullopt;
-}
 
 }  // namespace
 
@@ -32,50 +23,48 @@ void OperatorCommands::execute(
     if (!decoded || !sbe::known<ControlVerbType>(decoded->get<"verb">())) {
         return done(cluster::kUnknownCommand);
     }
-    const ReplicaInstructions::Step wanted{.verb = decoded->get<"verb">(),
-        .application = std::string(decoded->data<"name">()),
-        .replica = std::string(decoded->data<"replica">()),
-        .author = cluster::claimed_author(command.subspan(decoded->encoded_length()), from)};
-    const Duration timeout = nanoseconds(decoded->get<"timeout">());
-    if (std::max(wanted.application.size(), wanted.replica.size()) > Leader::kNameMax) {
-        done({"names have at most 255 characters"});
-    } else if (is_instruction(wanted.verb)) {
-        leader_.instructions().take(
-            wanted, timeout, [done = std::move(done)](std::string_view refusal) { done({refusal}); }, now);
+    Result<ControlCommand> wanted = decode_command(*decoded);
+    if (!wanted) {
+        return done({wanted.error().message});
+    }
+    GivenCommand given{*std::move(wanted),
+        cluster::claimed_author(command.subspan(decoded->encoded_length()), from),
+        nanoseconds(decoded->get<"timeout">()), [done = std::move(done)](const ControlOutcome& outcome) {
+            done({encode_outcome(outcome), outcome.is_transient});
+        }};
+    if (is_instruction(given.command.verb)) {
+        leader_.instructions().take(given, std::nullopt, now);
     } else {
-        log(wanted, timeout, now, std::move(done));
+        log(std::move(given), now);
     }
 }
 
-void OperatorCommands::log(const ReplicaInstructions::Step& wanted, Duration timeout, Instant now,
-    cluster::Layer::CommandDone done) {
-    const bool changes_rules = wanted.verb >= ControlVerb::kSwitch;
-    const auto number = wanted.verb == ControlVerb::kCancelSwitch ? 0 : decimal_in(wanted.replica);
-    const Instant deadline = now + std::clamp(timeout, Duration{}, kLoggingTimeoutMax);
-    if (wanted.verb != ControlVerb::kHalt && !changes_rules && !retention_.is_active()) {
-        done(
+void OperatorCommands::log(GivenCommand given, Instant now) {
+    const bool changes_rules = given.command.verb >= ControlVerb::kSwitch;
+    const Instant deadline = now + std::clamp(given.timeout, Duration{}, kLoggingTimeoutMax);
+    if (given.command.verb != ControlVerb::kHalt && !changes_rules && !retention_.is_active()) {
+        given.answer(
             {"the cluster is at level 1, where members keep neither claims nor applications' snapshots: raise it "
              "with `fulmar cluster upgrade`"});
     } else if (pending_.size() >= kPendingMax) {
-        done({"too many commands wait for the leader: try again", true});
+        given.answer({"too many commands wait for the leader: try again", true});
     } else if (!changes_rules) {
-        pending_.push_back({std::move(done), wanted, member_.leadership.term, deadline});
-    } else if (!number || (wanted.verb != ControlVerb::kSkip && *number > UINT32_MAX)) {
-        done({"a version or an index must be a number: `fulmar sequencer status` shows them"});
+        pending_.push_back({std::move(given), member_.leadership.term, deadline});
     } else {
-        pending_.push_back({std::move(done), wanted, member_.leadership.term, deadline + kCancelTimeout,
-            std::nullopt, SwitchHandler::Command{wanted.verb, wanted.application, *number, now, deadline}});
+        SwitchHandler::Command change{given.command, now, deadline};
+        pending_.push_back({std::move(given), member_.leadership.term, deadline + kCancelTimeout,
+            std::nullopt, std::move(change)});
     }
 }
 
 bool OperatorCommands::advance(Pending& command, Instant now) {
     if (!member_.leadership.is_ours || member_.leadership.term != command.term) {
-        command.done({"the leader has changed: run the command again", true});
+        command.given.answer({"the leader has changed: run the command again", true});
         return true;
     }
     if (const auto logged = command.logged_until || !leader_.is_leading() ? std::nullopt : act(command)) {
         if (!*logged) {
-            command.done({logged->error().message});
+            command.given.answer({logged->error().message});
             return true;
         }
         command.logged_until = command.change ? 0 : member_.appender.position();
@@ -87,14 +76,18 @@ bool OperatorCommands::advance(Pending& command, Instant now) {
     if (!command.logged_until) {
         member_.appender.finish(command.record, false);
     }
-    command.done({is_done ? "" : "the command did not reach the log in time: run it again"});
+    if (is_done) {
+        command.given.answer(command.change ? command.change->outcome : ControlOutcome{});
+    } else {
+        command.given.answer({"the command did not reach the log in time: run it again"});
+    }
     return true;
 }
 
 std::optional<Status> OperatorCommands::act(Pending& command) {
     cluster::LogAppender& appender = member_.appender;
     std::optional<Status> result = appender.act(command.record,
-        [&] { return command.change ? switches_.advance(*command.change) : append(command.wanted); });
+        [&] { return command.change ? switches_.advance(*command.change) : append(command.given.command); });
     if (command.change && command.change->hand_over != 0) {
         appender.begin(command.record);  // The switch handler logs a cancellation later.
     }
@@ -104,11 +97,11 @@ std::optional<Status> OperatorCommands::act(Pending& command) {
     return result;
 }
 
-std::optional<Status> OperatorCommands::append(const ReplicaInstructions::Step& wanted) {
+std::optional<Status> OperatorCommands::append(const ControlCommand& wanted) {
     switch (wanted.verb) {
-        case ControlVerb::kRetire: return retire(wanted.application, wanted.replica == kGiveUp);
-        case ControlVerb::kDropSnapshot: return drop_snapshot(wanted.application, wanted.replica);
-        default: return leader_.halt(wanted.application);
+        case ControlVerb::kRetire: return retire(wanted.name, wanted.gives_up_state);
+        case ControlVerb::kDropSnapshot: return drop_snapshot(wanted);
+        default: return leader_.halt(wanted.name);
     }
 }
 
@@ -141,13 +134,9 @@ std::optional<Status> OperatorCommands::retire(const std::string& name, bool giv
     return Done{};
 }
 
-std::optional<Status> OperatorCommands::drop_snapshot(const std::string& name, const std::string& index) {
-    const auto number = decimal_in(index);
-    if (!number && index != kEarlier) {
-        return fail(ErrorCode::kGeneric,
-            quote(index) + " is no index: `fulmar sequencer status` lists the snapshots");
-    }
-    Status done = number ? retention_.withdraw(name, *number) : retention_.drop_earlier(name);
+std::optional<Status> OperatorCommands::drop_snapshot(const ControlCommand& wanted) {
+    Status done = wanted.drops_earlier ? retention_.drop_earlier(wanted.name)
+                                       : retention_.withdraw(wanted.name, wanted.index);
     if (!done && done.error().code == ErrorCode::kResourceTemporarilyUnavailable) {
         return std::nullopt;
     }

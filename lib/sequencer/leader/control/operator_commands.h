@@ -8,11 +8,12 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "cluster_member/layer.h"
 #include "raft/types.h"
-#include "sequencer/leader/control/replica_instructions.h"
+#include "sequencer/leader/control/given_command.h"
 #include "sequencer/leader/control/switch_handler.h"
 
 namespace fulmar::sequencer {
@@ -30,9 +31,8 @@ class OperatorCommands {
     /// Only on the leader. `done` is called when the log shows the result, or with a refusal.
     void execute(std::span<const std::byte> command, raft::MemberId from, Instant now,
         cluster::Layer::CommandDone done);
-    /// Does the same for a command that is no instruction to a replica.
-    void log(const ReplicaInstructions::Step& wanted, Duration timeout, Instant now,
-        cluster::Layer::CommandDone done);
+    /// Takes a command that is no instruction to a replica.
+    void log(GivenCommand given, Instant now);
     void poll(Instant now) {
         std::erase_if(pending_, [&](Pending& command) { return advance(command, now); });
     }
@@ -41,13 +41,12 @@ class OperatorCommands {
     static constexpr std::size_t kPendingMax = 64;
 
     struct Pending {
-        cluster::Layer::CommandDone done;
-        ReplicaInstructions::Step wanted;
+        GivenCommand given;
         raft::Term term = 0;
         Instant deadline;
         std::optional<std::int64_t> logged_until{};  ///< The command is complete when this much is applied.
         std::optional<SwitchHandler::Command> change{};
-        cluster::CommandRecord record = wanted.record();
+        cluster::CommandRecord record = given.record();
     };
 
     /// Returns whether the operator has been answered.
@@ -55,9 +54,9 @@ class OperatorCommands {
     /// Takes the command's next step, after its record. Returns nothing if the caller must try again later.
     [[nodiscard]] std::optional<Status> act(Pending& command);
     // These three append a command's entries. They return nothing if the caller must try again later.
-    [[nodiscard]] std::optional<Status> append(const ReplicaInstructions::Step& wanted);
+    [[nodiscard]] std::optional<Status> append(const ControlCommand& wanted);
     [[nodiscard]] std::optional<Status> retire(const std::string& name, bool gives_up);
-    [[nodiscard]] std::optional<Status> drop_snapshot(const std::string& name, const std::string& index);
+    [[nodiscard]] std::optional<Status> drop_snapshot(const ControlCommand& wanted);
 
     const cluster::LayerPorts& member_;
     Leader& leader_;

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string_view>
 
 #include "cluster/operator_schema.h"
 #include "sequencer/order/canary.h"
@@ -72,23 +71,13 @@ struct SequencerAnswer
           sbe::Field<"endPosition", 39, std::int64_t, sbe::Since<5>>, SourceGroup,
           sbe::Data<"awaited", 22, sbe::VarAscii>, sbe::Since<3>> {};
 
-/// Halts, promotes or continues a writer of a sequencer, or has replicas take snapshots. The fields are those
-/// of ControlRequest. An OperatorAnswer follows when the log shows the result.
+/// A command that is given through a member's directory. The fields are those of ControlRequest, and only
+/// operator_wire.h reads and writes them. An OperatorAnswer follows when the log shows the result.
 struct SequencerCommand
     : sbe::Message<cluster::OperatorSchema, "SequencerCommand", 5,
           sbe::Field<"correlationId", 1, std::int64_t>, sbe::Field<"timeout", 2, std::int64_t>,
           sbe::Field<"verb", 3, ControlVerbType>, sbe::Data<"name", 4, sbe::VarAscii>,
           sbe::Data<"replica", 5, sbe::VarAscii>, sbe::Since<5>> {};
-
-/// With ControlVerb::kRetire, a command has this in place of a replica if an application's state may go.
-inline constexpr std::string_view kGiveUp = "give-up";
-/// In place of the index of kDropSnapshot: all that the newest snapshot replaces. No name means each
-/// application.
-inline constexpr std::string_view kEarlier = "earlier";
-/// With ControlVerb::kContinue, a command may have this in place of a replica. The refusal of a command that
-/// has succeeded may then be kExplained, followed by a sentence for the operator.
-inline constexpr std::string_view kExplain = "explain";
-inline constexpr std::string_view kExplained = "done: ";
 
 /// Lists as many standbys as fit.
 /// source: the id of the standby's application.
@@ -100,19 +89,12 @@ struct StandbysAnswer
               sbe::Data<"name", 6, sbe::VarAscii>>,
           sbe::Since<5>> {};
 
-/// With this in place of a member's id, OperatorVerb::kStandbys asks for a CanariesAnswer. An older member
-/// still sends a StandbysAnswer.
-inline constexpr std::int32_t kCanariesInstead = -2;
-
 template <class... Fields>
 using CanaryGroupWith = sbe::Group<"canaries", 2, Fields...>;
 /// Lists as many canaries as fit.
 struct CanariesAnswer
     : sbe::Message<cluster::OperatorSchema, "CanariesAnswer", 13,
           sbe::Field<"correlationId", 1, std::int64_t>, WithCanaryFields<CanaryGroupWith>, sbe::Since<6>> {};
-
-/// The same for a VersionsAnswer, from Level::kFast on.
-inline constexpr std::int32_t kVersionsInstead = -3;
 
 template <class... Fields>
 using ChangeGroupWith = sbe::Group<"changes", 6, Fields...>;
@@ -157,10 +139,6 @@ struct RetentionAnswer
               sbe::Data<"detail", 22, sbe::VarAscii>>,
           KeptApplicationGroup, sbe::Since<6>> {};
 
-/// With this in place of a member's id, OperatorVerb::kStandbys asks for an UncheckedAnswer. A member that is
-/// older, does not lead or is below Level::kFast still sends a StandbysAnswer.
-inline constexpr std::int32_t kUncheckedInstead = -8;
-
 /// Lists as many replicas that check no snapshots as fit.
 struct UncheckedAnswer
     : sbe::Message<cluster::OperatorSchema, "UncheckedAnswer", 38,
@@ -168,9 +146,6 @@ struct UncheckedAnswer
           sbe::Group<"replicas", 2, sbe::Field<"version", 3, std::uint32_t>,
               sbe::Data<"application", 4, sbe::VarAscii>, sbe::Data<"name", 5, sbe::VarAscii>>,
           sbe::Since<7>> {};
-
-/// The same for a PlacementsAnswer, which only a leader sends.
-inline constexpr std::int32_t kPlacementsInstead = -9;
 
 /// Lists as many gateways and replicas as fit, of those that have told their layout::Placement.
 /// replica: It is empty for a gateway.

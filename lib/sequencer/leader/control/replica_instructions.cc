@@ -5,8 +5,6 @@
 
 #include "base/assert.h"
 #include "base/printable.h"
-#include "sequencer/leader/control/control_requests.h"
-#include "sequencer/leader/control/operator_schema.h"
 #include "sequencer/retention/retention.h"
 #include "sequencer/retention/starts.h"
 
@@ -70,34 +68,7 @@ std::string name_waiting(const std::vector<ReplicaInstructions::Step>& steps) {
     return names;
 }
 
-std::string words_of_step(const ReplicaInstructions::Step& step) {
-    const auto word = [](const std::string& text) {
-        return text.empty() ? "" : " " + cluster::record_word(text);
-    };
-    const std::string name = word(step.application);
-    const std::string rest = word(step.replica);
-    switch (step.verb) {
-        case ControlVerb::kHalt: return "halt" + name;
-        case ControlVerb::kPromote: return "promote" + name + rest;
-        case ControlVerb::kSnapshot: return "snapshot" + name + rest;
-        case ControlVerb::kContinue: return "continue" + name;
-        case ControlVerb::kRetire: return "retire" + name + (step.replica == kGiveUp ? " --give-up" : "");
-        case ControlVerb::kDropSnapshot:
-            return "snapshot" + name + (step.replica == kEarlier ? " --free-log" : " --drop" + rest);
-        case ControlVerb::kSwitch: return "switch" + name + " --to" + rest;
-        case ControlVerb::kCancelSwitch: return "switch" + name + " --cancel";
-        case ControlVerb::kSkip: return "skip" + name + rest;
-        case ControlVerb::kPlanSwitch:
-        case ControlVerb::kPlanChecks: break;  // They append nothing.
-    }
-    return "";
-}
-
 }  // namespace
-
-cluster::CommandRecord ReplicaInstructions::Step::record() const {
-    return {author, "sequencer " + words_of_step(*this), application};
-}
 
 void ReplicaInstructions::Command::end_step(std::string_view failure) {
     if (const Step& step = steps.back(); step.verb == ControlVerb::kSnapshot) {
@@ -131,48 +102,43 @@ void ReplicaInstructions::on_failed_snapshot(const sbe::Decoder<SnapshotFailed>&
     }
 }
 
-void ReplicaInstructions::take(const sbe::Decoder<ControlRequest>& request, Instant now) {
-    const cluster::SessionId session = request.get<"clusterSessionId">();
-    const Step wanted = step_of(request, sessions_);
-    const auto answer = [this, session, id = request.get<"correlationId">()](
-                            std::string_view refusal) { answer_operator(sessions_, session, id, refusal); };
-    begin(wanted, {answer, session}, nanoseconds(request.get<"timeout">()), now);
-}
-
-bool ReplicaInstructions::continues_parked(const Step& wanted) {
-    const SourceState* named = applied_.find(wanted.application);
-    if (wanted.verb != ControlVerb::kContinue || !retry_ || !retry_(wanted.application) ||
+bool ReplicaInstructions::continues_parked(const GivenCommand& given) {
+    const SourceState* named = applied_.find(given.command.name);
+    if (given.command.verb != ControlVerb::kContinue || !retry_ || !retry_(given.command.name) ||
         (named != nullptr && is_undecided(*named))) {
         return false;
     }
-    cluster::CommandRecord record = wanted.record();
+    cluster::CommandRecord record = given.record();
     log_.begin(record);
     log_.finish(record, true);
     return true;
 }
 
-void ReplicaInstructions::begin(const Step& wanted, Requester requester, Duration timeout, Instant now) {
+void ReplicaInstructions::take(
+    const GivenCommand& given, std::optional<cluster::SessionId> session, Instant now) {
     if (pending_.size() >= kPendingMax) {
-        return requester.answer("too many commands are waiting for replicas: try again when they are done");
+        return given.answer({"too many commands are waiting for replicas: try again when they are done"});
     }
+    const Step wanted{given.command.verb, given.command.name, given.command.replica};
     // A new leader must first hear which replicas are running.
     const Retention* retention = active_retention();
     const bool is_early =
         wanted.verb != ControlVerb::kPromote && retention != nullptr && !retention->knows_replicas();
-    if (!is_early && continues_parked(wanted)) {
-        return requester.answer({});
+    if (!is_early && continues_parked(given)) {
+        return given.answer({});
     }
     auto steps = is_early ? std::vector{wanted} : plan(wanted);
     if (!steps) {
-        return requester.answer(steps.error().message);
+        return given.answer({steps.error().message});
     }
-    Command command{.requester = std::move(requester),
-        .record = wanted.record(),
+    Command command{.request = given,
+        .session = session,
+        .record = given.record(),
         .given = now,
-        .deadline = now + std::clamp(timeout, Duration{}, kTimeoutMax),
+        .deadline = now + std::clamp(given.timeout, Duration{}, kTimeoutMax),
         .steps = *std::move(steps),
         .is_planned = !is_early,
-        .wait_until = now + std::clamp(nanoseconds(timeout.ns / 2), Duration{}, kReplicaSilenceMax)};
+        .wait_until = now + std::clamp(nanoseconds(given.timeout.ns / 2), Duration{}, kReplicaSilenceMax)};
     if (const SourceState* source = applied_.find(wanted.application)) {
         for (const Writer& writer : source->writers) {
             command.writers.push_back(writer.open_id);
@@ -325,17 +291,17 @@ void ReplicaInstructions::plan_registered(
 
 void ReplicaInstructions::poll(Instant now, const Append& append) {
     std::erase_if(pending_, [&](Command& command) {
-        if (command.requester.session && sessions_.find(*command.requester.session) == nullptr) {
+        if (command.session && sessions_.find(*command.session) == nullptr) {
             return true;  // The operator has left.
         }
         if (!command.is_planned && retention_->knows_replicas()) {
-            if (continues_parked(command.steps.back())) {
-                command.requester.answer({});
+            if (continues_parked(command.request)) {
+                command.request.answer({});
                 return true;
             }
             auto steps = plan(command.steps.back());
             if (!steps) {
-                command.requester.answer(steps.error().message);
+                command.request.answer({steps.error().message});
                 return true;
             }
             command.steps = *std::move(steps);
@@ -361,8 +327,8 @@ void ReplicaInstructions::poll(Instant now, const Append& append) {
         if (!refusal.empty() && !command.successes.empty()) {
             refusal += "; " + command.successes;
         }
-        command.requester.answer(
-            std::string_view(refusal.empty() ? command.explanation : refusal).substr(0, kRefusalMax));
+        command.request.answer({.refusal = refusal.substr(0, kRefusalMax),
+            .explanation = refusal.empty() ? command.explanation.substr(0, kRefusalMax) : ""});
         return true;
     });
 }
@@ -377,8 +343,7 @@ bool ReplicaInstructions::accept(Command& command, Instant now) const {
         return false;
     }
     command.accepted_after = applied_.index();
-    command.explanation =
-        step.replica == kExplain ? std::string(kExplained) + outcome->text(source.name) : "";
+    command.explanation = command.request.command.wants_explanation ? outcome->text(source.name) : "";
     step.replica = outcome->revives ? kRevivedReplicas : "";
     if (!outcome->obstacle.empty() && source.dispute.verdict() == Dispute::Verdict::kNone) {
         command.failures =

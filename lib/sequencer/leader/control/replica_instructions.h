@@ -23,6 +23,7 @@
 #include "fulmar/time.h"
 #include "sequencer/leader/admission_control.h"
 #include "sequencer/leader/control/acceptances.h"
+#include "sequencer/leader/control/given_command.h"
 #include "sequencer/order/kept_snapshot.h"
 #include "sequencer/order/order_state.h"
 #include "sequencer/order/schema.h"
@@ -42,14 +43,9 @@ class ReplicaInstructions {
         /// These two name a registered replica. `registered` is 0 for any other.
         ApplicationId registered = 0;
         std::uint64_t instance = 0;
-        std::string author{};  ///< Only the step that an operator asks for has one.
-
-        [[nodiscard]] cluster::CommandRecord record() const;
     };
     /// Appends an instruction. Returns false if the log cannot take it now.
     using Append = std::function<bool(const Step&)>;
-    /// Tells the operator why the command was not carried out. An empty text means that it was.
-    using Answer = std::function<void(std::string_view refusal)>;
 
     ReplicaInstructions(cluster::ClientSessions& sessions, cluster::LogAppender& log,
         const OrderState& applied, const AdmissionControl& admission)
@@ -61,12 +57,9 @@ class ReplicaInstructions {
     /// `continue` calls this with the application's name. It returns whether a parked replica tries again.
     void on_continue(std::function<bool(const std::string&)> retry) { retry_ = std::move(retry); }
 
-    /// A request that cannot be carried out is answered at once, and any other by a later poll.
-    void take(const sbe::Decoder<ControlRequest>& request, Instant now);
-    /// Does the same for an operator who has no session, and waits at most for `timeout`.
-    void take(const Step& wanted, Duration timeout, Answer answer, Instant now) {
-        begin(wanted, {.answer = std::move(answer)}, timeout, now);
-    }
+    /// A command that cannot be carried out is answered at once, and any other by a later poll. It is dropped
+    /// when `session` ends. An operator who uses a member's directory has no session.
+    void take(const GivenCommand& given, std::optional<cluster::SessionId> session, Instant now);
     void on_failed_snapshot(const sbe::Decoder<SnapshotFailed>& failed);
     [[nodiscard]] bool has_pending() const { return !pending_.empty(); }
     void poll(Instant now, const Append& append);
@@ -76,12 +69,9 @@ class ReplicaInstructions {
   private:
     static constexpr std::size_t kPendingMax = 64;
 
-    struct Requester {
-        Answer answer;
-        std::optional<cluster::SessionId> session{};  ///< The command is dropped when this session ends.
-    };
     struct Command {
-        Requester requester;
+        GivenCommand request;
+        std::optional<cluster::SessionId> session;
         cluster::CommandRecord record;
         Instant given;
         Instant deadline;
@@ -95,13 +85,12 @@ class ReplicaInstructions {
         std::string successes;   ///< a clause for each replica that has stored one
         Instant wait_until;      ///< `continue` waits so long for writers that have not registered.
         std::optional<std::uint64_t> accepted_after;  ///< the applied index when `continue` decided
-        std::string explanation;                      ///< the answer to a `continue` that succeeds
+        std::string explanation;                      ///< how the application goes on after `continue`
 
         /// Ends the current step. `failure` is empty if it has succeeded.
         void end_step(std::string_view failure);
     };
 
-    void begin(const Step& wanted, Requester requester, Duration timeout, Instant now);
     /// Returns the command's steps in reverse order, or why it cannot be carried out.
     [[nodiscard]] Result<std::vector<Step>> plan(const Step& wanted) const;
     /// Adds the steps for an application's registered replicas.
@@ -116,7 +105,7 @@ class ReplicaInstructions {
     [[nodiscard]] const RegisteredReplica* find_registered(
         std::string_view application, std::string_view replica) const;
     /// Lets parked replicas try again if this is `continue`. Returns whether that completes the command.
-    [[nodiscard]] bool continues_parked(const Step& wanted);
+    [[nodiscard]] bool continues_parked(const GivenCommand& given);
     /// Whether `continue` has something to decide.
     [[nodiscard]] bool is_undecided(const SourceState& application) const;
     /// Prepares the Instruction of `continue`, or ends its step. Returns false if it must try again.

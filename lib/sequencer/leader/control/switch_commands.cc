@@ -34,23 +34,24 @@ std::optional<Status> SwitchHandler::advance(Command& command) {
     if (!follow_leadership() || !is_settled()) {
         return std::nullopt;
     }
-    const ClaimedApplication* application = retention_.claims().find(command.application);
+    const ClaimedApplication* application = retention_.claims().find(command.wanted.name);
     if (application == nullptr) {
         return fail(ErrorCode::kGeneric,
-            "no application is registered as " + quote(command.application) +
+            "no application is registered as " + quote(command.wanted.name) +
                 ": see `fulmar sequencer status` for the names, and link an older program again");
     }
-    if (command.verb == ControlVerb::kPlanChecks) {
-        return plan_checks(facts_of(*application), static_cast<std::uint32_t>(command.number));
+    if (command.wanted.verb == ControlVerb::kPlanChecks) {
+        command.outcome.unchecked = why_unchecked(facts_of(*application), command.wanted.version);
+        return Done{};
     }
-    if (command.verb == ControlVerb::kCancelSwitch) {
+    if (command.wanted.verb == ControlVerb::kCancelSwitch) {
         return advance_cancel(*application, command);
     }
     if (application->rules.hand_over() != nullptr && !memories_[application->id].deadline) {
         return std::nullopt;  // A former leader's hand-over is about to be cancelled.
     }
-    return command.verb == ControlVerb::kSkip ? advance_skip(*application, command)
-                                              : advance_switch(*application, command);
+    return command.wanted.verb == ControlVerb::kSkip ? advance_skip(*application, command)
+                                                     : advance_switch(*application, command);
 }
 
 std::optional<Status> SwitchHandler::refuse(const Command& command, const Error& why) const {
@@ -60,13 +61,14 @@ std::optional<Status> SwitchHandler::refuse(const Command& command, const Error&
 }
 
 std::optional<Status> SwitchHandler::advance_switch(const ClaimedApplication& application, Command& command) {
-    const bool is_plan = command.verb == ControlVerb::kPlanSwitch;
-    const auto planned = [](std::string_view way) {
-        return Status(fail(ErrorCode::kGeneric, std::string(way)));
+    const bool is_plan = command.wanted.verb == ControlVerb::kPlanSwitch;
+    const auto planned = [&command](SwitchWay way) {
+        command.outcome.way = way;
+        return Status(Done{});
     };
     const RuleChange* open = application.rules.hand_over();
     const std::uint32_t from = application.active_version();
-    const auto to = static_cast<std::uint32_t>(command.number);
+    const std::uint32_t to = command.wanted.version;
     Memory& memory = memories_[application.id];
     if (open != nullptr && open->logged_at == command.hand_over) {
         return std::nullopt;
@@ -75,7 +77,7 @@ std::optional<Status> SwitchHandler::advance_switch(const ClaimedApplication& ap
         return confirm_switch(application, command);
     }
     if (from == to && (open == nullptr || command.hand_over != 0)) {
-        return is_plan ? planned(switch_way::kNone) : Status(Done{});
+        return is_plan ? planned(SwitchWay::kAlreadyActive) : Status(Done{});
     }
     if (command.hand_over != 0) {
         return fail(ErrorCode::kGeneric, "the hand-over is cancelled, and version " + std::to_string(from) +
@@ -86,9 +88,9 @@ std::optional<Status> SwitchHandler::advance_switch(const ClaimedApplication& ap
         return refuse(command, way.error());
     }
     if (is_plan) {
-        return planned(way->kind == ChangeKind::kInPlace ? switch_way::kInPlace
-                       : way->kind == ChangeKind::kBegun ? switch_way::kByHandOver
-                                                         : switch_way::kByUndoing);
+        return planned(way->kind == ChangeKind::kInPlace ? SwitchWay::kInPlace
+                       : way->kind == ChangeKind::kBegun ? SwitchWay::kByHandOver
+                                                         : SwitchWay::kByUndoing);
     }
     // Gateways would wait for the vote of a replica that has just died.
     const SwitchFacts facts = facts_of(application);
@@ -126,7 +128,7 @@ Result<RuleChange> SwitchHandler::find_way(const ClaimedApplication& application
     if (auto way_out = try_way_out(facts, command)) {
         return *std::move(way_out);
     }
-    const auto to = static_cast<std::uint32_t>(command.number);
+    const std::uint32_t to = command.wanted.version;
     const Result<ChangeKind> way = choose_way(facts, to);
     if (way) {
         return change_now(*way, application.active_version(), to);
@@ -176,20 +178,21 @@ std::optional<Status> SwitchHandler::advance_cancel(const ClaimedApplication& ap
 std::optional<Status> SwitchHandler::advance_skip(const ClaimedApplication& application, Command& command) {
     // Several timers and a message may fail at one index.
     const auto is_its_skip = [&](const RuleChange& each) {
-        return each.is_skip() && each.index == command.number;
+        return each.is_skip() && each.index == command.wanted.index;
     };
-    if (command.has_skipped || (stopped_at(application) != command.number &&
+    if (command.has_skipped || (stopped_at(application) != command.wanted.index &&
                                    std::ranges::any_of(application.rules.changes(), is_its_skip))) {
         return Done{};
     }
     const SwitchFacts facts = facts_of(application);
     const std::uint64_t outputs = facts.source == nullptr ? 0 : leader_.last_taken(*facts.source);
-    if (const Status allowed = check_skip(facts, memories_[application.id].thrown, command.number, outputs);
+    if (const Status allowed =
+            check_skip(facts, memories_[application.id].thrown, command.wanted.index, outputs);
         !allowed) {
         return refuse(command, with_hang(faults_of(application), allowed.error()));
     }
     RuleChange change = change_now(ChangeKind::kSkipped);
-    change.index = command.number;
+    change.index = command.wanted.index;
     if (const Fault& fault = memories_[application.id].thrown.fault; fault.callback == Callback::kTimer) {
         change.kind = ChangeKind::kTimerSkipped;
         change.set_number(fault.timer);

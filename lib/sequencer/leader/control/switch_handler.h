@@ -11,6 +11,7 @@
 #include "cluster_member/layer.h"
 #include "sequencer/leader/control/fault_verdict.h"
 #include "sequencer/leader/control/hand_over_vote.h"
+#include "sequencer/leader/control/operator_types.h"
 #include "sequencer/leader/control/switch_checks.h"
 #include "sequencer/leader/control/ways_out.h"
 #include "sequencer/retention/registered_replicas.h"
@@ -24,14 +25,13 @@ class SwitchHandler {
   public:
     /// An operator's command, from ControlVerb::kSwitch on.
     struct Command {
-        ControlVerb verb = ControlVerb::kSwitch;
-        std::string application;
-        std::uint64_t number = 0;  ///< a version or an index
+        ControlCommand wanted;
         Instant given;
         Instant deadline;
         std::int64_t hand_over = 0;         ///< the entry of the one that it has begun
         std::optional<Instant> switched{};  ///< when it has logged a switch without a hand-over
         bool has_skipped = false;
+        ControlOutcome outcome{};  ///< what the operator is told if the command succeeds
     };
 
     /// All three outlive it.

@@ -62,7 +62,7 @@ WayOutFacts SwitchHandler::way_out_facts(const SwitchFacts& usual) const {
 
 std::optional<Result<RuleChange>> SwitchHandler::try_way_out(
     const SwitchFacts& usual, const Command& command) const {
-    auto way = find_way_out(way_out_facts(usual), static_cast<std::uint32_t>(command.number));
+    auto way = find_way_out(way_out_facts(usual), command.wanted.version);
     // Without a known fault, the active version may be about to become live.
     const bool is_early =
         now_ < earlier(command.given + kReplicasTimeout - kHeartbeatInterval, command.deadline) &&

@@ -7,7 +7,7 @@
 namespace fulmar::sequencer {
 
 Result<std::span<const std::byte>> encode_placements(
-    const Leader& leader, const cluster::OperatorQuestion& question, std::span<std::byte> buffer) {
+    const Leader& leader, const StatusQuestion& question, std::span<std::byte> buffer) {
     sbe::Encoder<PlacementsAnswer> answer(buffer);
     answer.set<"correlationId">(question.correlation_id);
     std::size_t length = sbe::encoded_length<PlacementsAnswer>;

@@ -2,11 +2,12 @@
 /// threads: the member's.
 #pragma once
 
+#include "sequencer/leader/control/operator_types.h"
 #include "sequencer/leader/status/status.h"
 
 namespace fulmar::sequencer {
 
 [[nodiscard]] Result<std::span<const std::byte>> encode_placements(
-    const Leader& leader, const cluster::OperatorQuestion& question, std::span<std::byte> buffer);
+    const Leader& leader, const StatusQuestion& question, std::span<std::byte> buffer);
 
 }  // namespace fulmar::sequencer

@@ -95,7 +95,7 @@ void add_applications(sbe::Encoder<RetentionAnswer>& answer, const RetentionView
 }  // namespace
 
 Result<std::span<const std::byte>> encode_retention(
-    const RetentionView& view, const cluster::OperatorQuestion& question, std::span<std::byte> buffer) {
+    const RetentionView& view, const StatusQuestion& question, std::span<std::byte> buffer) {
     sbe::Encoder<RetentionAnswer> answer(buffer);
     answer.set<"correlationId">(question.correlation_id)
         .set<"oldestIndex">(view.oldest.index)

@@ -5,14 +5,14 @@
 #include <cstddef>
 #include <span>
 
-#include "cluster_member/layer.h"
 #include "fulmar/result.h"
+#include "sequencer/leader/control/operator_types.h"
 #include "sequencer/retention/retention_view.h"
 
 namespace fulmar::sequencer {
 
 /// Returns a RetentionAnswer with as many items as fit into `buffer`, beginning with number `question.first`.
 [[nodiscard]] Result<std::span<const std::byte>> encode_retention(
-    const RetentionView& view, const cluster::OperatorQuestion& question, std::span<std::byte> buffer);
+    const RetentionView& view, const StatusQuestion& question, std::span<std::byte> buffer);
 
 }  // namespace fulmar::sequencer

@@ -121,7 +121,7 @@ Result<std::span<const std::byte>> finish_answer(sbe::Encoder<M>& answer) {
 }  // namespace
 
 Result<std::span<const std::byte>> encode_status(
-    const StatusView& view, const cluster::OperatorQuestion& question, std::span<std::byte> buffer) {
+    const StatusView& view, const StatusQuestion& question, std::span<std::byte> buffer) {
     sbe::Encoder<SequencerAnswer> answer(buffer);
     answer.set<"correlationId">(question.correlation_id)
         .set<"memberId">(view.member_id)
@@ -148,7 +148,7 @@ Result<std::span<const std::byte>> encode_status(
 }
 
 Result<std::span<const std::byte>> encode_standbys(
-    const StatusView& view, const cluster::OperatorQuestion& question, std::span<std::byte> buffer) {
+    const StatusView& view, const StatusQuestion& question, std::span<std::byte> buffer) {
     sbe::Encoder<StandbysAnswer> answer(buffer);
     answer.set<"correlationId">(question.correlation_id);
     std::size_t room = buffer.size() - sbe::encoded_length<StandbysAnswer>;
@@ -169,7 +169,7 @@ Result<std::span<const std::byte>> encode_standbys(
 }
 
 Result<std::span<const std::byte>> encode_canaries(
-    const CanaryRoster& roster, const cluster::OperatorQuestion& question, std::span<std::byte> buffer) {
+    const CanaryRoster& roster, const StatusQuestion& question, std::span<std::byte> buffer) {
     sbe::Encoder<CanariesAnswer> answer(buffer);
     answer.set<"correlationId">(question.correlation_id);
     std::size_t room = buffer.size() - sbe::encoded_length<CanariesAnswer>;

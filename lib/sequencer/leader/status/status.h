@@ -10,6 +10,7 @@
 #include "fulmar/result.h"
 #include "raft/types.h"
 #include "sequencer/leader/control/operator_schema.h"
+#include "sequencer/leader/control/operator_types.h"
 #include "sequencer/leader/status/application_health.h"
 #include "sequencer/leader/status/canary_roster.h"
 #include "sequencer/order/claims.h"
@@ -36,12 +37,12 @@ struct StatusView {
 
 /// Returns a SequencerAnswer with as many sources as fit into `buffer`, beginning with `question.first`.
 [[nodiscard]] Result<std::span<const std::byte>> encode_status(
-    const StatusView& view, const cluster::OperatorQuestion& question, std::span<std::byte> buffer);
+    const StatusView& view, const StatusQuestion& question, std::span<std::byte> buffer);
 /// Returns a StandbysAnswer with as many standbys as fit into `buffer`.
 [[nodiscard]] Result<std::span<const std::byte>> encode_standbys(
-    const StatusView& view, const cluster::OperatorQuestion& question, std::span<std::byte> buffer);
+    const StatusView& view, const StatusQuestion& question, std::span<std::byte> buffer);
 /// The same for a CanariesAnswer.
 [[nodiscard]] Result<std::span<const std::byte>> encode_canaries(
-    const CanaryRoster& roster, const cluster::OperatorQuestion& question, std::span<std::byte> buffer);
+    const CanaryRoster& roster, const StatusQuestion& question, std::span<std::byte> buffer);
 
 }  // namespace fulmar::sequencer

@@ -6,7 +6,7 @@
 namespace fulmar::sequencer {
 
 Result<std::span<const std::byte>> encode_versions(const Claims& claims, const SwitchHandler& switches,
-    const cluster::OperatorQuestion& question, std::span<std::byte> buffer) {
+    const StatusQuestion& question, std::span<std::byte> buffer) {
     constexpr std::size_t kListedMax = 8;
     sbe::Encoder<VersionsAnswer> answer(buffer);
     answer.set<"correlationId">(question.correlation_id);

@@ -32,7 +32,7 @@ std::vector<UncheckedReplica> unchecked_in(const SwitchFacts& facts, std::option
 }  // namespace
 
 Result<std::span<const std::byte>> encode_unchecked(const Claims& claims, const SwitchHandler& switches,
-    const cluster::OperatorQuestion& question, std::span<std::byte> buffer) {
+    const StatusQuestion& question, std::span<std::byte> buffer) {
     sbe::Encoder<UncheckedAnswer> answer(buffer);
     answer.set<"correlationId">(question.correlation_id);
     std::size_t length = sbe::encoded_length<UncheckedAnswer>;
@@ -54,7 +54,7 @@ Result<std::span<const std::byte>> encode_unchecked(const Claims& claims, const 
     return std::span<const std::byte>(*bytes);
 }
 
-Status plan_checks(const SwitchFacts& facts, std::uint32_t to) {
+std::string why_unchecked(const SwitchFacts& facts, std::uint32_t to) {
     std::string why;
     if (to < facts.application.active_version()) {
         why = "the snapshot in the older layout is not compared";
@@ -65,8 +65,7 @@ Status plan_checks(const SwitchFacts& facts, std::uint32_t to) {
             (found.size() > 1 ? " and " + std::to_string(found.size() - 1) + " more check" : " checks") +
             " no snapshots; that takes a state hash, and in C++ follow_checked<App>() or --check-snapshots";
     }
-    return why.empty() ? Status(Done{})
-                       : fail(ErrorCode::kGeneric, std::string(switch_way::kUnchecked) + why);
+    return why;
 }
 
 }  // namespace fulmar::sequencer

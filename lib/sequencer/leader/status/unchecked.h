@@ -3,14 +3,16 @@
 /// threads: the member's.
 #pragma once
 
+#include <string>
+
 #include "sequencer/leader/status/switch_status.h"
 
 namespace fulmar::sequencer {
 
 [[nodiscard]] Result<std::span<const std::byte>> encode_unchecked(const Claims& claims,
-    const SwitchHandler& switches, const cluster::OperatorQuestion& question, std::span<std::byte> buffer);
+    const SwitchHandler& switches, const StatusQuestion& question, std::span<std::byte> buffer);
 
-/// Answers ControlVerb::kPlanChecks for a hand-over to this version.
-[[nodiscard]] Status plan_checks(const SwitchFacts& facts, std::uint32_t to);
+/// Returns why a hand-over to this version would not notice a loss of state, or an empty text.
+[[nodiscard]] std::string why_unchecked(const SwitchFacts& facts, std::uint32_t to);
 
 }  // namespace fulmar::sequencer

@@ -1,0 +1,129 @@
+// The tool's client of the operators' protocol, against simulated members.
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "cluster/command_record.h"
+#include "operator_client/remote_connection.h"
+#include "operator_client/sequencer_calls.h"
+#include "tests/scenario/sequencer_stage.h"
+
+namespace fulmar::scenario {
+namespace {
+
+using operator_client::CallCause;
+
+class OperatorScene : public SequencerStage {
+  public:
+    OperatorScene() : SequencerStage({}, seconds(10), {microseconds(200), milliseconds(2)}) {
+        run_for(milliseconds(500));  // The followers hear of the leader.
+    }
+
+    [[nodiscard]] int follower() const { return (leader() + 1) % kMembers; }
+
+    operator_client::LocalConnection& open_local(int machine, Duration timeout = seconds(5)) {
+        client_ = connect(machine);
+        operator_client::LocalConnection::Streams streams{
+            client_->add_subscription(cluster::kOperatorChannel, cluster::kOperatorAnswerStream).value(),
+            client_->add_exclusive_publication(cluster::kOperatorChannel, cluster::kOperatorRequestStream)
+                .value()};
+        local_ = std::make_unique<operator_client::LocalConnection>(
+            *client_, std::move(streams), [] { return cluster::encode_claimed_author("ann", "desk"); },
+            timeout);
+        return *local_;
+    }
+    operator_client::RemoteConnection& open_remote() {
+        client_ = connect(kClients);
+        ClusterClientOptions options;
+        options.ingress_endpoints = options_at(kClients).members;
+        options.egress_channel = options_at(kClients).channel;
+        remote_ =
+            operator_client::RemoteConnection::create(*client_, options, {.options = {"--members", "all"}})
+                .value();
+        REQUIRE(poll_for(seconds(12), [this](Instant time) { return remote_->connect(time); })
+                    .value()
+                    .has_value());
+        return *remote_;
+    }
+
+    /// Polls until there is a result or an error, at most for `bound`.
+    template <class Poll>
+    auto poll_for(Duration bound, const Poll& poll) -> decltype(poll(Instant{})) {
+        auto progress = poll(client_->now());
+        (void)run_until(
+            [&] {
+                if (progress && !*progress) {
+                    (void)client_->poll();
+                    progress = poll(client_->now());
+                }
+                return !progress || progress->has_value();
+            },
+            bound);
+        return progress;
+    }
+    template <class Call>
+    auto run(Call&& call, Duration bound = seconds(12)) {
+        return poll_for(bound, [&call](Instant time) { return call.poll(time); });
+    }
+    [[nodiscard]] Instant client_time() const { return client_->now(); }
+
+  private:
+    std::unique_ptr<Client> client_;
+    std::unique_ptr<operator_client::LocalConnection> local_;
+    std::unique_ptr<operator_client::RemoteConnection> remote_;
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(OperatorScene, "operator: a follower passes a command on to its leader") {
+    auto& connection = open_local(follower());
+    REQUIRE(run(operator_client::ClusterCall(connection, {cluster::OperatorVerb::kSuspend}, client_time()))
+                .value()
+                .has_value());
+    run_for(milliseconds(200));
+    const auto status = run(operator_client::StatusCall(connection)).value();
+    REQUIRE(status.has_value());
+    CHECK((*status)->get<"memberId">() == follower());
+    CHECK((*status)->get<"isSuspended">() != 0);
+}
+
+TEST_CASE_FIXTURE(OperatorScene, "operator: the command in a refusal reaches the member that was asked") {
+    auto& connection = open_local(follower());
+    const auto done = run(
+        operator_client::SequencerCall(connection, {sequencer::ControlVerb::kHalt, "ghost"}, client_time()));
+    REQUIRE(has_failed_by(done, CallCause::kOther));
+    CHECK(done.error().message == "nobody has written as 'ghost': `fulmar sequencer status --dir " +
+                                      config::shell_word(connection.reach().dir) + "` lists the names");
+}
+
+TEST_CASE_FIXTURE(OperatorScene, "operator: a sequencer's command goes to the next leader") {
+    const int former = leader();
+    auto& connection = open_local(follower(), seconds(8));
+    operator_client::SequencerCall call(
+        connection, {sequencer::ControlVerb::kPromote, "ghost"}, client_time());
+    REQUIRE_FALSE(run(call, milliseconds(200)).value().has_value());
+    silence(former, seconds(20));
+    const auto done = run(call);
+    CHECK(leader() != former);
+    // Only a leader that has the command can say this.
+    REQUIRE_FALSE(done.has_value());
+    CHECK(done.error().message.starts_with("no standby of 'ghost' has begun to write"));
+}
+
+TEST_CASE_FIXTURE(OperatorScene, "operator: a driver without a member is silent") {
+    auto& connection = open_local(kClients, milliseconds(100));
+    CHECK(has_failed_by(run(operator_client::StatusCall(connection)), CallCause::kSilence));
+}
+
+TEST_CASE_FIXTURE(
+    OperatorScene, "operator: a connection over the network finds the leader, and may turn away") {
+    auto& connection = open_remote();
+    CHECK(connection.chosen() == leader());
+    CHECK_FALSE(connection.choose(kMembers));
+    REQUIRE(connection.choose(follower()));
+    const auto status = run(operator_client::StatusCall(connection)).value();
+    REQUIRE(status.has_value());
+    CHECK((*status)->get<"memberId">() == follower());
+}
+
+}  // namespace fulmar::scenario
