@@ -6,10 +6,12 @@
 
 #include "apps/fulmar/cluster_option.h"
 #include "apps/watch/driver_view.h"
+#include "client/driver_advice.h"
 #include "config/advice.h"
 #include "connecting/links.h"
 #include "drivers/client_runtime/private_driver.h"
 #include "drivers/flags/number_flags.h"
+#include "drivers/secure_dir/secure_folder.h"
 
 namespace fulmar::cli {
 
@@ -75,6 +77,22 @@ Status await_driver(const Common& common, std::string_view verb) {
     return found;
 }
 
+/// Whether an error about this directory ends with the advice to start a fulmard (client/driver_advice.h).
+bool needs_fulmard(const std::string& dir) {
+    const auto allows = [&dir](std::string_view file, int mode) {
+        return ::access(fmt::format("{}/{}", dir, file).c_str(), mode) == 0;
+    };
+    if (allows(client::kMembersFileName, F_OK)) {
+        return false;
+    }
+    if (!allows(layout::kCncFileName, R_OK | W_OK)) {
+        return !allows(layout::kCncFileName, F_OK);
+    }
+    const auto driver = watch::DriverView::open(dir);
+    return driver ? driver->heartbeat_age_ms() < 0 || driver->heartbeat_age_ms() > watch::kDriverSilenceMax
+                  : driver.error().code != ErrorCode::kResourceTemporarilyUnavailable;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Client>> connect_for_ipc(const Common& common, std::string_view verb) {
@@ -94,8 +112,7 @@ Result<std::unique_ptr<Client>> connect_for_ipc(const Common& common, std::strin
 Result<std::unique_ptr<Client>> connect(const Common& common, std::string_view verb) {
     const auto sealing = drivers::Sealing::of(cluster_in_use());
     auto connected = connect_for_ipc(common, verb);
-    if (!connected && !sealing.dir.empty() &&
-        connected.error().message.ends_with("fulmard --dir " + common.dir)) {
+    if (!connected && !sealing.dir.empty() && needs_fulmard(common.dir)) {
         return fail(connected.error().code,
             connected.error().message + " --secure-dir " + config::shell_word(sealing.dir));
     }

@@ -18,8 +18,9 @@ namespace fulmar::archive {
 inline constexpr std::string_view kDamageBegin = "damaged ";
 inline constexpr std::size_t kListedDamageMax = 512;
 
-/// Writes it to `into`, as much of it as a listing may have. Returns the bytes that it takes.
+/// Writes `text` from kDamageBegin on, as much of it as a listing may have. Returns the bytes that it takes.
 inline std::size_t write_listed_damage(std::span<std::byte> into, std::string_view text) {
+    text.remove_prefix(std::min(text.find(kDamageBegin), text.size()));
     text = text.substr(0, std::min(kListedDamageMax, into.size() - sizeof(std::uint32_t)));
     base::store_le(into.data(), 0, static_cast<std::uint32_t>(text.size()));
     std::memcpy(into.data() + sizeof(std::uint32_t), text.data(), text.size());

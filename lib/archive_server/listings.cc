@@ -21,9 +21,7 @@ std::span<const std::byte> add_damage(
         base::store_le<std::int64_t>(buffer.data(), kStopAt, damaged.stop_position);
     }
     const std::size_t length = sbe::Decoder<RecordingDescriptor>::trusted(buffer.data()).encoded_length();
-    const std::string_view why = damaged.why;
-    const std::size_t begin = std::min(why.find(kDamageBegin), why.size());
-    return buffer.first(length + write_listed_damage(buffer.subspan(length), why.substr(begin)));
+    return buffer.first(length + write_listed_damage(buffer.subspan(length), damaged.why));
 }
 
 /// A descriptor travels as it lies in the catalog, padding included, behind a message header.

@@ -254,7 +254,7 @@ void Replays::on_event(const ReplayerEvent& event) {
     using Outcome = ReplaySession::Outcome;
     if (replay.session->outcome() == Outcome::kFailed) {
         std::string why = replay.session->error();
-        if (why.ends_with(ReplaySession::kNobodyJoined) && !replay.rights.peer.acts_as(LinkRole::kOperator)) {
+        if (replay.session->lacks_subscriber() && !replay.rights.peer.acts_as(LinkRole::kOperator)) {
             why += "; it goes only to " + replay.rights.peer.name + ", unless an operator asks for it";
         }
         context_.sessions.error(replay.asker, replay.session->error_code(), why);

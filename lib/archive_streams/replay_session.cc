@@ -91,7 +91,9 @@ int ReplaySession::poll(Instant now) {
                 shown_until_ = now + kShownEmpty;
                 work += 1;
             } else if (now > deadline_) {
-                fail(ArchiveErrorCode::kGeneric, kNobodyJoined);
+                lacks_subscriber_ = true;
+                fail(
+                    ArchiveErrorCode::kGeneric, "no subscriber joined the replay within the connect timeout");
             }
             break;
         case State::kReplaying:

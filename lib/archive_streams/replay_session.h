@@ -64,8 +64,6 @@ class ReplaySession {
         Instant now;
     };
 
-    static constexpr const char* kNobodyJoined = "no subscriber joined the replay within the connect timeout";
-
     ReplaySession(Init init, StorageHub& storage);
 
     int poll(Instant now);
@@ -79,6 +77,8 @@ class ReplaySession {
     [[nodiscard]] Outcome outcome() const { return outcome_; }
     [[nodiscard]] ArchiveErrorCode error_code() const { return error_code_; }
     [[nodiscard]] const std::string& error() const { return error_; }
+    /// Whether it has failed because no subscriber joined in time.
+    [[nodiscard]] bool lacks_subscriber() const { return lacks_subscriber_; }
     /// What was not as it was recorded, where it failed because of that.
     [[nodiscard]] const std::optional<Damage>& damage() const { return damage_; }
     [[nodiscard]] const IoTotals& reads() const { return reader_.reads(); }
@@ -126,6 +126,7 @@ class ReplaySession {
     std::string error_;
     std::optional<Damage> damage_;
     bool is_stopping_ = false;
+    bool lacks_subscriber_ = false;
     Instant now_;          // of the round
     Instant shown_until_;  // at least
     Instant deadline_;

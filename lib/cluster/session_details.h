@@ -5,6 +5,8 @@
 
 #include <string_view>
 
+#include "fulmar/end_reason.h"
+
 namespace fulmar::cluster::session_detail {
 
 /// In an OK event. The length of the longest command that the log takes follows, in decimal.
@@ -13,5 +15,17 @@ inline constexpr std::string_view kCommandMax = "command-max=";
 inline constexpr std::string_view kTimeout = "TIMEOUT";
 /// It begins the detail of a CLOSED event. An explanation follows.
 inline constexpr std::string_view kTooLong = "TOO_LONG: ";
+
+/// Returns the decimal after kCommandMax, or an empty text.
+[[nodiscard]] inline std::string_view command_max_in(std::string_view detail) {
+    return detail.starts_with(kCommandMax) ? detail.substr(kCommandMax.size()) : std::string_view();
+}
+
+/// Returns why the member has closed a session.
+[[nodiscard]] inline EndReason end_reason_in(std::string_view detail) {
+    return detail == kTimeout             ? EndReason::kDeclaredGone
+           : detail.starts_with(kTooLong) ? EndReason::kTooLong
+                                          : EndReason::kRefused;
+}
 
 }  // namespace fulmar::cluster::session_detail

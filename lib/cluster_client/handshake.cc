@@ -31,9 +31,7 @@ using Received = sbe::Messages<cluster::SessionEvent, cluster::Challenge>;
 
 /// Stock members and those of earlier builds do not say what their log takes.
 std::size_t told_command_max(std::string_view detail) {
-    constexpr std::string_view kKey = cluster::session_detail::kCommandMax;
-    const auto told =
-        detail.starts_with(kKey) ? config::parse_int64(detail.substr(kKey.size())) : std::nullopt;
+    const auto told = config::parse_int64(cluster::session_detail::command_max_in(detail));
     return told && *told > 0 ? static_cast<std::size_t>(*told) : SIZE_MAX;
 }
 

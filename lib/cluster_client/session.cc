@@ -293,9 +293,7 @@ void Session::on_event(const sbe::Decoder<cluster::SessionEvent>& event) {
         return;
     }
     const std::string_view detail = event.data<"detail">();
-    const EndReason reason = detail == cluster::session_detail::kTimeout ? EndReason::kDeclaredGone
-                             : detail.starts_with(cluster::session_detail::kTooLong) ? EndReason::kTooLong
-                                                                                     : EndReason::kRefused;
+    const EndReason reason = cluster::session_detail::end_reason_in(detail);
     end(reason, {ClusterErrorCode::kNotConnected,
                     "the cluster ended the session: '" + base::printable(detail) + "'"});
 }

@@ -9,7 +9,7 @@ namespace fulmar::sequencer {
 namespace {
 
 std::string why_not_loaded(const HostLoad& load, const std::string& error) {
-    if (error.ends_with("bad_alloc") || error.find(kOutOfMemory) != std::string::npos) {
+    if (is_error_for_memory(error)) {
         return "the checking process has run out of memory; make room for the state once more, or give "
                "--no-check-snapshots";
     }

@@ -81,7 +81,7 @@ std::optional<Status> SwitchHandler::advance_switch(const ClaimedApplication& ap
     }
     if (command.hand_over != 0) {
         return fail(ErrorCode::kGeneric, "the hand-over is cancelled, and version " + std::to_string(from) +
-                                             " stays active: " + memory.failure);
+                                             " stays active: " + memory.failure.text);
     }
     const Result<RuleChange> way = find_way(application, command);
     if (!way) {
@@ -138,7 +138,7 @@ Result<RuleChange> SwitchHandler::find_way(const ClaimedApplication& application
             why_stuck(application, index) +
                 ", and only it has the state: start one of its replicas again, so that it parks there and can hand over");
     }
-    if (memories_[application.id].failure == kLeaderChanged) {
+    if (memories_[application.id].failure.is_by_new_leader) {
         return fail(way.error().code,
             "a change of leader has cancelled the last hand-over, and " + way.error().message);
     }
@@ -171,7 +171,7 @@ std::optional<Status> SwitchHandler::advance_cancel(const ClaimedApplication& ap
                                              " is active: use --to for another one");
     }
     command.hand_over = open->logged_at;
-    memories_[application.id].failure = "an operator has ended it";
+    memories_[application.id].failure = {"an operator has ended it"};
     return std::nullopt;
 }
 

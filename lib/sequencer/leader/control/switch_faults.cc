@@ -84,7 +84,7 @@ void SwitchHandler::remember_fault(const ClaimedApplication& application, const 
     if (heartbeat.is_live || build.fault || build.threw_at != 0) {
         memory.explained_at = now_;
     }
-    const bool lacks_memory = build.threw_at == 0 && fault.text.starts_with(kOutOfMemory);
+    const bool lacks_memory = build.threw_at == 0 && is_fault_for_memory(fault.text);
     if (build.fault && (!fault.is_in_entry() || lacks_memory) && !build.can_retry) {
         memory.ended = RegisteredReplica{.said = heartbeat, .heard = now_};
     } else if (build.threw_at == 0) {

@@ -127,13 +127,13 @@ void SwitchHandler::remember(const ClaimedApplication& application, const Replic
     if (open != nullptr && memory.vote) {
         memory.vote->take(heartbeat, now_);
     }
-    if (open != nullptr && build.failed_hand_over == open->logged_at && memory.failure.empty()) {
-        memory.failure =
-            "replica " + quote(heartbeat.replica) + " has failed: " + base::printable(build.failure);
+    if (open != nullptr && build.failed_hand_over == open->logged_at && memory.failure.text.empty()) {
+        memory.failure = {
+            "replica " + quote(heartbeat.replica) + " has failed: " + base::printable(build.failure)};
     }
     if (application.rules.hands_over_to(build.versions) && build.fault && !build.fault.is_survived() &&
-        memory.failure.empty()) {
-        memory.failure = "replica " + quote(heartbeat.replica) + " " + build.fault.sentence();
+        memory.failure.text.empty()) {
+        memory.failure = {"replica " + quote(heartbeat.replica) + " " + build.fault.sentence()};
     }
     // A replica that diverges and then throws in its replay is never live, so the log learns of neither.
     if (heartbeat.version == application.active_version() && heartbeat.diverged_at != 0 && build.fault &&
@@ -215,9 +215,9 @@ Status SwitchHandler::on_offered(const KeptSnapshot& snapshot) {
     }
     if (std::exchange(memory.incoming_hash, snapshot.state_hash).value_or(snapshot.state_hash) !=
         snapshot.state_hash) {
-        memory.failure =
+        memory.failure = {
             "the replicas of version " + std::to_string(open->to) +
-            " have different states after loading; check that they are one build, and its load_snapshot";
+            " have different states after loading; check that they are one build, and its load_snapshot"};
     }
     return Done{};
 }
@@ -271,26 +271,27 @@ void SwitchHandler::watch(const ClaimedApplication& application) {
 void SwitchHandler::watch_hand_over(const ClaimedApplication& application, RuleChange open) {
     Memory& memory = memories_[application.id];
     const SourceState* source = leader_.applied().find(application.name);
-    if (memory.vote && memory.failure.empty()) {
+    if (memory.vote && memory.failure.text.empty()) {
         memory.vote->drop_absent(facts_of(application), replicas_, now_);
-        memory.failure = memory.vote->tie();
+        memory.failure = {memory.vote->tie()};
     }
     if (!memory.deadline) {
-        memory.failure = kLeaderChanged;
+        memory.failure = {"the leader has changed", true};
     } else if (source != nullptr && source->is_halted) {
-        memory.failure = "an operator has halted the application";
-    } else if (memory.failure.empty() && now_ >= *memory.deadline) {
+        memory.failure = {"an operator has halted the application"};
+    } else if (memory.failure.text.empty() && now_ >= *memory.deadline) {
         const std::string awaited = memory.vote ? memory.vote->awaited() : "";
-        memory.failure = "version " +
-                         std::to_string(has_handed_in(application, open.from) ? open.to : open.from) +
-                         " was not ready in time" +
-                         (awaited.empty() ? "" : ", since the leader lacks the state's hash of " + awaited) +
-                         "; see whether its replicas run, or give a longer --timeout";
+        memory.failure = {"version " +
+                          std::to_string(has_handed_in(application, open.from) ? open.to : open.from) +
+                          " was not ready in time" +
+                          (awaited.empty() ? "" : ", since the leader lacks the state's hash of " + awaited) +
+                          "; see whether its replicas run, or give a longer --timeout"};
     }
-    if (!memory.failure.empty() || (has_handed_in(application, open.to) && has_heir(facts_of(application)))) {
-        open.kind = memory.failure.empty() ? ChangeKind::kDone : ChangeKind::kCancelled;
+    if (!memory.failure.text.empty() ||
+        (has_handed_in(application, open.to) && has_heir(facts_of(application)))) {
+        open.kind = memory.failure.text.empty() ? ChangeKind::kDone : ChangeKind::kCancelled;
         open.logged_at = member_.appender.position();
-        log(application, open, memory.failure);
+        log(application, open, memory.failure.text);
     }
 }
 

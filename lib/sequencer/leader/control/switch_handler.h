@@ -66,13 +66,17 @@ class SwitchHandler {
     /// After this time the leader knows which replicas run.
     static constexpr Duration kReplicasTimeout = milliseconds(2'500);
 
-    static constexpr std::string_view kLeaderChanged = "the leader has changed";
+    /// Why a hand-over is cancelled. `text` is empty while it may still succeed.
+    struct Cancellation {
+        std::string text{};
+        bool is_by_new_leader = false;
+    };
 
     /// What this leader knows of an application beyond the log.
     struct Memory {
         ThrowFacts thrown;
         std::optional<Instant> deadline;             ///< of the hand-over that it has begun last
-        std::string failure;                         ///< why that one is cancelled
+        Cancellation failure;                        ///< why that one is cancelled
         std::optional<std::uint64_t> incoming_hash;  ///< of the first state that it has brought
         bool has_switched = false;  ///< A live replica has survived the last switch in place.
         std::optional<RegisteredReplica>
