@@ -175,4 +175,7 @@ TEST_CASE("advice: a command that asks a member gets its directory") {
             "`fulmar cluster recover DIR`", "`fulmar cluster status"}) {
         CHECK(with_directory(whole, "/d") == whole);
     }
+    // A name in quotes is no option.
+    CHECK(with_directory("`fulmar sequencer halt 'a --dir -- b'\\''c'`", "/d") ==
+          "`fulmar sequencer halt 'a --dir -- b'\\''c' --dir /d`");
 }
