@@ -15,6 +15,8 @@ test('lint public interface', find_program('python3'), args: files('../../script
 # Pages and the texts that users read avoid a few words that are always wrong.
 test('lint wording', find_program('python3'), args: files('../../scripts/checks/wording.py'), env: lint_env, suite: 'lint',
     timeout: 120)
+# No program decides by an error's words.
+test('lint error words', find_program('python3'), args: files('../../scripts/checks/error_words.py'), env: lint_env, suite: 'lint')
 # The READMEs list each decision, folder and schema.
 test('lint index', find_program('python3'), args: files('../../scripts/checks/index.py'), env: lint_env, suite: 'lint',
     timeout: 120)
