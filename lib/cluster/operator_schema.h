@@ -25,10 +25,10 @@ enum class OperatorVerb : std::uint8_t {
     kSuspend = 3,
     kResume = 4,
     kShutdown = 5,    ///< of this member, in order
-    kReplace = 6,     ///< the member named is another by now, with a disk that is to be taken in
+    kReplace = 6,     ///< A different member has this id now, and its disk is to be taken in.
     kRemove = 7,      ///< the member named does not count any more
     kSequencer = 8,   ///< how the sequencer is; memberId: the first source to tell of, 0 for all
-    kStandbys = 9,    ///< the standbys that a sequencer's leader has heard of
+    kStandbys = 9,    ///< a list of a sequencer's leader; its operator_wire.h encodes which one
     kUpgrade = 10,    ///< raises the cluster's level to the newest that the leader knows
     kRetention = 11,  ///< what a sequencer keeps; memberId: the first item to tell of
     kAdd = 20,        ///< the member becomes a learner; a SeatWanted (member_record_schema.h) follows
