@@ -1,5 +1,5 @@
-/// Judges one application of a sequencer. The leader, the status and `top` each give it the facts that they
-/// have.
+/// Finds the troubles of one application of a sequencer. The leader, the status verbs and `top` each fill in
+/// as many of its facts as they know.
 /// threads: values.
 #pragma once
 
@@ -29,7 +29,7 @@ enum class LogClaim : std::uint8_t {
     kLost = 2,      ///< The log that it needs is removed. Only a new snapshot lets it start again.
 };
 
-/// The leader's counters show these faults of an application's own code. Its status says more.
+/// The faults of an application's own code, as far as the leader's counters show them.
 struct FaultSummary {
     std::uint64_t stopped_at = 0;
     std::uint64_t parked = 0;  ///< replicas
@@ -61,7 +61,8 @@ struct ApplicationFacts {
 
 [[nodiscard]] health::Troubles troubles_of(const ApplicationFacts& of);
 
-/// Removes that an application is away or slow if a fault says why, because those remedies would not help.
+/// Removes the troubles that say an application is away or slow, if a fault explains them. Their remedies
+/// would not help.
 void drop_explained(health::Troubles& troubles);
 
 /// Remembers how many replicas an application has had, since no setting says how many it should have.
@@ -76,7 +77,8 @@ class ReplicaPeak {
     Instant several_since_ = Instant::never();
 };
 
-/// Judges the log that the applications of a cluster at level 1 need in order to start.  units: bytes
+/// Returns a trouble if the applications of a cluster at level 1 need too much log in order to start.
+/// units: bytes
 [[nodiscard]] std::optional<health::Trouble> old_snapshot(std::int64_t needed, std::int64_t allowed);
 
 }  // namespace fulmar::sequencer

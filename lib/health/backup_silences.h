@@ -1,4 +1,4 @@
-/// Finds the backups that seem to have stopped. Only a leader hears their reports.
+/// Finds the backups that have stopped reporting. Only a leader receives their reports.
 /// threads: one owner.
 #pragma once
 
@@ -18,14 +18,15 @@ class BackupSilences {
   public:
     /// A running backup reports every second.
     static constexpr Duration kSilenceMax = seconds(30);
-    /// A backup that this leader has not heard running may be a nightly one with `--once`.
+    /// The timeout of a backup that this leader has not seen running. It may be a nightly one with `--once`.
     static constexpr Duration kClaimAgeMax = seconds(std::int64_t{26} * 3600);
 
     void on_report(std::string_view name, bool goes_on, Instant now) {
         heard_[std::string(name)] = {now, goes_on ? kSilenceMax : kClaimAgeMax};
     }
 
-    /// Forgets the names that have no claim.  branch: the newest.  time_ns: the cluster's time
+    /// Returns how long each overdue backup has been silent, and forgets backups that have no claim.
+    /// branch: the history's newest.  time_ns: the cluster's time
     [[nodiscard]] std::map<std::string, Duration> look(
         std::span<const BackupClaim> claims, std::int64_t time_ns, Instant now, const Branch& branch = {}) {
         std::erase_if(heard_, [claims](const auto& each) {

@@ -1,4 +1,5 @@
-/// Reads and judges a driver's counters of sealed links, for its member, `top` and `doctor`.
+/// Reads the state of a driver's sealed links from its counters, and finds their troubles, such as a refused
+/// peer or an expiring certificate. The driver's member, `top` and `doctor` use it.
 /// threads: values.
 #pragma once
 
@@ -18,7 +19,7 @@ namespace fulmar::health {
 
 /// Why an address has no link.
 struct AddressRefusal {
-    std::int32_t counter = 0;  ///< the driver's, whose label has the line
+    std::int32_t counter = 0;  ///< the id of the driver's counter, whose label has `line`
     std::string line{};
 };
 
@@ -35,7 +36,7 @@ struct LinkFacts {
     std::int64_t peer_expires_at = 0;
     std::int64_t peer_due_at = 0;
     std::map<std::string, AddressRefusal> refused{};  ///< by `host:port`
-    Troubles found{};                                 ///< those that a single counter shows
+    Troubles found{};                                 ///< the troubles that a single counter shows
 
     /// It ignores counters of other types.  units: ms since 1970
     void read(const observe::CounterView& counter, std::int64_t now_ms);

@@ -1,5 +1,5 @@
-/// Judges the counters of layout/path_counters.h, of an address conflict and of a failed reload, for `top`
-/// and for the status of a member on that driver.
+/// Finds the troubles that a single counter of a driver shows: those of layout/path_counters.h, an address
+/// conflict, and a failed reload. `top` and the status of a member on that driver use it.
 /// threads: pure functions.
 #pragma once
 

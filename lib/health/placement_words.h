@@ -1,4 +1,5 @@
-/// Says how fast a party can be, and what keeps it from being faster. That is never a trouble.
+/// Describes how a process is placed (kernel bypass, pinned core, spinning), and which settings would make it
+/// faster. A slow placement is never a trouble.
 /// threads: pure functions.
 #pragma once
 
@@ -20,7 +21,7 @@ namespace fulmar::health {
     return network + ", " + core + (of.spins ? ", spinning" : ", not spinning");
 }
 
-/// party: such as `member` or `replica`. It returns nothing for one that has all three.
+/// party: such as `member` or `replica`. Returns an empty text if the placement is the fastest already.
 [[nodiscard]] inline std::string placement_remedy(const layout::Placement& of, std::string_view party) {
     using enum layout::Placement::Network;
     const std::string start = party == "gateway" || party == "program" ? "--fulmar-"

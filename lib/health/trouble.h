@@ -1,4 +1,5 @@
-/// A trouble as a value, and the words that the table has for it.
+/// A `Trouble` is one occurrence of a row of table.h, with its subject and figures. words_for() turns it into
+/// a sentence and a remedy for a given reader.
 /// threads: values and pure functions.
 #pragma once
 
@@ -37,7 +38,7 @@ using Troubles = std::vector<Trouble>;
 /// An unknown name becomes Kind::kOther.
 [[nodiscard]] Trouble trouble_named(std::string_view name, std::string_view subject);
 
-/// Each includes those before it.
+/// What the members accept from an operator on another machine. Each value includes those before it.
 enum class Powers : std::uint8_t { kQuestions, kSequencerVerbs, kClusterVerbs };
 
 /// Who reads about a trouble, and how a command of theirs reaches the member.
@@ -49,7 +50,7 @@ struct Reader {
     std::string login{};         ///< the `--credentials-file` of the reader, if it has given one
     /// A reader on another machine reaches the cluster by these options. A cluster file may need none.
     std::optional<std::vector<std::string>> options{};
-    Powers powers = Powers::kQuestions;  ///< what the members take from there
+    Powers powers = Powers::kQuestions;  ///< what the members accept from that machine
 };
 
 struct Words {

@@ -1,5 +1,5 @@
-/// A list of troubles in a member's status. Kinds and figures go by name, so any two versions understand each
-/// other.
+/// Encodes and decodes the troubles and the cause in a member's status. Kinds and figures are sent by name,
+/// so any two versions understand each other.
 /// threads: pure functions.
 #pragma once
 
@@ -12,7 +12,7 @@
 
 namespace fulmar::health {
 
-/// Where the `room` ends, one short entry counts the troubles that are left out.  units: bytes
+/// Troubles that do not fit into `room` are left out, and one short entry counts them.  units: bytes
 [[nodiscard]] std::vector<std::byte> encode_troubles(const Troubles& troubles, std::size_t room);
 /// An unknown kind becomes Kind::kOther, and so does a list that cannot be read.
 [[nodiscard]] Troubles decode_troubles(std::span<const std::byte> bytes);

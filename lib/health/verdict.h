@@ -1,4 +1,5 @@
-/// Answers "does the service work?" with one cause among a cluster's troubles (lib/decisions/0125).
+/// Answers "does the service work?" by picking the one trouble of a cluster that an operator should deal with
+/// first (lib/decisions/0125).
 /// threads: values and pure functions.
 #pragma once
 
@@ -21,7 +22,7 @@ struct Cause {
 
 struct Verdict {
     std::optional<Cause> cause{};
-    Troubles others{};  ///< those that follow from no other trouble, the most severe first
+    Troubles others{};  ///< the troubles that no other one explains, the most severe first
 
     [[nodiscard]] bool is_stopped() const { return cause && cause->stops; }
 };

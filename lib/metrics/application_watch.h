@@ -1,5 +1,5 @@
-/// Judges the applications and gateways of a sequencer that use a driver, from successive looks at their
-/// counters.
+/// Makes the rows of `fulmar top` for the replicas and gateways that use a driver. Rates come from the
+/// previous reading of their counters.
 /// threads: one owner.
 #pragma once
 

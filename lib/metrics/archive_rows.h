@@ -1,4 +1,4 @@
-/// Judges the archives on a driver by their counters.
+/// Makes the rows of `fulmar top` for the archives on a driver, from their counters.
 /// threads: pure functions.
 #pragma once
 

@@ -1,5 +1,5 @@
-/// Judges a cluster as a whole from the counters of one of its members: whether it serves, and how many
-/// failures it can bear. Only the leader knows what a sequencer does with its inputs.
+/// Makes the row of `fulmar top` for a cluster as a whole, from one member's counters: whether it serves, and
+/// how many more failures it can bear. Only the leader knows whether a sequencer takes inputs.
 /// threads: one owner.
 #pragma once
 
@@ -15,7 +15,7 @@
 
 namespace fulmar::metrics {
 
-/// An optional is empty if this member does not know the value, or if the cluster is no sequencer.
+/// An optional is empty if this member does not know the value, or if the cluster is not a sequencer.
 struct ClusterRow {
     std::int32_t cluster = 0;
     std::optional<std::int64_t> leader{};

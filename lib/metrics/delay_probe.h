@@ -1,8 +1,9 @@
-/// Measures queueing delays that are shorter than the second between two looks.
+/// Measures queueing delays that are shorter than the second between two readings of the counters.
 ///
-/// Messages carry no timestamps, and the data path must not pay for being watched. So the probe reads the
-/// position of each stream that had a backlog again, after pauses that double, until that backlog is gone. It
-/// reports the last time at which it still saw the backlog, so a probe that is preempted never overstates.
+/// Messages carry no timestamps, and monitoring must not slow the data path. So the probe rereads the
+/// position of each stream that had a backlog, after pauses that double, until that backlog is gone. It
+/// reports the last time at which it still saw the backlog, so a probe that is preempted never overstates the
+/// delay.
 ///
 /// threads: the caller's. It pauses for 0.1 to 0.2 s in all if a stream stands still.
 #pragma once

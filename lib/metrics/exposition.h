@@ -1,7 +1,7 @@
-/// Counters as text that Prometheus and its kin read: version 0.0.4 of their format.
+/// Formats counters as Prometheus text, version 0.0.4.
 ///
-/// Labels and keys of counters are memory that clients may write. They stay text, whatever is in them, and
-/// two counters never make one sample.
+/// Any client can write a counter's label and key, so both are escaped. Two counters never yield samples with
+/// the same labels.
 /// threads: one owner.
 #pragma once
 
@@ -20,12 +20,12 @@ namespace fulmar::metrics {
 class Exposition {
   public:
     void add(const observe::CounterView& counter);
-    /// Adds all counters but those that a silent client has stopped renewing, and says which clients are up.
+    /// Adds all counters except the stale ones of silent clients, and a sample per client for its liveness.
     void add(const Look& look);
     /// Adds a sample that no counter has, unless the family has one with these labels already.
     /// `labels` is empty, or has results of label() with commas between them.
     void add(const Family& family, double value, std::string labels = {});
-    /// `name="value"`, with what has a meaning in the format escaped. Bytes that are no UTF-8 become `?`.
+    /// Returns `name="value"`, with the value escaped. Bytes that are not valid UTF-8 become `?`.
     [[nodiscard]] static std::string label(std::string_view name, std::string_view value);
 
     [[nodiscard]] std::string text() const;

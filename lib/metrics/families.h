@@ -1,4 +1,4 @@
-/// The names under which monitoring systems know the counters of drivers, archives, clusters and sequencers.
+/// Maps each type of counter to its Prometheus metric family: name, help, type, unit and labels.
 /// threads: pure functions.
 #pragma once
 
@@ -35,8 +35,8 @@ struct Family {
         kProcess,
         kClient,
         kChannel,
-        kRefusal,  ///< a link's
-        kAddress,  ///< that has no link
+        kRefusal,  ///< the reason for which a sealed link was refused
+        kAddress,  ///< an address that gets no sealed link
         kCounter,  ///< type, id and text of a counter that has no family of its own
     };
 
@@ -45,7 +45,7 @@ struct Family {
     Kind kind = Kind::kGauge;
     By by = By::kNothing;
     double unit = 1;           ///< what a value is multiplied by
-    std::string_view agent{};  ///< label `agent`, which the same samples of other agents have, too
+    std::string_view agent{};  ///< the label `agent`, in a family that has a sample per agent
     std::span<const std::string_view> states{};  ///< label `state`, by the counter's value
 };
 
@@ -58,7 +58,7 @@ struct Typed {
 /// The families that show whether a cluster and its sequencer serve their users.
 [[nodiscard]] std::span<const Typed> service_families();
 
-/// key: of the counter, which tells the counters of type 0 apart.
+/// The counter's key is needed only for the driver's system counters, which all have type 0.
 [[nodiscard]] const Family& family_of(std::int32_t type_id, std::span<const std::byte> key);
 /// Returns the word for a value of a counter of Kind::kStates, or an empty text if it is not known.
 [[nodiscard]] std::string_view state_name(std::int32_t type_id, std::int64_t value);

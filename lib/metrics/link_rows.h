@@ -1,4 +1,5 @@
-/// Shows a driver's sealed links. A plain driver has a row only while a peer refuses it.
+/// Makes the row of `fulmar top` for a driver's sealed links. A driver without them has a row only while a
+/// peer refuses it.
 /// threads: pure functions.
 #pragma once
 

@@ -1,4 +1,4 @@
-/// One reading of all counters of a driver, with the names and heartbeats of the clients that own them.
+/// A `Look` is one reading of all counters of a driver, with the names and heartbeats of their owners.
 /// threads: one owner.
 /// owner: keys and labels stay in the driver's file, which must outlive the look.
 #pragma once

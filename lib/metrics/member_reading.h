@@ -1,4 +1,4 @@
-/// The counters of each member of a cluster on a driver, sorted by what they are about.
+/// Groups a driver's counters by cluster member and by subject, and rebuilds each member's health from them.
 /// threads: values.
 #pragma once
 
@@ -29,7 +29,7 @@ struct MemberReading {
     std::map<std::string, CounterValues> backups;       ///< by name
     std::map<std::string, std::string> faults;          ///< the sentence for each application that has one
     cluster::MemberHealth health;                       ///< as far as the counters show it
-    std::optional<health::Cause> cause;                 ///< An older member tells none.
+    std::optional<health::Cause> cause;                 ///< An older member publishes none.
 
     [[nodiscard]] bool leads() const;
 };

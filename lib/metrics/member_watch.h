@@ -1,5 +1,5 @@
-/// Judges the members of a cluster from successive looks at the counters of one of them. A leader knows how
-/// far every member is. A follower knows its own lag, and whom it can reach.
+/// Makes the rows of `fulmar top` for a cluster's members, from one member's counters. A leader knows every
+/// member's position. A follower knows its own lag, and which members it can reach.
 /// threads: one owner.
 #pragma once
 

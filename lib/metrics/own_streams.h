@@ -1,8 +1,8 @@
-/// Names the streams by which members, archives, gateways and replicas talk to each other, so that an
-/// operator can tell them from the streams of applications.
+/// Names the streams that members, archives, gateways and replicas use among themselves, so that an operator
+/// can tell them from the streams of applications.
 /// threads: pure functions.
-/// bounds: a stream is known by its clients and its default id. One with another id counts as a user's, unless
-/// a member has it.
+/// bounds: a stream is recognized by its clients and its default stream id. One with another id counts as a
+/// user's, unless a member uses it.
 #pragma once
 
 #include <vector>

@@ -1,5 +1,5 @@
-/// Shows what the network's paths do to a driver's streams, and a failed reload. There is a row only for a
-/// trouble.
+/// Makes a row of `fulmar top` for each trouble of a driver's network: a small socket buffer, a small MTU,
+/// steady loss or an address conflict. A failed reload of the configuration gets such a row too.
 /// threads: pure functions.
 #pragma once
 

@@ -1,5 +1,5 @@
-/// Judges the network devices of a driver by their counters. Kernel sockets have a row only while they cannot
-/// send.
+/// Makes the rows of `fulmar top` for a driver's network devices, from their counters. Kernel sockets have a
+/// row only while they cannot send.
 /// threads: pure functions.
 #pragma once
 

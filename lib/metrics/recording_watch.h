@@ -1,4 +1,5 @@
-/// Judges the active recordings of the archives on a driver from successive looks at their counters.
+/// Makes the rows of `fulmar top` for the active recordings of the archives on a driver. Rates and delays
+/// come from earlier readings of their counters.
 /// threads: one owner.
 #pragma once
 

@@ -1,4 +1,5 @@
-/// How much attention a row of `fulmar top` needs.
+/// Adds troubles to a row of `fulmar top`. The row's `severity` is that of its worst trouble, and its
+/// `matter` is the text of them all.
 #pragma once
 
 #include <algorithm>

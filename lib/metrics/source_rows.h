@@ -1,5 +1,5 @@
-/// Judges the applications and gateways of a sequencer, on whichever machines they run, from the counters of
-/// one of its members. The leader knows the most about them.
+/// Makes the rows of `fulmar top` for all applications and gateways of a sequencer, wherever they run, from
+/// one member's counters. The leader knows the most about them.
 /// threads: pure functions.
 #pragma once
 

@@ -1,5 +1,5 @@
-/// Judges each stream of a driver from successive looks at its counters: how fast it is, how much of it waits
-/// and for whom, and what is the matter with it.
+/// Makes the rows of `fulmar top` for a driver's streams: each one's rate, its backlog, who holds it up, and
+/// what is wrong with it. Rates and delays come from earlier readings of the counters.
 /// threads: one owner.
 #pragma once
 
@@ -17,7 +17,7 @@
 
 namespace fulmar::metrics {
 
-/// The matter of a publication without a subscriber.
+/// StreamRow::matter of a publication without a subscriber.
 inline constexpr std::string_view kNoSubscriber = "nobody has subscribed to it";
 
 struct StreamRow {

@@ -11,7 +11,7 @@
 
 namespace fulmar::metrics {
 
-/// A follower counts as behind when it lacks what was there one look earlier. Looks are a second apart.
+/// A follower counts as behind when it lacks data that existed at the previous reading, a second ago.
 inline constexpr Duration kBehindAfter = milliseconds(900);
 
 /// Returns how far `head` is ahead of `tail`. A negative position means that it is unknown, and counts as 0.

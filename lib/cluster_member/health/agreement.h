@@ -1,5 +1,5 @@
-/// Whether a quorum of voters agrees on a value, and whether one member is among them.
-/// threads: functions of their arguments.
+/// Finds out whether a quorum of voters has the same value, and whether a given member has that value too.
+/// threads: pure functions.
 #pragma once
 
 #include <algorithm>
@@ -12,13 +12,13 @@
 namespace fulmar::cluster {
 
 enum class Agreement : std::uint8_t {
-    kUnknown,  ///< too few values are known
-    kShared,   ///< the member has the value of a quorum
-    kApart,    ///< a quorum agrees on another value
-    kNone,     ///< no quorum agrees, whatever the others may say yet
+    kUnknown,  ///< Too few values are known.
+    kShared,   ///< The member has the same value as a quorum.
+    kApart,    ///< A quorum has the same value, and the member has another.
+    kNone,     ///< No quorum can agree, whatever the missing values are.
 };
 
-/// `values`: those that are known.
+/// `values` has an entry for each member whose value is known.
 template <class Value>
 [[nodiscard]] Agreement agreement_of(
     raft::MemberId member, const std::map<raft::MemberId, Value>& values, const raft::Membership& members) {

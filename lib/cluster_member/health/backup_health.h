@@ -1,4 +1,4 @@
-/// Judges a backup's claim on the log of a plain cluster.
+/// Finds out how near the log that is kept for a backup is to its limit, in a cluster without a sequencer.
 /// threads: pure functions.  units: bytes
 #pragma once
 
@@ -9,7 +9,7 @@
 
 namespace fulmar::cluster {
 
-/// What a member has of the log, and how much of it a backup may hold.
+/// The range of the log that a member has, and how much of it may be kept for a backup.
 struct LogForBackups {
     std::int64_t begin = 0;
     std::int64_t end = 0;

@@ -1,5 +1,5 @@
-/// Finds the cause among a member's troubles, remembers since when it has been there, and shows it in a
-/// counter (lib/decisions/0125).
+/// Picks the trouble that an operator should deal with first (the cause), tracks its age, and publishes it in
+/// a counter (lib/decisions/0125).
 /// threads: the member's.
 #pragma once
 
@@ -20,7 +20,7 @@ class CauseWatch {
 
     [[nodiscard]] bool is_due(Instant now) const { return now >= look_at_; }
     void look(Instant now, health::Troubles troubles);
-    /// Keeps the counter current between two looks.
+    /// Writes the cause's age to the counter. It is called more often than look().
     void publish(Instant now);
 
     [[nodiscard]] const std::optional<health::Cause>& cause() const { return cause_; }
@@ -35,7 +35,8 @@ class CauseWatch {
     std::optional<health::Cause> cause_;
     Instant since_{};
     std::string label_;
-    // A label cannot change, so a new counter takes over. The old one stays until then.
+    // A counter's label cannot change, so each new label needs a new counter. The old counter stays until the
+    // driver has made its successor.
     client::PendingCounter counter_;
     client::PendingCounter successor_;
 };

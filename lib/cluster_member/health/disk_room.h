@@ -1,5 +1,5 @@
-/// Asks the storage once a second how much space is free.
-/// threads: the member's.  owner: it may be destroyed only after the storage, or while nothing is asked.
+/// Tracks the free space on a member's disk, by asking the storage once a second.
+/// threads: the member's.  owner: it may be destroyed only after the storage, or while no request is open.
 #pragma once
 
 #include <cstdint>

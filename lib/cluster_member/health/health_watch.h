@@ -1,5 +1,5 @@
-/// Keeps a member's MemberHealth and its time current, shows them in counters, and warns when a trouble
-/// begins.
+/// Measures a member's health and the cluster's time every few milliseconds, publishes the health in
+/// counters, and logs a warning when a trouble begins.
 /// threads: the member's.
 #pragma once
 
@@ -39,7 +39,7 @@ class HealthWatch {
     };
     explicit HealthWatch(const Parts& parts);
 
-    /// Returns whether it has renewed the health, which it does every few milliseconds.
+    /// Updates the health if that is due, and returns whether it did.
     bool poll(Instant now) { return now >= look_at_ && (look(now), true); }
     /// Returns false if the message is not of vitals_schema.h.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
@@ -47,10 +47,10 @@ class HealthWatch {
     void on_members();
     /// A query has failed. Only the first failure is reported, because clients choose how many there are.
     void on_failed_query(const Error& error);
-    /// The member's other parts note here what only they know.
+    /// The member's other parts write the fields that only they can measure.
     [[nodiscard]] MemberHealth& facts() { return health_; }
-    /// Sets the counters, and warns of the troubles that have begun. It follows each renewal, when the facts
-    /// are complete.
+    /// Sets the counters, and warns of the troubles that have begun. Call it after each update, once
+    /// the other parts have written their facts().
     void publish(Instant now);
     [[nodiscard]] HealthCounters& counters() { return counters_; }
     /// See PeerHistories::is_left_behind().
@@ -59,11 +59,11 @@ class HealthWatch {
     void set_removed(bool was_removed) { was_removed_ = was_removed; }
 
     [[nodiscard]] const MemberHealth& health() const { return health_; }
-    /// Returns the troubles of the links of this member's driver, and those that the other members tell.
+    /// Returns the troubles of the links of this member's driver, and those that other members report.
     [[nodiscard]] health::Troubles link_troubles(Instant now) const;
     /// Returns nothing for a silent member.
     [[nodiscard]] std::optional<layout::LinkMode> link_mode(raft::MemberId member, Instant now) const;
-    /// Returns what the member has told of layout/placement.h, or 0.
+    /// Returns the member's encoded placement (layout/placement.h), or 0 if it has reported none.
     [[nodiscard]] std::int32_t placement(raft::MemberId member) const {
         return member == health_.id ? placement_
                                     : vitals_.told(member).value_or(PeerVitals::Told{}).placement;

@@ -1,5 +1,5 @@
-/// The time that a leader writes into the log. It follows the quorum's clocks forward at once. When it is
-/// ahead of them, it goes on at almost real pace and loses one millisecond a second, so timers keep firing.
+/// The time that a leader writes into the log, which never goes back. It jumps forward to the time of the
+/// quorum's clocks. If it is ahead of them, it loses one millisecond a second, so timers keep firing.
 /// threads: one owner.  units: ns since 1970
 #pragma once
 
@@ -18,19 +18,19 @@ class LeaderTime {
     /// Returns whether a quorum's clocks were ever known. A leader appends nothing before that.
     [[nodiscard]] bool is_known() const { return is_known_; }
 
-    /// The quorum's clocks are this far from the monotonic clock.
+    /// `offset` is the quorum's time minus the monotonic clock.
     void aim_at(std::int64_t offset) {
         target_ = offset;
         is_known_ = true;
     }
-    /// Moves towards the quorum's time. Only a leader has written its time, so any other member steps.
+    /// Moves towards the quorum's time. A leader slews back. Any other member may jump back.
     void advance(Instant now, bool is_leader) {
         const std::int64_t slewed = offset_ - (now - advanced_).ns / kSlewShare;
         offset_ = is_leader && has_advanced_ ? std::max(target_, slewed) : target_;
         advanced_ = now;
         has_advanced_ = is_known_;
     }
-    /// A new leader goes on from the last time in the log, if that is later.
+    /// A new leader continues from the last time in the log, if that is later.
     void go_on_from(std::int64_t log_time_ns, Instant now) {
         offset_ = std::max(offset_, log_time_ns - now.ns);
     }

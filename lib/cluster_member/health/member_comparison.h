@@ -1,13 +1,12 @@
-/// Finds out where members differ and should not, names each difference, and says whether this member may
+/// Finds and describes differences between members that should be alike, and says whether this member may
 /// lead.
 ///
-/// Compared are their addresses and shared settings, the services that they run, and the hashes of their
-/// states at equal positions of the log. For these the leader names the end of its log several times a
-/// second. Each member stops there once, tells its hash and goes on. A follower that commits by itself may
-/// have passed the position already, and then looks the hash up.
+/// Members compare their addresses, their shared settings, their services, and the hashes of their states.
+/// For the hashes, the leader names the end of its log several times a second. Each member applies the log up
+/// to that position and sends its hash. A follower that has passed the position already looks the hash up.
 ///
-/// Who runs other services than a quorum, or has come to another state, does not serve clients. Services are
-/// told first in each session, so that a candidate knows those of all who vote for it.
+/// A member whose services or state differ from a quorum's is *apart*, and serves no clients. Members send
+/// their services first in each session, so a candidate knows those of all its voters.
 ///
 /// threads: the member's.
 #pragma once
@@ -33,35 +32,35 @@ class MemberComparison {
   public:
     MemberComparison(const MemberOptions& options, const raft::Node& node, ConsensusLinks& links);
 
-    // What others say.
+    /// A new session with that member has begun.
     void on_session(raft::MemberId member);
-    /// False: no message that members compare by.
+    /// Returns false if the message is not part of the comparison.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
 
     void poll(Instant now);
     /// MemberOptions::members has changed.
     void on_members();
 
-    /// How far the log may be applied in this turn, of what is committed.
+    /// Returns how far the log may be applied now: up to `commit`, or to the next requested hash.
     [[nodiscard]] std::int64_t apply_until(std::int64_t commit) const {
         return requests_.empty() || requests_.front().position > commit ? commit : requests_.front().position;
     }
-    /// After each message that was applied.
+    /// Call it after each applied message.
     void on_passed(std::int64_t position, std::uint64_t hash) { passed_.note(position, hash); }
-    /// At the end of a turn: how far it is, and the state's hash.
+    /// Call it at the end of a duty cycle, with the applied position and the state's hash.
     void on_applied(std::int64_t position, std::uint64_t hash) {
         if (!requests_.empty()) [[unlikely]] {
             answer_requests(position, hash);
         }
     }
 
-    /// A quorum agrees on something else than what this member has: it does not serve clients.
+    /// Whether this member's services or state differ from those of a quorum.
     [[nodiscard]] bool is_apart() const { return is_apart_; }
     /// Whether a member is known to be apart.
     [[nodiscard]] bool is_apart(raft::MemberId member) const;
-    /// Whether a member is known to have what a quorum has, and can be given the leadership.
+    /// Whether a member is known to agree with a quorum, and can be given the leadership.
     [[nodiscard]] bool is_with_quorum(raft::MemberId member) const;
-    /// What differs now, a line each.
+    /// Returns a line of text for each present difference.
     [[nodiscard]] const std::vector<std::string>& differences() const { return differences_; }
     [[nodiscard]] const PeerSettings& settings() const { return settings_; }
     /// errors: the member's settings or services differ from this one's, or are not known yet.
@@ -97,7 +96,7 @@ class MemberComparison {
 
     MemberAddresses addresses_;
     PeerSettings settings_;
-    std::map<raft::MemberId, std::string> services_;  // by whoever has told
+    std::map<raft::MemberId, std::string> services_;  // by member
     StateHashes hashes_;
     PassedHashes passed_;
     std::vector<Request> requests_;  // by position
@@ -107,7 +106,7 @@ class MemberComparison {
     Instant request_at_{};
     Instant look_at_{};
     std::int64_t judged_membership_ = 0;      ///< its position in the log
-    std::map<std::string, Instant> lasting_;  // what may yet pass, since when
+    std::map<std::string, Instant> lasting_;  // when each difference that may be temporary began
     std::vector<std::string> differences_;
 };
 

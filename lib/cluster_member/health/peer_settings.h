@@ -1,4 +1,4 @@
-/// Compares the settings that must be the same on all members. It is a part of MemberComparison.
+/// Exchanges and compares the settings that must be the same on all members, for MemberComparison.
 /// threads: the member's.
 #pragma once
 
@@ -18,14 +18,14 @@ class PeerSettings {
     struct Told {
         std::string difference;  ///< It names a setting and both values, and is empty if all agree.
         std::string ingress;     ///< It is empty if the member has no [ingress] address.
-        bool lacks_us = false;   ///< The member leads a membership without this one.
+        bool lacks_us = false;   ///< That member leads, and its membership lacks this member.
     };
 
     PeerSettings(const MemberOptions& options, const raft::Node& node, ConsensusLinks& links)
         : options_(options), node_(node), links_(links) {}
 
     void tell(raft::MemberId to);
-    /// Returns false if the message is no OwnSettings.
+    /// Returns false if the message is not an OwnSettings.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
     void forget(raft::MemberId member) { told_.erase(member); }
     /// MemberOptions::members has changed.
@@ -33,9 +33,9 @@ class PeerSettings {
         std::erase_if(told_, [this](const auto& each) { return options_.find(each.first) == nullptr; });
     }
 
-    /// Returns null if the member is not connected, or has said nothing yet.
+    /// Returns null if the member is not connected, or has not sent its settings yet.
     [[nodiscard]] const Told* find(raft::MemberId member) const;
-    /// Whether the member's build tells its settings, and they have not arrived.
+    /// Whether the member is new enough to send its settings, but they have not arrived.
     [[nodiscard]] bool is_awaited(raft::MemberId member) const;
     /// Whether this member was removed while it was away. Its own log still lists it then.
     [[nodiscard]] bool was_removed() const;

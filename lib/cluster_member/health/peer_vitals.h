@@ -1,4 +1,5 @@
-/// Reads this member's wall clock and asks the other members for theirs and for their standing.
+/// Exchanges vitals with the other members: each one's wall clock, its standing, and the state of its
+/// driver's sealed links.
 /// threads: the member's.
 #pragma once
 
@@ -19,7 +20,7 @@ namespace fulmar::cluster {
 
 class PeerVitals {
   public:
-    /// What a member says of itself.
+    /// What a member reports about itself.
     struct Told {
         Standing standing = Standing::kCatchingUp;
         bool is_snapshot_failing = false;
@@ -27,7 +28,7 @@ class PeerVitals {
         std::uint8_t layer_state = 0;
         std::int32_t placement = 0;
     };
-    /// What a member says of its driver's links.
+    /// What a member reports about its driver's sealed links.
     struct ToldLinks {
         layout::LinkMode mode = layout::LinkMode::kOff;
         std::vector<std::byte> troubles{};
@@ -35,17 +36,18 @@ class PeerVitals {
 
     PeerVitals(const MemberOptions& options, ConsensusLinks& links, port::Clock& clock);
 
-    /// Asks whoever is due. is_urgent: the clocks are needed now, so it asks as often as leaders beat.
+    /// Asks the other members when that is due. If `is_urgent`, it asks once per heartbeat interval.
     void poll(Instant now, bool is_urgent);
-    /// Answers with `own`, or takes an answer. Returns false if the message is not of vitals_schema.h.
+    /// Answers a question with `own`, or stores an answer.
+    /// Returns false if the message is not of vitals_schema.h.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message, Told own);
 
     [[nodiscard]] const QuorumClock& clocks() const { return clocks_; }
     /// Returns whether a member answers. For an older build, an open session counts as an answer.
     [[nodiscard]] bool answers(raft::MemberId member, Instant now) const;
-    /// Returns what a member last said of itself. An older build says nothing.
+    /// Returns a member's last report. An older build sends none.
     [[nodiscard]] std::optional<Told> told(raft::MemberId member) const;
-    /// Returns nothing for a silent member. One that answers and tells nothing has plain links.
+    /// Returns nothing for a silent member. One that answers without this report has unsealed links.
     [[nodiscard]] std::optional<ToldLinks> told_links(raft::MemberId member, Instant now) const;
     void tell_links(ToldLinks own) { own_links_ = std::move(own); }
 

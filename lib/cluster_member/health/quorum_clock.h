@@ -1,4 +1,4 @@
-/// Compares the wall clocks of a cluster's members, and finds the time that a quorum of them supports.
+/// Compares the wall clocks of a cluster's members, and finds the time that a majority has reached.
 ///
 /// Each wall clock is kept as its offset from this member's monotonic clock. A step of one clock therefore
 /// changes no other clock's offset.
@@ -26,7 +26,7 @@ class QuorumClock {
     /// A member's wall clock showed `wall_ns` at some instant between `begin` and `end`. A reading that
     /// cannot be true is ignored.
     void on_reading(raft::MemberId member, Instant begin, Instant end, std::int64_t wall_ns);
-    /// A member of an older build does not tell its clock. It is taken to agree with this member.
+    /// A member of an older build does not report its clock, which is assumed to agree with this member.
     void on_untold(raft::MemberId member, Instant now) { clocks_[member] = {.heard = now, .is_told = false}; }
 
     struct Verdict {

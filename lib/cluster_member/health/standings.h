@@ -1,4 +1,5 @@
-/// Judges from the consensus which members the cluster can count on, and how many failures it can bear.
+/// Works out each member's Standing (voter, catching up, unreachable and so on), and how many more voters may
+/// fail before the cluster stops.
 /// threads: one owner.
 #pragma once
 
@@ -13,7 +14,7 @@ namespace fulmar::cluster {
 /// Finds out whether this member keeps up with its leader.
 class CatchingUp {
   public:
-    /// A member keeps up if it has within this time what its leader had committed.
+    /// A member keeps up if it has each entry within this time after the leader committed it.
     static constexpr Duration kLagMax = seconds(1);
 
     struct Positions {
@@ -34,7 +35,7 @@ class CatchingUp {
     bool is_caught_up_ = false;
 };
 
-/// Tells a lag that lasts from the log that is always on its way.
+/// Detects a lasting lag. A short lag is normal, since some of the log is always in transit.
 class LastingLag {
   public:
     /// Returns how far `position` is behind `commit`, or 0 while it follows within CatchingUp::kLagMax.
@@ -51,7 +52,7 @@ struct MemberFacts {
     raft::MemberId id = raft::kNobody;
     bool answers = true;
     std::optional<raft::DiskId> disk;
-    /// The member's own word. Another member may know more, or may know it sooner.
+    /// The standing that the member reports. Another member may know more, or may know it sooner.
     Standing told = Standing::kVoter;
     bool stays_learner = false;
 };

@@ -1,5 +1,5 @@
-/// The hashes of members' states at equal positions of the log. All are equal while all services do the same
-/// with the same log; where one is not, that member's state has gone its own way, and stays so.
+/// Compares the hashes of the members' states at equal positions of the log. They are equal as long as the
+/// services are deterministic. A member whose hash differs has diverged, and does not recover by itself.
 /// threads: the member's.  bounds: the last kPositionsMax positions.
 #pragma once
 
@@ -17,7 +17,7 @@ namespace fulmar::cluster {
 /// This member's own hashes after the last messages that it has applied.
 class PassedHashes {
   public:
-    /// A request for a hash is overtaken by what the leader appends in a turn or two.
+    /// It covers what a leader appends while its request for a hash is in transit.
     static constexpr std::size_t kKept = 1024;
 
     void note(std::int64_t position, std::uint64_t hash) { passed_[count_++ % kKept] = {position, hash}; }
@@ -35,29 +35,29 @@ class PassedHashes {
 
 class StateHashes {
   public:
-    /// Who is further behind than these last is compared when it has caught up.
+    /// A member that is further behind than so many positions is compared after it has caught up.
     static constexpr std::size_t kPositionsMax = 16;
 
     explicit StateHashes(raft::MemberId own) : own_(own) {}
 
     void note(raft::MemberId member, std::int64_t position, std::uint64_t hash);
-    /// After new hashes, or another membership: looks for the newest position that tells.
+    /// Finds the newest position with enough hashes for a verdict. Call it when hashes or members change.
     void judge(const raft::Membership& members);
 
-    /// Of a member's state, by the last position that told.
+    /// Returns whether a member's state agreed with a quorum at that position.
     [[nodiscard]] Agreement agreement(raft::MemberId member, const raft::Membership& members) const {
         return agreement_of(member, judged_, members);
     }
-    /// Since when this member and the other one differ, as far as both were compared.
+    /// Returns the first compared position from which that member's state differs from this member's.
     [[nodiscard]] std::optional<std::int64_t> differs_since(raft::MemberId member) const;
-    /// Since when the last position that told says what it says.
+    /// Returns the position from which the present verdict on this member has held.
     [[nodiscard]] std::int64_t since() const { return since_; }
 
   private:
     using Hashes = std::map<raft::MemberId, std::uint64_t>;
     struct Comparison {
-        std::int64_t position = -1;             // the last one
-        std::optional<std::int64_t> differs{};  // since this one
+        std::int64_t position = -1;             // the last that was compared
+        std::optional<std::int64_t> differs{};  // the first that differed
     };
 
     void compare(const Hashes& hashes, raft::MemberId member, std::int64_t position);

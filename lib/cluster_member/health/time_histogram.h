@@ -1,9 +1,9 @@
-/// Measures how long one position of the log takes to follow another, such as commit after append. It follows
-/// one position at a time, so a turn costs two comparisons however much the log carries.
+/// A histogram of the time that one position of the log takes to reach another, such as from append to
+/// commit. It times one sample at a time, so a duty cycle costs two comparisons at any load.
 ///
-/// No sample begins while one is open, and back pressure soon stops the log itself. A stall would therefore
-/// count once, however many clients it has delayed. So a long sample also counts those that would have begun
-/// meanwhile at the recent pace.
+/// No sample begins while another is open, so a stall would count only once, however many clients it delays
+/// (coordinated omission). A long sample therefore also counts those that would have begun meanwhile at the
+/// recent rate.
 /// threads: one owner.
 #pragma once
 
@@ -22,7 +22,7 @@ class TimeHistogram {
         1'000'000, 2'500'000, 5'000'000, 10'000'000, 25'000'000, 100'000'000, 250'000'000, 1'000'000'000,
         INT64_MAX};
 
-    /// `follower` has come so far, and has to come to `leader`.
+    /// A sample lasts until the position `follower` reaches the value that `leader` had at its start.
     void watch(std::int64_t leader, std::int64_t follower, Instant now) {
         if (follower >= awaited_) {
             record(now - since_);
@@ -33,14 +33,13 @@ class TimeHistogram {
             since_ = now;
         }
     }
-    /// The log was stopped, so the position may never come. The wait counts, since it may have been the
-    /// cause.
+    /// Ends the open sample because the log has stopped. The wait counts, since it may have caused the stop.
     void give_up(Instant now) {
         if (awaited_ != kNothing) {
             record(now - since_);
         }
     }
-    /// Drops a sample that nobody has watched for a while.
+    /// Drops the open sample, after a time in which watch() was not called.
     void forget() { awaited_ = kNothing; }
 
     /// These are not cumulative.
