@@ -4,8 +4,10 @@
 #include <array>
 #include <string>
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "cluster_member/consensus_links.h"
+#include "layout/counters.h"
 #include "raft/node.h"
 
 namespace fulmar::cluster {
@@ -33,13 +35,17 @@ std::int64_t role_value(raft::Role role) {
 }  // namespace
 
 client::PendingCounter counter_about(raft::MemberId member, const MemberOptions& options, Client& client,
-    std::int32_t type_id, const std::string& name) {
-    std::array<std::byte, kMemberIdInKey + sizeof(std::int32_t)> key;
+    std::int32_t type_id, const std::string& name, std::span<const std::byte> key_rest) {
+    constexpr std::size_t kRestInKey = kMemberIdInKey + sizeof member;
+    std::array<std::byte, layout::kCounterKeyMax> key{};
+    FULMAR_ASSERT(key_rest.size() <= key.size() - kRestInKey, "the key fits into a counter");
     base::store_le<std::int32_t>(key.data(), 0, options.cluster_id);
     base::store_le<std::int32_t>(key.data(), kMemberIdInKey, member);
+    std::ranges::copy(key_rest, key.begin() + kRestInKey);
     const std::string label =
         name + " - memberId=" + std::to_string(member) + " clusterId=" + std::to_string(options.cluster_id);
-    return {client, {.type_id = type_id, .key = key, .label = label}};
+    return {client,
+        {.type_id = type_id, .key = std::span(key).first(kRestInKey + key_rest.size()), .label = label}};
 }
 
 MemberCounters::MemberCounters(const MemberOptions& options, Client& client)

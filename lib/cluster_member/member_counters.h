@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -34,47 +35,24 @@ inline constexpr std::int32_t kLeaderCommit = 7217;  ///< A follower's own log m
 inline constexpr std::int32_t kPeerAcknowledged = 7218;
 /// It is 1 if another member can be reached, 0 if it cannot, and -1 if it is not in the membership.
 inline constexpr std::int32_t kPeerLink = 7219;
-// The following counters show MemberHealth (member_health.h). Flags are 1 or 0.
-inline constexpr std::int32_t kStanding = 7230;      ///< a Standing
+// A member's own health has the counters of kHealthFacts (health/member_health.h). These show the rest.
 inline constexpr std::int32_t kPeerStanding = 7231;  ///< the Standing of another member, as this one sees it
-inline constexpr std::int32_t kFailuresBearable = 7232;
-inline constexpr std::int32_t kNeedsRecovery = 7233;
-inline constexpr std::int32_t kSuspended = 7234;
 /// Another member's clock minus this member's, or 0 while it is not known.  units: ns
 inline constexpr std::int32_t kPeerClockDifference = 7235;
-inline constexpr std::int32_t kClockWrong = 7236;
-inline constexpr std::int32_t kTimeAhead = 7237;  ///< units: ns
-inline constexpr std::int32_t kDiskFree = 7238;   ///< It is -1 while it is not known.  units: bytes
-inline constexpr std::int32_t kDiskLow = 7239;
-/// The time since the newest snapshot on this member, or -1 if it has none.  units: ns
-inline constexpr std::int32_t kSnapshotAge = 7240;
-inline constexpr std::int32_t kSnapshotFailing = 7241;
-inline constexpr std::int32_t kFailedQueries = 7242;
 // A histogram has a counter for each bucket and one for the sum. Buckets are not cumulative. The key has the
 // bucket's upper bound at kBoundInKey, and the last bucket's is INT64_MAX. Times are sampled.  units: ns
 inline constexpr std::int32_t kCommitTimeBucket = 7243;  ///< from a leader's append to the commit
 inline constexpr std::int32_t kCommitTimeSum = 7244;
 inline constexpr std::int32_t kSyncTimeBucket = 7245;  ///< from the log's arrival until it is durable here
 inline constexpr std::int32_t kSyncTimeSum = 7246;
-inline constexpr std::int32_t kClientsLost = 7247;  ///< MemberHealth::has_lost_clients
 // The keys of these two name a backup. A plain cluster's voters have them, and a sequencer's leader.
 inline constexpr std::int32_t kBackupClaimBytes = 7248;
 inline constexpr std::int32_t kBackupClaimState = 7249;  ///< a BackupClaimState
 inline constexpr std::int32_t kLevel = 7290;             ///< of the log, as far as the member has applied it
-inline constexpr std::int32_t kInMemory = 7298;          ///< MemberHealth::is_in_memory
-inline constexpr std::int32_t kRingMissing = 7299;       ///< MemberHealth::lacks_ring
-inline constexpr std::int32_t kVoters = 7400;            ///< MemberHealth::voters
-inline constexpr std::int32_t kLeavingVoter = 7401;      ///< MemberHealth::leaving
 /// It exists only while there is a cause. It has the cause's age, and its label has the rest
 /// (health/cause_label.h).  units: ns
 inline constexpr std::int32_t kCause = 7409;
-inline constexpr std::int32_t kStall = 7561;          ///< a Stall
-inline constexpr std::int32_t kAnswersLost = 7562;    ///< MemberHealth::are_answers_lost
-inline constexpr std::int32_t kSuperseded = 7475;     ///< MemberHealth::is_superseded
-inline constexpr std::int32_t kMayFoundAlone = 7476;  ///< MemberHealth::may_found_alone
-inline constexpr std::int32_t kIngressLost = 7477;    ///< MemberHealth::lacks_ingress
-inline constexpr std::int32_t kRanInMemory = 7478;    ///< MemberHealth::ran_in_memory
-inline constexpr std::int32_t kPeerSigns = 7479;      ///< PeerHealth::signs
+inline constexpr std::int32_t kPeerSigns = 7479;  ///< PeerHealth::signs
 /// The id of the driver's counter that says why another member has no link (MemberHealth::refusals), or 0.
 inline constexpr std::int32_t kPeerRefusal = 7520;
 /// It exists only for MemberHealth::silent_backups, and its key names the backup.  units: ns
@@ -88,9 +66,9 @@ inline constexpr std::size_t kBoundInKey = 8;
 /// A backup's key has its name at this offset: the length as 32 bits, and then the characters.
 inline constexpr std::size_t kBackupNameInKey = 8;
 
-/// Asks for a counter whose key and label name the cluster and a member.
+/// Asks for a counter whose key and label name the cluster and a member. `key_rest` follows them in the key.
 [[nodiscard]] client::PendingCounter counter_about(raft::MemberId member, const MemberOptions& options,
-    Client& client, std::int32_t type_id, const std::string& name);
+    Client& client, std::int32_t type_id, const std::string& name, std::span<const std::byte> key_rest = {});
 
 class ConsensusLinks;
 

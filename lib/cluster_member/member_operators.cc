@@ -4,6 +4,7 @@
 #include "client/link_state.h"
 #include "cluster/history_entries.h"
 #include "cluster_member/member.h"
+#include "health/member_status.h"
 #include "health/path_troubles.h"
 #include "health/trouble_list.h"
 #include "raft/given_up_disks.h"
@@ -25,33 +26,6 @@ StatusRole status_role(raft::Role role) {
         case raft::Role::kLeader: return StatusRole::kLeader;
     }
     return StatusRole::kFollower;
-}
-
-void tell_health(
-    sbe::Encoder<StatusAnswer>& answer, const MemberHealth& health, bool is_apart, std::int64_t clock_ns) {
-    answer.set<"standing">(static_cast<std::uint8_t>(health.standing))
-        .set<"needsRecovery">(health.needs_recovery ? 1 : 0)
-        .set<"isClockWrong">(health.is_clock_wrong ? 1 : 0)
-        .set<"isDiskLow">(health.is_disk_low ? 1 : 0)
-        .set<"hasLostClients">(health.has_lost_clients ? 1 : 0)
-        .set<"failuresBearable">(health.failures_bearable)
-        .set<"timeAhead">(health.time_ahead.ns)
-        .set<"diskFree">(health.disk_free)
-        .set<"snapshotAge">(
-            health.snapshot_time_ns == 0 ? -1 : std::max(clock_ns - health.snapshot_time_ns, std::int64_t{0}))
-        .set<"failedQueries">(health.failed_queries);
-    auto peers = answer.group<"peers">();
-    for (const PeerHealth& peer : health.peers) {
-        peers.add()
-            .set<"id">(peer.id)
-            .set<"standing">(static_cast<std::uint8_t>(peer.standing))
-            .set<"hasClock">(peer.clock_difference ? 1 : 0)
-            .set<"clockDifference">(peer.clock_difference.value_or(Duration{}).ns);
-    }
-    const std::string why = health.why_not_ready();
-    answer.data<"whyNotReady">(
-        why.empty() && is_apart ? "the member differs from a quorum" : std::string_view(why));
-    answer.data<"snapshotFailure">(std::string_view(health.snapshot_failure).substr(0, kSnapshotFailureMax));
 }
 
 /// Tools before version 7 of the schema print this line, and judge the other troubles themselves.
@@ -118,8 +92,7 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
         .set<"sessions">(static_cast<std::uint32_t>(state_.sessions().size()))
         .set<"role">(status_role(node_.role()))
         .set<"durability">(static_cast<std::uint8_t>(options_.durability))
-        .set<"isServing">(is_serving() ? 1 : 0)
-        .set<"isSuspended">(state_.is_suspended() ? 1 : 0);
+        .set<"isServing">(is_serving() ? 1 : 0);
     auto members = answer.group<"members">();
     for (const raft::Member& member : node_.membership().members) {
         if (raft::stands_for_given_up(member)) {
@@ -152,7 +125,10 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
             }
         }
     }
-    tell_health(answer, health(), is_apart(), clock_ns());
+    MemberHealth current = health();
+    current.is_suspended = state_.is_suspended();
+    current.set_snapshot_age(clock_ns());
+    encode_health(answer, current, is_apart());
     answer.data<"directory">(client_.dir());
     const health::Troubles troubles = all_troubles();
     answer.data<"layerTrouble">(line_for_older_tools(troubles, client_.dir()));

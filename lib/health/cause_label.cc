@@ -34,7 +34,7 @@ std::string label_of(const Cause& cause, std::size_t room) {
     return label.substr(0, room);
 }
 
-std::optional<Cause> cause_in_label(std::string_view label) {
+std::optional<Cause> cause_in_label(std::string_view label, std::optional<Duration> age) {
     std::vector<std::string_view> fields;
     for (std::size_t end = label.find('\t'); end != std::string_view::npos; end = label.find('\t')) {
         fields.push_back(label.substr(0, end));
@@ -44,7 +44,7 @@ std::optional<Cause> cause_in_label(std::string_view label) {
     if (fields.size() < kFirstFigure) {
         return std::nullopt;
     }
-    Cause cause{.trouble = trouble_named(fields[2], fields[3]), .stops = fields[1] == "stops"};
+    Cause cause{.trouble = trouble_named(fields[2], fields[3]), .stops = fields[1] == "stops", .age = age};
     for (const std::string_view figure : std::span(fields).subspan(kFirstFigure)) {
         if (const std::size_t equals = figure.find('='); equals != std::string_view::npos) {
             cause.trouble.with(figure.substr(0, equals), figure.substr(equals + 1));

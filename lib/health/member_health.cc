@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <type_traits>
 
 #include "base/units.h"
 #include "cluster/export_advice.h"
@@ -32,14 +33,14 @@ class MemberJudge {
         // A member that was removed knows nothing about the others any more.
         if (of_.standing == Standing::kRemoved) {
             judge_standing(of_.id, of_.standing);
-            judge_disk();
+            judge_single_facts();
             judge_clocks();
             return std::move(found_);
         }
         judge_quorum();
         judge_outcome();
         judge_self();
-        judge_disk();
+        judge_single_facts();
         for (const PeerHealth& peer : of_.peers) {
             judge_peer(peer);
         }
@@ -108,7 +109,7 @@ class MemberJudge {
             add(Kind::kNoSpareVoter)
                 .when("removed", of_.voters < 3 && peers_that_are(Standing::kRemoved) > 0);
         }
-        if (of_.leaving != raft::kNobody) {
+        if (of_.leaving > raft::kNobody) {
             add(Kind::kVoterLeaving).with("member", of_.leaving);
         }
         // A learner that is being taken in changes the number by itself.
@@ -169,19 +170,18 @@ class MemberJudge {
         }
     }
 
-    void judge_disk() {
-        if (of_.is_disk_low) {
-            add(Kind::kDiskLow).with("free", of_.disk_free < 0 ? "" : base::size_text(of_.disk_free));
+    /// Adds the troubles that kHealthFacts names, in the order of their kinds.
+    void judge_single_facts() {
+        const std::ptrdiff_t first = std::ssize(found_);
+        for (const HealthFact& fact : kHealthFacts) {
+            if (fact.options.trouble && fact.get(of_) != 0) {
+                health::Trouble& trouble = add(*fact.options.trouble);
+                if (fact.options.add_figures != nullptr) {
+                    fact.options.add_figures(trouble, of_);
+                }
+            }
         }
-        if (of_.may_found_alone) {
-            add(Kind::kMayFoundAlone);
-        }
-        if (of_.lacks_ring) {
-            add(Kind::kRingMissing);
-        }
-        if (of_.is_snapshot_failing) {
-            add(Kind::kSnapshotFailing).with("reason", of_.snapshot_failure.substr(0, kSnapshotFailureMax));
-        }
+        std::ranges::sort(found_.begin() + first, found_.end(), {}, &health::Trouble::kind);
     }
 
     void judge_standing(raft::MemberId member, Standing standing) {
@@ -255,7 +255,34 @@ class MemberJudge {
     health::Troubles found_;
 };
 
+std::int64_t fact_as_number(Duration value) {
+    return value.ns;
+}
+std::int64_t fact_as_number(auto value) {
+    return static_cast<std::int64_t>(value);
+}
+
+template <class T>
+void set_from_number(T& value, std::int64_t number) {
+    if constexpr (std::is_same_v<T, bool>) {
+        value = number > 0;
+    } else if constexpr (std::is_same_v<T, Duration>) {
+        value = nanoseconds(number);
+    } else {
+        value = static_cast<T>(std::is_enum_v<T> && (number < 0 || number > UINT8_MAX) ? 0 : number);
+    }
+}
+
 }  // namespace
+
+std::int64_t HealthFact::get(const MemberHealth& health) const {
+    return std::visit([&health](auto member) { return fact_as_number(health.*member); }, field);
+}
+
+void HealthFact::set(MemberHealth& health, std::optional<std::int64_t> number) const {
+    std::visit(
+        [&](auto member) { set_from_number(health.*member, number.value_or(options.if_absent)); }, field);
+}
 
 std::string MemberHealth::why_not_ready(const health::Reader& reader) const {
     if (is_superseded) {

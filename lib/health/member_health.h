@@ -1,17 +1,21 @@
-/// What a member knows about its own health and the cluster's. The status, the counters and the readiness
-/// probe all show this one value. Their readers rebuild it as far as they can, and judge it as the member
-/// does.
+/// What a member knows about its own health and the cluster's, and the table of facts that says in which
+/// counter, metric and field of the status each value is published (lib/decisions/0080). A reader of counters
+/// or of a status rebuilds a MemberHealth from them, and finds its troubles with the member's own rules.
 /// threads: values.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
+#include <variant>
 #include <vector>
 
+#include "base/units.h"
 #include "fulmar/time.h"
 #include "health/link_facts.h"
 #include "health/trouble.h"
@@ -23,12 +27,15 @@ namespace fulmar::cluster {
 enum class Standing : std::uint8_t {
     kVoter = 0,        ///< It votes, and has the committed log.
     kCatchingUp = 1,   ///< It lacks a part of the committed log, or has not applied the log since its start.
-    kLearner = 2,      ///< The leader is taking it in. It votes when it has caught up.
+    kLearner = 2,      ///< The leader is adding it. It votes when it has caught up.
     kOtherDisk = 3,    ///< The log knows it by another disk. It needs `fulmar cluster replace`.
     kUnreachable = 4,  ///< It does not answer.
     kRemoved = 5,      ///< It is configured, but not in the membership.
     kPermanentLearner = 6,  ///< It has the committed log, and gets no vote until an operator promotes it.
 };
+/// The names of the standings in metrics and in JSON.
+inline constexpr auto kStandingNames = std::to_array<std::string_view>(
+    {"voter", "catching_up", "learner", "lost_disk", "unreachable", "removed", "permanent_learner"});
 
 [[nodiscard]] constexpr std::string_view to_string(Standing standing) {
     switch (standing) {
@@ -55,7 +62,7 @@ inline constexpr std::size_t kSnapshotFailureMax = 512;
 inline constexpr std::string_view kSupersededText =
     "the member's cluster has suspended itself, because another one has taken its place: see `fulmar cluster status`";
 
-/// A member tells the others these fields of its MemberHealth, as bits. They are in counters too.
+/// A member reports these fields of its MemberHealth to the others, as bits. They are in counters too.
 enum Sign : std::uint8_t {
     kSignDiskLow = 1,
     kSignLacksIngress = 2,
@@ -65,7 +72,7 @@ enum Sign : std::uint8_t {
     kSignStalled = 32
 };
 
-/// Why a leader that has work waiting gets none done. The numbers are in counters.
+/// Why a leader that has work waiting commits none. The numbers are in counters.
 enum class Stall : std::uint8_t {
     kNone = 0,
     kUnknown = 1,
@@ -88,7 +95,7 @@ struct PeerHealth {
     bool answers = false;
     std::uint8_t signs = 0;  ///< A member that is silent or of an older build has none.
     std::uint8_t layer_state = 0;
-    std::int64_t behind = 0;  ///< Only a leader knows it.
+    std::int64_t behind = 0;  ///< See MemberHealth::behind. Only a leader knows it.
 
     [[nodiscard]] bool has(Sign sign) const { return (signs & sign) != 0; }
 };
@@ -98,14 +105,14 @@ enum class BackupClaimState : std::uint8_t {
     kFine = 0,
     kHalf = 1,
     kFourFifths = 2,
-    kLost = 3,  ///< It has given way, and its log is removed.
+    kLost = 3,  ///< The claim has ended at its limit, and its log is removed.
 };
 
 struct BackupHealth {
     std::string name;
-    std::int64_t bytes = 0;  ///< the log that it holds
+    std::int64_t bytes = 0;  ///< of the log that is kept for it
     BackupClaimState state = BackupClaimState::kFine;
-    std::int64_t limit = 0;  ///< at which its claim gives way, if that is known
+    std::int64_t limit = 0;  ///< at which its claim ends, or 0 if that is not known
 };
 
 struct MemberHealth {
@@ -137,7 +144,7 @@ struct MemberHealth {
     bool has_differences = false;
     bool is_new = false;  ///< Its log has no membership yet.
     bool may_found = true;
-    std::optional<raft::MemberId> caller;  ///< It knows this new member from an existing cluster.
+    std::optional<raft::MemberId> caller;  ///< a member of an existing cluster that knows this new one
     /// With an empty directory this member could found a second cluster (founding.h).
     bool may_found_alone = false;
     /// This member leads, its last clients have timed out, and none has come since.
@@ -151,7 +158,7 @@ struct MemberHealth {
     bool is_out_of_reach = false;
     bool is_stopped = false;       ///< This member leads, and has found a cause that stops the service.
     std::uint8_t layer_state = 0;  ///< See Layer::state_for_peers().
-    /// The committed log that it lacks, or 0 unless that has lasted.  units: bytes
+    /// How much of the committed log it lacks, or 0 if the lag is only brief.  units: bytes
     std::int64_t behind = 0;
 
     /// No quorum's clocks are within kClockDifferenceMax of this member's.
@@ -168,6 +175,7 @@ struct MemberHealth {
 
     /// The cluster's time at the newest snapshot on this member, or 0.  units: ns since 1970
     std::int64_t snapshot_time_ns = 0;
+    std::int64_t snapshot_age_ns = -1;  ///< It is -1 without a snapshot.
     bool is_snapshot_failing = false;
     /// Why this member's last snapshot failed. It is empty if none has, or a later one succeeded.
     std::string snapshot_failure;
@@ -181,6 +189,11 @@ struct MemberHealth {
 
     /// The silent members with which the driver gets no link, because one end refuses the other.
     std::map<raft::MemberId, health::AddressRefusal> refusals;
+
+    /// units: ns since 1970
+    void set_snapshot_age(std::int64_t now_ns) {
+        snapshot_age_ns = snapshot_time_ns == 0 ? -1 : std::max(now_ns - snapshot_time_ns, std::int64_t{0});
+    }
 
     /// A member that is not among the peers counts as unreachable.
     [[nodiscard]] PeerHealth peer(raft::MemberId member) const {
@@ -196,7 +209,7 @@ struct MemberHealth {
     [[nodiscard]] bool has_only_restarted(raft::MemberId member) const {
         return is_in_memory || (member == id ? ran_in_memory : peer(member).has(kSignRanInMemory));
     }
-    /// A lack of a leader or of voters is a trouble of its own.
+    /// Whether nothing is committed although there is a leader with enough voters.
     [[nodiscard]] bool is_stalled() const {
         return stall != Stall::kNone && has_leader && failures_bearable >= 0;
     }
@@ -209,8 +222,109 @@ struct MemberHealth {
     [[nodiscard]] std::string why_not_ready(const health::Reader& reader = {}) const;
 };
 
+/// What only some rows of kHealthFacts need.
+struct HealthFactOptions {
+    std::string_view status_field{};  ///< The StatusAnswer has the fact in the field of this name.
+    std::int64_t if_absent = 0;       ///< Readers assume it for a member that is too old to publish the fact.
+    bool may_be_unknown = false;      ///< A negative value means "not known", and the metric leaves it out.
+    std::span<const std::string_view> states{};  ///< the names of an enumeration's values in the metric
+    std::optional<health::Kind> trouble{};       ///< The member has this trouble while the fact is not 0.
+    void (*add_figures)(health::Trouble&, const MemberHealth&) = nullptr;  ///< for that trouble's words
+};
+
+/// A field of MemberHealth that is published as one number. A flag is 1 or 0, and a duration is in ns.
+struct HealthFact {
+    using Field =
+        std::variant<bool MemberHealth::*, std::int32_t MemberHealth::*, std::int64_t MemberHealth::*,
+            Duration MemberHealth::*, Standing MemberHealth::*, Stall MemberHealth::*>;
+
+    Field field;
+    std::int32_t counter = 0;  ///< the counter's type id
+    std::string_view label;    ///< the counter's label, before the ids of the member and the cluster
+    std::string_view
+        metric;  ///< One that ends in `_seconds` is converted from ns, and `_total` is a counter.
+    std::string_view help;
+    HealthFactOptions options{};
+
+    [[nodiscard]] std::int64_t get(const MemberHealth& health) const;
+    /// A missing number counts as HealthFactOptions::if_absent. One that no enumeration can hold counts as 0.
+    void set(MemberHealth& health, std::optional<std::int64_t> number) const;
+};
+
+inline void add_free_space(health::Trouble& trouble, const MemberHealth& of) {
+    trouble.with("free", of.disk_free < 0 ? "" : base::size_text(of.disk_free));
+}
+inline void add_snapshot_failure(health::Trouble& trouble, const MemberHealth& of) {
+    trouble.with("reason", of.snapshot_failure.substr(0, kSnapshotFailureMax));
+}
+
+/// A member allocates its counters in this order, so a new row goes last.
+inline constexpr auto kHealthFacts = std::to_array<HealthFact>({
+    {&MemberHealth::standing, 7230, "Cluster standing", "fulmar_cluster_standing",
+        "Whether the cluster can count on this member.",
+        {.status_field = "standing", .states = kStandingNames}},
+    {&MemberHealth::failures_bearable, 7232, "Cluster failures bearable", "fulmar_cluster_failures_bearable",
+        "Voters that may still fail before the cluster stops. It is negative if too few are left.",
+        {.status_field = "failuresBearable", .if_absent = 1}},
+    {&MemberHealth::needs_recovery, 7233, "Cluster needs recovery", "fulmar_cluster_needs_recovery",
+        "1 if so many disks are lost that only `fulmar cluster recover` helps.",
+        {.status_field = "needsRecovery"}},
+    {&MemberHealth::is_suspended, 7234, "Cluster suspended", "fulmar_cluster_suspended",
+        "1 while the cluster is suspended.", {.status_field = "isSuspended"}},
+    {&MemberHealth::has_lost_clients, 7247, "Cluster clients lost", "fulmar_cluster_clients_lost",
+        "1 if a leader's last clients have timed out, and none has connected since.",
+        {.status_field = "hasLostClients"}},
+    {&MemberHealth::is_clock_wrong, 7236, "Cluster clock wrong", "fulmar_cluster_clock_wrong",
+        "1 if this member's clock differs from a quorum's clocks.", {.status_field = "isClockWrong"}},
+    {&MemberHealth::time_ahead, 7237, "Cluster time ahead, ns", "fulmar_cluster_time_ahead_seconds",
+        "How far the cluster's time is ahead of the members' clocks.", {.status_field = "timeAhead"}},
+    {&MemberHealth::disk_free, 7238, "Cluster disk free, bytes", "fulmar_cluster_disk_free_bytes",
+        "Free space on a member's disk.",
+        {.status_field = "diskFree", .if_absent = -1, .may_be_unknown = true}},
+    {&MemberHealth::is_disk_low, 7239, "Cluster disk low", "fulmar_cluster_disk_low",
+        "1 if a member's disk has room for fewer than eight segments of the log.",
+        {.status_field = "isDiskLow", .trouble = health::Kind::kDiskLow, .add_figures = add_free_space}},
+    {&MemberHealth::snapshot_age_ns, 7240, "Cluster snapshot age, ns", "fulmar_cluster_snapshot_age_seconds",
+        "Age of a member's newest snapshot.",
+        {.status_field = "snapshotAge", .if_absent = -1, .may_be_unknown = true}},
+    {&MemberHealth::is_snapshot_failing, 7241, "Cluster snapshot failing", "fulmar_cluster_snapshot_failing",
+        "1 if a member's last snapshot failed.",
+        {.trouble = health::Kind::kSnapshotFailing, .add_figures = add_snapshot_failure}},
+    {&MemberHealth::failed_queries, 7242, "Cluster failed queries", "fulmar_cluster_failed_queries_total",
+        "Queries that failed because a service threw or its answer was too long.",
+        {.status_field = "failedQueries"}},
+    {&MemberHealth::is_in_memory, 7298, "Cluster in memory", "fulmar_cluster_in_memory",
+        "1 if a member's durability is memory."},
+    {&MemberHealth::lacks_ring, 7299, "Cluster ring missing", "fulmar_cluster_ring_missing",
+        "1 while a member cannot make its write-ahead ring.", {.trouble = health::Kind::kRingMissing}},
+    {&MemberHealth::voters, 7400, "Cluster voters", "fulmar_cluster_voters",
+        "Members that have a vote, as this member sees it."},
+    {&MemberHealth::leaving, 7401, "Cluster leaving voter", "fulmar_cluster_leaving_voter",
+        "The voter whose demotion or removal waits, or -1.", {.if_absent = raft::kNobody}},
+    {&MemberHealth::is_superseded, 7475, "Cluster superseded", "fulmar_cluster_superseded",
+        "1 while the cluster is suspended because another one has taken its place."},
+    {&MemberHealth::may_found_alone, 7476, "Cluster may found alone", "fulmar_cluster_may_found_alone",
+        "1 while a member could found a second cluster after losing its disk.",
+        {.trouble = health::Kind::kMayFoundAlone}},
+    {&MemberHealth::lacks_ingress, 7477, "Cluster ingress lost", "fulmar_cluster_ingress_lost",
+        "1 while a member's address for clients is gone or has no link."},
+    {&MemberHealth::ran_in_memory, 7478, "Cluster ran in memory", "fulmar_cluster_ran_in_memory",
+        "1 if a member had durability memory before this start."},
+    {&MemberHealth::stall, 7561, "Cluster stall", "fulmar_cluster_stall",
+        "Why the leader has had work waiting for 5 s and has committed none. The state is `none` otherwise.",
+        {.states = kStallNames}},
+    {&MemberHealth::are_answers_lost, 7562, "Cluster answers lost", "fulmar_cluster_answers_lost",
+        "1 while a leader's answers reach none of the clients that ask for a session."},
+});
+
+/// Returns the type id of a field's counter. It does not compile for a field without a row.
+[[nodiscard]] consteval std::int32_t counter_of(HealthFact::Field field) {
+    return std::ranges::find(kHealthFacts, field, &HealthFact::field)->counter;
+}
+inline constexpr std::int32_t kStandingCounter = counter_of(&MemberHealth::standing);
+
 [[nodiscard]] health::Troubles troubles_of(const MemberHealth& health);
-/// Returns nothing for an odd number.
+/// Returns the trouble of an even number of voters, or nothing for an odd number.
 [[nodiscard]] std::optional<health::Trouble> even_voters(int voters);
 
 }  // namespace fulmar::cluster

@@ -87,7 +87,7 @@ std::vector<ClusterRow> ClusterWatch::rows(const Look& look) {
         ClusterRow row{.cluster = member.cluster,
             .leader = own.known(of_cluster::kLeaderId),
             .is_leaders_view = member.leads(),
-            .failures_bearable = own.find(of_cluster::kFailuresBearable),
+            .failures_bearable = own.find(cluster::counter_of(&cluster::MemberHealth::failures_bearable)),
             .inputs = state_name(
                 sequencer::counter_type::kInputs, own.find(sequencer::counter_type::kInputs).value_or(-1)),
             .index = own.known(sequencer::counter_type::kSequencerIndex),

@@ -54,45 +54,21 @@ cluster::PeerHealth peer_health(std::int32_t id, const CounterValues& values) {
     return peer;
 }
 
-std::optional<health::Cause> cause_of(const observe::CounterView& counter) {
-    std::optional<health::Cause> cause = health::cause_in_label(counter.label);
-    if (cause) {
-        cause->age = nanoseconds(counter.value);
-    }
-    return cause;
-}
-
 /// A counter that an older member or Aeron's lacks counts as fine.
 cluster::MemberHealth health_of(const MemberReading& member, const Look& look) {
     using namespace cluster::counter_type;
     const CounterValues& own = member.own;
     cluster::MemberHealth health;
     health.id = member.id.value_or(raft::kNobody);
-    health.standing = own.state<cluster::Standing>(kStanding).value_or(cluster::Standing::kVoter);
+    for (const cluster::HealthFact& fact : cluster::kHealthFacts) {
+        fact.set(health, own.find(fact.counter));
+    }
     // A new counter holds 0 until the member sets it, and our term 0 never has a leader.
-    const bool has_no_term = own.find(kStanding) && own.find(kTerm) == 0;
+    const bool has_no_term = own.find(cluster::kStandingCounter) && own.find(kTerm) == 0;
     health.has_leader = own.find(kLeaderId) != raft::kNobody && !has_no_term;
     health.leads = member.leads();
-    health.stall = own.state<cluster::Stall>(kStall).value_or(cluster::Stall::kNone);
-    health.are_answers_lost = own.is_set(kAnswersLost);
     health.is_new = has_no_term && own.find(kLeaderId) == raft::kNobody;
-    health.voters = static_cast<int>(own.find(kVoters).value_or(0));
-    health.leaving = static_cast<raft::MemberId>(own.known(kLeavingVoter).value_or(raft::kNobody));
-    health.failures_bearable = static_cast<int>(own.find(kFailuresBearable).value_or(1));
-    health.needs_recovery = own.is_set(kNeedsRecovery);
-    health.is_in_memory = own.is_set(kInMemory);
-    health.ran_in_memory = own.is_set(kRanInMemory);
-    health.lacks_ingress = own.is_set(kIngressLost);
-    health.is_suspended = own.is_set(kSuspended);
-    health.is_superseded = own.is_set(kSuperseded);
     health.has_differences = own.is_set(kDifferences);
-    health.may_found_alone = own.is_set(kMayFoundAlone);
-    health.has_lost_clients = own.is_set(kClientsLost);
-    health.is_clock_wrong = own.is_set(kClockWrong);
-    health.time_ahead = nanoseconds(own.find(kTimeAhead).value_or(0));
-    health.is_disk_low = own.is_set(kDiskLow);
-    health.lacks_ring = own.is_set(kRingMissing);
-    health.is_snapshot_failing = own.is_set(kSnapshotFailing);
     for (const auto& [id, values] : member.peers) {
         health.peers.push_back(peer_health(id, values));
         if (values.is_set(kPeerRefusal)) {
@@ -142,7 +118,7 @@ std::vector<MemberReading> read_members(const Look& look) {
             }
             // While one such counter takes over from another, the new one is 0 at first.
             if (counter.type_id == kCause && (!member.cause || counter.value > 0)) {
-                member.cause = cause_of(counter);
+                member.cause = health::cause_in_label(counter.label, nanoseconds(counter.value));
             }
             if (counter.type_id == kLeaderId) {
                 member.id = key_field<std::int32_t>(counter.key, cluster::kMemberIdInKey);

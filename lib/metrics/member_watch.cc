@@ -37,10 +37,10 @@ MemberRow local_row(const MemberReading& member) {
     if (member.silence) {
         return row;
     }
-    row.standing = standing_word(member, member.health.id, own.state<Standing>(of_member::kStanding));
+    row.standing = standing_word(member, member.health.id, own.state<Standing>(cluster::kStandingCounter));
     row.position = own.find(of_member::kApplied).value_or(own.find(of_member::kCommitPosition).value_or(0));
-    row.disk_free = own.known(of_member::kDiskFree);
-    if (const auto age = own.known(of_member::kSnapshotAge)) {
+    row.disk_free = own.known(cluster::counter_of(&cluster::MemberHealth::disk_free));
+    if (const auto age = own.known(cluster::counter_of(&cluster::MemberHealth::snapshot_age_ns))) {
         row.snapshot_age = nanoseconds(*age);
     }
     return row;
@@ -72,7 +72,8 @@ void judge_member(MemberRow& row, const MemberReading& member, const Look& look)
         return add_trouble(row, *member.silence, look);
     }
     const std::string subject = std::to_string(row.member.value_or(raft::kNobody));
-    for (const health::Trouble& trouble : troubles_of(member.health)) {
+    for (health::Trouble& trouble : troubles_of(member.health)) {
+        trouble.figures.erase("free");  // The row has a column for it.
         if (row_of(trouble.kind).about == health::About::kMember && trouble.subject == subject) {
             add_trouble(row, trouble, look);
         }

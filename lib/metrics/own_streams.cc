@@ -48,7 +48,7 @@ std::map<std::string, unsigned> parts_by_client(const Look& look) {
             case cluster::counter_type::kNodeRole:
                 parts[look.name_of(counter.owner_id)] |= kMemberPart;
                 break;
-            case cluster::counter_type::kStanding:
+            case cluster::kStandingCounter:
                 if (counter.value == static_cast<std::int64_t>(cluster::Standing::kRemoved)) {
                     parts[look.name_of(counter.owner_id)] |= kRemovedPart;
                 }

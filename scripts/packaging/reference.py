@@ -18,6 +18,7 @@ MARK = "<!-- scripts/packaging/reference.py makes this page. Change the code's t
 # Adjacent literals are one text.
 TEXT = r'(?:"(?:[^"\\\n]|\\.)*"\s*)+'
 CHOICES = re.compile(r'\[\[(.*?)\]\]')
+METRIC_SOURCES = [*ROOT.glob('lib/metrics/*.cc'), *ROOT.glob('apps/watch/*.cc'), ROOT / 'lib/health/member_health.h']
 PRONOUNS = {'it': 'it', 'its': 'its', 'subject': 'NAME'}
 
 
@@ -116,11 +117,14 @@ def alerts() -> str:
 
 def metrics() -> str:
     found: dict[str, str] = {}
-    for path in sorted([*ROOT.glob('lib/metrics/*.cc'), *ROOT.glob('apps/watch/*.cc')], key=lambda path: path.name, reverse=True):
-        code = source(str(path))
-        states = {name: re.findall(r'"(\w+)"', texts) for name, texts in re.findall(r'std::array (k\w+)\{([^}]*)\}', code)}
-        for array, name, text in re.findall(rf'(?:one_of\(\s*(k\w+),\s*)?"(fulmar_\w+)",\s*(?:\.help =\s*)?({TEXT})', code):
-            found.setdefault(name, joined(text) + (f' States: `{"`, `".join(states[array])}`.' if array else ''))
+    code = ''.join(source(str(path)) for path in sorted(METRIC_SOURCES, key=lambda path: path.name, reverse=True))
+    arrays = re.findall(r'(?:std::array|auto) (k\w+)(?: = std::to_array<std::string_view>\(\s*)?\{([^}]*)\}', code)
+    states = {name: re.findall(r'"(\w+)"', texts) for name, texts in arrays}
+    # The array of a metric's states is named before the metric, or in the options after its help.
+    row = rf'(?:one_of\(\s*[\w:]+,\s*(?:\w+::)?(k\w+),\s*)?"(fulmar_\w+)",\s*(?:\.help =\s*)?({TEXT})(?:,\s*\{{[^}}]*\.states = (k\w+))?'
+    for before, name, text, after in re.findall(row, code):
+        array = before or after
+        found.setdefault(name, joined(text) + (f' States: `{"`, `".join(states[array])}`.' if array else ''))
     return ('# Metrics\n\n[Monitoring](monitoring.md#metrics-and-alerts) says how to read them.\n\n' +
             table(['metric', 'meaning'], ([f'`{name}`', text] for name, text in sorted(found.items()))))
 

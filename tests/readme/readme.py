@@ -92,10 +92,9 @@ class Text(unittest.TestCase):
             self.assertTrue(text == text_of(page), f'{page} is out of date: run scripts/packaging/reference.py')
 
     def test_generated_pages_lack_no_row(self):
-        metrics = [*ROOT.glob('lib/metrics/*.cc'), *ROOT.glob('apps/watch/*.cc')]
         for page, head, pattern, sources in (('troubles', 'name', r'\{Kind::k\w+,\s+"(\w+)"', ['lib/health/table.cc']),
                                              ('alerts', 'alert', r'alert: (\w+)', ['scripts/prometheus/fulmar.rules.yml']),
-                                             ('metrics', 'metric', r'"(fulmar_\w+)"', metrics)):
+                                             ('metrics', 'metric', r'"(fulmar_\w+)"', reference.METRIC_SOURCES)):
             self.assertEqual(set(quoted(f'{reference.FOLDER}/{page}.md', head)),
                              {name for source in sources for name in re.findall(pattern, text_of(source))})
 

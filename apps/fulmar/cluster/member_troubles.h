@@ -4,12 +4,13 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "apps/fulmar/cluster/member_line.h"
-#include "health/member_health.h"
+#include "health/member_status.h"
 
 namespace fulmar::cli {
 
-/// Rebuilds the member's health as far as its version tells it.
-[[nodiscard]] cluster::MemberHealth health_in(const MemberStatus& status);
+[[nodiscard]] inline cluster::MemberHealth health_in(const MemberStatus& status) {
+    return cluster::decode_health(*status);
+}
 [[nodiscard]] health::Troubles troubles_in(const MemberStatus& status);
 
 /// Returns an object with the keys `advice` and `troubles`.

@@ -23,9 +23,6 @@ namespace {
 using cluster::Standing;
 
 constexpr std::array<std::string_view, 4> kRoles{"learner", "follower", "candidate", "leader"};
-/// For JSON, in the order of Standing.
-constexpr std::array<std::string_view, 7> kStandings{
-    "voter", "catching_up", "learner", "lost_disk", "unreachable", "removed", "permanent_learner"};
 
 template <std::size_t kSize, class Index>
 std::string_view word(const std::array<std::string_view, kSize>& words, Index index) {
@@ -60,7 +57,8 @@ nlohmann::ordered_json members_json(const MemberStatus& status) {
             {"connected", member.get<"isConnected">() != 0}, {"acknowledged", member.get<"acknowledged">()},
             {"disk", fmt::format("{:016x}{:016x}", member.get<"diskHigh">(), member.get<"diskLow">())},
             {"ingress", member.data<"ingress">()}, {"protocol", member.get<"protocol">().value_or(0)},
-            {"standing", seen.standing ? nlohmann::ordered_json(word(kStandings, *seen.standing)) : nullptr},
+            {"standing", seen.standing ? nlohmann::ordered_json(word(cluster::kStandingNames, *seen.standing))
+                                       : nullptr},
             {"clock_difference_ns",
                 seen.clock_difference_ns ? nlohmann::ordered_json(*seen.clock_difference_ns) : nullptr}});
     }
@@ -80,20 +78,15 @@ nlohmann::ordered_json health_json(const MemberStatus& status, const health::Rea
     const auto if_known = [](std::int64_t value) {
         return value < 0 ? nullptr : nlohmann::ordered_json(value);
     };
-    return {{"standing", word(kStandings, status->get<"standing">().value_or(0))},
+    const cluster::MemberHealth own = health_in(status);
+    return {{"standing", word(cluster::kStandingNames, own.standing)},
         {"ready", status->data<"whyNotReady">().empty()}, {"why_not_ready", unreadiness_of(status, reader)},
-        {"failures_bearable", status->get<"failuresBearable">().value_or(0)},
-        {"needs_recovery", status->get<"needsRecovery">().value_or(0) != 0},
-        {"removed", members_that_are(status, Standing::kRemoved)},
-        {"clients_lost", status->get<"hasLostClients">().value_or(0) != 0},
-        {"clock_wrong", status->get<"isClockWrong">().value_or(0) != 0},
-        {"time_ahead_ns", status->get<"timeAhead">().value_or(0)},
-        {"disk_free", if_known(status->get<"diskFree">().value_or(-1))},
-        {"disk_low", status->get<"isDiskLow">().value_or(0) != 0},
-        {"snapshot_age_ns", if_known(status->get<"snapshotAge">().value_or(-1))},
-        {"snapshot_failure", status->data<"snapshotFailure">()},
-        {"failed_queries", status->get<"failedQueries">().value_or(0)},
-        {"driver_dir", status->data<"directory">()}};
+        {"failures_bearable", own.failures_bearable}, {"needs_recovery", own.needs_recovery},
+        {"removed", members_that_are(status, Standing::kRemoved)}, {"clients_lost", own.has_lost_clients},
+        {"clock_wrong", own.is_clock_wrong}, {"time_ahead_ns", own.time_ahead.ns},
+        {"disk_free", if_known(own.disk_free)}, {"disk_low", own.is_disk_low},
+        {"snapshot_age_ns", if_known(own.snapshot_age_ns)}, {"snapshot_failure", own.snapshot_failure},
+        {"failed_queries", own.failed_queries}, {"driver_dir", status->data<"directory">()}};
 }
 
 nlohmann::ordered_json status_json(const MemberStatus& status, const health::Reader& reader) {
@@ -150,21 +143,22 @@ void print_health(const MemberStatus& status, const health::Reader& reader) {
         fmt::print("this member is of an older version, and does not report its health\n");
         return;
     }
-    const std::int32_t bearable = status->get<"failuresBearable">().value_or(0);
+    const cluster::MemberHealth own = health_in(status);
+    const int bearable = own.failures_bearable;
     if (bearable > 0) {
         fmt::print("the cluster can bear {}\n", base::count_text(bearable, "more failure"));
-    } else if (!health_in(status).is_new) {  // A new member does not know who the voters are.
+    } else if (!own.is_new) {  // A new member does not know who the voters are.
         fmt::print("{}\n", bearable == 0 ? "the cluster can bear no more failures: the next one stops it"
                                          : "too few voters are there for a quorum");
     }
     const std::string why = unreadiness_of(status, reader);
     fmt::print("member {} is {}{}", status->get<"memberId">(),
         why.empty() ? "ready" : "not ready: ", base::printable(why));
-    if (const std::int64_t free = status->get<"diskFree">().value_or(-1); free >= 0) {
-        fmt::print("; its disk has {} free", base::size_text(free));
+    if (own.disk_free >= 0) {
+        fmt::print("; its disk has {} free", base::size_text(own.disk_free));
     }
-    if (const std::int64_t failed = status->get<"failedQueries">().value_or(0); failed > 0) {
-        fmt::print("; failed queries: {}", failed);
+    if (own.failed_queries > 0) {
+        fmt::print("; failed queries: {}", own.failed_queries);
     }
     fmt::print("\n");
 }
@@ -181,7 +175,7 @@ void print_status(const MemberStatus& status, const health::Reader& reader) {
         status->get<"beginPosition">(), status->get<"endPosition">(), status->get<"durablePosition">(),
         status->get<"commitPosition">(), status->get<"appliedPosition">(), status->get<"stateHash">());
     if (const std::int64_t snapshot = status->get<"snapshotPosition">(); snapshot >= 0) {
-        const std::int64_t age = status->get<"snapshotAge">().value_or(-1);
+        const std::int64_t age = health_in(status).snapshot_age_ns;
         fmt::print("newest snapshot {}{}\n", snapshot,
             age < 0 ? "" : fmt::format(" ({} old)", base::duration_text(nanoseconds(age))));
     }

@@ -8,7 +8,6 @@
 #include "apps/fulmar/cluster/status_history.h"
 #include "apps/fulmar/cluster_option.h"
 #include "apps/watch/overview.h"
-#include "cluster_member/member_counters.h"
 #include "metrics/families.h"
 
 namespace fulmar::cli {
@@ -52,10 +51,9 @@ ordered_json members_part(const MemberStatus& status) {
         // An older member has no sealed links, and cannot know of any.
         const int mode = member.get<"linkMode">().value_or(id == health.id ? 0 : -1);
         list.push_back({{"id", id}, {"address", member.data<"ingress">()},
-            {"state",
-                id == status->get<"leaderId">() && standing == cluster::Standing::kVoter
-                    ? "leader"
-                    : metrics::state_name(cluster::counter_type::kStanding, static_cast<int>(standing))},
+            {"state", id == status->get<"leaderId">() && standing == cluster::Standing::kVoter
+                          ? "leader"
+                          : metrics::state_name(cluster::kStandingCounter, static_cast<int>(standing))},
             {"bytes_behind", known_if(is_lag_known,
                                  std::max<std::int64_t>(status->get<"commitPosition">() - acknowledged, 0))},
             {"protocol", member.get<"protocol">().value_or(0)},

@@ -1,10 +1,12 @@
-/// Shows a member's health and its histograms in counters (member_counters.h has their types).
+/// Publishes a member's health and its latency histograms in its driver's counters. kHealthFacts and
+/// member_counters.h have the counters' type ids.
 /// threads: the member's.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "client/pending_counter.h"
@@ -18,17 +20,17 @@ class HealthCounters {
   public:
     HealthCounters(const MemberOptions& options, Client& client) : options_(options), client_(client) {}
 
-    /// The first call asks for the counters.  time_ns: the cluster's time
-    void set(const MemberHealth& health, std::int64_t time_ns);
+    /// The first call only asks the driver for the counters.
+    void set(const MemberHealth& health);
 
     [[nodiscard]] TimeHistogram& commit_times() { return commit_times_; }
     [[nodiscard]] TimeHistogram& sync_times() { return sync_times_; }
 
   private:
-    /// Sets the next counter, in the order of the first call.
-    template <class Make>
-    void set_next(std::int64_t value, Make&& make);
-    void set_about(raft::MemberId member, std::int32_t type_id, const char* name, std::int64_t value);
+    /// Each call of set() goes through counters_ in the same order.
+    [[nodiscard]] client::PendingCounter& next_counter();
+    void set_of_member(client::PendingCounter& counter, raft::MemberId member, std::int32_t type_id,
+        std::string_view name, std::int64_t value);
     void set_backups(const MemberHealth& health);
     void set_peers(const MemberHealth& health);
     void set_of_backup(client::PendingCounter& counter, const std::string& backup, std::int32_t type_id,
@@ -52,7 +54,7 @@ class HealthCounters {
         client::PendingCounter standing;
         client::PendingCounter clock_difference;
         client::PendingCounter signs;
-        client::PendingCounter refusal;  ///< It exists only during one.
+        client::PendingCounter refusal;  ///< It exists only while the link is refused.
     };
     std::map<raft::MemberId, PeerCounters> peers_;
 };

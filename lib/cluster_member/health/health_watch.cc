@@ -115,7 +115,8 @@ void HealthWatch::on_failed_query(const Error& error) {
 }
 
 void HealthWatch::publish(Instant now) {
-    counters_.set(health_, time_.at(now));
+    health_.set_snapshot_age(time_.at(now));
+    counters_.set(health_);
     for (const health::Trouble& trouble : troubles_of(health_)) {
         const std::optional<Duration> delay = warning_delay(trouble, health_);
         if (!delay) {

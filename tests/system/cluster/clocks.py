@@ -12,7 +12,7 @@ from harness.network import Loopback
 DAY = 24 * 3600
 SECOND_NS = 10 ** 9
 TOLERANCE_NS = 100_000
-# Types of counters (lib/cluster_member/member_counters.h).
+# Types of counters (lib/health/member_health.h).
 CLOCK_WRONG, TIME_AHEAD = 7236, 7237
 SEQUENCER = {'services': [], 'sequencer': {'enabled': True}}
 

@@ -5,7 +5,7 @@ from harness import await_that, main
 from harness.cluster_rig import MEMBERS, ClusterTest
 from harness.driver_files import Cnc
 
-# Types of counters (lib/cluster_member/member_counters.h).
+# Types of counters (lib/health/member_health.h).
 SNAPSHOT_AGE, SNAPSHOT_FAILING, FAILED_QUERIES = 7240, 7241, 7242
 
 

@@ -32,8 +32,9 @@ class AlertRules(unittest.TestCase):
         self.assertEqual(set(re.findall(r'`(Fulmar\w+)`', MANUAL)) - ALERTS, set())
 
     def test_the_metrics_exist(self):
-        sources = ''.join(file.read_text(encoding='utf-8') for folder in ('lib/metrics', 'apps/watch')
-                          for file in (ROOT / folder).glob('*.cc'))
+        sources = ''.join(file.read_text(encoding='utf-8')
+                          for pattern in ('lib/metrics/*.cc', 'apps/watch/*.cc', 'lib/health/member_health.h')
+                          for file in ROOT.glob(pattern))
         text = ' '.join([RULES, MANUAL, *dashboard_queries()])
         wanted = {name.removesuffix('_bucket') for name in re.findall(r'\bfulmar_[a-z][a-z_]*', text)}
         wanted -= set(re.findall(r'\bfulmar_[a-z_]+', (ROOT / 'drivers/bindings/c/fulmar/c.h').read_text()))  # They are C's.

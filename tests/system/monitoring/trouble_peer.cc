@@ -14,6 +14,7 @@
 #include "cluster/visit_schema.h"
 #include "cluster_member/member_counters.h"
 #include "fulmar/sbe/decoder.h"
+#include "health/member_health.h"
 #include "health/path_troubles.h"
 #include "health/trouble_list.h"
 #include "layout/path_counters.h"
@@ -21,6 +22,7 @@
 #include "sequencer/client/gateway/gateway_trouble_counter.h"
 #include "sequencer/client/process_counters.h"
 #include "sequencer/leader/status/counters.h"
+#include "tests/unit/metrics/fact_counters.h"
 
 namespace fulmar {
 namespace {
@@ -61,10 +63,6 @@ Values symptoms_of(Kind kind) {
         case Kind::kSequencerDisabled: return {{order::kDisabled, 1}};
         case Kind::kIngressLost: return {{member::kIngressLost, 1}};
         case Kind::kClientsLost: return {{member::kClientsLost, 1}};
-        case Kind::kDiskLow: return {{member::kDiskLow, 1}};
-        case Kind::kMayFoundAlone: return {{member::kMayFoundAlone, 1}};
-        case Kind::kRingMissing: return {{member::kRingMissing, 1}};
-        case Kind::kSnapshotFailing: return {{member::kSnapshotFailing, 1}};
         case Kind::kClockWrong: return {{member::kClockWrong, 1}};
         case Kind::kThrows: return {{order::kStoppedAt, 7}};
         case Kind::kReplicaParked: return {{order::kReplicasParked, 1}};
@@ -130,8 +128,12 @@ Values symptoms_of(Kind kind) {
             return {{links::kLinkCertificateExpiry, std::time(nullptr) + 200'000}};
         case Kind::kPeerCertificateExpiring: return {{links::kLinkPeerCertificateExpiry, 1}};
         case Kind::kPeersRefused: return {{links::kLinkLastRefusal, INT64_MAX}, {links::kLinkRefusals, 1}};
-        case Kind::kSilent:
-        case Kind::kOther: break;
+        default: break;
+    }
+    for (const cluster::HealthFact& fact : cluster::kHealthFacts) {
+        if (fact.options.trouble == kind) {
+            return {{fact.counter, 1}};
+        }
     }
     return {};
 }

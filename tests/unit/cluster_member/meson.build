@@ -2,9 +2,9 @@ unit_groups += {
     'cluster_member': {
         'files': files(
             'backup_health_test.cc', 'backup_refusals_test.cc', 'catchup_holds_test.cc',
-            'client_sessions_test.cc', 'learner_pace_test.cc', 'member_addresses_test.cc', 'quorum_clock_test.cc',
+            'client_sessions_test.cc', 'health_facts_test.cc', 'learner_pace_test.cc', 'member_addresses_test.cc', 'quorum_clock_test.cc',
             'standings_test.cc', 'state_hashes_test.cc'),
-        'deps': [cluster_member_dep, agent_dep, memory_map_dep, heap_memory_map_dep, packet_loop_dep],
+        'deps': [cluster_member_dep, metrics_dep, agent_dep, memory_map_dep, heap_memory_map_dep, packet_loop_dep],
     },
     'cluster_member whole': {
         'files': files('address_book_test.cc', 'failover_test.cc', 'flushes_test.cc', 'follower_commit_test.cc', 'memory_restart_test.cc',

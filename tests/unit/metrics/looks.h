@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "layout/counters.h"
 #include "metrics/look.h"
+#include "tests/unit/metrics/fact_counters.h"
 
 namespace fulmar::metrics::test {
 
