@@ -149,6 +149,7 @@ Result<bool> HostSnapshot::prepare() {
     const std::uint64_t next_output = rehearsed_first().value_or(replica().outbox().next());
     const auto hashes = replica().states().hash_for_snapshot(host_.index(), next_output);
     if (!hashes) {
+        replica().guard().set_unfinished_snapshot(true);  // state_hash may have called take_snapshot
         is_stub_ = may_be_stub() && !replica().guard().is_barred(Callback::kStateHash);
         return failure(hashes.error().message + kCorrectIt);
     }

@@ -40,11 +40,7 @@ std::uint64_t StateComparison::measure_full() {
 
 Result<std::uint64_t> StateComparison::sample_full(std::uint64_t index) {
     std::uint64_t hash = 0;
-    const Status called = guard_.try_marked(Callback::kStateHash, index, [&] { hash = measure_full(); });
-    if (!called) {
-        guard_.set_unfinished_snapshot(true);  // state_hash may have called take_snapshot
-        return Unexpected{called.error()};
-    }
+    FULMAR_TRY_VOID(guard_.try_marked(Callback::kStateHash, index, [&] { hash = measure_full(); }));
     return hash;
 }
 
@@ -56,7 +52,8 @@ const StateAt* StateComparison::record_full_cheaply(std::uint64_t period, std::u
     }
     if (timed_.hashed != revision()) {
         if (!sample_full(index)) {
-            return nullptr;  // The next snapshot reports the throw.
+            guard_.set_unfinished_snapshot(true);  // The next snapshot reports the throw.
+            return nullptr;
         }
         timed_.hashed = revision();
         running_.full_by_time = std::max(0, running_.full_by_time - 1);
