@@ -11,6 +11,7 @@
 #include "connecting/links.h"
 #include "drivers/client_runtime/private_driver.h"
 #include "drivers/flags/number_flags.h"
+#include "drivers/memory_map/file_memory_map.h"
 #include "drivers/secure_dir/secure_folder.h"
 
 namespace fulmar::cli {
@@ -79,18 +80,21 @@ Status await_driver(const Common& common, std::string_view verb) {
 
 /// Whether an error about this directory ends with the advice to start a fulmard (client/driver_advice.h).
 bool needs_fulmard(const std::string& dir) {
-    const auto allows = [&dir](std::string_view file, int mode) {
-        return ::access(fmt::format("{}/{}", dir, file).c_str(), mode) == 0;
-    };
-    if (allows(client::kMembersFileName, F_OK)) {
+    drivers::FileMemoryMap files;
+    const std::string cnc = fmt::format("{}/{}", dir, layout::kCncFileName);
+    if (files.exists(fmt::format("{}/{}", dir, client::kMembersFileName))) {
         return false;
     }
-    if (!allows(layout::kCncFileName, R_OK | W_OK)) {
-        return !allows(layout::kCncFileName, F_OK);
+    if (!files.exists(cnc)) {
+        return true;
     }
+    const bool may_use = ::access(cnc.c_str(), R_OK | W_OK) == 0;
     const auto driver = watch::DriverView::open(dir);
-    return driver ? driver->heartbeat_age_ms() < 0 || driver->heartbeat_age_ms() > watch::kDriverSilenceMax
-                  : driver.error().code != ErrorCode::kResourceTemporarilyUnavailable;
+    if (!driver) {
+        return may_use && driver.error().code != ErrorCode::kResourceTemporarilyUnavailable;
+    }
+    return driver->heartbeat_age_ms() < 0 ||
+           (may_use && driver->heartbeat_age_ms() > watch::kDriverSilenceMax);
 }
 
 }  // namespace
