@@ -11,6 +11,8 @@
 namespace fulmar::sequencer {
 namespace {
 
+static_assert(ControlCommand::kNameMax <= Leader::kNameMax, "the leader logs the names of a command");
+
 constexpr Duration kLoggingTimeoutMax = seconds(3600);
 /// A hand-over is cancelled at its deadline, and the answer waits for that entry.
 constexpr Duration kCancelTimeout = seconds(1);
