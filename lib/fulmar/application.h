@@ -127,12 +127,12 @@ class Application {
     /// between replicas, so the state must not depend on it.
     virtual void on_live(std::uint64_t index) { (void)index; }
 
-    /// Writes about `bytes_wanted` of the state, and returns true when the whole state is written. Until then
-    /// the library calls it repeatedly, and calls nothing else in between. Replicas with equal states must
-    /// write equal records.
+    /// Writes the next part of the state, about `bytes_wanted` bytes, and returns true after the last part.
+    /// The library calls nothing else until then. Replicas with equal states must write equal records.
     /// errors: the snapshot fails if a record is empty or longer than SnapshotWriter::kRecordMax, or if this
-    /// function throws. Messages may arrive after a throw, so drop any iterator before throwing. Before the
-    /// next snapshot, the library calls this function until it returns true, and discards those records.
+    /// function throws. Drop any iterator before throwing, because messages may then change the state. Before
+    /// the next snapshot the library finishes the failed one: it calls this function until it returns true,
+    /// and discards those records.
     [[nodiscard]] virtual bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) = 0;
     /// Receives the records of a snapshot, before any other call. `version` is the version of the application
     /// that wrote them.
@@ -142,7 +142,7 @@ class Application {
     /// also compare it with each other, unless they have a running_hash().
     [[nodiscard]] virtual std::uint64_t state_hash() const = 0;
 
-    // ---- for `fulmar sequencer switch` and `skip`
+    // ---- switching versions and skipping messages, with `fulmar sequencer switch` and `skip`
 
     /// Override this if the build can act as every version from the returned one up to its own. Such a build
     /// switches between those versions in place, without a snapshot. It must answer, hash its state and write
@@ -152,10 +152,10 @@ class Application {
     /// precedes load_snapshot() and all events. Each later call is a switch in place, to a newer or an older
     /// version, and may convert the state.
     virtual void on_version(std::uint32_t version) { (void)version; }
-    /// Like take_snapshot(), but writes the layout of an older version, for a hand-over to that version. It
-    /// must write at least one record. Unlike in take_snapshot(), a record may be empty, and is then not
-    /// loaded.
-    /// errors: return why the layout cannot be written. The switch is then cancelled.
+    /// Like take_snapshot(), but writes the records that an older version can load. The library calls it when
+    /// an operator goes back to that version by a hand-over. It must write at least one record. Here a record
+    /// may be empty, and the older version then does not receive it.
+    /// errors: return why these records cannot be written. The switch is then cancelled.
     [[nodiscard]] virtual Result<bool> take_older_snapshot(
         std::uint32_t /*version*/, SnapshotWriter& /*writer*/, std::size_t /*bytes_wanted*/) {
         return fail(
@@ -167,12 +167,12 @@ class Application {
         (void)turn;
     }
 
-    // ---- for comparing replicas, which all pause at the same index to do so
+    // ---- comparing the replicas' states. All replicas pause at the same index to compute a hash.
 
-    /// A hash of the whole state that the application updates with each change, also in load_snapshot(), so
-    /// that this call takes no time. RunningHash (fulmar/running_hash.h) maintains such a hash. The library
-    /// adds the timers to it. All replicas of one version that have a running hash must compute it in the
-    /// same way.
+    /// Override this to make comparisons cheap. It returns a hash of the whole state, which the application
+    /// updates with each change, also in load_snapshot(). RunningHash (fulmar/running_hash.h) maintains such
+    /// a hash. The library adds the timers to it. All replicas of one version that have a running hash must
+    /// compute it in the same way.
     [[nodiscard]] virtual std::optional<std::uint64_t> running_hash() const { return std::nullopt; }
     /// The number of indexes between two comparisons of the replicas' states, 1,048,576 by default. The
     /// library reads it once, and rounds it up to a power of two.

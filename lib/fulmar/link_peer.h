@@ -12,7 +12,7 @@
 
 namespace fulmar {
 
-/// A gateway and an operator may each do all that a reader may. A member may do everything.
+/// What a peer may do. Gateways and operators also have a reader's permissions, and members have all.
 enum class LinkRole : std::uint8_t { kReader = 1, kGateway, kOperator, kMember };
 
 inline constexpr std::array kLinkRoles{

@@ -37,17 +37,17 @@ class Pipeline final : public Application {
     void on_source(const SequencerSource& source, SourceEvent event, Turn& turn) override;
     void on_live(std::uint64_t index) override;
     [[nodiscard]] bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) override;
-    /// A snapshot's stages are matched with the pipeline's from the last one backwards. The snapshot of a
-    /// plain application counts as that of a last stage. So a new version may add stages in front, which
-    /// begin empty.
+    /// A new version may add stages in front, and still load the old version's snapshot. Stages are matched
+    /// from the end: the last stage gets the state of the snapshot's last stage, and so on. The added stages
+    /// begin empty. The snapshot of an application that was not a pipeline goes to the last stage.
     [[nodiscard]] Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) override;
     [[nodiscard]] std::uint64_t state_hash() const override;
     /// A pipeline has a running hash only if every stage has one. A stateless stage should return 0.
     [[nodiscard]] std::optional<std::uint64_t> running_hash() const override;
     /// The shortest interval that any stage asks for.
     [[nodiscard]] std::optional<std::uint64_t> hash_interval() const override;
-    /// A pipeline can act as the versions that all its stages can act as. The next three functions are
-    /// forwarded to every stage.
+    /// A pipeline can act as a version only if all its stages can. on_version(), take_older_snapshot() and
+    /// on_skipped() are forwarded to every stage.
     [[nodiscard]] std::optional<std::uint32_t> oldest_version() const override;
     void on_version(std::uint32_t version) override;
     [[nodiscard]] Result<bool> take_older_snapshot(
@@ -64,7 +64,7 @@ class Pipeline final : public Application {
 /// nothing.
 class Stage : public Application {
   public:
-    /// A later stage is writing this message into the order. The call may come from inside pass().
+    /// Called when a later stage writes a message into the order. The call may come from inside pass().
     virtual void on_written(SourceId to, std::span<const std::byte> bytes) {
         (void)to;
         (void)bytes;

@@ -34,8 +34,8 @@ struct Findings {
     struct Difference {
         Kind kind = Kind::kOutputs;
         std::uint64_t index = 0;
-        /// The message at `index`. Empty if that is no message to the application, or if its answer came very
-        /// late.
+        /// The message that the application received at `index`. It is empty if the event there was not such
+        /// a message, or if the log's answer came so late that the rehearsal had dropped the message.
         std::optional<Message> input{};
         std::uint64_t equal = 0;        ///< the number of equal outputs before the first that differs
         std::vector<Message> logged{};  ///< the log's outputs from the first that differs, up to kOutputsKept
@@ -54,18 +54,18 @@ struct Findings {
 
 struct ReplayOptions {
     std::string dir;  ///< a member's directory, or a backup
-    /// The first index to compare. The replay begins at the newest snapshot before it. 0: it begins at the
-    /// oldest place from which the build can start.
+    /// The first index to compare. The replay begins at the newest snapshot before that index. With 0 it
+    /// begins at the oldest place from which the build can start.
     std::uint64_t from = 0;
     std::uint64_t to = 0;  ///< the last index that the application receives; 0: the end of the log
-    /// Before the application receives this index or a later one, the process stops once with SIGSTOP.
+    /// For a debugger: the process stops once with SIGSTOP, before it handles this index or a later one.
     std::uint64_t break_at = 0;
     /// The program that reads the files for the replay. It is searched in PATH, and prints its progress to
     /// stderr.
     std::string tool = "fulmar";
-    /// The version that a build with several versions acts as for the whole replay. By default the build
-    /// follows the log's switches if its own version has taken part in one, and otherwise acts as its own
-    /// version.
+    /// If set, a build that supports several versions acts as this one for the whole replay. By default a
+    /// build acts as its own version. But if the log has a switch from or to that version, the build follows
+    /// the log's switches.
     std::optional<std::uint32_t> act_as{};
 };
 
@@ -80,7 +80,7 @@ struct ReplayOutcome {
     Findings findings{};
     std::uint64_t from = 0;  ///< the first index that was compared
     std::uint64_t to = 0;
-    /// The build's outputs after the log's last one; they do not count as differences.
+    /// How many outputs the build wrote after the log's last output. They do not count as differences.
     std::uint64_t cut_off = 0;
     std::optional<Error> error{};           ///< why the replay has ended early, or has compared nothing
     std::vector<std::uint32_t> versions{};  ///< the versions that the build has acted as, sorted

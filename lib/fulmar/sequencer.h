@@ -54,9 +54,9 @@ struct GatewayOptions {
     /// Messages to this gateway are replayed from this index on, before new ones arrive. 0: no replay.
     /// An index beyond the end of the order replays nothing either, and is reported to on_error.
     std::uint64_t from = 0;
-    /// The result of Gateway::bookmark() in an earlier run. Gateway::survived() then says how much of that
-    /// run the cluster still has. Unless `from` is set, the replay begins after the bookmark. If the cluster
-    /// has lost its log from an earlier index on, the replay begins there.
+    /// Lets a restarted gateway resume: pass what Gateway::bookmark() returned before the restart. Messages
+    /// are then replayed from the bookmark on, or from the first lost index if the cluster has lost log
+    /// before it. `from` overrides that. Gateway::survived() says what the cluster still has.
     std::optional<Bookmark> bookmark{};
     /// If true, connect_timeout limits only open(). An open gateway then keeps its messages for as long as
     /// the cluster is unreachable, and reports the outage to on_error.
@@ -69,19 +69,19 @@ struct GatewayOptions {
 
 class Gateway {
   public:
-    /// The last message in the order from the previous gateway of this name. Its later messages are not in
-    /// the order, and never will be. An open() that fails does not count as a gateway.
+    /// The last message that the previous gateway of this name got into the order. Whatever that gateway sent
+    /// later is not in the order, and never will be. An open() that fails does not count as a gateway.
     struct Previous {
         std::uint64_t sequence = 0;  ///< 0: there is no such message
         std::uint64_t index = 0;
     };
-    /// What the cluster still has of the earlier run that GatewayOptions::bookmark describes.
+    /// For a gateway that resumes from a bookmark: what the cluster still has from before the restart.
     struct Survived {
-        /// If the history has changed, this is the last index that has survived, and all later ones are lost.
-        /// Otherwise it is the bookmark's index. Answers after this index may be delivered again.
+        /// Normally the bookmark's index. If the history has changed, it is the last index that has survived,
+        /// and all later ones are lost. Answers after this index may be delivered again.
         std::uint64_t index = 0;
-        /// The sequence number of the last message of the bookmark's epoch that is in the order; 0 if the
-        /// epoch is lost.
+        /// The gateway's messages up to this sequence number, in the bookmark's epoch, are in the order. It
+        /// is 0 if that whole epoch is lost.
         std::uint64_t sequence = 0;
         /// True if the cluster was recovered or restored since the bookmark. It is also true if the cluster
         /// has lost the bookmark's index or epoch, because they were only in memory.
@@ -174,9 +174,9 @@ struct FollowerOptions {
     /// the leader. It never writes, regardless of `writes`. It needs a `replica` name, and `snapshots` must
     /// be empty.
     bool canary = false;
-    /// If true, a replica of an inactive version keeps an empty state until `fulmar sequencer switch` hands
-    /// over to it. After an application's first switch, all its replicas behave so, regardless of this
-    /// option.
+    /// If true, a replica whose version is not the active one waits with an empty state, until `fulmar
+    /// sequencer switch` hands the state over to it. Once an application has had a switch, its replicas do so
+    /// even without this option.
     bool awaits_switch = false;
     /// If true, gateways neither wait for the application nor are refused because of it. The log records this
     /// setting once all running replicas of the application agree on it.
@@ -247,16 +247,16 @@ class Follower {
 inline constexpr int kRestartStatus = 75;
 
 /// The main() of a program that runs one application; `--help` lists its flags. It waits for the media driver
-/// and for the cluster. It returns 0 after SIGINT or SIGTERM, and 1 after a failure. If an operator halts or
-/// retires the application, it returns the value of `--halt-status`, or 1 without that flag. With a cluster
-/// file and without the flag, it waits for a signal instead. It returns kRestartStatus if the application's
-/// state must be discarded. With `--replay` it returns the verdict of replay() (fulmar/rehearsal.h). Unlike
-/// follow_checked(), it checks snapshots only with `--check-snapshots`.
+/// and the cluster. Unlike follow_checked(), it checks snapshots only with `--check-snapshots`. It returns:
+/// - 0 after SIGINT or SIGTERM, 1 after a failure, and kRestartStatus if the state must be discarded;
+/// - the value of `--halt-status` if an operator halts or retires the application. Without that flag it
+///   returns 1, unless it uses a cluster file: then it waits for a signal;
+/// - with `--replay`, the verdict of replay() (fulmar/rehearsal.h).
 int follow(std::string_view group, std::uint32_t version, Application& application, int argc, char** argv);
 
-/// Like follow(), but checks each snapshot unless `--no-check-snapshots` is given. A check runs the program
-/// again in a child process, where this call loads the snapshot, compares state_hash(), and ends the process.
-/// Each process calls `make` once. If `make` throws, the cluster's status shows the error.
+/// Like follow(), but checks that each snapshot loads, unless `--no-check-snapshots` is given. A check runs
+/// the program again in a child process, where this call loads the snapshot, compares state_hash(), and
+/// exits. Each process calls `make` once. If `make` throws, the cluster's status shows the error.
 int follow_checked(std::string_view group, std::uint32_t version,
     const std::function<std::unique_ptr<Application>()>& make, int argc, char** argv);
 

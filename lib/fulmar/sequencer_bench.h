@@ -56,13 +56,13 @@ class SequencerBench {
     SequencerBench& operator=(const SequencerBench&) = delete;
 
     void group(std::string_view name, Factory factory, GroupOptions options);
-    /// Gives a group a second build with a higher version, and switches forward and back in each run. The
-    /// switches are in place if that build can act as both versions, and hand-overs otherwise.
+    /// Tests an upgrade: gives an application a second build with a higher version. Each run() switches to it
+    /// and back, in place if that build can act as both versions, and otherwise by hand-overs.
     void upgrade(std::string_view name, Factory factory, UpgradeOptions options);
     void watch(Watch watch);
-    /// Sequences `inputs` messages of a gateway, each once, while replicas crash and restart. Then all
-    /// replicas catch up. Now and then the gateway disconnects and reopens, which applications see in
-    /// on_source().
+    /// Runs the test: a gateway writes `inputs` messages into the order, while replicas crash and restart.
+    /// Then all replicas catch up. Now and then the gateway disconnects and reopens, which applications see
+    /// in on_source().
     Outcome run(const Input& input, std::uint64_t inputs);
     /// Call this after run(). It advances the time to the next timer's deadline, `deadlines` times. It stops
     /// before a deadline that is more than a year away.

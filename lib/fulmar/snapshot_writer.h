@@ -18,7 +18,7 @@ class SnapshotWriter {
     void write(const std::convertible_to<std::string_view> auto& text) {
         write(std::as_bytes(std::span(std::string_view(text))));
     }
-    // A record and the cluster's header fit into 1 MiB.
+    // The longest record. It leaves room for the cluster's header within 1 MiB.
     static constexpr std::size_t kRecordMax = (1 << 20) - 64;
 
   protected:

@@ -55,8 +55,8 @@ class Waiter {
 
     /// Creates a waiter that watches nothing yet. It is defined in drivers/client_runtime.
     Waiter();
-    /// Creates a waiter that watches `client`. On ports that cannot block, such as a simulation's, it never
-    /// sleeps.
+    /// Creates a waiter that watches `client`. It never sleeps if the client runs where threads cannot block,
+    /// such as in a simulation.
     explicit Waiter(Client& client);
     explicit Waiter(std::unique_ptr<Core> core);
     ~Waiter();
