@@ -15,9 +15,11 @@ namespace fulmar::cluster {
 struct BackupSchema : sbe::Schema<"fulmar.cluster.backup", 7119, 2,
                           sbe::Description<"The requests of backups, and their answers.">> {};
 
-/// Asks the leader to log a BackupReached. This is a compare-and-set: the leader does so only if the claim of
-/// this name has the head `expected`, or if there is no claim and `expected` is empty. A backup therefore
-/// overwrites neither its own retirement nor another backup's claim.
+/// A backup reports that it has the log up to `position`, and asks the leader to log that as a BackupReached.
+/// head: the hash of the backup's newest manifest.
+/// expected: the head that the backup's claim has now, or empty if there is no claim yet. The leader logs the
+/// report only if this is right (compare-and-set). So a backup cannot overwrite another backup's claim, or
+/// undo its own retirement.
 /// goesOn: 1 if the backup runs continuously, 0 if it ends when it has caught up.
 struct ReportBackup
     : sbe::Message<BackupSchema, "ReportBackup", 1, sbe::Field<"historyHigh", 1, std::uint64_t>,
@@ -30,7 +32,7 @@ struct RetireBackup : sbe::Message<BackupSchema, "RetireBackup", 2, sbe::Data<"n
 
 struct ListBackups : sbe::Message<BackupSchema, "ListBackups", 3> {};
 
-/// The group's fields are those of BackupClaim.
+/// The answer to each of these requests. `backups` lists the backups' claims, with the fields of BackupClaim.
 struct BackupList
     : sbe::Message<BackupSchema, "BackupList", 4, sbe::Field<"historyHigh", 1, std::uint64_t>,
           sbe::Field<"historyLow", 2, std::uint64_t>, sbe::Field<"appliedPosition", 3, std::int64_t>,
@@ -38,6 +40,6 @@ struct BackupList
               sbe::Field<"timeNs", 6, std::int64_t>, sbe::Data<"name", 7, sbe::VarUtf8>,
               sbe::Data<"head", 8, sbe::VarBytes>>> {};
 
-// The template ids 5 and 6 are taken by a layer's request and its answer.
+// The template ids 5 and 6 are taken by the messages of sequencer/order/application_list.h.
 
 }  // namespace fulmar::cluster

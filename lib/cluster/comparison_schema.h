@@ -23,7 +23,7 @@ struct ListedMember : sbe::Message<ComparisonSchema, "ListedMember", 1, ClusterI
                           sbe::Field<"member", 4, std::int32_t>, sbe::Field<"isReached", 5, YesNoType>,
                           sbe::Data<"address", 6, sbe::VarUtf8>, sbe::Data<"ingress", 7, sbe::VarUtf8>> {};
 
-/// The services that the sender runs, in their order.
+/// The names of the services that the sender runs. All members must run the same services.
 struct RunningServices : sbe::Message<ComparisonSchema, "RunningServices", 2, ClusterIdField, FromField,
                              ToField, sbe::Data<"names", 4, sbe::VarUtf8>> {};
 
@@ -36,7 +36,7 @@ struct HashRequest : sbe::Message<ComparisonSchema, "HashRequest", 3, ClusterIdF
 struct StateHash : sbe::Message<ComparisonSchema, "StateHash", 4, ClusterIdField, FromField, ToField,
                        sbe::Field<"position", 4, std::int64_t>, sbe::Field<"hash", 5, std::uint64_t>> {};
 
-/// In the order of their template ids.
+/// The messages above, sorted by template id.
 using ComparisonMessages = sbe::Messages<ListedMember, RunningServices, HashRequest, StateHash>;
 
 }  // namespace fulmar::cluster

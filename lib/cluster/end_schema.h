@@ -14,7 +14,8 @@ namespace fulmar::cluster {
 /// The leader answers this with an EndConfirmed, after a quorum has confirmed that it still leads.
 struct ConfirmEnd : sbe::Message<VisitSchema, "ConfirmEnd", 20> {};
 
-/// Everything that was committed before the request lies before `position`, where a message of `term` ends.
+/// The answer to a ConfirmEnd. Everything that was committed before the request lies before `position`.
+/// term: the leadership term of the message that ends at `position`.
 struct EndConfirmed : sbe::Message<VisitSchema, "EndConfirmed", 21, sbe::Field<"position", 1, std::int64_t>,
                           sbe::Field<"term", 2, std::int64_t>> {};
 

@@ -1,5 +1,6 @@
-/// The cluster's log entries from Level::kHistory on. A member of an older build exits when it reads such an
-/// entry. A layer's readers skip these entries.
+/// The log entries that record histories, levels, backups' claims and operators' commands. A log has them
+/// only from Level::kHistory on, because a member of an older build exits when it reads one. The sequencer's
+/// readers skip them.
 /// threads: plain values, with no shared state.
 #pragma once
 
@@ -23,7 +24,8 @@ struct HistoryBegins
           sbe::Field<"historyHigh", 4, std::uint64_t>, sbe::Field<"historyLow", 5, std::uint64_t>,
           sbe::Field<"level", 6, std::uint16_t>, sbe::Field<"cause", 7, std::uint8_t>> {};
 
-/// A backup has the log up to `position`, and claims what follows. head: the SHA-256 of its last manifest.
+/// A backup has the log up to `position`, so the members keep the log after that for it.
+/// head: the SHA-256 of the backup's last manifest.
 struct BackupReached : sbe::Message<HistorySchema, "BackupReached", 2, LeadershipTermId,
                            sbe::Field<"timestamp", 2, ClusterTime>, sbe::Field<"position", 3, std::int64_t>,
                            sbe::Data<"name", 4, sbe::VarUtf8>, sbe::Data<"head", 5, sbe::VarBytes>> {};
@@ -36,16 +38,17 @@ struct BackupRetired : sbe::Message<HistorySchema, "BackupRetired", 3, Leadershi
 struct LevelRises : sbe::Message<HistorySchema, "LevelRises", 4, LeadershipTermId,
                         sbe::Field<"timestamp", 2, ClusterTime>, sbe::Field<"level", 3, std::uint16_t>> {};
 
-/// Records an operator's command, from Level::kRepair on (lib/decisions/0090). It changes no state. The
-/// record of an upgrade follows the LevelRises or HistoryBegins within the same log entry.
-/// stage: a CommandStage.
+/// Records who has given an operator's command, for auditing (lib/decisions/0090). It changes no state, and
+/// appears from Level::kRepair on. For the command `upgrade` it is not an entry of its own, but is appended
+/// to that command's LevelRises or HistoryBegins.
+/// stage: a CommandStage, which says whether the command begins, is done or has failed.
 /// subject: the name that the command is about, or empty.
 struct CommandGiven : sbe::Message<HistorySchema, "CommandGiven", 5, LeadershipTermId,
                           sbe::Field<"timestamp", 2, ClusterTime>, sbe::Field<"stage", 3, std::uint8_t>,
                           sbe::Data<"author", 4, sbe::VarUtf8>, sbe::Data<"command", 5, sbe::VarUtf8>,
                           sbe::Data<"subject", 6, sbe::VarUtf8>> {};
 
-/// In the order of their template ids.
+/// The entries above, sorted by template id.
 using HistoryMessages = sbe::Messages<HistoryBegins, BackupReached, BackupRetired, LevelRises, CommandGiven>;
 
 }  // namespace fulmar::cluster

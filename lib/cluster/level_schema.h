@@ -15,7 +15,8 @@ struct LevelSchema : sbe::Schema<"fulmar.cluster.levels", 7114, 1,
 /// A member sends this when a session begins, and then several times a second.
 /// newestLevel: the highest level that the sender's build supports.
 /// firstLevel: the level that the sender is configured to give a new cluster.
-/// usedUntil, branches: the sender's Lineage (history_scan.h). The oldest branches may be left out.
+/// usedUntil: how far the sender's log holds entries of its present history (used_log.h).
+/// branches: where each history of the sender's log begins. The oldest ones may be left out.
 struct LevelReport
     : sbe::Message<LevelSchema, "LevelReport", 1, ClusterIdField, FromField, ToField,
           sbe::Field<"newestLevel", 4, std::uint16_t>, sbe::Field<"firstLevel", 5, std::uint16_t>,

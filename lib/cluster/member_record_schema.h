@@ -1,5 +1,7 @@
-/// The messages about adding and removing members. They exist from Level::kFast on, and a layer's readers
-/// skip the log entry. These released names differ from those in the rest of the code: a "seat" is a
+/// The messages about adding and removing members. They exist from Level::kFast on. Only MemberSeat is a log
+/// entry, and the sequencer's readers skip it.
+///
+/// The names on the wire cannot change, so they differ from those in the rest of the code: a "seat" is a
 /// MemberRecord, and its "part" is a MemberRole.
 /// threads: plain values, with no shared state.
 #pragma once
@@ -22,8 +24,9 @@ struct MemberSeat : sbe::Message<SeatSchema, "MemberSeat", 1, sbe::Field<"term",
                         sbe::Field<"part", 4, std::uint8_t>, sbe::Data<"address", 5, sbe::VarAscii>,
                         sbe::Data<"ingress", 6, sbe::VarAscii>> {};
 
-/// Members send this to each other periodically, once for each member that an operator has added.
-/// seat: that member's encoded MemberSeat.
+/// Spreads the address of a member that an operator has added. Members send it to each other periodically,
+/// once for each such member.
+/// seat: the added member's record, as an encoded MemberSeat.
 struct SeatKnown : sbe::Message<SeatSchema, "SeatKnown", 2, ClusterIdField, FromField, ToField,
                        sbe::Data<"seat", 4, sbe::VarBytes>> {};
 

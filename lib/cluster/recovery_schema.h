@@ -1,6 +1,7 @@
-/// A recovery lets a cluster continue without a quorum of its disks, and gives up the missing ones
-/// (raft/given_up_disks.h). With these messages, members keep out a member that returns with such a disk.
-/// Older builds are not sent them (ProtocolVersion).
+/// The messages by which members keep out a member that returns with a disk from before a recovery.
+///
+/// A recovery lets a cluster continue after it has lost a quorum of its disks. It gives up the missing disks
+/// for good (raft/given_up_disks.h). Older builds are not sent these messages (ProtocolVersion).
 /// threads: plain values, with no shared state.
 #pragma once
 
@@ -22,7 +23,7 @@ struct DiskGivenUp : sbe::Message<RecoverySchema, "DiskGivenUp", 2, ClusterIdFie
                          sbe::Field<"diskHigh", 4, std::uint64_t>, sbe::Field<"diskLow", 5, std::uint64_t>> {
 };
 
-/// In the order of their template ids.
+/// The messages above, sorted by template id.
 using RecoveryMessages = sbe::Messages<OwnDisk, DiskGivenUp>;
 
 }  // namespace fulmar::cluster

@@ -14,12 +14,13 @@ struct SettingsSchema : sbe::Schema<"fulmar.cluster.settings", 7141, 2,
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kSettings;
 };
 
-/// The sender's settings.
+/// The sender's settings, which the recipient compares with its own.
 /// durability: a raft::Durability.
-/// ingress: where the sender serves clients. It is empty if that is the sender's address in [members], and *
-/// if there are several addresses.
+/// ingress: the address at which the sender serves clients. It is empty if that is the sender's address in
+/// the configuration's [members], and `*` if there are several addresses.
 /// isOutside: 1 if the sender leads, and the recipient is not in its committed membership.
-/// writers: LayerOptions::writers_digest.
+/// writers: a digest of the settings that say which applications may write, and with which logins
+/// (LayerOptions::writers_digest).
 struct OwnSettings
     : sbe::Message<SettingsSchema, "OwnSettings", 1, ClusterIdField, FromField, ToField,
           sbe::Field<"logTermLength", 4, std::int32_t>, sbe::Field<"logMtu", 5, std::int32_t>,

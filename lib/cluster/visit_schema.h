@@ -21,8 +21,7 @@ namespace fulmar::cluster {
 
 inline constexpr std::int32_t kVisitRequestStream = 7113;
 
-/// The longest part of a file or of the log in one request or answer of a bulk visitor, which is a visitor
-/// with larger streams for such transfers.
+/// The most bytes of a file or of the log that one request or answer of a bulk visitor carries.
 inline constexpr std::int32_t kVisitChunkMax = 64 * 1024;
 /// The longest request or answer of a normal visitor.
 inline constexpr std::size_t kVisitMessageMax = std::size_t{24} * 1024;
@@ -72,7 +71,8 @@ template <class M, class Fill>
 struct VisitSchema : sbe::Schema<"fulmar.cluster.visit", 7113, 1,
                          sbe::Description<"Requests of programs without a session, and their answers.">> {};
 
-// The envelopes. visitorId is a random number. endpoint is the `host:port` at which the visitor listens.
+// The next messages are the envelopes of requests and answers. In each, visitorId is a random number that
+// identifies the visitor, and endpoint is the `host:port` at which the visitor listens.
 
 /// The envelope of a request. `ticket` is the proof of a login, and is empty until the member has issued one.
 struct VisitRequest : sbe::Message<VisitSchema, "VisitRequest", 1, sbe::Field<"visitorId", 1, std::uint64_t>,
@@ -88,7 +88,8 @@ enum class VisitStep : std::uint8_t {
     kChallenge = 3,    ///< Answers a VisitLogin with the authenticator's challenge.
     kTicket = 4,       ///< Answers a VisitLogin with the ticket.
     kRejected = 5,     ///< Answers a VisitLogin with the reason for its rejection, as text.
-    /// A MembersNow (member_record_schema.h). It precedes an answer if the membership has changed.
+    /// The bytes are the present membership, as a MembersNow (member_record_schema.h). The member sends this
+    /// before an answer if the membership has changed.
     kMembers = 6,
     kHistory = 7,  ///< A HistoryNotice. It precedes the first answer, and the answer to each VisitHello.
 };
@@ -113,13 +114,14 @@ struct VisitLogin : sbe::Message<VisitSchema, "VisitLogin", 3, sbe::Field<"visit
 // The cluster's own requests. Except for VisitHello, they need a login, and only a member that serves backups
 // answers them.
 
-/// An empty request. Once it is answered, the visitor has logged in, if this member requires a login.
+/// A request that asks for nothing. A visitor sends it to log in, if the member requires a login, or to learn
+/// the present membership and history.
 struct VisitHello : sbe::Message<VisitSchema, "VisitHello", 4> {};
 
 /// Asks for a description of the cluster. The answer is a Described (cluster/visit_description.h).
 struct Describe : sbe::Message<VisitSchema, "Describe", 5> {};
 
-/// The fields are those of ClusterDescription.
+/// The answer to a Describe. The fields are those of ClusterDescription (cluster/visit_description.h).
 struct Described
     : sbe::Message<VisitSchema, "Described", 6, sbe::Field<"clusterId", 1, std::int32_t>,
           sbe::Field<"memberId", 2, std::int32_t>, sbe::Field<"beginPosition", 3, std::int64_t>,
@@ -143,8 +145,10 @@ struct ReadLog
           sbe::Field<"framePosition", 2, std::int64_t>, sbe::Field<"historyHigh", 3, std::uint64_t>,
           sbe::Field<"historyLow", 4, std::uint64_t>, sbe::Field<"max", 5, std::int32_t>> {};
 
-/// The exact bytes of the log's stream, one for each position. Padding is zeros after its header. The chunk
-/// is shorter than requested only if it ends at commitPosition. timeNs is the member's clock.
+/// The answer to a ReadLog. It is shorter than requested only if it ends at commitPosition.
+/// bytes: the log's stream from `position` on, including the frames' headers. The body of a padding frame is
+/// filled with zeros.
+/// timeNs: the member's clock.
 struct LogChunk : sbe::Message<VisitSchema, "LogChunk", 8, sbe::Field<"position", 1, std::int64_t>,
                       sbe::Field<"commitPosition", 2, std::int64_t>, sbe::Field<"timeNs", 3, std::int64_t>,
                       sbe::Data<"bytes", 4, sbe::VarBytes>> {};

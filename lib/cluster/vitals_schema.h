@@ -13,16 +13,17 @@ struct VitalsSchema : sbe::Schema<"fulmar.cluster.vitals", 7109, 3,
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kVitals;
 };
 
-/// askedAt: the sender's monotonic clock, which the answer repeats.
+/// Asks a member for its clock and its standing.
+/// askedAt: the sender's monotonic clock. The answer repeats it, which gives the round trip.
 struct VitalsQuestion : sbe::Message<VitalsSchema, "VitalsQuestion", 1, ClusterIdField, FromField, ToField,
                             sbe::Field<"askedAt", 4, std::int64_t>> {};
 
 /// The answer to a VitalsQuestion.
 /// clock: the sender's wall clock, in nanoseconds since 1970.
-/// standing: a Standing (member_health.h).
-/// signs: a bit set of Sign.
-/// layerState: see Layer::state_for_peers().
-/// placement: see layout/placement.h.
+/// standing: a Standing (health/member_health.h).
+/// signs: flags for the sender's conditions, such as a disk that is nearly full (Sign, in the same header).
+/// layerState: a byte that the sender's layer shares with the other members (Layer::state_for_peers()).
+/// placement: the sender's kind of port, its core, and whether it spins (layout/placement.h).
 struct VitalsAnswer
     : sbe::Message<VitalsSchema, "VitalsAnswer", 2, ClusterIdField, FromField, ToField,
           sbe::Field<"askedAt", 4, std::int64_t>, sbe::Field<"clock", 5, std::int64_t>,
@@ -31,7 +32,7 @@ struct VitalsAnswer
           sbe::Field<"layerState", 9, std::uint8_t, sbe::Since<2>>,
           sbe::Field<"placement", 10, std::int32_t, sbe::Since<3>>> {};
 
-/// In the order of their template ids.
+/// The two messages above, sorted by template id.
 using VitalsMessages = sbe::Messages<VitalsQuestion, VitalsAnswer>;
 
 struct LinkVitalsSchema : sbe::Schema<"fulmar.cluster.links", 7178, 1,

@@ -1,10 +1,11 @@
 /// Polls thousands of client images, at a cost that depends only on the active ones.
 ///
-/// An image that has delivered recently is busy, and is polled in each round. A quiet image is marked as
-/// resting, and its writer then announces its next frame in layout::Arrivals. Where that is not enough, a
-/// sweep polls kSweepStep images a round: for writers that announce nothing, after a missed announcement, and
-/// when more than kBusyMax clients are sending. A first message among 10,000 images then waits for up to 157
-/// rounds.
+/// An image that has delivered recently is busy, and is polled in each duty cycle. A quiet image is not
+/// polled until its writer announces a new frame in layout::Arrivals.
+///
+/// As a fallback, a sweep goes through all images, kSweepStep of them in each cycle. It is needed if a writer
+/// announces nothing, if an announcement was missed, or if more than kBusyMax clients are sending. Among
+/// 10,000 images, a message then waits for up to 157 cycles.
 /// threads: the member's thread, which also runs the client's image handlers.
 #pragma once
 

@@ -1,5 +1,5 @@
-/// Entries that a leader has sequenced, but not yet offered to the log's stream. They are offered together,
-/// so that members receive and sync them together.
+/// Collects log entries that the leader holds back for a moment, and then publishes them together. The
+/// members then receive them together, and one sync covers them all.
 /// threads: the member's thread. The class allocates only for its first entry.
 #pragma once
 

@@ -1,5 +1,6 @@
-/// Transfers the leadership to another member when this one shuts down, differs from a quorum, is unreachable
-/// for clients, cannot replicate, or is to be demoted or removed.
+/// Transfers the leadership to another member when this one should not lead any more. That is so when it
+/// shuts down, cannot replicate, is unreachable for clients, has another state than a quorum, or is to be
+/// demoted or removed.
 /// threads: the member's thread.
 #pragma once
 

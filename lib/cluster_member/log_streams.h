@@ -1,5 +1,6 @@
-/// Moves the log between members, as the consensus orders. A leader publishes it and replays parts of it to
-/// followers that are catching up. Every member, the leader included, records the stream in its LogStore.
+/// Moves the log between members, as the consensus directs. A leader publishes the log, and replays parts of
+/// it to followers that are catching up. Every member, the leader included, records the stream in its
+/// LogStore.
 /// threads: the member's thread.
 /// errors: error() is permanent.
 #pragma once

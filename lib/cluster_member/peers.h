@@ -1,8 +1,8 @@
-/// Authorizes requests by the link role of the driver that sent them, and restricts the channels on which a
-/// member answers to that driver (lib/decisions/0117).
+/// Decides what a request may do, by the role in the certificate of the media driver that sent it
+/// (lib/decisions/0117). It also restricts the channels on which the member answers that driver.
 ///
-/// Each `peer` argument is the LinkPeer of the request's image. It is null for a program on the member's own
-/// driver, and for unencrypted packets. Such requests have no role, so only logins restrict them.
+/// Each `peer` argument identifies the sending driver. It is null for a program on the member's own driver,
+/// and for unencrypted packets. Such requests have no role, so only logins restrict them.
 /// threads: pure functions.
 #pragma once
 

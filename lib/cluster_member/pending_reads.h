@@ -1,6 +1,8 @@
-/// Clients' queries that wait at the leader, as in Raft's read index. The consensus first confirms that this
-/// member still leads, and names a position. The services answer when the state has reached that position. A
-/// visitor's ConfirmEnd waits in the same way.
+/// Holds clients' queries at the leader until they can be answered linearizably, as with Raft's read index.
+///
+/// The consensus first confirms that this member still leads, and names a log position. The services answer
+/// when they have applied the log up to that position. A visitor that asks where the log ends (ConfirmEnd)
+/// waits in the same way.
 /// threads: the member's thread.
 /// bounds: kReadsMax waiting reads.
 #pragma once

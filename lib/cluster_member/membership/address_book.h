@@ -1,9 +1,10 @@
-/// Keeps MemberOptions::members current: the configuration's members, and those that were added since.
+/// Keeps the list of the members' addresses (MemberOptions::members) current when operators add members.
 ///
-/// Addresses come from the stored log, from the replicated state, and from other members. A member that was
-/// down depends on the other members for them, since it cannot get the log from a leader whose address it
-/// lacks. An address is used only while its member belongs to the cluster, so that a restored copy of a
-/// cluster does not contact the members of the original.
+/// A member learns addresses from its stored log, from its replicated state, and from the other members. It
+/// needs the others after it was down, because it cannot get the log from a leader whose address it lacks.
+///
+/// An address is used only while its member belongs to the cluster. So a restored copy of a cluster does not
+/// contact the members of the original.
 /// threads: the member's thread.
 #pragma once
 

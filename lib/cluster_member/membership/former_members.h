@@ -1,9 +1,8 @@
-/// Keeps out members that return with a disk that a recovery has given up (raft/given_up_disks.h), and learns
-/// whether this member's own disk was given up.
+/// Keeps out a member that returns after a recovery has continued the cluster without that member's disk
+/// (raft/given_up_disks.h). It also notices when the others keep this member out for the same reason.
 ///
-/// Members name their disks when a session begins, so a returning member is refused before it asks for a
-/// vote. All its messages are then ignored. Supersession decides what a refused member does.
-///
+/// Each member sends its disk's id when a session begins. So a returning member is refused before it asks for
+/// a vote, and all its messages are ignored. supersession.h decides what the refused member does.
 /// threads: the member's thread.
 #pragma once
 

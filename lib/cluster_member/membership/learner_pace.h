@@ -1,5 +1,6 @@
-/// A leader's view of one learner that is to become a voter: whether it has caught up, and how far the log
-/// may grow if the learner cannot catch up at the log's full speed (lib/decisions/0120).
+/// Tells the leader when a learner has caught up, so that it can become a voter. If the log grows too fast
+/// for the learner to catch up, this class also says when the leader must slow the log down
+/// (lib/decisions/0120).
 /// threads: the member's thread.
 /// units: positions in the log
 #pragma once

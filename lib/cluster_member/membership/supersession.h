@@ -1,10 +1,12 @@
-/// Stops a cluster that another cluster has superseded (lib/decisions/0075). The other cluster was recovered
-/// from this one, or existed before this one was founded. A cluster that was restored from a backup
-/// supersedes none.
+/// Stops this cluster when it finds that another cluster has taken its place, so that only one of them serves
+/// clients (lib/decisions/0075). That happens in two cases:
 ///
-/// The leader suspends the cluster, and records the reason as a note in the membership. An operator's
-/// `resume` overrides the suspension for good. A member that has no leader when it finds itself superseded
-/// exits instead.
+/// - An operator has recovered the other cluster from this one, while this one's members were unreachable.
+/// - This cluster was founded by mistake, and the other one is older and lists one of its members.
+///
+/// The leader then suspends this cluster, until an operator overrides that with `resume`. A member without a
+/// leader exits instead. A cluster that was restored from a backup never stops its original, since the
+/// restore may be only a test.
 /// threads: the member's thread.
 /// errors: error() is permanent.
 #pragma once

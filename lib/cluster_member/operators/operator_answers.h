@@ -1,5 +1,5 @@
 /// Encodes a member's answers to its operators. The bytes of an answer are valid until the next one.
-/// threads: the member's.
+/// threads: the member's thread.
 #pragma once
 
 #include <cstddef>

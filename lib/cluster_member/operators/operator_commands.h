@@ -1,8 +1,10 @@
-/// Carries out the commands of operators, who use a member's directory or log in as admins.
+/// Carries out operators' commands. They arrive through a member's directory, or from an admin who has logged
+/// in over the network.
 ///
-/// A follower passes a command on to its leader and hands the answer back. It keeps nothing meanwhile: the
-/// operator's tool asks again when the leader changes (lib/decisions/0101).
-/// threads: the member's.  bounds: kWaitingMax commands wait; more are refused.
+/// A follower forwards a command to its leader, and returns the leader's answer. It stores nothing about the
+/// command, because the operator's tool asks again when the leader changes (lib/decisions/0101).
+/// threads: the member's thread.
+/// bounds: kWaitingMax commands wait; more are refused.
 #pragma once
 
 #include <cstddef>

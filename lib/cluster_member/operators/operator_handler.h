@@ -1,5 +1,6 @@
-/// What a member does for its operators, whichever way they ask.
-/// threads: the member's.
+/// The interface through which a member reports its status and carries out operators' commands, whether they
+/// come through its directory or over the network.
+/// threads: the member's thread.
 #pragma once
 
 #include <cstdint>

@@ -3,7 +3,8 @@
 /// Every member answers, also without a leader. A request logs in as a client does, but opens no session, so
 /// a question writes nothing into the log. Requests come on a stream of their own, and do not wait behind
 /// clients.
-/// threads: the member's.  errors: error(), which stays.
+/// threads: the member's thread.
+/// errors: error() is permanent.
 /// bounds: kVisitorsMax tools at a time. Another one is not answered, and asks again.
 #pragma once
 

@@ -1,9 +1,10 @@
-/// Refuses the queries of Aeron's ClusterBackup, which copies a member's log and snapshots out of an archive.
-/// Fulmar's members have no archive. The backup agent throws the refusal's text as an exception.
+/// Tells Aeron's ClusterBackup agent that it cannot back up this cluster. That agent copies a member's log
+/// and snapshots out of an archive, and Fulmar's members have no archive. The agent throws the refusal's text
+/// as an exception.
 ///
-/// Queries come to the consensus port from anybody, so an answer costs little: it is one short message to one
-/// UDP endpoint, on a stream with the smallest terms.
-/// threads: the member's.
+/// Anybody can send such a query, so an answer must be cheap. It is one short message to one UDP endpoint, on
+/// a stream with the smallest term length.
+/// threads: the member's thread.
 /// bounds: kAnswersMax answers in kAnswerTime; the agent repeats a query that gets none.
 /// source: Aeron 1.53, cluster backup.
 #pragma once

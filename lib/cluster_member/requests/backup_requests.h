@@ -1,5 +1,7 @@
-/// Answers the requests of cluster/backup_schema.h, and logs the backups' claims while the member leads.
-/// threads: the member's.  bounds: it logs at most one report of a backup in kEntryInterval.
+/// Answers backups' requests (cluster/backup_schema.h). On the leader it logs how far each backup has come,
+/// so that the members keep the log after that.
+/// threads: the member's thread.
+/// bounds: it logs at most one report of a backup in kEntryInterval.
 #pragma once
 
 #include <functional>

@@ -1,8 +1,8 @@
 /// Answers visitors with parts of files in the member's directory. A file stays open between requests.
 /// cluster_client::ChunkDownload is the other end.
 ///
-/// threads: the member's. It may be destroyed only together with the Storage.
-/// errors: go to the visitor: kGone for a file that is not there, kRefused for one that cannot be read.
+/// threads: the member's thread. It may be destroyed only together with the Storage.
+/// errors: they go to the visitor: kGone for a file that is not there, kRefused for one that cannot be read.
 /// bounds: kFilesMax open files and kReadsMax requests. Another request is told kAgain.
 #pragma once
 

@@ -1,6 +1,6 @@
-/// Answers the cluster's own requests of visitors: Describe, ReadLog and ReadSnapshot. They need a login, and
-/// a member that allows backups.
-/// threads: the member's. It may be destroyed only together with the Storage.
+/// Lets visitors such as backups read a cluster's description, its log and its snapshots (Describe, ReadLog
+/// and ReadSnapshot). These requests need a login, and a member that allows backups.
+/// threads: the member's thread. It may be destroyed only together with the Storage.
 #pragma once
 
 #include <cstdint>

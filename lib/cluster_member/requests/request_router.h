@@ -1,5 +1,5 @@
 /// Takes the requests that need no session, and gives each to the part that answers it.
-/// threads: the member's.
+/// threads: the member's thread.
 #pragma once
 
 #include <utility>

@@ -3,7 +3,7 @@
 /// A handler answers it, refuses it, or defers it. If no handler does any of these, the visitor is told
 /// VisitFault::kUnknown. The same request may come again after it has been answered, but not while it is
 /// deferred.
-/// threads: the member's.
+/// threads: the member's thread.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
-/// What a member keeps about one visitor: the way back, and the requests that it has not answered yet.
-/// The member may drop it at any time, because the visitor's next request makes a new one.
-/// threads: the member's.
+/// What a member keeps about one visitor: the stream on which it answers, and the requests that it has not
+/// answered yet. The member may drop this state at any time, because the visitor's next request rebuilds it.
+/// threads: the member's thread.
 #pragma once
 
 #include <cstddef>

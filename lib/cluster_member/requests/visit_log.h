@@ -2,9 +2,9 @@
 /// cluster_client::LogDownload is the other end.
 ///
 /// A request that begins where an earlier one ended uses that one's reader, which has read ahead.
-/// threads: the member's. It may be destroyed only together with the Storage.
-/// errors: go to the visitor: kGone before the start of the log, kAgain where the files cannot be read, so that
-/// another member is asked.
+/// threads: the member's thread. It may be destroyed only together with the Storage.
+/// errors: they go to the visitor: kGone before the start of the log, kAgain where the files cannot be read,
+/// so that another member is asked.
 /// bounds: kReadersMax readers. Another request is told kAgain.
 #pragma once
 

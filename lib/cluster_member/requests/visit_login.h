@@ -1,5 +1,6 @@
-/// One login of a program without a session. It takes one step, or two if the authenticator challenges.
-/// threads: the member's.
+/// Logs one visitor in with the member's authenticator. That takes one step, or two if the authenticator
+/// sends a challenge.
+/// threads: the member's thread.
 #pragma once
 
 #include <cstddef>

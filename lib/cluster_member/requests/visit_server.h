@@ -1,10 +1,12 @@
-/// Takes the requests of visitors, logs them in, and hands each request to a handler (lib/decisions/0117).
+/// Receives visitors' requests, logs the visitors in, and passes each request to a handler
+/// (lib/decisions/0117).
 ///
 /// Every member does this, also without a leader. A visit writes nothing into the log. Requests come on a
-/// stream of their own, and do not wait behind clients.
-/// threads: the member's.  errors: error(), which stays.
-/// bounds: kClientsMax normal and kBulkClientsMax bulk visitors. One more takes the place of the one that
-/// has been silent longest, whose next request opens its way back again.
+/// stream of their own, so they do not queue behind clients' messages.
+/// threads: the member's thread.
+/// errors: error() is permanent.
+/// bounds: kClientsMax normal and kBulkClientsMax bulk visitors. A further visitor displaces the one that has
+/// been silent longest, which gets a place again with its next request.
 #pragma once
 
 #include <cstddef>

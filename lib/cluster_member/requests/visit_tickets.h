@@ -1,9 +1,10 @@
-/// The tickets that a member gives to visitors who have logged in.
+/// Issues and checks tickets, by which a visitor proves in later requests that it has logged in.
 ///
-/// A ticket holds the principal and is signed with a key that the member draws at its start. So the member
-/// keeps nothing about a login, and a ticket is valid at this member until it restarts or revokes all.
-/// The signature also covers `peer`, the name of the visitor's driver, so the ticket is worthless on another.
-/// threads: the member's.
+/// A ticket holds the visitor's principal, and is signed with a random key that the member creates at its
+/// start. So the member stores nothing about a login. A ticket is valid only at this member, until the member
+/// restarts or revokes all tickets. The signature also covers the name of the visitor's media driver, so a
+/// ticket cannot be used from another driver.
+/// threads: the member's thread.
 #pragma once
 
 #include <cstddef>

@@ -1,9 +1,9 @@
 /// Applies the committed log to the applications of one process, and keeps their output until it is in the
 /// log.
 ///
-/// The owner reads the log and passes every message to apply(). After each poll it checks the replicas: it
-/// sends their outboxes, reports their deadlines, and finds out why one may no longer write. Equal logs give
-/// equal application states and equal outboxes, whenever and wherever they are read.
+/// The host does no I/O. Its owner reads the log and passes every message to apply(). After each poll the
+/// owner sends each replica's pending outputs, reports its next timer, and checks whether it has stopped.
+/// Equal logs give equal application states and equal outputs, whenever and wherever they are read.
 ///
 ///     ApplicationHost host;
 ///     Replica& engine = host.add("engine", 1, application);
@@ -12,7 +12,6 @@
 ///         host.on_live();
 ///     }
 ///     send(engine.outbox());
-///
 /// threads: one owner. Nothing is allocated per message after a warm-up.
 /// errors: apply() fails for a message that a correct log cannot contain, and must not be called after that.
 /// A failure of one application ends only its replica, and the others continue.

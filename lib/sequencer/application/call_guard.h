@@ -3,7 +3,7 @@
 /// The guard records each call in an EventMark before it makes the call, so that the next process knows where
 /// this one has died. An exception from an event's handler ends the replica. An exception from a snapshot or
 /// a hash only fails that call.
-/// threads: the replica's.
+/// threads: the replica's thread.
 /// errors: once error() is set, it stays, and no further event is delivered.
 #pragma once
 

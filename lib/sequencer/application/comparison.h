@@ -1,9 +1,9 @@
 /// Compares the outputs of a build under test with the outputs that the log holds for its application, and
 /// collects the differences (lib/decisions/0067).
 ///
-/// Outputs are matched by their cause, which is the index of the event that they answer. Both sides come
-/// sorted by cause, and the build computes an output before the log shows it. So a cause is complete once the
-/// log shows an output of a later cause.
+/// Outputs are matched by their cause, which is the index of the event that they answer. The build's outputs
+/// and the logged ones both arrive sorted by cause, and the build's arrive first. So all outputs of one cause
+/// can be compared once the log shows an output of a later cause.
 /// threads: one owner. After a warm-up it allocates only for the differences that it keeps.
 /// bounds: kWaitingMax and kWaitingBytesMax, for inputs and for outputs. The oldest ones are dropped.
 #pragma once

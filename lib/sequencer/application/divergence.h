@@ -1,5 +1,5 @@
 /// Describes how a replica's output or state differs from what the log holds for its group.
-/// threads: values.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstddef>

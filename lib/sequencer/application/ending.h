@@ -1,5 +1,5 @@
 /// An error that ends a gateway or a follower, together with the reason that programs act on.
-/// threads: values.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <string>

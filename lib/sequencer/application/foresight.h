@@ -1,9 +1,10 @@
-/// The version switches that a replica knows from the leader, and whose log entries it has not read yet.
+/// Lets a replica apply a switch of versions before it has read that switch's log entry.
 ///
-/// Two kinds of switch take effect earlier in the log than their entries: one from a parked replica, and one
-/// that undoes the last switch (lib/decisions/0087). A replica must apply them at that earlier place, and
-/// ignore the other switches and the state hashes between there and the entry.
-/// threads: values.
+/// A switch normally takes effect at its entry. Two kinds take effect earlier in the log
+/// (lib/decisions/0087): a switch at the place where a replica is parked, and the undoing of the last switch.
+/// The leader tells replicas about these in advance. A replica switches at the earlier place, and ignores all
+/// other switches and state hashes from there up to the entry.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <algorithm>

@@ -1,15 +1,18 @@
-/// Tracks whether a replica agrees with what the log holds for its group, and acts on each difference. A
-/// replica is in one of these modes:
+/// Compares a replica's outputs and state hashes with those that the log holds for its application, and
+/// decides what the replica does when they differ.
 ///
-///     confirming   It expects each logged output to equal its own. This is the usual mode.
+/// Normally the replica is *confirming*: it expects each logged output to equal its own. It is not confirming
+/// while any of these holds:
+///
 ///     diverged     An output or a state hash has differed. It still receives everything, and writes nothing.
-///     yielding     The log's outputs replace its own, whether or not they are equal. It writes nothing.
-///     rehearsing   A Comparison counts the differences. It never writes, and never diverges.
+///     yielding     It drops its own outputs in favour of the logged ones, equal or not, and writes nothing.
+///     rehearsing   It is under test, so a Comparison counts its differences. It never writes or diverges.
 ///
-/// An operator can accept a divergence, which logs an acceptance (lib/decisions/0089). A replica that starts
-/// before that entry yields until it reads the entry. A diverged replica of a registered application yields
-/// too, because an acceptance may revive it. It must then write the outputs that the log lacks.
-/// threads: the replica's.
+/// Yielding exists because an operator can accept the logged outputs after a divergence (lib/decisions/0089).
+/// A replica that starts before the entry of that acceptance yields until it reads the entry. A replica of a
+/// registered application also yields once it has diverged, so it is then both diverged and yielding. If an
+/// acceptance lets it write again, it sends only the outputs that the log lacks.
+/// threads: the replica's thread.
 #pragma once
 
 #include <cstddef>

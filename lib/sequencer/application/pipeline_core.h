@@ -1,8 +1,9 @@
-/// Implements Pipeline, which runs several applications as the stages of one (lib/decisions/0066).
+/// Implements Pipeline, which runs several applications as the stages of a single application
+/// (lib/decisions/0066).
 ///
-/// A stage's *rank* is the number of stages after it. The rank tags the stage's timers and snapshot records,
-/// so these stay valid when a new version adds stages in front.
-/// threads: the application's.
+/// A stage's *rank* is the number of stages after it. Timers and snapshot records are tagged with their
+/// stage's rank, so they stay valid when a new version adds stages in front.
+/// threads: the application's thread.
 #pragma once
 
 #include <cstddef>

@@ -3,7 +3,7 @@
 ///
 /// It wraps the build, so that the Comparison sees each input. It never passes on_live(), so the build has no
 /// effects outside the order.
-/// threads: the host's.
+/// threads: the host's thread.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 /// The constants of a snapshot file's header, trailer and records. host_snapshot.h describes the format.
-/// threads: values.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstddef>

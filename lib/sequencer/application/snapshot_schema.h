@@ -1,8 +1,9 @@
 /// The SBE schema of the records in an application's snapshot file (host_snapshot.h).
 ///
-/// The records are declared in the order of the file, except that SnapshotHead comes first in format version
-/// 2. Those from SnapshotGroup to SnapshotApplication repeat for each application.
-/// threads: values.
+/// A file has its records in the sequence in which they are declared here. The records from SnapshotGroup to
+/// SnapshotApplication repeat for each application. SnapshotHead is the exception: only format version 2 has
+/// it, as the first record.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include "sequencer/order/schema.h"
@@ -12,7 +13,8 @@ namespace fulmar::sequencer {
 struct SnapshotSchema : sbe::Schema<"fulmar.sequencer.snapshot", 7108, 1,
                             sbe::Description<"A snapshot of a sequencer's applications.">> {};
 
-/// The snapshot has the state after this index and log position.
+/// Says where the snapshot was taken: it holds the state after this index and log position.
+/// groups: the number of applications in the file.
 struct SnapshotBegin : sbe::Message<SnapshotSchema, "SnapshotBegin", 1, sbe::Field<"index", 1, std::uint64_t>,
                            sbe::Field<"position", 2, std::int64_t>, sbe::Field<"time", 3, std::int64_t>,
                            sbe::Field<"groups", 4, std::uint16_t>> {};
@@ -31,8 +33,9 @@ struct SnapshotWriterOf
     : sbe::Message<SnapshotSchema, "SnapshotWriterOf", 3, sbe::Field<"clusterSessionId", 1, std::int64_t>,
           sbe::Field<"openId", 2, std::uint64_t>, sbe::Data<"replica", 3, sbe::VarAscii>> {};
 
-/// Begins the records of one application. `first` is the sequence number of the group's first message that is
-/// not in the order. `hash` is StateComparison::state_hash().
+/// Begins the records of one application.
+/// first: the sequence number of the application's first output that is not in the order yet.
+/// hash: the hash of the replica's state (StateComparison::state_hash()).
 struct SnapshotGroup : sbe::Message<SnapshotSchema, "SnapshotGroup", 4,
                            sbe::Field<"version", 1, std::uint32_t>, sbe::Field<"first", 2, std::uint64_t>,
                            sbe::Field<"hash", 3, std::uint64_t>, sbe::Data<"name", 4, sbe::VarAscii>> {};
@@ -60,7 +63,9 @@ struct SnapshotTimerOutput
           sbe::Field<"to", 1, std::uint16_t>, sbe::Field<"length", 2, std::uint32_t>,
           sbe::Field<"cause", 3, std::uint64_t>, sbe::Field<"isOfTimer", 4, std::uint8_t>> {};
 
-/// Maps consecutive indexes of the group's messages to their sequence numbers (own_messages.h).
+/// Records that `count` of the application's own messages have consecutive indexes from `index` on, and
+/// consecutive sequence numbers from `sequence` on. The replica needs this to match answers to its messages
+/// (own_messages.h).
 struct SnapshotRun : sbe::Message<SnapshotSchema, "SnapshotRun", 7, sbe::Field<"index", 1, std::uint64_t>,
                          sbe::Field<"sequence", 2, std::uint64_t>, sbe::Field<"count", 3, std::uint64_t>> {};
 
@@ -72,7 +77,8 @@ struct SnapshotApplication
 struct SnapshotEnd : sbe::Message<SnapshotSchema, "SnapshotEnd", 9, sbe::Field<"records", 1, std::uint64_t>> {
 };
 
-/// Describes a snapshot of one application (kept_snapshot.h). `application` is 0 if it is not registered.
+/// Identifies a snapshot of one application: its history, place, version and state hash (kept_snapshot.h).
+/// application: the application's id, or 0 if the application is not registered.
 struct SnapshotHead
     : sbe::Message<SnapshotSchema, "SnapshotHead", 10, sbe::Field<"historyHigh", 1, std::uint64_t>,
           sbe::Field<"historyLow", 2, std::uint64_t>, sbe::Field<"term", 3, std::int64_t>,

@@ -1,12 +1,12 @@
 /// Hashes a replica's state, and compares the hashes with those that other replicas have put into the log.
 ///
-/// The state is the application's, together with its timers and the number of its next output. A *full* hash
-/// of it uses Application::state_hash(), and a *running* hash uses running_hash() (lib/decisions/0093).
+/// A hash covers the application's state, its timers, and the sequence number of its next output. A *full*
+/// hash uses Application::state_hash(), and a *running* hash uses running_hash() (lib/decisions/0093).
 ///
-/// Replicas record a hash at each multiple of their interval, and after the first log entry in each period of
-/// the order's time (lib/decisions/0088). A replica may leave out any hash, because replicas ignore a logged
-/// hash for an index at which they have recorded none.
-/// threads: the replica's.
+/// All replicas hash at the same indexes: at each multiple of the hash interval, and at fixed periods of the
+/// order's time (lib/decisions/0088). A replica may leave a hash out, and then ignores the logged hashes for
+/// that index.
+/// threads: the replica's thread.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,6 @@
-/// The records in which a StateComparison keeps a replica's state hashes, and what it knows about them.
-/// threads: the replica's.
+/// The data structures of StateComparison: a replica's recent state hashes, how long they take to compute,
+/// and when the next ones are due.
+/// threads: the replica's thread.
 #pragma once
 
 #include <algorithm>

@@ -6,7 +6,7 @@
 ///
 /// Frames come in the order kRule, kBegin, kSnapshot, kEntry, kEnd. kBegin and kEnd come once, and the others
 /// any number of times.
-/// threads: values.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstddef>

@@ -1,10 +1,10 @@
-/// Follows the log's rules for one replica: which version its application acts as, and which messages and
-/// timers it skips (lib/decisions/0069, 0086 and 0121).
+/// Makes one replica follow its application's rules: which version it acts as, and which messages and timers
+/// it skips (lib/decisions/0069, 0086 and 0121).
 ///
-/// A replica starts with the rules that the leader has told it, and then reads each change in the log. It
-/// switches in place if its build can act as the new version. It ends if a change makes its state useless, so
-/// that it starts again from a state that fits.
-/// threads: the replica's.
+/// A replica gets the rules from the leader when it starts, and then reads each change in the log. If its
+/// build can act as the new version, it switches in place. If a change invalidates the state that it has
+/// computed, the replica ends, and must restart from a state that follows the new rules.
+/// threads: the replica's thread.
 #pragma once
 
 #include <algorithm>

@@ -1,4 +1,5 @@
-/// The errors that end a gateway through no fault of its own. threads: pure functions.
+/// Builds the errors with which a gateway ends for an outside reason, such as being fenced or halted.
+/// threads: pure functions.
 #pragma once
 
 #include <string>

@@ -1,4 +1,5 @@
-/// Reads the term of an event without decoding it. Every event has it at the same offset.
+/// Reads the leadership term of a log event without decoding the event. Every event has it at the same
+/// offset.
 /// threads: pure functions.
 #pragma once
 

@@ -1,10 +1,10 @@
 /// Merges the live feeds of several members into one image. The first copy of each frame is used, whichever
 /// member sent it.
 ///
-/// The reader subscribes to a majority of the members, so one feed continues as long as a quorum does. The
-/// leader's feed can be avoided, because the leader has the most work, or preferred, because it is often the
-/// first to commit. If a member shares the reader's media driver, its feed is read through a spy and the
-/// network is not used.
+/// The reader subscribes to a majority of the members, so at least one of its feeds continues as long as a
+/// quorum runs. It can avoid the leader's feed to spare the leader, or prefer it for lower latency. If a
+/// member shares the reader's media driver, the reader uses a spy on that member's feed instead of the
+/// network.
 /// threads: single-threaded.
 /// errors: a request that the driver refuses is kept in driver_error() and retried.
 #pragma once

@@ -1,9 +1,9 @@
-/// Gets the login tickets that a reader's replay requests need if the members have an authenticator.
+/// Logs a feed reader in, so that members with an authenticator accept its requests for replays.
 ///
-/// A member ignores a replay request without a valid ticket. So a reader that waits for a replay sends each
-/// member a VisitHello. That logs the reader in, renews its ticket after a member's restart, or reveals that
-/// its credentials are rejected.
-/// threads: the reader's thread. The visitor's owner polls the visitor.
+/// A member ignores a replay request that has no valid login ticket. So while the reader waits for a replay,
+/// it sends each member a VisitHello. That gets it a ticket, also after a member's restart, or shows that its
+/// credentials are rejected.
+/// threads: the reader's thread. This class does not poll the Visitor that it is given.
 #pragma once
 
 #include <algorithm>

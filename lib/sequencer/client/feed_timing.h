@@ -1,8 +1,8 @@
-/// All timeouts of a feed reader. They follow from three constants and one measurement.
+/// Computes all timeouts of a feed reader, and adapts them to the measured round trip.
 ///
-/// The measurement is the round trip from a replay request to the replay's image. It includes the time that
-/// both drivers need to set up a stream, so it grows with distance and with load. Starting a new replay takes
-/// that long too, so a shorter timeout would gain nothing.
+/// The round trip is the time from a request for a replay to the arrival of the replay's image. It includes
+/// the time that both drivers need to set up a stream, so it grows with distance and with load. A timeout
+/// leads to a new replay, which takes that long too, so a shorter timeout would gain nothing.
 /// threads: single-threaded. The class reads no clock.
 #pragma once
 

@@ -1,9 +1,10 @@
-/// Asks the members whether the cluster's log still contains the Trace that a reader or a snapshot has
-/// reached.
+/// Asks the members whether the cluster's log still contains everything that a reader has read, or that a
+/// snapshot was built from. A recovery or a restore may have cut that log off.
 ///
-/// A trace without history and term passes if the cluster was never recovered or restored to an earlier
-/// position. Members of an older version cannot check, so every trace passes there. The check repeats its
-/// request until a member can answer. The caller decides when to give up.
+/// A Trace (trace.h) says how far the reader has come. One that has only a position passes unless the log was
+/// ever cut back to before that position. Members of an older version cannot check, so they pass every trace.
+///
+/// The check repeats its request until a member can answer. The caller decides when to give up.
 /// threads: single-threaded.
 /// errors: error() is permanent: kOtherHistory, kAuthenticationRejected, kInvalidOptions, or kOther.
 #pragma once

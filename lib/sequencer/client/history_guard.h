@@ -1,9 +1,10 @@
-/// Keeps a feed reader from delivering the log of another history (lib/decisions/0052).
+/// Keeps a feed reader from continuing in another history after a recovery or a restore (lib/decisions/0052).
 ///
-/// The guard compares each event's term with the term of the log before it. After a branch, the other
-/// history's events have a term whose first entry the reader has not seen. In three cases that test is not
-/// enough: at the start, after a long silence, and when the log skips terms. The guard then holds the reader
-/// until a member has confirmed the reader's trace.
+/// Each event carries its leadership term, and each term begins with an entry that announces it. So an event
+/// of a term that the reader has not seen begin reveals another history.
+///
+/// That test is not enough when the reader starts, after a long silence, or when the log skips terms. The
+/// guard then stops the reader until a member has confirmed that its log contains what the reader has read.
 /// threads: single-threaded.
 /// errors: error() is permanent: kOtherHistory, kAuthenticationRejected or kInvalidOptions.
 #pragma once

@@ -1,5 +1,6 @@
-/// Asks the members for a place shortly before an index, a time or a position, and for the table of sources
-/// there. A reader starts at that place and skips what it does not want.
+/// Asks the members where in the log a reader must start to get a given index, time or position. The answer
+/// is a place shortly before that, with the state of all sources there. The reader skips what it does not
+/// want.
 ///
 /// The locator repeats its request until a member can answer. The caller decides when to give up.
 /// threads: single-threaded.

@@ -1,11 +1,12 @@
-/// Keeps a reader's list of members as current as the log that it has read.
+/// Updates a feed reader's list of members when operators add or remove members.
 ///
-/// Members report a changed membership to a visitor only along with an answer, and a reader may send no
-/// request for days. So the reader sends a VisitHello when the log shows a change. It takes no address from
-/// the log itself, which may be old, or restored on other machines. A superseded cluster logs a membership
-/// too, and the VisitHello then finds the history to follow. If the feed is silent, all of the reader's
-/// members may have been removed, so it also tries the other members that it has learned about.
-/// threads: the reader's thread. The visitor's owner polls the visitor.
+/// Members send the present list only along with the answer to a visit, and a reader may make no visit for
+/// days. So the reader sends a VisitHello whenever the log shows a change of the membership. It does not take
+/// addresses from the log itself, which may be old, or restored on other machines.
+///
+/// If the feed is silent, the members that the reader uses may all have been removed. It then also asks the
+/// other members that it knows of.
+/// threads: the reader's thread. This class does not poll the Visitor that it is given.
 #pragma once
 
 #include <cstddef>

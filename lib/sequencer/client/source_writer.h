@@ -1,9 +1,9 @@
 /// Writes one source's messages into the order. It keeps a session with the cluster, opens the source, and
-/// sends the outbox to the current leader.
+/// sends the pending messages to the current leader.
 ///
-/// When the session ends, a new one repeats the same open request. That attaches a replica to its group
-/// again. A gateway continues only if the log has not declared it gone, because applications may have acted
-/// on that event.
+/// When the session ends, the writer connects again and repeats its opening. A replica then simply continues.
+/// A gateway continues only if the log has not declared it gone meanwhile, because applications may have
+/// acted on that event.
 /// threads: single-threaded.
 /// errors: error() is permanent, and nothing is sent after it is set.
 #pragma once

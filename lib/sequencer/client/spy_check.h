@@ -1,9 +1,10 @@
-/// The check that follows a spy's copy out of a member's feed. It works like the reader of a sequence lock,
-/// with the log's tail as the sequence. tests/model/spy_model_test.cc checks it against the real appender.
+/// Detects that a member has overwritten a frame of its feed while a spy was copying that frame. It works
+/// like the reader of a seqlock, with the term tail as the sequence counter. tests/model/spy_model_test.cc
+/// checks it against the real appender.
 ///
 /// The member stores the tail, passes a release fence, and then writes the frame. The reader copies, passes
-/// an acquire fence, and then loads the tail. So if the copy has a byte of a later lap, the reader also sees
-/// a tail of that lap.
+/// an acquire fence, and then loads the tail. So if the copy has a byte of a newer frame, the reader also
+/// sees the tail that covers that frame.
 /// threads: any reader, while one exclusive publication writes.
 #pragma once
 

@@ -1,22 +1,20 @@
-/// Decides whether the leader takes a batch now, leaves it in its writer's stream, or refuses it. A batch
-/// that stays in its stream delays no other writer. There are four rules:
+/// Applies back pressure to writers. It decides whether the leader takes a batch now, makes it wait in its
+/// writer's stream, or refuses it. A waiting batch delays no other writer. There are four rules:
 ///
-/// 1. All gateways wait while an application that answers them is far behind or away. Their batches are
-///    refused once it has been away for `away_max`. An application answers if it has ever written into the
-///    order and no operator has halted it. Its fastest replica counts. They also wait during its
-///    hand-over, but never for an optional application.
-/// 2. An application is held if more of its replicas differ from the order than agree with it. Its batches
-///    wait, and it counts as away, until an operator decides.
+/// 1. Gateways wait while a required application is far behind, starting, away, or in a hand-over. Its
+///    fastest replica counts. Once it has been away for `away_max`, the gateways' batches are refused.
+/// 2. An application is held if more of its replicas have diverged than agree with the order. Its outputs
+///    then wait, and it counts as away, until an operator decides.
 /// 3. If there are several gateways, each one waits when it has used up its share of the applications'
 ///    backlog (gateway_shares.h).
-/// 4. All gateways wait while a required application fills the log's limit, and are refused after `away_max`.
-///    When only the disks' reserve is left they wait without end, because a refusal would need room too.
+/// 4. Gateways wait while the log is full because a required application still needs it, and are refused
+///    after `away_max`. On nearly full disks they only wait, because a refusal needs room in the log too.
 ///
-/// A gateway for one application addresses its messages to it. Rules 1 and 3 then look at that one alone,
-/// even if it is optional or has never written. It also counts as away while it is halted.
+/// For a gateway that writes to only one application, rules 1 and 3 consider only that application, whether
+/// it is required or not. If that application is halted, it counts as away.
 ///
 /// Rules 1 and 4 are evaluated once a millisecond, so a batch only reads the result.
-/// threads: the member's. Nothing is allocated per batch.
+/// threads: the member's thread. Nothing is allocated per batch.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,6 @@
-/// Answers a backup's ListApplications (order/application_list.h).
-/// threads: the member's.
+/// Tells a backup which applications are registered, and which of their snapshots the members keep
+/// (order/application_list.h).
+/// threads: the member's thread.
 #pragma once
 
 #include "cluster_member/layer.h"

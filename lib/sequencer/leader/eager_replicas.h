@@ -1,9 +1,11 @@
-/// The leader's side of committing once (lib/decisions/0097). Each eager replica on this member's driver gets
-/// a tail: a copy of every Batch and Tick as it is appended. The log then defers the entry until those
-/// replicas have answered, so that one sync covers the request and its answer.
+/// Serves the eager replicas on the leader's media driver, so that a message and its answer are committed
+/// with one sync instead of two (lib/decisions/0097).
 ///
-/// A tail never holds the log back. An entry that it has no room for reaches the replica by its feed.
-/// threads: the member's. Nothing is allocated per entry.
+/// The leader copies each new Batch and Tick to a stream for each such replica, its tail. It delays
+/// replicating the entry until those replicas have answered, or for at most kAnswerTimeout.
+///
+/// A full tail never blocks the log. An entry that does not fit reaches the replica through the feed.
+/// threads: the member's thread. Nothing is allocated per entry.
 /// errors: if the driver refuses a tail, on_error is told, and the replica's next request tries again.
 #pragma once
 

@@ -3,7 +3,7 @@
 ///
 /// A feed that falls far behind restarts at the current commit position. Readers fill the gap from replays
 /// (feed_replays.h).
-/// threads: the member's. Nothing is allocated per message.
+/// threads: the member's thread. Nothing is allocated per message.
 /// errors: error() is set for good if the log cannot be read. If the driver refuses a stream, that goes to
 /// on_error, and the stream is requested again.
 #pragma once

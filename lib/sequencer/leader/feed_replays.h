@@ -1,13 +1,14 @@
 /// Replays the committed log to readers that have missed a part of the feed, or that start late. Every member
 /// does this, up to the commit position that it knows.
 ///
-/// If this member has removed the requested position, the replay starts at the beginning of its log. The
+/// If this member has purged the requested position, the replay starts at the beginning of its log. The
 /// reader sees the gap and asks another member.
 ///
-/// Where clients must log in, a request needs the ticket of a visitor who has, unless replays are open. A
-/// request without one gets no answer. The reader's visitor learns the reason.
-/// threads: the member's.  errors: go to on_error.
-/// bounds: kReplaysMax. A further request gets no answer, and the reader asks another member.
+/// If the members require logins, a request must carry a login ticket, unless `open-replays` is set. The
+/// member ignores a request without one (see client/feed_replay_login.h).
+/// threads: the member's thread.
+/// errors: they go to on_error.
+/// bounds: kReplaysMax replays. A further request gets no answer, and the reader asks another member.
 #pragma once
 
 #include <cstddef>

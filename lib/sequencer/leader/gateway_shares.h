@@ -1,15 +1,13 @@
-/// Limits each gateway's share of the applications' backlog, so that one gateway's flood does not delay the
-/// messages of the others. It is a part of AdmissionControl.
+/// Keeps a gateway that floods the order from delaying the messages of other gateways. It is a part of
+/// AdmissionControl.
 ///
-/// A gateway writes in rounds, and at most its share in each round. A round ends when the applications have
-/// handled everything that the gateway wrote before the round. So while the gateway waits, the applications
-/// still have its last share to work on, and they never have more than two.
+/// Each gateway has a share: the number of messages that it may write in one round. Its next round begins
+/// when the applications have handled all that it wrote before the present round. So the applications always
+/// have work, but never more than two shares from one gateway.
 ///
-/// Now and then a round is a probe: the gateway waits until none of its messages is pending, and then writes
-/// only a few. That measures the round trip without a queue. A share grows as long as its messages take
-/// hardly longer than a probe's, and otherwise shrinks. So it stays as small as the round trip allows,
-/// whether the delay comes from slow applications, from disk syncs, or from a busy machine that runs one
-/// process at a time.
+/// The share adapts like a delay-based congestion window. Now and then the gateway must wait until none of
+/// its messages is pending, and may then write only a few. That probe measures the round trip without a
+/// queue. The share grows while normal rounds take hardly longer than the probe, and shrinks otherwise.
 /// threads: one owner. Allocates only for a gateway's first message.
 #pragma once
 

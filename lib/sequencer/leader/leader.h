@@ -3,7 +3,7 @@
 ///
 /// A batch costs one check of its lengths, one look-up and one copy. Writers learn from the log what became
 /// of their messages. The acknowledgements only say where to continue sending.
-/// threads: the member's. Nothing is allocated per batch.
+/// threads: the member's thread. Nothing is allocated per batch.
 #pragma once
 
 #include <array>

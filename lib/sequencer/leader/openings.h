@@ -1,8 +1,9 @@
-/// Decides whether a sequencer's leader appends a writer's opening to the log.
+/// Decides whether a gateway or a replica may open under the name that it asks for.
 ///
-/// The newest writer of a name wins, so a restarted process never waits for its dead predecessor. The
-/// replaced writer may still be running. It is denied, or else the two would replace each other for ever.
-/// threads: the member's.
+/// The newest writer of a name wins, so a restarted process never waits for its dead predecessor. If the
+/// replaced writer is still running, it may not open again. Otherwise the two would replace each other for
+/// ever.
+/// threads: the member's thread.
 #pragma once
 
 #include <cstddef>

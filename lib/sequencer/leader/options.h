@@ -1,5 +1,5 @@
-/// The settings of a sequencer's members, and how a member gets its sequencer.
-/// threads: values.
+/// The sequencer's settings, and the functions that install the sequencer in a cluster member.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <algorithm>

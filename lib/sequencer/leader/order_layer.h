@@ -1,6 +1,7 @@
-/// The order as a part of a member's replicated state. It takes no messages and no commands by itself;
-/// SequencerLayer adds those.
-/// threads: the member's.
+/// The part of the sequencer's layer that applies log entries to a member's replicated state, and saves that
+/// state in the member's snapshots. Its subclass in sequencer_layer.cc adds the handling of writers' messages
+/// and operators' commands.
+/// threads: the member's thread.
 #pragma once
 
 #include "cluster_member/layer.h"

@@ -1,6 +1,6 @@
 /// The progress that replicas report to the leader: how far each one has handled the order, and when its
 /// earliest timer is due. Reports are not in the log, so a new leader begins with none.
-/// threads: the member's.
+/// threads: the member's thread.
 #pragma once
 
 #include <algorithm>

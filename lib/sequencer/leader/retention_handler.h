@@ -1,6 +1,8 @@
-/// Connects the retention to its member: to the log, to the replicas' visits, to the keeper of applications'
-/// snapshots, and to the admission of gateways' messages.
-/// threads: the member's.  bounds: kWaitingMax registrations wait; further replicas repeat their requests.
+/// Runs the class Retention (retention/retention.h), which decides what the members keep, inside a member. It
+/// passes the replicas' heartbeats to Retention, appends the decisions to the log, and makes gateways wait
+/// when the log is full. It also owns the member's store of applications' snapshots.
+/// threads: the member's thread.
+/// bounds: kWaitingMax heartbeats wait for their application's registration. Further replicas must ask again.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,9 @@
-/// Decides whose outputs the leader takes (lib/decisions/0069). It has the applications' rules with all that
-/// this leader has appended, and what each replica's session has said in ActsAs.
-/// threads: the member's. Nothing is allocated per batch.
+/// Makes the leader take outputs only from replicas that act as their application's active version
+/// (lib/decisions/0069).
+///
+/// Each replica declares its version in an ActsAs message. The gate compares that with the application's
+/// rules, including the changes that this leader has appended and that are not committed yet.
+/// threads: the member's thread. Nothing is allocated per batch.
 #pragma once
 
 #include <map>

@@ -1,5 +1,5 @@
-/// The exception by which an application reports that its process cannot continue, although the event may be
-/// valid.
+/// The exception that an application throws when its process cannot continue for a reason that has nothing to
+/// do with the event being handled, such as a lack of memory.
 #pragma once
 
 #include <stdexcept>

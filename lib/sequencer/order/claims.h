@@ -1,6 +1,8 @@
-/// The replicated state that decides what a sequencer's members keep: the registered applications with their
-/// snapshots, the retired names, and the place before which the log is released. The entries of
-/// keeping_schema.h build it, so every member and every tool has the same state at the same log position.
+/// The replicated state that says what a sequencer's members keep: the registered applications with their
+/// snapshots, the retired names, and the place before which the log may be purged.
+///
+/// Only log entries change it (keeping_schema.h), so every member and every tool has the same state at the
+/// same log position.
 /// threads: single-threaded.
 /// bounds: kApplicationsMax, kVersionsMax and kRetiredMax.
 #pragma once

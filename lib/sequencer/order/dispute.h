@@ -1,6 +1,8 @@
-/// Tracks the replicas of a group that have diverged from the order, and whether they outnumber the others.
+/// Records which replicas of one application have diverged, and whether they outnumber the replicas that
+/// agree with the logged outputs. If they do, the logged outputs may be the wrong ones, so the leader holds
+/// the application until an operator decides.
 ///
-/// Only events of the log change a Dispute, so every member reaches the same verdict, including the next
+/// Only log entries change this record. So all members reach the same verdict, and it survives a change of
 /// leader.
 /// threads: single-threaded.
 #pragma once

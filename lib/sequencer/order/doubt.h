@@ -1,4 +1,5 @@
-/// Names a snapshot whose state may be wrong (lib/decisions/0122).
+/// Identifies a snapshot whose state may be wrong, because the replica that took it has since differed from
+/// other replicas (lib/decisions/0122).
 /// threads: plain values, with no shared state.
 #pragma once
 

@@ -18,18 +18,19 @@ inline constexpr std::int32_t kTailStreamId = 111;
     return "aeron:ipc?session-id=" + std::to_string(session_id);
 }
 
-/// An eager replica asks for a tail. It repeats this message periodically, and also sends it in answer to
-/// each TailEntry with isAwaited.
-/// tail: the session id of the tail's stream.
-/// handled: the last index whose outputs the replica has sent, or 0 while it may not read ahead.
+/// An eager replica asks the leader for its uncommitted entries, and reports its progress. The replica sends
+/// this periodically, and also in answer to each TailEntry with isAwaited.
+/// tail: the session id of the stream on which it wants the entries.
+/// handled: the last index whose outputs the replica has sent, or 0 while it may not read uncommitted
+/// entries.
 struct ReadsAhead : sbe::Message<SequencerSchema, "ReadsAhead", 60, SessionField, SourceField,
                         sbe::Field<"tail", 7, std::int32_t>, sbe::Field<"handled", 8, std::uint64_t>> {};
 
-/// The header of a Batch or a Tick in a tail. Other entries are left out, and the replica gets them from its
-/// feed.
+/// Precedes each uncommitted entry that the leader sends to an eager replica. Only Batch and Tick entries are
+/// sent this way. The replica gets all others from its feed.
 /// after: the log position at which the previous entry ends.
 /// position: the log position at which this entry ends.
-/// isAwaited: 1 if the leader defers this entry until the replica has handled it.
+/// isAwaited: 1 if the leader delays replicating this entry until the replica has handled it.
 struct TailEntry
     : sbe::Message<SequencerSchema, "TailEntry", 61, TermField, sbe::Field<"after", 7, std::int64_t>,
           sbe::Field<"position", 8, std::int64_t>, sbe::Field<"isAwaited", 9, std::uint64_t>> {};

@@ -1,4 +1,5 @@
-/// Encodes a message that is not on the hot path into a vector of its own. threads: pure functions.
+/// Encodes a message that is not on the hot path into a vector of its own.
+/// threads: pure functions.
 #pragma once
 
 #include <cstddef>

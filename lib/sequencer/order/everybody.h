@@ -1,4 +1,4 @@
-/// The application name with which a LastingGateway asks to write to everybody.
+/// Defines the wildcard that a gateway gives in place of an application's name, to write to all applications.
 #pragma once
 
 #include <string_view>

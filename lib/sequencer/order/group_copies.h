@@ -1,9 +1,9 @@
-/// Checks that a replica's batch continues the messages that the order has from its group.
+/// Keeps the leader from mixing the outputs of replicas that have diverged from each other.
 ///
-/// The order keeps the first copy of each message, whichever replica sent it. If two replicas differ, the
-/// order must not mix their messages, or no replica would agree with it. So each batch says how far its
-/// replica has compared its own messages with the order, and carries a checksum of its messages since then
-/// (output_sum.h). The leader keeps the same checksums of the messages that it has appended.
+/// The order takes the first copy of each output, whichever replica sent it. If it took some outputs from
+/// each of two different replicas, neither would agree with the result. So each batch carries a checksum of
+/// the replica's outputs that it has not yet compared with the order (output_sum.h). The leader takes the
+/// batch only if the outputs that it has appended have the same checksum.
 /// threads: single-threaded. The class allocates once for each group.
 #pragma once
 

@@ -1,6 +1,8 @@
 /// The wire form of a replica's heartbeat and of the leader's answer. heartbeat.h has them as structs, and
-/// explains the fields. The released names differ from the structs': an AttendRequest is a ReplicaHeartbeat,
-/// and an AttendResponse is a HeartbeatAnswer.
+/// explains the fields.
+///
+/// A heartbeat is an AttendRequest (ReplicaHeartbeat), and its answer is an AttendResponse (HeartbeatAnswer).
+/// Later releases append further messages to each, which older receivers ignore.
 /// threads: plain values, with no shared state.
 #pragma once
 
@@ -45,8 +47,8 @@ struct AttendResponse
           sbe::Field<"applicationId", 4, std::uint32_t>, sbe::Field<"standing", 11, StandingType>,
           sbe::Field<"isForbidden", 12, std::uint8_t>, WithSnapshotFields<AttendSnapshotsWith>> {};
 
-/// Extends a heartbeat with the first fields of BuildReport. It follows the AttendRequest, where older
-/// members ignore it.
+/// The part of a heartbeat about switches and skips: which versions the replica can act as, and where its
+/// application has thrown (BuildReport in heartbeat.h). It follows the AttendRequest.
 struct AttendBuild
     : sbe::Message<AttendSchema, "AttendBuild", 4, sbe::Field<"threwAt", 1, std::uint64_t>,
           sbe::Field<"outputsBefore", 2, std::uint64_t>, sbe::Field<"failedHandOver", 3, std::int64_t>,
@@ -60,7 +62,9 @@ struct AttendTrace
     : sbe::Message<AttendSchema, "AttendTrace", 6, sbe::Field<"historyHigh", 1, std::uint64_t>,
           sbe::Field<"historyLow", 2, std::uint64_t>, sbe::Field<"position", 3, std::int64_t>> {};
 
-/// Extends a heartbeat if the replica supports Level::kRepair. It follows the AttendTrace.
+/// The part of a heartbeat that helps to repair a faulty application: where the replica is parked, and from
+/// which index on its state has not been compared with another replica's. Only a replica that supports
+/// Level::kRepair sends it, after the AttendTrace.
 /// parkedPosition: -1 unless the replica is parked.
 struct AttendRepairs
     : sbe::Message<AttendSchema, "AttendRepairs", 7, sbe::Field<"parkedPosition", 1, std::int64_t>,
@@ -69,7 +73,8 @@ struct AttendRepairs
           sbe::Field<"begunAt", 6, std::uint64_t>, sbe::Field<"doubtedFrom", 7, std::uint64_t>,
           sbe::Field<"lastKept", 8, std::uint64_t>> {};
 
-/// A Fault of the application, if there is one. It follows an AttendRepairs or a HangReport.
+/// Says where and how the application's code has failed (fault.h). It follows an AttendRepairs or a
+/// HangReport, and is left out if nothing has failed.
 struct AttendFault : sbe::Message<AttendSchema, "AttendFault", 8, sbe::Field<"index", 1, std::uint64_t>,
                          sbe::Field<"timer", 2, std::uint64_t>, sbe::Field<"outputsBefore", 3, std::uint64_t>,
                          sbe::Field<"process", 4, std::uint32_t>, sbe::Field<"callback", 5, std::uint8_t>,
@@ -80,10 +85,14 @@ template <sbe::Name name, std::uint16_t id>
 using AttendDoubts =
     sbe::Group<name, id, sbe::Field<"index", 1, std::uint64_t>, sbe::Field<"stateHash", 2, std::uint64_t>,
         sbe::Field<"shownAt", 3, std::uint64_t>, sbe::Field<"isOutvoted", 4, std::uint8_t>>;
-/// A hand-over's vote and the doubted snapshots. In a heartbeat it follows the AttendRepairs and any
-/// AttendFault. In an answer it follows the AttendLevel.
-/// handOver: -1 if there is no vote.
-/// tie: BuildReport::tied_at or HeartbeatAnswer::tied_in.
+/// The part of a heartbeat or an answer that says which states can be trusted. In a heartbeat it follows the
+/// AttendRepairs and any AttendFault. In an answer it follows the AttendLevel.
+/// handOver: the log position of the hand-over at which the replicas vote on their state, or -1 without a
+/// vote.
+/// votedHash: in a heartbeat, the replica's state hash at that hand-over; in an answer, the majority's.
+/// tie: identifies a vote that had no majority, or is 0 (BuildReport::tied_at, HeartbeatAnswer::tied_in).
+/// doubts: the snapshots whose state may be wrong.
+/// unagreed: the snapshots that the replica has taken since its state last matched another replica's.
 struct AttendStates : sbe::Message<AttendSchema, "AttendStates", 14, sbe::Field<"handOver", 5, std::int64_t>,
                           sbe::Field<"votedHash", 6, std::uint64_t>, sbe::Field<"tie", 9, std::uint64_t>,
                           AttendDoubts<"doubts", 7>, AttendDoubts<"unagreed", 8>> {};
@@ -93,7 +102,8 @@ struct AttendStates : sbe::Message<AttendSchema, "AttendStates", 14, sbe::Field<
 struct HangReport : sbe::Message<AttendSchema, "HangReport", 9, sbe::Field<"instance", 1, std::uint64_t>,
                         sbe::Data<"name", 2, sbe::VarAscii>, sbe::Data<"replica", 3, sbe::VarAscii>> {};
 
-/// Extends an answer with the ParkingInstructions. It follows the AttendRules.
+/// Extends an answer with the leader's instructions to a parked replica, which cannot read them in the log
+/// (ParkingInstructions in heartbeat.h). It follows the AttendRules.
 struct AttendParking
     : sbe::Message<AttendSchema, "AttendParking", 10, sbe::Field<"triesAgain", 1, std::uint8_t>,
           sbe::Field<"isHalted", 2, std::uint8_t>, sbe::Field<"isStopped", 3, std::uint8_t>> {};

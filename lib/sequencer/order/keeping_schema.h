@@ -1,9 +1,8 @@
 /// The entries of a sequencer's log that record which snapshots and how much log the members keep
-/// (lib/decisions/0050).
+/// (lib/decisions/0050). The class Claims (claims.h) applies them.
 ///
-/// They appear from Level::kHistory on. They have no index, so readers of older builds skip them. The leader
-/// follows each entry with a Tick, and tools identify the entry by that Tick's index. Claims (claims.h)
-/// applies them.
+/// They appear from Level::kHistory on. They take no index in the order, so readers of older builds can skip
+/// them. The leader appends a Tick after each one, so that tools can identify the entry by that Tick's index.
 /// threads: plain values, with no shared state.
 #pragma once
 
@@ -60,13 +59,14 @@ struct SnapshotDropped
     : sbe::Message<KeepingSchema, "SnapshotDropped", 3, TermField, TimeField, ApplicationField, VersionField,
           sbe::Field<"atIndex", 6, std::uint64_t>, sbe::Field<"cause", 7, DropCauseType>> {};
 
-/// This version's `take_snapshot` seems to be a stub. Until the version has a snapshot, the members purge its
-/// log when the log reaches its size limit, as they do for a replica of an older release.
+/// Records that this version of an application produces no usable snapshots, because its `take_snapshot`
+/// seems to be a stub. Until the version has a snapshot, the members purge the log at its size limit, even if
+/// the version still needs that log.
 struct SnapshotsUnusable : sbe::Message<KeepingSchema, "SnapshotsUnusable", 4, TermField, TimeField,
                                ApplicationField, VersionField, sbe::Data<"reason", 6, sbe::VarUtf8>> {};
 
-/// An operator has retired the application or gateway of this name. A source of that name is halted before
-/// this entry.
+/// An operator has retired the application or gateway of this name, so the members keep nothing for it any
+/// more. If the name has writers, the leader halts them before it logs this entry.
 struct Retired
     : sbe::Message<KeepingSchema, "Retired", 5, TermField, TimeField, sbe::Data<"name", 4, sbe::VarAscii>> {};
 
@@ -82,7 +82,7 @@ using RuleChangedWith = sbe::Message<KeepingSchema, "RuleChanged", 7, TermField,
 /// reason: why a hand-over is cancelled.
 struct RuleChanged : WithRuleFields<RuleChangedWith> {};
 
-/// In the order of their template ids.
+/// The entries above, sorted by template id.
 using KeepingEntries = sbe::Messages<Registered, SnapshotKept, SnapshotDropped, SnapshotsUnusable, Retired,
     Released, RuleChanged>;
 

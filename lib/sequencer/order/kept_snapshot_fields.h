@@ -1,5 +1,5 @@
-/// The SBE fields that hold a KeptSnapshot in a message or in a group's element. They use the field ids 50 to
-/// 60.
+/// The SBE fields that describe a kept snapshot (kept_snapshot.h), for all messages that name one. They use
+/// the field ids 50 to 60.
 /// threads: pure functions.
 #pragma once
 

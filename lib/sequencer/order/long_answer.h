@@ -1,7 +1,8 @@
-/// What the log records about an application's answer that was too long to be logged (lib/decisions/0129).
+/// Describes an application's answer that the leader has refused as too long, so that the gateway that waits
+/// for it can be told (lib/decisions/0129).
 ///
-/// The leader writes it as text into the field `awaited` of the Refused event. Released readers ignore that
-/// field for RefusalReason::kTooLong.
+/// The leader writes the description as text into the field `awaited` of the Refused event. Readers of
+/// earlier releases ignore that field for RefusalReason::kTooLong.
 /// threads: pure functions.
 #pragma once
 

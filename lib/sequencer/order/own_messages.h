@@ -1,8 +1,8 @@
-/// Maps the indexes of a reader's own messages to their sequence numbers. An answer names its cause by index,
-/// and is delivered with the reader's sequence number for that cause.
+/// Tells a writer which of its own messages an answer belongs to. The answer names that message by its index
+/// in the order, whereas the writer knows it by its sequence number. This class maps the one to the other.
 ///
-/// Only the last kRunsMax runs are kept; consecutive batches share a run. An answer to an older message is
-/// delivered with 0. All readers of the same log keep the same runs.
+/// It stores ranges of consecutive messages, and only the last kRunsMax of them. An answer to an older
+/// message gets the sequence number 0. All replicas keep the same ranges, so they get the same results.
 /// threads: single-threaded. Nothing is allocated after construction.
 #pragma once
 

@@ -28,24 +28,27 @@ struct LocateByType : sbe::Enum<"LocateBy", LocateBy, sbe::Value<"INDEX", Locate
 using HistoryHighField = sbe::Field<"historyHigh", 50, std::uint64_t>;
 using HistoryLowField = sbe::Field<"historyLow", 51, std::uint64_t>;
 
-/// Asks for a place in the order. The answer is a Found, or VisitFault::kGone.
+/// Asks for a place in the order, from which a reader can start. The answer is a Found, or VisitFault::kGone.
+/// by, value: what to look for, such as an index or a time.
 /// firstSource: the answer lists the sources from this id on; 0 asks for none.
-/// needsDetails: the member ignores places at which it knows only the sources' names.
+/// needsDetails: 1 if the reader needs each source's epoch and sequence number at the place. The member then
+/// passes over the places at which it knows only the sources' names.
 struct Locate : sbe::Message<PlaceSchema, "Locate", 1, sbe::Field<"value", 1, std::int64_t>,
                     sbe::Field<"firstSource", 2, std::uint32_t>, sbe::Field<"by", 3, LocateByType>,
                     sbe::Field<"needsDetails", 4, std::uint8_t>> {};
 
-/// The answer to a Locate: the place, with the history and the term that the log has there. As many
-/// FoundSource messages as fit follow the block.
+/// The answer to a Locate: the place, with the history and the term that the log has there. It is followed by
+/// one FoundSource for each source at that place, as many as fit.
 /// endPosition, endIndex, endTime: how far the member has applied the log.
-/// sources: the number of sources in the whole table.
+/// sources: the total number of sources, including those that did not fit.
 struct Found : sbe::Message<PlaceSchema, "Found", 2, sbe::Field<"position", 1, std::int64_t>, IndexField,
                    TimeField, sbe::Field<"term", 4, std::int64_t>, HistoryHighField, HistoryLowField,
                    sbe::Field<"endPosition", 5, std::int64_t>, sbe::Field<"endIndex", 6, std::uint64_t>,
                    sbe::Field<"endTime", 7, std::int64_t>, sbe::Field<"sources", 8, std::uint32_t>,
                    sbe::Field<"hasDetails", 9, std::uint8_t>> {};
 
-/// The part of a SourceState that readers of the log know. `fenced` holds 64-bit open ids.
+/// One source's state at the place that was found (SourceState in order_state.h).
+/// fenced: the 64-bit open ids of the source's fenced gateways.
 struct FoundSource
     : sbe::Message<PlaceSchema, "FoundSource", 3, sbe::Field<"sequence", 1, std::uint64_t>, IndexField,
           sbe::Field<"previous", 3, std::uint64_t>, sbe::Field<"previousIndex", 6, std::uint64_t>, EpochField,
@@ -60,15 +63,15 @@ struct FoundSource
 struct CheckHistory : sbe::Message<PlaceSchema, "CheckHistory", 4, HistoryHighField, HistoryLowField,
                           sbe::Field<"term", 1, std::int64_t>, sbe::Field<"position", 2, std::int64_t>> {};
 
-/// Confirms a reader's trace.
+/// The answer to a CheckHistory if the log still contains what the reader has read.
 /// historyHigh, historyLow: the log's history at the reader's position.
 /// newestTerm: the term up to which the member has applied the log.
 struct HistoryChecked : sbe::Message<PlaceSchema, "HistoryChecked", 5, HistoryHighField, HistoryLowField,
                             sbe::Field<"newestTerm", 1, std::int64_t>> {};
 
-/// Asks how much of a gateway's earlier run has survived. The answer is a BookmarkChecked, or
-/// VisitFault::kOtherHistory or kGone.
-/// openedAt: the index of the asking gateway's own opening, which has ended the earlier run.
+/// A gateway that has opened with a bookmark asks how much the cluster still has of what the bookmark covers.
+/// The answer is a BookmarkChecked, or VisitFault::kOtherHistory or kGone.
+/// openedAt: the index of the asking gateway's new opening, which follows the bookmark's epoch.
 struct CheckBookmark : sbe::Message<PlaceSchema, "CheckBookmark", 6, HistoryHighField, HistoryLowField,
                            IndexField, sbe::Field<"openedAt", 1, std::uint64_t>,
                            sbe::Field<"term", 30, std::int64_t>, EpochField, SourceField> {};

@@ -1,6 +1,8 @@
-/// Decides whether an application's state can be rebuilt from the log and the snapshots that a member or a
-/// backup holds (lib/decisions/0077). A start is a place from which a replica can do that, with or without a
-/// snapshot. All code that removes log, snapshots or members, or that reports on them, calls find_starts().
+/// Finds the starts from which an application's state can be rebuilt, given the log and the snapshots that a
+/// member or a backup holds (lib/decisions/0077).
+///
+/// All code that removes log, snapshots or members first calls find_starts(), to learn what must stay. The
+/// status uses the same function.
 /// threads: values and pure functions.
 #pragma once
 

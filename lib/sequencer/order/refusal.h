@@ -1,4 +1,5 @@
-/// The text that tells a writer why its messages were refused. threads: pure functions.
+/// The text that tells a writer why its messages were refused.
+/// threads: pure functions.
 #pragma once
 
 #include <string>

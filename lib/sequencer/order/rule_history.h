@@ -1,5 +1,5 @@
-/// An application's rules at each position of a stored log. By contrast, a Rules object holds those of a
-/// single position.
+/// Collects all changes of an application's rules from a stored log, so that the rules at any position can be
+/// looked up. A Rules object (rules.h) holds only the rules at one position.
 /// threads: plain values, with no shared state.
 #pragma once
 

@@ -1,5 +1,5 @@
-/// The rules under which an application handles each stretch of the log: the active version, and the skipped
-/// messages (lib/decisions/0069). Members, replicas and tools all use this class.
+/// An application's rules: which version is active in each part of the log, and which messages are skipped
+/// (lib/decisions/0069). Members, replicas and tools all use this class.
 /// threads: plain values, with no shared state.
 /// bounds: Rules::kChangesMax.
 #pragma once

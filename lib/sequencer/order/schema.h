@@ -31,8 +31,8 @@ using SessionField = sbe::Field<"clusterSessionId", 6, std::int64_t>;
 
 // ---- events of the log
 
-/// Messages of one writer. They follow the block (batch.h).
-/// sequence: the number of the first message. Numbers start at 1 in each epoch.
+/// Consecutive messages of one writer, as the log holds them. The messages follow these fields (batch.h).
+/// sequence: the sequence number of the first message. The numbers start at 1 in each epoch.
 /// cause: the lowest index that these messages answer, or 0 if they answer nothing.
 struct Batch : sbe::Message<SequencerSchema, "Batch", 1, TermField, IndexField, TimeField,
                    sbe::Field<"sequence", 7, std::uint64_t>, sbe::Field<"cause", 8, std::uint64_t>,
@@ -52,16 +52,18 @@ struct Opened : sbe::Message<SequencerSchema, "Opened", 2, TermField, IndexField
                     sbe::Field<"openId", 7, std::uint64_t>, sbe::Field<"kind", 8, SourceKindType>,
                     sbe::Data<"name", 9, sbe::VarAscii>, sbe::Data<"replica", 10, sbe::VarAscii>> {};
 
-/// The steps of a gateway's opening. A gateway has no replica name, so its Opened carries the step in the
-/// field `replica`. Earlier builds leave that field empty and ignore it, and their openings take effect at
-/// once.
+/// A gateway opens in two steps, so that an open() that fails leaves Gateway::previous() as it was. Each
+/// Opened of a gateway names its step in the field `replica`, which a gateway does not need otherwise.
+/// Earlier builds leave that field empty, and open in one step.
 namespace gateway_step {
-/// The opening is provisional, because open() may still fail. Unless kConfirm or a message follows, this
-/// epoch does not count as the next gateway's previous one.
+/// The first step: the gateway begins an epoch, but its open() may still fail. If neither kConfirm nor a
+/// message follows, the next gateway of this name is not told about this one.
 inline constexpr std::string_view kTrial = "trial";
-/// open() has succeeded, so this epoch counts as the next gateway's previous one.
+/// The second step: open() has succeeded. The next gateway of this name will see this one as its predecessor
+/// in Gateway::previous(), even if this one sends no message.
 inline constexpr std::string_view kConfirm = "confirm";
-/// An open gateway has reconnected. The leader refuses this step if it would begin another epoch.
+/// A gateway that has opened before has reconnected, and wants to continue its epoch. The leader refuses this
+/// if that epoch has ended.
 inline constexpr std::string_view kReturn = "return";
 }  // namespace gateway_step
 
@@ -80,7 +82,8 @@ enum class RefusalReason : std::uint8_t {
     kMalformed = 0,  ///< The batch is malformed.
     kTooLong = 1,    ///< The message is longer than the log allows.
     kAway = 2,       ///< The application that answers has no live replica.
-    /// Only for gateways: the log after an application's last snapshot has reached the members' limit.
+    /// The log is full, and cannot be purged before an application takes a snapshot. Only gateways' messages
+    /// are refused for this reason.
     kLogFull = 3,
 };
 struct RefusalReasonType
@@ -90,8 +93,8 @@ struct RefusalReasonType
 
 /// The leader has refused messages of a writer. They are not in the order, but their sequence numbers are
 /// used up.
-/// awaited: the application that is away or needs a snapshot, if that is the reason. The text may include the
-/// cause (refusal.h).
+/// awaited: for kAway and kLogFull, the name of the application that causes the refusal. An explanation may
+/// follow the name (refusal.h).
 struct Refused
     : sbe::Message<SequencerSchema, "Refused", 4, TermField, IndexField, TimeField,
           sbe::Field<"sequence", 7, std::uint64_t>, SourceField, sbe::Field<"count", 8, std::uint16_t>,
@@ -107,9 +110,10 @@ struct StateHash
           SourceField, sbe::Field<"atIndex", 7, std::uint64_t>, sbe::Field<"hash", 8, std::uint64_t>,
           sbe::Field<"version", 9, std::uint32_t>, sbe::Data<"replica", 10, sbe::VarAscii>> {};
 
-/// A longer form of StateHash, which a replica with a running hash logs from Level::kRepair on
-/// (lib/decisions/0093). Its atIndex and hash are 0, so earlier builds read it as a StateHash that applies to
-/// no replica.
+/// Logs a replica's Application::running_hash(), so that the other replicas can compare it with their own
+/// (lib/decisions/0093). It appears from Level::kRepair on.
+/// runningIndex, runningHash: the hash of the state after that index.
+/// atIndex, hash: always 0. Earlier builds read this event as a StateHash, and the zeros make them ignore it.
 struct RunningStateHash
     : sbe::Message<SequencerSchema, "RunningStateHash", StateHash::kId, TermField, IndexField, TimeField,
           SessionField, SourceField, sbe::Field<"atIndex", 7, std::uint64_t>,
@@ -117,7 +121,9 @@ struct RunningStateHash
           sbe::Field<"runningIndex", 11, std::uint64_t>, sbe::Field<"runningHash", 12, std::uint64_t>,
           sbe::Data<"replica", 10, sbe::VarAscii>> {};
 
-/// A replica's output differs from what the log has from its group.
+/// A replica reports that it has diverged: its result at atIndex differs from the one that the log holds for
+/// its application.
+/// own, logged: the digests of the two results.
 struct Diverged
     : sbe::Message<SequencerSchema, "Diverged", 7, TermField, IndexField, TimeField, SessionField,
           SourceField, sbe::Field<"atIndex", 7, std::uint64_t>, sbe::Field<"own", 8, std::uint64_t>,
@@ -156,31 +162,31 @@ struct ControlVerbType
           sbe::Value<"CANCEL_SWITCH", ControlVerb::kCancelSwitch>, sbe::Value<"SKIP", ControlVerb::kSkip>,
           sbe::Value<"PLAN_CHECKS", ControlVerb::kPlanChecks>> {};
 
-/// An operator promotes a standby, orders a snapshot, or releases a held application. A replica acts on this
-/// only if it reads it at the end of the log, and not during a replay.
+/// An operator's command, logged so that replicas can act on it: promote a standby, take a snapshot, or
+/// release a held application. A replica acts on it only if it reads it at the end of the log, and not during
+/// a replay.
 /// application: the name under which the application's replicas write.
 /// replica: empty means every replica.
 struct Instruction : sbe::Message<SequencerSchema, "Instruction", 9, TermField, IndexField, TimeField,
                          sbe::Field<"verb", 7, ControlVerbType>, sbe::Data<"application", 8, sbe::VarAscii>,
                          sbe::Data<"replica", 9, sbe::VarAscii>> {};
 
-/// In the order of their template ids.
+/// All events of the log, sorted by template id.
 using LogEvents =
     sbe::Messages<Batch, Opened, Gone, Refused, Tick, StateHash, Diverged, Snapshot, Instruction>;
 
 // ---- from a writer to the leader, in addition to the events above
 
-/// A batch on its way to the leader. Its messages follow the block (batch.h).
+/// A batch on its way to the leader. Its messages follow these fields (batch.h).
 ///
-/// It shares its template id and its length with Batch, so the direction tells the two apart: writers send
-/// only this one, and the log holds only Batch. The leader turns it into a Batch by overwriting the first
-/// four fields with term, index and time.
+/// It has the template id and the length of Batch, so the leader turns it into a Batch by overwriting the
+/// first four fields with term, index and time. Writers send only BatchRequest, and the log holds only Batch.
 ///
-/// A replica uses the first three fields to show that the batch continues what the order has from its group
+/// The first three fields let the leader check that a replica's earlier outputs match those in the order
 /// (group_copies.h). Gateways and earlier builds leave them 0.
-/// firstUncompared: the first message that the replica has not yet compared with the order. sumBefore,
-/// sumAfter: the checksum of the replica's messages from firstUncompared to the start and to the end of the
-/// batch.
+/// firstUncompared: the replica's first output that it has not yet compared with the order.
+/// sumBefore: the checksum of the replica's outputs from firstUncompared to the start of the batch.
+/// sumAfter: the same checksum, up to the end of the batch.
 struct BatchRequest
     : sbe::Message<SequencerSchema, "BatchRequest", Batch::kId,
           sbe::Field<"firstUncompared", 1, std::uint64_t>, sbe::Field<"sumBefore", 2, std::uint32_t>,
@@ -188,7 +194,8 @@ struct BatchRequest
           sbe::Field<"cause", 8, std::uint64_t>, SourceField, sbe::Field<"count", 9, std::uint16_t>,
           EpochField> {};
 
-/// A replica's progress.
+/// A replica tells the leader how far it has come.
+/// applied: the last index that the replica has handled.
 /// deadline: when its earliest timer is due, or 0 if it has no timer.
 struct Report : sbe::Message<SequencerSchema, "Report", 20, SessionField, SourceField,
                     sbe::Field<"applied", 7, std::uint64_t>, sbe::Field<"deadline", 8, std::int64_t>> {};
@@ -232,35 +239,38 @@ struct SnapshotFailed : sbe::Message<SequencerSchema, "SnapshotFailed", 26, Sess
 /// units: bytes
 inline constexpr std::size_t kSnapshotReasonMax = 240;
 
-/// A replica declares that it acts as this version, and has followed its application's rules up to this log
-/// position. It sends this to each leader before its first batch, from Level::kFast on.
+/// A replica tells the leader which version it acts as, so that the leader takes outputs only from the active
+/// version. From Level::kFast on, a replica sends this to each leader before its first batch.
+/// position: the replica has followed its application's switches and skips up to this log position.
 struct ActsAs : sbe::Message<SequencerSchema, "ActsAs", 27, SessionField, SourceField,
                     sbe::Field<"position", 7, std::int64_t>, sbe::Field<"version", 8, std::uint32_t>> {};
 
-/// Extends the first Opened of a gateway that writes to one application. It follows that Opened in the same
-/// message, and is never logged.
-/// application: the recipient's name. Empty means the cluster's only application.
-/// needsFreeName: the leader denies the opening if a gateway of this name is connected.
-/// afterEpoch: unless it is 0, the gateway is reopening, and knows its recipient already. The leader denies
-/// the opening if another gateway has opened since that epoch, or if historyHigh and historyLow name another
-/// history.
+/// A gateway names the one application that it writes to. It appends this to its first Opened, in the same
+/// message. The leader does not log it.
+/// application: the application's name. Empty means the cluster's only application.
+/// needsFreeName: the leader denies the opening if a gateway of the same name is connected.
+/// afterEpoch: 0, or the epoch that a reopening gateway had before. The leader denies the opening if another
+/// gateway has opened the name since that epoch.
+/// historyHigh, historyLow: the history of afterEpoch. The leader denies the opening in another history.
 struct OpenFor
     : sbe::Message<SequencerSchema, "OpenFor", 28, sbe::Field<"historyHigh", 2, std::uint64_t>,
           sbe::Field<"historyLow", 3, std::uint64_t>, sbe::Field<"afterEpoch", 4, std::uint32_t>,
           sbe::Field<"needsFreeName", 5, std::uint8_t>, sbe::Data<"application", 1, sbe::VarAscii>> {};
 
-/// The source id of the application to which a gateway addresses its messages. The leader sends this in
-/// answer to an OpenFor, before the OpenAnswer and with `source` unset. An idle gateway sends it back to the
-/// leader periodically, only for display.
-/// mayReopen: the cluster is at Level::kRepair, so every leader supports OpenFor's `afterEpoch`.
+/// The leader answers an OpenFor with this message, before the OpenAnswer. An idle gateway sends it back
+/// periodically, so that the status can show which application the gateway writes to.
+/// application: the source id of that application.
+/// source: the gateway's id. The leader's answer leaves it unset.
+/// mayReopen: 1 if the cluster is at Level::kRepair, so that every leader supports OpenFor's `afterEpoch`.
 struct Recipient
     : sbe::Message<SequencerSchema, "Recipient", 29, SessionField, SourceField,
           sbe::Field<"application", 7, std::uint16_t>, sbe::Field<"mayReopen", 8, std::uint8_t>> {};
-/// A longer form of Recipient, in which a writer also reports its state. Earlier leaders read it as a
-/// Recipient.
-/// lacksFrom: if a gateway's feed has been silent for long, the first index that the gateway lacks; otherwise
-/// 0. The gateway repeats this report, and a Recipient without it clears the report.
-/// placement: see layout/placement.h; 0: not reported.
+/// A longer form of Recipient, in which a writer also reports facts for the status. Earlier leaders read it
+/// as a Recipient.
+/// lacksFrom: normally 0. While a gateway has long received nothing from its feed, it repeats this message
+/// with the first index that it lacks. A plain Recipient counts as 0.
+/// placement: the writer's kind of port, its core, and whether it spins (layout/placement.h); 0: not
+/// reported.
 struct RecipientAndState
     : sbe::Message<SequencerSchema, "RecipientAndState", Recipient::kId, SessionField, SourceField,
           sbe::Field<"application", 7, std::uint16_t>, sbe::Field<"mayReopen", 8, std::uint8_t>,
@@ -280,9 +290,9 @@ struct ControlAnswer
     : sbe::Message<SequencerSchema, "ControlAnswer", 42, SessionField,
           sbe::Field<"correlationId", 7, std::int64_t>, sbe::Data<"refusal", 8, sbe::VarUtf8>> {};
 
-/// The opening is committed, and the source writes in this epoch from now on.
-/// sequence: the source's last message that the order has in this epoch.
-/// previous, previousIndex: its last message in the previous epoch, and that message's index.
+/// Tells a writer that its opening is committed, and that it writes in this epoch from now on.
+/// sequence: the number of the source's last message that the order has in this epoch.
+/// previous, previousIndex: the number and the index of the source's last message in the previous epoch.
 /// index: the opening's index.
 /// position: the log's position before the opening.
 struct OpenAnswer

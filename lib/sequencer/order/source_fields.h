@@ -1,5 +1,5 @@
-/// The fields that every encoding of a SourceState has. Each format chooses their layout, and adds fields of
-/// its own.
+/// Encodes and decodes a source's state (SourceState). Several message formats hold that state, and these
+/// functions handle the fields that they have in common.
 /// threads: pure functions.
 #pragma once
 

@@ -34,15 +34,15 @@ using SnapshotOfferWith =
 /// Begins an upload, or asks how many bytes of it the leader has received.
 struct SnapshotOffer : WithSnapshotFields<SnapshotOfferWith> {};
 
-/// A part of the file. The leader accepts it only if `offset` equals the `received` of its SnapshotProgress,
-/// and answers in either case. The leader delays the answer while its disk is behind.
+/// A part of the snapshot's file. The leader accepts it only if it begins where the bytes received so far
+/// end. It answers with a SnapshotProgress in either case, and delays that answer while its disk is behind.
 struct SnapshotPart
     : sbe::Message<TransferSchema, "SnapshotPart", 2, TransferApplicationField, TransferVersionField,
           TransferIndexField, sbe::Field<"offset", 4, std::uint64_t>, sbe::Data<"bytes", 5, sbe::VarBytes>> {
 };
 
-/// Asks for the upload's result. The fault is kAgain until a quorum holds the file and the log records that.
-/// An answer without isKept means that parts are missing.
+/// Asks whether the upload has succeeded. The leader answers kAgain until a quorum holds the file and the log
+/// records that. A SnapshotProgress without isKept means that parts are missing.
 struct SnapshotFinish : sbe::Message<TransferSchema, "SnapshotFinish", 3, TransferApplicationField,
                             TransferVersionField, TransferIndexField> {};
 
@@ -63,8 +63,9 @@ struct SnapshotRead
     : sbe::Message<TransferSchema, "SnapshotRead", 5, TransferApplicationField, TransferVersionField,
           TransferIndexField, sbe::Field<"offset", 4, std::uint64_t>, sbe::Field<"max", 5, std::uint32_t>> {};
 
-/// Asks the leader about a snapshot that a replica is still uploading, and that the log may never list. The
-/// fault is kGone if there is no such upload, and kUnknown from an older leader.
+/// Asks the leader to describe a snapshot that is still being uploaded, so that the new version in a
+/// hand-over can begin to fetch it early. The log may never list that snapshot. The fault is kGone if there
+/// is no such upload, and kUnknown from an older leader.
 struct ArrivalQuery : sbe::Message<TransferSchema, "ArrivalQuery", 6, TransferApplicationField,
                           TransferVersionField, TransferIndexField> {};
 
@@ -73,7 +74,7 @@ using SnapshotArrivingWith = sbe::Message<TransferSchema, "SnapshotArriving", 7,
 /// Answers ArrivalQuery.
 struct SnapshotArriving : WithSnapshotFields<SnapshotArrivingWith> {};
 
-/// In the order of their template ids.
+/// The messages above, sorted by template id.
 using TransferMessages = sbe::Messages<SnapshotOffer, SnapshotPart, SnapshotFinish, SnapshotProgress,
     SnapshotRead, ArrivalQuery, SnapshotArriving>;
 

@@ -1,6 +1,6 @@
-/// The checkpoints of one stretch of the log, each with the table of sources there.
+/// Stores a series of checkpoints. Each one records a place in the log, and the state of every source there.
 ///
-/// A source gets a row only at the checkpoints where it has changed, so an idle source costs nothing.
+/// A source's state is stored only at the checkpoints where it has changed, so an idle source costs nothing.
 /// threads: single-threaded.
 #pragma once
 

@@ -1,5 +1,6 @@
-/// Fills the PlaceIndex in the background. It reads the order's state from each of the member's snapshots,
-/// and then scans the log between them, the newest part first.
+/// Rebuilds a member's index of its log (place_index.h) in the background, after the member has started. It
+/// reads the sources' states from each of the member's snapshots, and then scans the log between the
+/// snapshots, the newest part first.
 ///
 /// The scan is rate-limited, so that it leaves the disk's bandwidth to the log. A part that a reader waits
 /// for comes first, and is read at full speed.

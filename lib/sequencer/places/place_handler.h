@@ -1,4 +1,5 @@
-/// Answers the requests of order/place_schema.h from the PlaceIndex, without reading any file.
+/// Answers a reader that asks for a place in the log, or wants its history or its bookmark checked
+/// (order/place_schema.h). It uses only the index in memory, and reads no file.
 /// threads: the member's thread.
 #pragma once
 

@@ -1,9 +1,10 @@
-/// A member's in-memory index of its log: runs of checkpoints, the bounds of terms, and the ends of gateways'
-/// epochs.
+/// A member's sparse in-memory index of its log. It finds the checkpoint before a given message index, time
+/// or position. It also records where leadership terms and gateways' epochs end, for checking readers'
+/// histories and bookmarks.
 ///
-/// The log is divided into stretches, each with one run of checkpoints. The live run grows as entries are
-/// applied. Every snapshot begins another run. The log before the live run is fully indexed once each earlier
-/// run has been scanned up to the next one.
+/// The index is built in parts, called stretches. The newest stretch begins where the member started, and
+/// grows as entries are applied. Each older stretch begins at a snapshot or at the log's beginning, and a
+/// background scan fills it in (index_rebuild.h).
 /// threads: single-threaded.
 #pragma once
 

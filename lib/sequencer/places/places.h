@@ -1,9 +1,8 @@
-/// Finds where indexes and times lie in a member's log (lib/decisions/0052). It answers the requests of
-/// order/place_schema.h, and tells Retention where the log can be cut.
+/// Finds the log position of a message index or a time (lib/decisions/0052). Readers ask for that to start in
+/// the middle of the log (order/place_schema.h), and Retention asks where the log can be purged.
 ///
-/// It keeps a checkpoint about every 512 KiB, as entries are applied. After a start it rebuilds the older
-/// checkpoints in the background, from the member's snapshots and its log. The checkpoints are neither stored
-/// nor replicated.
+/// The member records a checkpoint about every 512 KiB as it applies the log. Checkpoints exist only in its
+/// memory. So after a start it rebuilds the older ones in the background, from its snapshots and its log.
 /// threads: the member's thread.
 /// errors: a file that cannot be read is reported to on_error. The places in that file are then found from an
 /// earlier checkpoint.

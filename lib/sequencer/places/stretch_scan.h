@@ -1,6 +1,5 @@
-/// Reads a stretch of the log from its files, and adds the stretch's checkpoints, terms and ends of epochs to
-/// the PlaceIndex. A scan starts at the stretch's last checkpoint, so a new scan can resume one that was
-/// stopped.
+/// Reads one part of the log from its files, and adds it to the member's index (place_index.h). A scan starts
+/// at the last checkpoint that this part has, so it can resume an earlier scan that was stopped.
 /// threads: one thread, which also polls the StorageHub.
 /// errors: error() is permanent, and ends the scan.
 #pragma once

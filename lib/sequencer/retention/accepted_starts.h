@@ -1,6 +1,8 @@
-/// After an operator has accepted a divergence, the members keep a start (a snapshot and the log after it)
-/// from before that divergence, so that a corrected build can rebuild its state. Such a start is kept only as
-/// long as there is room. It is not a claim, so it never fills the log (lib/decisions/0089).
+/// Keeps a way back after an operator has accepted a divergence (lib/decisions/0089). The members keep a
+/// snapshot from before the divergence and the log after it, so that a corrected build can recompute the
+/// state.
+///
+/// They do so only while there is room. Unlike a retention claim, this never fills the log.
 /// threads: pure functions.
 #pragma once
 

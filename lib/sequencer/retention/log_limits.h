@@ -1,8 +1,9 @@
-/// How much log a sequencer may keep, given `log-max` and the members' disks.
+/// Computes how much log the members may keep, from the setting `log-max` and the room on their disks. There
+/// are two limits:
 ///
-/// One follower with a full disk must neither stop the gateways nor end a claim. So only the disks of the
-/// leader and of a quorum limit the claims. The smallest disk limits just the log that is kept beyond the
-/// claims.
+/// - The log that retention claims need is limited by the disks of the leader and of a quorum. So one member
+///   with a full disk neither stops the gateways nor costs an application its log.
+/// - The log that is kept only for the setting `retention` is limited by the smallest disk.
 /// threads: pure functions.
 /// units: bytes
 #pragma once

@@ -1,8 +1,8 @@
 /// Decides which snapshots and how much log a sequencer's members keep (lib/decisions/0050). The leader logs
-/// each decision, and all members apply it from the log. A follower computes only the view that operators are
-/// shown.
+/// each decision, and all members apply it from the log. On the other members this class only computes what
+/// operators are shown.
 ///
-/// Retention does nothing at level 1.
+/// It does nothing while the cluster is at level 1.
 /// threads: the member's thread. A poll without a decision costs a few comparisons, and allocates nothing.
 #pragma once
 

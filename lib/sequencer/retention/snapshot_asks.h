@@ -1,9 +1,13 @@
 /// Decides which replica the leader asks for a snapshot, and when. Each such request is an ask.
 ///
-/// A version needs a snapshot after each interval of log. It needs one at once if it could not restart, or if
-/// its newest snapshot is lost or doubted. A replica handles no messages during its snapshot. So an
-/// application has one ask at a time, and replicas that do not write are asked first. An application with an
-/// empty state looks as if its take_snapshot were a stub, so a stub is asked again from time to time.
+/// Each version of an application needs a snapshot whenever the log has grown by a set amount. It needs one
+/// at once if it could not restart, or if its newest snapshot is lost or doubted.
+///
+/// A replica handles no messages during its snapshot. So only one replica of an application is asked at a
+/// time, and replicas that do not write are preferred.
+///
+/// A replica whose take_snapshot() seems to be a stub is asked again now and then, since its state may just
+/// have been empty.
 /// threads: the member's thread.
 #pragma once
 

@@ -1,5 +1,5 @@
-/// Finds where an application's replicas can start (see order/rebuild.h), and whether the members must
-/// guarantee such a start.
+/// Finds the log position from which each version of an application would restart (order/rebuild.h), and the
+/// version for which the members must always keep such a start.
 /// threads: pure functions.
 #pragma once
 

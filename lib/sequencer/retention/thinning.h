@@ -1,8 +1,8 @@
-/// Chooses the snapshots of an application that the members need not keep.
+/// Chooses which of an application's snapshots the members delete.
 ///
 /// The last two snapshots of each version stay as long as the log after them is kept. A few older ones stay
 /// too, spread over the kept log, so that an operator can go back when a fault has corrupted the newer ones.
-/// A lost snapshot is dropped once the members hold a later one.
+/// A snapshot whose file no member has any more is dropped once the members hold a later one.
 /// threads: pure functions.
 #pragma once
 

@@ -1,4 +1,5 @@
-/// Phrases that several messages about retention share. threads: pure functions.
+/// Phrases that several messages about retention share.
+/// threads: pure functions.
 #pragma once
 
 #include <string>

@@ -18,17 +18,17 @@ inline constexpr std::size_t kUploadsMax = 8;
 template <class... Fields>
 using PendingGroupWith = sbe::Group<"uploads", 6, sbe::Field<"number", 7, std::uint64_t>, Fields...>;
 
-/// The leader periodically tells all members to fetch these snapshots, which it will log when a quorum holds
-/// them. It may still be receiving them. After `logPosition` it logs no snapshot that it has not first
-/// announced in this message.
+/// The leader periodically tells all members to fetch the snapshots that replicas are uploading to it. It
+/// logs each snapshot when a quorum holds it.
+/// logPosition: every snapshot that the leader logs after this position is announced in such a message first.
 /// number: identifies an upload within the term.
 struct PendingSnapshots
     : sbe::Message<cluster::FilesSchema, "PendingSnapshots", 10, cluster::ClusterIdField, cluster::FromField,
           cluster::ToField, sbe::Field<"term", 4, std::int64_t>, sbe::Field<"logPosition", 5, std::int64_t>,
           WithSnapshotFields<PendingGroupWith>> {};
 
-/// Each member periodically sends this to all others, to report which snapshots it holds. The fields are
-/// those of MemberHoldings.
+/// Each member periodically tells all others which snapshots it holds, and how much room it has for the log.
+/// The fields are those of MemberHoldings (peer_holdings.h).
 struct Holdings : sbe::Message<cluster::FilesSchema, "Holdings", 11, cluster::ClusterIdField,
                       cluster::FromField, cluster::ToField, sbe::Field<"diskHigh", 4, std::uint64_t>,
                       sbe::Field<"diskLow", 5, std::uint64_t>, sbe::Field<"allowed", 6, std::int64_t>,
@@ -49,7 +49,7 @@ struct CopyRequest : WithSnapshotFields<CopyRequestWith> {};
 struct CopyRefusal : sbe::Message<cluster::FilesSchema, "CopyRefusal", 13, cluster::ClusterIdField,
                          cluster::FromField, cluster::ToField, sbe::Field<"sessionId", 4, std::int32_t>> {};
 
-/// In the order of their template ids.
+/// The messages above, sorted by template id.
 using CopyMessages = sbe::Messages<PendingSnapshots, Holdings, CopyRequest, CopyRefusal>;
 
 }  // namespace fulmar::sequencer

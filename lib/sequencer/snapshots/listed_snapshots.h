@@ -1,4 +1,5 @@
-/// The snapshots that the applied log lists, and their comparison with a member's files.
+/// Keeps the list of applications' snapshots that a member should hold according to the log, and compares it
+/// with the files that the member has.
 /// threads: single-threaded.
 /// units: lengths in bytes.
 #pragma once

@@ -1,4 +1,4 @@
-/// Writes the claims into a member's snapshot, and loads them from one (order_records_schema.h).
+/// Writes the retention claims into a member's snapshot, and loads them from one (order_records_schema.h).
 /// threads: single-threaded.
 #pragma once
 

@@ -1,4 +1,5 @@
-/// Writes the order into a member's snapshot, and loads it from one (order_records_schema.h).
+/// Writes the order's state (order/order_state.h) into a member's snapshot, and loads it from one
+/// (order_records_schema.h).
 /// threads: single-threaded.
 #pragma once
 

@@ -1,5 +1,5 @@
-/// The records that hold the order's state in a member's snapshot. They come after the cluster's timers and
-/// before its services (cluster/snapshot_schema.h), in the order of this file.
+/// The records that hold the sequencer's state in a member's snapshot. They come after the cluster's timers
+/// and before its services (cluster/snapshot_schema.h), in the sequence in which they are declared here.
 /// threads: plain values, with no shared state.
 #pragma once
 
@@ -14,12 +14,12 @@ using cluster::ClusterTime;
 using cluster::SnapshotSchema;
 using cluster::YesNoType;
 
-/// The last index and its time.
+/// The sequencer's first record: the last index of the order, and the time of that index.
 struct SnapshotOrder : sbe::Message<SnapshotSchema, "SnapshotOrder", 7, sbe::Field<"index", 1, std::uint64_t>,
                            sbe::Field<"timestamp", 2, ClusterTime>> {};
 
-/// One record for each SourceState, sorted by id. A SnapshotDispute follows the block if a replica of the
-/// source has ever diverged. Older builds skip the SnapshotDispute.
+/// One record for each source, sorted by id (SourceState in order/order_state.h). If a replica of the source
+/// has ever diverged, a SnapshotDispute is appended to the record. Older builds skip that part.
 struct SnapshotSource
     : sbe::Message<SnapshotSchema, "SnapshotSource", 8, sbe::Field<"source", 1, std::uint16_t>,
           sbe::Field<"kind", 2, SourceKindType>, sbe::Field<"epoch", 3, std::uint32_t>,
@@ -34,8 +34,10 @@ struct DisputeVerdictType
           sbe::Value<"EVEN", Dispute::Verdict::kEven>,
           sbe::Value<"OUTNUMBERED", Dispute::Verdict::kOutnumbered>> {};
 
-/// The Dispute of a source, as a part of its SnapshotSource record.
-/// settled: an operator has accepted the order up to this index.
+/// Which replicas of an application have diverged (order/dispute.h). It is a part of the application's
+/// SnapshotSource record.
+/// settled: an operator has accepted the logged outputs up to this index.
+/// witnesses: the diverged replicas, each with the index and the two digests that differ.
 struct SnapshotDispute
     : sbe::Message<SnapshotSchema, "SnapshotDispute", 11, sbe::Field<"settled", 1, std::uint64_t>,
           sbe::Field<"verdict", 2, DisputeVerdictType>,
@@ -53,14 +55,18 @@ struct SnapshotReplica
     : sbe::Message<SnapshotSchema, "SnapshotReplica", 10, sbe::Field<"logPosition", 1, std::int64_t>,
           sbe::Data<"replica", 2, sbe::VarAscii>> {};
 
-// The records of Claims follow those of the order. They are written from Level::kHistory on.
+// The following records say what the members keep for applications (order/claims.h). They are written from
+// Level::kHistory on.
 
-/// The highest application id that was assigned, and the place before which the log is released.
+/// Begins the records of the retention claims.
+/// position, atIndex, atTime: the members may purge the log before this place.
+/// lastId: the highest application id that was ever assigned.
 struct SnapshotClaims : sbe::Message<SnapshotSchema, "SnapshotClaims", 16,
                             sbe::Field<"position", 1, std::int64_t>, sbe::Field<"atIndex", 2, std::uint64_t>,
                             sbe::Field<"atTime", 3, std::int64_t>, sbe::Field<"lastId", 4, std::uint32_t>> {};
 
-/// One record for each ClaimedApplication, sorted by id. The place is where the application begins.
+/// One record for each registered application, sorted by id (ClaimedApplication in order/claims.h).
+/// position, atIndex, atTime: the place at which the application begins with an empty state.
 struct SnapshotApplication
     : sbe::Message<SnapshotSchema, "SnapshotApplication", 17, sbe::Field<"position", 1, std::int64_t>,
           sbe::Field<"atIndex", 2, std::uint64_t>, sbe::Field<"atTime", 3, std::int64_t>,
@@ -68,7 +74,8 @@ struct SnapshotApplication
           sbe::Field<"role", 6, ReplicaRoleType>, sbe::Data<"name", 7, sbe::VarAscii>,
           sbe::Data<"principal", 8, sbe::VarBytes>> {};
 
-/// One record for each VersionUse of the preceding SnapshotApplication.
+/// One record for each version of the preceding SnapshotApplication. It says when the log last recorded a
+/// replica of that version (VersionUse in order/claims.h).
 struct SnapshotVersionUse
     : sbe::Message<SnapshotSchema, "SnapshotVersionUse", 18, sbe::Field<"seen", 1, std::int64_t>,
           sbe::Field<"writerSeen", 2, std::int64_t>, sbe::Field<"fromStartSeen", 3, std::int64_t>,
@@ -76,21 +83,23 @@ struct SnapshotVersionUse
 
 template <class... Fields>
 using SnapshotKeptFileWith = sbe::Message<SnapshotSchema, "SnapshotKeptFile", 19, Fields...>;
-/// One record for each KeptSnapshot of the preceding SnapshotApplication.
+/// One record for each snapshot that the members keep of the preceding SnapshotApplication.
 struct SnapshotKeptFile : WithSnapshotFields<SnapshotKeptFileWith> {};
 
-/// One record for each retired name.
+/// One record for each name that an operator has retired, with the place of its last retirement. The record
+/// stays when a writer opens the name again, and isReopened is then set.
 struct SnapshotRetirement
     : sbe::Message<SnapshotSchema, "SnapshotRetirement", 20, sbe::Field<"position", 1, std::int64_t>,
           sbe::Field<"atIndex", 2, std::uint64_t>, sbe::Field<"atTime", 3, std::int64_t>,
           sbe::Field<"isReopened", 4, YesNoType>, sbe::Data<"name", 5, sbe::VarAscii>> {};
 
-/// One record for each OrderAtBranch.
+/// One record for each branch. It holds the place in the order at which the new history began.
 struct SnapshotOrderAtBranch
     : sbe::Message<SnapshotSchema, "SnapshotOrderAtBranch", 21, sbe::Field<"position", 1, std::int64_t>,
           sbe::Field<"atIndex", 2, std::uint64_t>, sbe::Field<"atTime", 3, std::int64_t>> {};
 
-/// One record for each gateway of the preceding SnapshotOrderAtBranch.
+/// One record for each gateway, with its epoch and sequence number at the preceding SnapshotOrderAtBranch.
+/// From it, a gateway with a bookmark learns which of its messages have survived the branch.
 struct SnapshotGatewayAtBranch
     : sbe::Message<SnapshotSchema, "SnapshotGatewayAtBranch", 22, sbe::Field<"sequence", 1, std::uint64_t>,
           sbe::Field<"previous", 2, std::uint64_t>, sbe::Field<"epoch", 3, std::uint32_t>,
@@ -98,16 +107,16 @@ struct SnapshotGatewayAtBranch
 
 template <class... Fields>
 using SnapshotRuleWith = sbe::Message<SnapshotSchema, "SnapshotRule", 23, Fields...>;
-/// One record for each RuleChange of the preceding SnapshotApplication.
+/// One record for each change of the preceding SnapshotApplication's rules, such as a switch or a skip.
 struct SnapshotRule : WithRuleFields<SnapshotRuleWith> {};
-/// This byte follows the SnapshotRule of a switch whose new version has written nothing yet. Older members
-/// ignore it.
+/// Marks a switch that can still be undone, because the new version has written nothing yet. The byte follows
+/// that switch's SnapshotRule. Older members ignore it.
 inline constexpr std::byte kUntriedMark{1};
 
 using ClaimRecords = sbe::Messages<SnapshotClaims, SnapshotApplication, SnapshotVersionUse, SnapshotKeptFile,
     SnapshotRetirement, SnapshotOrderAtBranch, SnapshotGatewayAtBranch, SnapshotRule>;
 
-/// All records of a member's snapshot, in the order of their template ids.
+/// All records of a member's snapshot, sorted by template id.
 using Records = sbe::Messages<cluster::SnapshotBegin, cluster::SnapshotSession, cluster::SnapshotReply,
     cluster::SnapshotTimer, cluster::SnapshotServiceRecord, cluster::SnapshotEnd, SnapshotOrder,
     SnapshotSource, SnapshotSourceWriter, SnapshotReplica, SnapshotDispute, cluster::SnapshotBranch,

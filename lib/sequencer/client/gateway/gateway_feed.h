@@ -1,9 +1,9 @@
-/// Reads the order into a gateway's inbox.
+/// Reads the feed for a gateway, and passes its messages to the gateway's Inbox.
 ///
-/// An answer is delivered with the sequence number of the message that it answers (its cause), which the
-/// inbox learns by reading that message. A replay begins shortly before its first index, so it may meet an
-/// answer whose cause lies earlier. The feed then rewinds to the cause, and delivers nothing twice. If the
-/// members purge that part of the log meanwhile, the feed continues from the oldest place that is left.
+/// The gateway's handler is told which of the gateway's own messages an answer belongs to. The inbox knows
+/// that only if it has read that earlier message. A gateway that resumes in the middle of the log may meet an
+/// answer first. This class then rewinds to the earlier message, and delivers nothing twice. If the members
+/// purge that part of the log meanwhile, it continues from the oldest place that is left.
 /// threads: single-threaded.
 /// errors: error() is permanent.
 #pragma once

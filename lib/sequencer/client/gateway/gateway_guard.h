@@ -1,8 +1,9 @@
 /// Ends a gateway if the log no longer belongs to the history in which the gateway opened
 /// (lib/decisions/0052).
 ///
-/// HistoryGuard checks only what the reader has read. A gateway's opening and its messages may lie far ahead
-/// of that. In a log that lacks them, the gateway's source id, epoch and bookmark are meaningless.
+/// A gateway needs this besides HistoryGuard, which protects only the log that has been read. The gateway's
+/// opening may lie far ahead of what it has read. If a recovery loses that opening, the gateway's source id,
+/// epoch and bookmark are meaningless.
 /// threads: single-threaded.
 /// errors: error() is permanent, and has the reason kOtherHistory.
 #pragma once

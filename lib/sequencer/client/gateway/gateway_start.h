@@ -1,5 +1,8 @@
-/// Finds where a gateway that has just opened begins to read, and how much of its bookmarked run has
-/// survived. A gateway without `from` and without a bookmark sends no request.
+/// Finds the place in the log at which a gateway that has just opened begins to read.
+///
+/// By default that is the gateway's own opening, and no member needs to be asked. If GatewayOptions has a
+/// `from` index or a bookmark, the class asks a member for the place. With a bookmark it first asks whether
+/// the cluster has lost anything since, which gives Gateway::survived().
 /// threads: single-threaded.
 /// errors: error() is permanent.
 #pragma once

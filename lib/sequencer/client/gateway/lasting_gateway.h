@@ -1,6 +1,6 @@
-/// The non-blocking core of a Requester. It opens a gateway, and opens a new one when the cluster has
-/// declared the old one gone or the media driver has ended (lib/decisions/0099). The caller supplies the
-/// driver's client through use().
+/// A gateway that opens itself again when the cluster has declared it gone, or its media driver has ended
+/// (lib/decisions/0099). It never blocks, and is the core of a Requester. The caller passes the media
+/// driver's client to use().
 /// threads: single-threaded.
 /// errors: error() is permanent.
 #pragma once

@@ -1,11 +1,12 @@
-/// Tracks a requester's requests until they end, across all epochs of its gateway.
+/// Keeps the requests of a Requester (fulmar/requester.h) until each is answered, refused or timed out. They
+/// are kept even when the requester's gateway has to open again.
 ///
-/// Requests are sequenced in the order in which they were made, and one application answers them in that
-/// order. So they form a queue with three cursors, and no lookup is needed:
+/// Requests enter the order first in, first out, and one application answers them in the same sequence. So
+/// they form a queue, and no lookup is needed. Three cursors divide the queue:
 ///
-///     first_ ...... unseen_ ...... unsent_ ...... next
-///       in the order     sent           waiting
-///
+///     from first_    seen in the feed, and waiting for their answers
+///     from unseen_   sent, but not yet seen in the feed
+///     from unsent_   not sent yet
 /// threads: single-threaded. The class allocates only when it holds more requests, or longer ones, than ever
 /// before.
 #pragma once

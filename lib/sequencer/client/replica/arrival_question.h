@@ -1,5 +1,6 @@
-/// Polls the leader for the outgoing version's snapshot of a hand-over, so that the snapshot can be fetched
-/// while it is still being uploaded. It stops if the leader does not support the request.
+/// Shortens a hand-over. The new version's replica keeps asking the leader whether the old version has begun
+/// to upload its snapshot, so that it can fetch the snapshot during the upload. It stops asking if the leader
+/// does not support the request.
 /// threads: single-threaded.
 #pragma once
 

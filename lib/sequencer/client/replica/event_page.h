@@ -1,6 +1,6 @@
-/// The crash record that a follower leaves for the next process of its build: the application's call that is
-/// in progress, and the calls that have failed (lib/decisions/0086). The page is plain bytes, and may hold
-/// garbage before recover().
+/// The crash record that a follower leaves for its next process (lib/decisions/0086). It says which call into
+/// the application is in progress, and which calls have failed before. The record is one page of plain bytes,
+/// which may hold garbage until recover() is called.
 /// threads: the follower's thread.
 /// bounds: kRecordsMax failed calls; a further one displaces the oldest.
 #pragma once

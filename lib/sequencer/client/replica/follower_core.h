@@ -1,5 +1,5 @@
-/// The implementation of a follower: it reads the feed into the applications, and sets the order of all other
-/// work in a poll. Each application is a HostedReplica.
+/// Implements Follower (fulmar/sequencer.h). It reads the feed into the applications, and schedules all other
+/// work of a poll. Each application is a HostedReplica.
 /// threads: single-threaded.
 #pragma once
 

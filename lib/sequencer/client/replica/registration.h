@@ -1,4 +1,5 @@
-/// An application's registration with the cluster, from the leader's last answer to a replica's heartbeat.
+/// What a replica knows about its application from the leader's last answer to a heartbeat: the application's
+/// id, where it begins, its kept snapshots, and its rules.
 /// threads: plain values, with no shared state.
 #pragma once
 

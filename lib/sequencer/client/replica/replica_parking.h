@@ -1,9 +1,10 @@
-/// Keeps one replica from repeating the calls that have crashed earlier processes of its build
-/// (lib/decisions/0086).
+/// Keeps a replica from repeating a call into the application that has crashed an earlier process of the same
+/// build (lib/decisions/0086). What it does depends on the call:
 ///
-/// Depending on the call, it parks the follower before a log entry or before on_live, holds back the
-/// replica's start, or lets the replica run without take_snapshot or a hash function. A parked follower reads
-/// no log, but keeps sending heartbeats.
+/// - For an event's handler or on_live(), the follower parks before the call. It then reads no log, but keeps
+///   sending heartbeats.
+/// - For a call during the replica's start, the replica does not start.
+/// - For take_snapshot() or a hash function, the replica runs without that function.
 /// threads: the follower's thread.
 #pragma once
 

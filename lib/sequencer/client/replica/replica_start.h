@@ -1,10 +1,12 @@
 /// Loads the initial state of one application (lib/decisions/0051).
 ///
-/// That state is the newest usable snapshot in the folder or on the members. A snapshot is verified
-/// completely, and against the cluster's history, before the application sees any of it. A snapshot that
-/// fails is reported, and the next one is tried. Without a snapshot the application begins empty at its first
-/// place. The incoming replica of a hand-over fetches its snapshot while that is still being uploaded to the
-/// leader, so the log may not list it yet.
+/// That state is the newest usable snapshot, from the replica's own folder or from the members. A snapshot is
+/// verified completely, and against the cluster's history, before the application sees any of it. A snapshot
+/// that fails is reported, and the next one is tried. Without a snapshot the application begins empty at its
+/// first place.
+///
+/// In a hand-over, the new version's replica fetches the old version's snapshot before the log lists it,
+/// while it is still being uploaded.
 ///
 /// A poll does a bounded amount of work. There is no timeout if no member answers.
 /// threads: single-threaded.

@@ -1,5 +1,6 @@
-/// One replica's part in switches between versions: whether it may run under the leader's rules, and the
-/// snapshot that it must provide for a hand-over (lib/decisions/0121). The SnapshotTaker writes the file.
+/// Does one replica's part when its application switches versions. It decides whether the replica's version
+/// may run, and provides the snapshot that a hand-over needs from it (lib/decisions/0121). The SnapshotTaker
+/// writes the file.
 /// threads: the follower's thread.
 #pragma once
 

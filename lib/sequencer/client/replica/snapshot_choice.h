@@ -1,4 +1,4 @@
-/// Decides in which order a starting replica tries the snapshots of its folder and of the members.
+/// Ranks the snapshots that a starting replica could load, from its own folder and from the members.
 /// threads: pure functions.
 #pragma once
 

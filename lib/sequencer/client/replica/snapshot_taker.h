@@ -1,9 +1,11 @@
-/// Takes the snapshots of a follower's replicas, one at a time, and stores them in the follower's folder.
+/// Takes the snapshots of a follower's replicas, one at a time. Where a snapshot goes depends on its purpose:
 ///
-/// A hand-over's snapshot has priority, and goes only to the members. A snapshot that the leader has asked
-/// for goes to the members and to the folder. The folder also gets a snapshot at each interval. If the
-/// follower has a checker, a snapshot must pass its check before the members or the folder keep it. A
-/// canary's snapshots are only checked.
+///     for a hand-over            to the members; this kind is taken first
+///     at the leader's request    to the members, and to the follower's folder
+///     at `snapshot_interval`     to the follower's folder
+///     of a canary                nowhere; it is only checked
+///
+/// If the follower has a SnapshotChecker, a snapshot is kept only after it has passed that check.
 /// threads: the follower's thread.
 /// errors: a failed snapshot is reported and counted, and the replica continues.
 #pragma once

@@ -1,7 +1,8 @@
 /// Tells the members that a standby runs, so that operators see whether a fail-over would work.
 ///
-/// A standby has no session and does not know who leads, so it sends to every member. The beacon uses
-/// separate streams, because a suspended member of an earlier build stops reading a stream at this message.
+/// A standby has no session and does not know who leads, so it sends to every member. It uses streams of its
+/// own for that. On a shared stream, this message would block all later ones at a suspended member of an
+/// earlier build.
 /// threads: single-threaded.
 /// errors: none, since the standby works without the beacon.
 #pragma once

@@ -1,9 +1,10 @@
 /// Lets an eager replica apply the leader's entries before they are committed (lib/decisions/0097).
 ///
-/// The reader reads the tail: a stream of uncommitted entries from a leader on the same media driver. It
-/// applies an entry only if that directly follows the host's position, in the term that the feed has reached.
-/// The feed later delivers the same entries again. Two entries with the same term and position are equal, so
-/// comparing terms is enough to confirm them.
+/// A leader on the same media driver sends its uncommitted entries on a stream, the tail. An entry is applied
+/// only if it is the next one for the replica, and belongs to the term that the feed has reached.
+///
+/// The feed later delivers the same entries as committed. As in Raft, two entries with the same term and
+/// position are equal, so comparing their terms confirms what was applied.
 /// threads: the follower's thread.
 /// errors: FollowerServices::end() is called if a new leader has dropped entries that were applied.
 #pragma once

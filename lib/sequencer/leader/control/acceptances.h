@@ -1,5 +1,6 @@
-/// Logs that an application's outputs stand, so that no replica compares them again (lib/decisions/0089).
-/// threads: the member's.
+/// Logs an operator's decision to accept an application's logged outputs after its replicas have diverged.
+/// Replicas then no longer compare their own outputs with those before that entry (lib/decisions/0089).
+/// threads: the member's thread.
 #pragma once
 
 #include <optional>

@@ -1,6 +1,6 @@
-/// Operators' commands that go into a sequencer's log. They arrive on a session, which identifies the
-/// operator.
-/// threads: the member's.
+/// Carries out the operators' commands that arrive on a client session, such as halting a source. The
+/// session's login identifies the operator.
+/// threads: the member's thread.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,6 @@
-/// Judges what an application's replicas have said of their own faults: what is wrong, what helps, and
-/// whether gateways wait in vain (lib/decisions/0086).
+/// Diagnoses an application whose code throws, crashes or hangs, from what its replicas report
+/// (lib/decisions/0086). The result has the troubles and their remedies, and says whether any replica can
+/// still answer the gateways.
 /// threads: pure functions.
 #pragma once
 

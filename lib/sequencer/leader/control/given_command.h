@@ -1,5 +1,5 @@
 /// An operator's command as the leader has received it, through a member's directory or on a session.
-/// threads: the member's.
+/// threads: the member's thread.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,6 @@
-/// Finds the state that most outgoing replicas have at a hand-over's place (lib/decisions/0121).
-/// threads: the member's.
+/// Keeps a hand-over from passing on the state of a diverged replica (lib/decisions/0121). The old version's
+/// replicas each report their state hash at the place of the hand-over, and this class finds the majority's.
+/// threads: the member's thread.
 #pragma once
 
 #include <cstdint>

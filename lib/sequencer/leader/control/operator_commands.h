@@ -1,7 +1,9 @@
-/// Carries out the commands of operators who use a member's directory
-/// (cluster_member/operators/operator_commands.h). Commands that arrive on a session are in
-/// control_requests.h, which passes some of them on to this class.
-/// threads: the member's.  bounds: kPendingMax commands wait; more are refused.
+/// Carries out operators' commands to the sequencer, and answers each when the log shows its result.
+///
+/// The member passes on the commands that it receives (cluster_member/operators/operator_commands.h).
+/// Commands on a client session arrive in control_requests.h, which passes some of them to this class too.
+/// threads: the member's thread.
+/// bounds: kPendingMax commands wait; more are refused.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 /// The sequencer's messages between operators' tools and members. They extend cluster/operator_schema.h.
-/// threads: values.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstdint>
@@ -11,10 +11,11 @@
 
 namespace fulmar::sequencer {
 
-/// applied: the last index that the replica has handled. It is 0 while the replica catches up, and on a
-/// member that does not lead.
-/// differsAt: the index at which the replica's digest is `own` and the order's is `logged`, or 0 if they
-/// agree.
+/// Lists the replicas of one application, as a part of SourceGroup.
+/// applied: the last index that the replica has handled. It is 0 while the replica catches up, and in the
+/// answer of a member that does not lead.
+/// differsAt: the index at which the replica has diverged, or 0.
+/// own, logged: the digests of the replica's result and of the logged result at differsAt.
 /// version: the application's version, or -1 if it is not known.
 using ReplicaGroup = sbe::Group<"replicas", 17, sbe::Field<"applied", 18, std::uint64_t>,
     sbe::Field<"differsAt", 23, std::uint64_t, sbe::Since<4>>,
@@ -22,14 +23,19 @@ using ReplicaGroup = sbe::Group<"replicas", 17, sbe::Field<"applied", 18, std::u
     sbe::Field<"logged", 25, std::uint64_t, sbe::Since<4>>,
     sbe::Field<"version", 27, std::int64_t, sbe::Since<5>>,
     sbe::Field<"isEager", 52, std::uint8_t, sbe::Since<8>>, sbe::Data<"name", 19, sbe::VarAscii>>;
-/// sequence, index: the number and the index of the source's last applied message.
-/// taken: the number of its last message in the log, as far as this member knows.
-/// isHeld: its batches wait for an operator, because its replicas differ.
-/// state (an ApplicationState), live, diverged, standbys: only the leader knows these.
-/// logClaim: a LogClaim.
-/// snapshotAge: in nanoseconds, or -1 without a snapshot.
-/// keptFrom: the position from which the members keep the log for it.
-/// recipient, inputs (an InputVerdict): only the leader knows these, of a gateway for one application.
+/// Lists the gateways and applications, as a part of SequencerAnswer.
+/// sequence, index: the sequence number and the index of the source's last applied message.
+/// taken: the sequence number of the source's last message in the log, committed or not.
+/// isHeld: the application's outputs wait for an operator, because its replicas differ.
+/// logClaim: whether the application could restart from this member's log (a LogClaim).
+/// snapshotAge: the age of the application's newest snapshot in nanoseconds, or -1 if it has none.
+/// keptFrom: the position from which the members keep the log for the application.
+///
+/// Only the leader knows these fields:
+/// state: an ApplicationState.
+/// live, diverged, standbys: how many such replicas the application has.
+/// recipient: the application that a gateway writes to, if it writes to only one.
+/// inputs: whether that gateway's messages are taken, held or refused (an InputVerdict).
 using SourceGroup =
     sbe::Group<"sources", 9, sbe::Field<"id", 10, std::uint16_t>, sbe::Field<"kind", 11, SourceKindType>,
         sbe::Field<"isGone", 12, std::uint8_t>, sbe::Field<"epoch", 13, std::uint32_t>,
@@ -53,7 +59,8 @@ struct InputStateType
     : sbe::Enum<"InputState", InputVerdict, sbe::Value<"TAKEN", InputVerdict::kTaken>,
           sbe::Value<"HELD", InputVerdict::kHeld>, sbe::Value<"REFUSED", InputVerdict::kRefused>> {};
 
-/// A sequencer's order, as far as this member has applied it.
+/// The sequencer's status, as far as this member has applied the log. A long list of sources takes several
+/// answers.
 /// clock: the member's clock, in nanoseconds since 1970.
 /// nextSource: the first source that did not fit into this answer, or 0 if none is left.
 /// awaited: the application that the gateways wait for.
@@ -71,17 +78,19 @@ struct SequencerAnswer
           sbe::Field<"endPosition", 39, std::int64_t, sbe::Since<5>>, SourceGroup,
           sbe::Data<"awaited", 22, sbe::VarAscii>, sbe::Since<3>> {};
 
-/// A command that is given through a member's directory. The fields are those of ControlRequest, and only
-/// operator_wire.h reads and writes them. An OperatorAnswer follows when the log shows the result.
+/// An operator's command to the sequencer, given through a member's directory instead of a session. The
+/// member sends an OperatorAnswer when the log shows the result. The fields are those of ControlRequest
+/// (order/schema.h), and only operator_wire.h reads and writes them.
 struct SequencerCommand
     : sbe::Message<cluster::OperatorSchema, "SequencerCommand", 5,
           sbe::Field<"correlationId", 1, std::int64_t>, sbe::Field<"timeout", 2, std::int64_t>,
           sbe::Field<"verb", 3, ControlVerbType>, sbe::Data<"name", 4, sbe::VarAscii>,
           sbe::Data<"replica", 5, sbe::VarAscii>, sbe::Since<5>> {};
 
-/// Lists as many standbys as fit.
+/// Lists the standbys for an operator, as many as fit into one answer.
 /// source: the id of the standby's application.
-/// applied: 0 while the standby catches up, and after it has diverged.
+/// applied: the last index that the standby has handled. It is 0 while the standby catches up, and after it
+/// has diverged.
 struct StandbysAnswer
     : sbe::Message<cluster::OperatorSchema, "StandbysAnswer", 8, sbe::Field<"correlationId", 1, std::int64_t>,
           sbe::Group<"standbys", 2, sbe::Field<"applied", 3, std::uint64_t>,
@@ -91,24 +100,29 @@ struct StandbysAnswer
 
 template <class... Fields>
 using CanaryGroupWith = sbe::Group<"canaries", 2, Fields...>;
-/// Lists as many canaries as fit.
+/// Lists the canaries and their findings for an operator, as many as fit into one answer.
 struct CanariesAnswer
     : sbe::Message<cluster::OperatorSchema, "CanariesAnswer", 13,
           sbe::Field<"correlationId", 1, std::int64_t>, WithCanaryFields<CanaryGroupWith>, sbe::Since<6>> {};
 
 template <class... Fields>
 using ChangeGroupWith = sbe::Group<"changes", 6, Fields...>;
-/// The replicas that do not act as the active version. differsAt is 0 unless they have diverged.
+/// Lists an application's replicas that do not run its active version.
+/// differsAt: the index at which the replica has diverged, or 0.
+/// isWaiting: the replica has no state yet, and waits for a switch to its version.
 using InactiveGroup = sbe::Group<"inactive", 7, sbe::Field<"differsAt", 8, std::uint64_t>,
     sbe::Field<"version", 9, std::uint32_t>, sbe::Field<"isWaiting", 10, std::uint8_t>,
     sbe::Data<"name", 11, sbe::VarAscii>>;
-/// stoppedAt: the index at which its replicas throw, or 0.  changes: the last ones.
+/// Lists the applications with their versions, as a part of VersionsAnswer.
+/// active: the active version.
+/// stoppedAt: the index of the event at which the application's replicas throw, or 0.
+/// changes: the most recent changes of the application's rules, such as switches and skips.
 using VersionedGroup = sbe::Group<"applications", 2, sbe::Field<"stoppedAt", 3, std::uint64_t>,
     sbe::Field<"active", 4, std::uint32_t>, sbe::Field<"isOptional", 5, std::uint8_t>,
     sbe::Field<"isSkippable", 13, std::uint8_t>, WithRuleFields<ChangeGroupWith>, InactiveGroup,
     sbe::Data<"name", 12, sbe::VarAscii>>;
 
-/// Lists as many applications as fit.
+/// Tells an operator about the applications' versions and skips, for as many applications as fit.
 struct VersionsAnswer : sbe::Message<cluster::OperatorSchema, "VersionsAnswer", 25,
                             sbe::Field<"correlationId", 1, std::int64_t>, VersionedGroup, sbe::Since<6>> {};
 
@@ -119,10 +133,11 @@ using KeptApplicationGroup = sbe::Group<"applications", 25, sbe::Field<"firstInd
     sbe::Field<"isRequired", 29, std::uint8_t>, WithSnapshotFields<KeptSnapshotGroupWith>,
     sbe::Data<"name", 31, sbe::VarAscii>>;
 
-/// A RetentionView (retention/retention_view.h). The elements of its three groups are numbered together.
-/// oldestIndex: the last index before the member's log.
-/// limitedBy: a member's id, or -1.
-/// nextItem: the first element that did not fit into this answer, or 0 if none is left.
+/// Tells an operator how much log the member keeps, and for whom (RetentionView, retention/retention_view.h).
+/// oldestIndex: the member has the order after this index.
+/// limitedBy: the member whose disk makes `limit` lower than `log-max`, or -1.
+/// nextItem: where the next answer must continue, or 0 if this one is complete. The items are numbered
+/// through all three lists: alarms, holders and applications.
 struct RetentionAnswer
     : sbe::Message<cluster::OperatorSchema, "RetentionAnswer", 12,
           sbe::Field<"correlationId", 1, std::int64_t>, sbe::Field<"oldestIndex", 2, std::uint64_t>,
@@ -139,7 +154,7 @@ struct RetentionAnswer
               sbe::Data<"detail", 22, sbe::VarAscii>>,
           KeptApplicationGroup, sbe::Since<6>> {};
 
-/// Lists as many replicas that check no snapshots as fit.
+/// Lists the replicas that do not test their snapshots by loading them, as many as fit into one answer.
 struct UncheckedAnswer
     : sbe::Message<cluster::OperatorSchema, "UncheckedAnswer", 38,
           sbe::Field<"correlationId", 1, std::int64_t>,
@@ -147,8 +162,10 @@ struct UncheckedAnswer
               sbe::Data<"application", 4, sbe::VarAscii>, sbe::Data<"name", 5, sbe::VarAscii>>,
           sbe::Since<7>> {};
 
-/// Lists as many gateways and replicas as fit, of those that have told their layout::Placement.
-/// replica: It is empty for a gateway.
+/// Tells an operator how the gateways and replicas run. It lists those that have reported this, as many as
+/// fit.
+/// placement: the writer's kind of port, its core, and whether it spins (layout/placement.h).
+/// replica: the replica's name. It is empty for a gateway.
 struct PlacementsAnswer
     : sbe::Message<cluster::OperatorSchema, "PlacementsAnswer", 42,
           sbe::Field<"correlationId", 1, std::int64_t>,

@@ -1,6 +1,6 @@
-/// What operators ask of a sequencer, and what they are told. Each meaning has its own field here.
-/// operator_wire.h converts these types to and from the released messages.
-/// threads: values.
+/// The types of operators' commands and questions to a sequencer, and of the commands' outcomes.
+/// operator_wire.h converts them to and from the messages on the wire.
+/// threads: plain values, with no shared state.
 #pragma once
 
 #include <cstddef>

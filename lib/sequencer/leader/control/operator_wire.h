@@ -1,7 +1,9 @@
-/// Converts operators' commands, outcomes and questions (operator_types.h) to and from the released messages.
+/// Converts operators' commands, outcomes and questions (operator_types.h) to and from the messages on the
+/// wire.
 ///
-/// Those messages give some fields several meanings, and tell some facts only in English. Released tools and
-/// members depend on that. Only operator_wire.cc knows these encodings (lib/decisions/0136).
+/// Those messages use some fields for several purposes, and carry some facts only as English text. They
+/// cannot change, because released tools and members depend on them. Only operator_wire.cc knows these
+/// encodings (lib/decisions/0136).
 /// threads: pure functions.
 #pragma once
 

@@ -1,11 +1,12 @@
-/// Carries out operators' commands to applications: promote a standby, take snapshots, or release a held
-/// application. The leader appends an Instruction, which replicas and members read from the log. It answers
-/// the operator when the log shows the result.
+/// Carries out the operators' commands that replicas must act on: promote a standby, take snapshots, or
+/// release a held application. The leader appends an Instruction, which the replicas read from the log. It
+/// answers the operator when the log shows the result.
 ///
-/// Replicas take their snapshots one after another. A replica handles no messages during its snapshot, so the
-/// others keep the application running. A replica that takes none fails the command, but the others are still
-/// asked. Registered replicas get no Instruction: the retention asks them, and the members keep the result.
-/// threads: the member's.
+/// Replicas take their snapshots one after another, because a replica handles no messages during its
+/// snapshot. If one replica fails to take a snapshot, the command fails, but the others are still asked. A
+/// replica that uploads its snapshots to the members gets an ask instead of an Instruction
+/// (retention/snapshot_asks.h).
+/// threads: the member's thread.
 #pragma once
 
 #include <cstddef>

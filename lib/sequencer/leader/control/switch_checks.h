@@ -1,7 +1,8 @@
-/// Decides whether an application can switch or skip, and when a hand-over ends.
+/// Checks whether an application can switch to another version or skip a message now, and whether a hand-over
+/// has the snapshots that it needs.
 /// threads: pure functions.
-/// errors: one line for the operator. kResourceTemporarilyUnavailable means that it may pass when all replicas
-/// have registered, or when those that have ended are forgotten.
+/// errors: one line for the operator. With kResourceTemporarilyUnavailable the check may succeed soon, once
+/// the leader knows which replicas are running.
 #pragma once
 
 #include <optional>

@@ -1,7 +1,9 @@
-/// Logs the changes of applications' rules (order/rules.h): those that operators ask for, and those that
-/// follow from what replicas say. It decides only when its last entry is applied, and does nothing below
-/// Level::kFast.
-/// threads: the member's.
+/// Runs switches of versions and skips on the leader, by logging the changes of applications' rules
+/// (order/rules.h). An operator asks for some changes, and others follow from the replicas' heartbeats, such
+/// as the end of a hand-over.
+///
+/// It makes a decision only after its previous entry has been applied. It does nothing below Level::kFast.
+/// threads: the member's thread.
 #pragma once
 
 #include <map>

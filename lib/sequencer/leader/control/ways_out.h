@@ -1,5 +1,8 @@
-/// Decides whether an application can leave an active version that does not serve (lib/decisions/0087).
-/// threads: pure functions.  errors: as in switch_checks.h.
+/// Decides how an application can switch to another version when its active version crashes or cannot start
+/// (lib/decisions/0087). A normal switch is impossible then, because it needs a live replica. Instead the
+/// switch begins where a replica is parked, or the last switch is undone.
+/// threads: pure functions.
+/// errors: as in switch_checks.h.
 #pragma once
 
 #include "sequencer/leader/control/switch_checks.h"

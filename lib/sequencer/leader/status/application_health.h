@@ -1,6 +1,6 @@
-/// How a sequencer's applications are doing, as its leader sees them. Counters, warnings and `fulmar
-/// sequencer status` all show this.
-/// threads: the member's.
+/// Computes an application's health as the leader sees it: its state, its replicas, its lag and the age of
+/// its snapshot. The counters, the warnings and `fulmar sequencer status` all use this result.
+/// threads: the member's thread.
 #pragma once
 
 #include <cstddef>

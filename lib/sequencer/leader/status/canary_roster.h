@@ -1,5 +1,6 @@
-/// The canaries that have reported to this member lately. Only the status and the counters read it.
-/// threads: the member's.  bounds: kMax. Further canaries run, but are not shown.
+/// Keeps the latest report of each canary, for the status and the counters.
+/// threads: the member's thread.
+/// bounds: kMax canaries. Further ones run, but are not shown.
 #pragma once
 
 #include <algorithm>

@@ -1,9 +1,13 @@
-/// Counters that show whether a sequencer serves its users: its inputs, its applications and its gateways.
+/// Defines the counters that a member shows about its sequencer: whether gateways' messages are taken, and
+/// how each application and gateway is doing.
 ///
-/// A key has the cluster's id and then this member's id, as in member_counters.h. The key of a counter about
-/// an application or a gateway continues with that name. Only the leader knows most of the values. They are
-/// -1 on every other member, so a member that has lost the leadership shows nothing stale.
-/// threads: the member's.  bounds: kApplicationsShownMax, kGatewaysShownMax and kHoldersShownMax.
+/// A counter's key holds the cluster's id and the member's id, as in member_counters.h. For a counter about
+/// an application or a gateway, the name of that source follows.
+///
+/// Only the leader knows most of the values. They are -1 on every other member, so a member that has lost the
+/// leadership shows nothing stale.
+/// threads: the member's thread.
+/// bounds: kApplicationsShownMax, kGatewaysShownMax and kHoldersShownMax.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
-/// Warns in one line each time another replica of an application differs from the order.
-/// threads: the member's.
+/// Prints a one-line warning on the leader for each replica that diverges.
+/// threads: the member's thread.
 #pragma once
 
 #include <cstdint>

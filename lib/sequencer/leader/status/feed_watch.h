@@ -1,6 +1,8 @@
-/// Finds the gateways that the feed does not reach. The leader cannot see that, so they tell it
-/// (lib/decisions/0125). That is only shown.
-/// threads: the member's.  bounds: one mark for each source.
+/// Tracks the gateways that can send but receive nothing from the feed (lib/decisions/0125). The leader
+/// cannot observe that, so the gateways report it. The result is shown to operators, and changes nothing
+/// else.
+/// threads: the member's thread.
+/// bounds: one entry for each source.
 #pragma once
 
 #include <algorithm>

@@ -1,8 +1,11 @@
-/// Finds applications that answer each other without end (lib/decisions/0091). That is only shown.
+/// Detects applications that answer each other's messages in an endless loop (lib/decisions/0091). The result
+/// is shown to operators, and the leader does not stop the loop.
 ///
-/// A probe follows the answers to everything up to one index, the answers to those, and so on. They soon die
-/// out in a sound system, and the next probe begins. In a loop they keep returning to the same applications.
-/// threads: the member's.  bounds: kRunsMax. A batch outside the probe costs one comparison.
+/// The watch picks an index, and follows the answers to the messages up to it, then the answers to those, and
+/// so on. Normally this chain ends soon, and the watch picks a new index. In a loop the chain keeps returning
+/// to the same applications.
+/// threads: the member's thread. A batch outside the chain costs one comparison.
+/// bounds: kRunsMax ranges of messages in the chain.
 #pragma once
 
 #include <array>

@@ -1,5 +1,6 @@
 /// Keeps the counters of counters.h up to date. On the leader it also warns of the problems that they show.
-/// threads: the member's.  errors: a counter that the driver refuses is left out.
+/// threads: the member's thread.
+/// errors: a counter that the driver refuses is left out.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,6 @@
-/// Tells operators how the gateways and replicas are placed (layout/placement.h).
-/// threads: the member's.
+/// Encodes the answer that tells operators how each gateway and replica runs: its kind of port, its core, and
+/// whether it spins (layout/placement.h).
+/// threads: the member's thread.
 #pragma once
 
 #include "sequencer/leader/control/operator_types.h"

@@ -1,7 +1,7 @@
-/// The standbys and the replicas' versions that a sequencer's leader has heard of. They are only shown to
-/// operators, and no decision depends on them. They are not in the log, so a new leader begins with an empty
-/// roster.
-/// threads: the member's.  bounds: kStandbysMax, because a standby needs no session to announce itself.
+/// Remembers which standbys are running, and which version each replica runs, for the status and the
+/// counters. No decision depends on this. It is not in the log, so a new leader begins with an empty roster.
+/// threads: the member's thread.
+/// bounds: kStandbysMax standbys. They have no session, so the limit on sessions does not bound them.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 /// Encodes what a member reports to operators about the log that it keeps.
-/// threads: the member's.
+/// threads: the member's thread.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,7 @@
-/// The troubles that follow from the applications' states and from what becomes of gateways' messages. Tools
-/// derive the same from the status or the counters, and the member needs them to find its cause.
-/// threads: the member's.
+/// Finds the sequencer's troubles, such as an application without a live replica, or gateways whose messages
+/// are refused. The member needs them to tell which of all its troubles is the root cause. Tools derive the
+/// same troubles from the status or the counters.
+/// threads: the member's thread.
 #pragma once
 
 #include "fulmar/time.h"

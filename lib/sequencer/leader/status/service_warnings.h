@@ -1,5 +1,6 @@
-/// Warns on the leader's output when inputs stop, and when an application may be unable to start again.
-/// threads: the member's.
+/// Prints a warning on the leader when it stops taking gateways' messages, and when an application is in
+/// danger of losing the log that it needs to restart.
+/// threads: the member's thread.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,9 @@
-/// Finds the applications that have unhandled messages and make no progress: a handler hangs, or the last
-/// replica has died and its session has not timed out yet. That is only shown. The leader goes on waiting,
-/// since a slow replica is not a dead one.
-/// threads: the member's.
+/// Detects applications that have unhandled messages and make no progress. Either a handler hangs, or the
+/// last replica has died and its session has not timed out yet.
+///
+/// A stall is only shown to operators. The leader refuses no message because of it, since the replica may
+/// just be slow.
+/// threads: the member's thread.
 #pragma once
 
 #include <algorithm>

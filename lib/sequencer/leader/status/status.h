@@ -1,5 +1,6 @@
-/// Encodes what a member reports to operators about the order.
-/// threads: the member's.
+/// Encodes a member's answers to `fulmar sequencer status`: the gateways and applications, the standbys, and
+/// the canaries.
+/// threads: the member's thread.
 #pragma once
 
 #include <cstddef>

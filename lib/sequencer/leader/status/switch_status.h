@@ -1,5 +1,6 @@
-/// Encodes what a member reports to operators about versions and skips.
-/// threads: the member's.
+/// Encodes the answer that tells operators each application's active version, and its recent switches and
+/// skips.
+/// threads: the member's thread.
 #pragma once
 
 #include "sequencer/leader/control/operator_types.h"

@@ -1,6 +1,9 @@
-/// Tells operators which snapshots count without a check (lib/decisions/0088). That is no trouble, because
-/// released programs check none.
-/// threads: the member's.
+/// Lists, for operators, the replicas that do not test their snapshots by loading them (lib/decisions/0088).
+/// It also explains why a planned hand-over could lose state unnoticed.
+///
+/// Such a replica is not reported as a trouble, because programs built with earlier releases never run that
+/// test.
+/// threads: the member's thread.
 #pragma once
 
 #include <string>
