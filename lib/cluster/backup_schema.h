@@ -16,10 +16,10 @@ struct BackupSchema : sbe::Schema<"fulmar.cluster.backup", 7119, 2,
                           sbe::Description<"The requests of backups, and their answers.">> {};
 
 /// A backup reports that it has the log up to `position`, and asks the leader to log that as a BackupReached.
+/// historyHigh, historyLow: the id of that log's history.  name: the backup's name.
 /// head: the hash of the backup's newest manifest.
-/// expected: the head that the backup's claim has now, or empty if there is no claim yet. The leader logs the
-/// report only if this is right (compare-and-set). So a backup cannot overwrite another backup's claim, or
-/// undo its own retirement.
+/// expected: the `head` of its last logged report, or empty for the first one. The leader ignores the report
+/// if the log has another head, so a backup can neither replace another's claim nor undo its retirement.
 /// goesOn: 1 if the backup runs continuously, 0 if it ends when it has caught up.
 struct ReportBackup
     : sbe::Message<BackupSchema, "ReportBackup", 1, sbe::Field<"historyHigh", 1, std::uint64_t>,
@@ -27,7 +27,7 @@ struct ReportBackup
           sbe::Field<"goesOn", 7, std::uint8_t, sbe::Since<2>>, sbe::Data<"name", 4, sbe::VarUtf8>,
           sbe::Data<"head", 5, sbe::VarBytes>, sbe::Data<"expected", 6, sbe::VarBytes>> {};
 
-/// Asks the leader to log a BackupRetired. If the members' configuration names admins, only they may send it.
+/// Asks the leader to end a backup's claim. If the members are configured with admins, only those may ask.
 struct RetireBackup : sbe::Message<BackupSchema, "RetireBackup", 2, sbe::Data<"name", 1, sbe::VarUtf8>> {};
 
 struct ListBackups : sbe::Message<BackupSchema, "ListBackups", 3> {};

@@ -17,8 +17,8 @@ struct ComparisonSchema : sbe::Schema<"fulmar.cluster.comparison", 7105, 1,
 /// units: bytes
 inline constexpr std::size_t kComparedTextMax = 480;
 
-/// One entry of the sender's configuration: `member` is at `address`, and clients reach it at `ingress`.
-/// isReached: the sender has opened a session with the member there, so the address works for the sender.
+/// One entry of the sender's configuration: members reach `member` at `address`, and clients at `ingress`.
+/// isReached: the sender has opened a session with `member` at `address`, so that address works.
 struct ListedMember : sbe::Message<ComparisonSchema, "ListedMember", 1, ClusterIdField, FromField, ToField,
                           sbe::Field<"member", 4, std::int32_t>, sbe::Field<"isReached", 5, YesNoType>,
                           sbe::Data<"address", 6, sbe::VarUtf8>, sbe::Data<"ingress", 7, sbe::VarUtf8>> {};

@@ -15,7 +15,7 @@ namespace fulmar::cluster {
 struct ConfirmEnd : sbe::Message<VisitSchema, "ConfirmEnd", 20> {};
 
 /// The answer to a ConfirmEnd. Everything that was committed before the request lies before `position`.
-/// term: the leadership term of the message that ends at `position`.
+/// term: the leadership term of the log entry that ends at `position`.
 struct EndConfirmed : sbe::Message<VisitSchema, "EndConfirmed", 21, sbe::Field<"position", 1, std::int64_t>,
                           sbe::Field<"term", 2, std::int64_t>> {};
 

@@ -15,7 +15,7 @@ struct LevelSchema : sbe::Schema<"fulmar.cluster.levels", 7114, 1,
 /// A member sends this when a session begins, and then several times a second.
 /// newestLevel: the highest level that the sender's build supports.
 /// firstLevel: the level that the sender is configured to give a new cluster.
-/// usedUntil: how far the sender's log holds entries of its present history (used_log.h).
+/// usedUntil: the end of the sender's log, without trailing entries that only begin a term (used_log.h).
 /// branches: where each history of the sender's log begins. The oldest ones may be left out.
 struct LevelReport
     : sbe::Message<LevelSchema, "LevelReport", 1, ClusterIdField, FromField, ToField,

@@ -1,8 +1,8 @@
-/// The messages about adding and removing members. They exist from Level::kFast on. Only MemberSeat is a log
-/// entry, and the sequencer's readers skip it.
+/// The messages about adding and removing members. They need level 3 of the log. MemberSeat is a log entry,
+/// which the sequencer's readers skip. The other messages are never logged.
 ///
-/// The names on the wire cannot change, so they differ from those in the rest of the code: a "seat" is a
-/// MemberRecord, and its "part" is a MemberRole.
+/// The names in this schema are released and cannot change. What it calls a "seat" is a MemberRecord in the
+/// rest of the code, and what it calls a "part" is a MemberRole.
 /// threads: plain values, with no shared state.
 #pragma once
 
@@ -18,7 +18,7 @@ struct SeatSchema : sbe::Schema<"fulmar.cluster.seats", 7140, 1,
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kFast;
 };
 
-/// The log entry that holds a MemberRecord (member_record.h), with the same fields.
+/// The log entry that holds a member record. MemberRecord (member_record.h) explains the fields.
 struct MemberSeat : sbe::Message<SeatSchema, "MemberSeat", 1, sbe::Field<"term", 1, std::int64_t>,
                         sbe::Field<"position", 2, std::int64_t>, sbe::Field<"memberId", 3, std::int32_t>,
                         sbe::Field<"part", 4, std::uint8_t>, sbe::Data<"address", 5, sbe::VarAscii>,
@@ -30,7 +30,7 @@ struct MemberSeat : sbe::Message<SeatSchema, "MemberSeat", 1, sbe::Field<"term",
 struct SeatKnown : sbe::Message<SeatSchema, "SeatKnown", 2, ClusterIdField, FromField, ToField,
                        sbe::Data<"seat", 4, sbe::VarBytes>> {};
 
-/// The addresses of a new member. This message follows an OperatorRequest whose verb is ADD.
+/// Follows an OperatorRequest that adds a member, and gives the new member's addresses for peers and clients.
 struct SeatWanted : sbe::Message<SeatSchema, "SeatWanted", 3, sbe::Data<"address", 1, sbe::VarAscii>,
                         sbe::Data<"ingress", 2, sbe::VarAscii>> {};
 

@@ -1,4 +1,4 @@
-/// The messages by which members keep out a member that returns with a disk from before a recovery.
+/// The messages by which a cluster refuses a member that returns with a disk that a recovery has given up.
 ///
 /// A recovery lets a cluster continue after it has lost a quorum of its disks. It gives up the missing disks
 /// for good (raft/given_up_disks.h). Older builds are not sent these messages (ProtocolVersion).

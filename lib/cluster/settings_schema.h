@@ -14,8 +14,8 @@ struct SettingsSchema : sbe::Schema<"fulmar.cluster.settings", 7141, 2,
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kSettings;
 };
 
-/// The sender's settings, which the recipient compares with its own.
-/// durability: a raft::Durability.
+/// The sender's settings, such as the log's term length and MTU. The recipient compares them with its own.
+/// durability: when an entry counts as stored (a raft::Durability).
 /// ingress: the address at which the sender serves clients. It is empty if that is the sender's address in
 /// the configuration's [members], and `*` if there are several addresses.
 /// isOutside: 1 if the sender leads, and the recipient is not in its committed membership.

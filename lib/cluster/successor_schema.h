@@ -13,7 +13,7 @@ struct SuccessorSchema : sbe::Schema<"fulmar.cluster.successor", 7161, 1,
 };
 
 /// The leader sends this when its choice changes, and then several times a second.
-/// term: the sender's leadership term.
+/// term: the sender's leadership term.  successor: the id of the chosen follower.
 struct SuccessorNamed : sbe::Message<SuccessorSchema, "SuccessorNamed", 1, ClusterIdField, FromField, ToField,
                             sbe::Field<"term", 4, std::int64_t>, sbe::Field<"successor", 5, std::int32_t>> {};
 

@@ -28,7 +28,7 @@ inline constexpr std::size_t kVisitMessageMax = std::size_t{24} * 1024;
 /// The longest request or answer of a bulk visitor.
 inline constexpr std::size_t kVisitBulkMessageMax = std::size_t{96} * 1024;
 inline constexpr std::size_t kVisitTicketMax = 512;
-/// The limit for credentials and for challenges.
+/// The most bytes of a login's credentials, and of an authenticator's challenge.
 inline constexpr std::size_t kVisitCredentialsMax = 2048;
 
 /// The parameters of the streams between a visitor and a member.
@@ -82,37 +82,37 @@ struct VisitRequest : sbe::Message<VisitSchema, "VisitRequest", 1, sbe::Field<"v
 
 /// The kind of a VisitAnswer, which says what its `bytes` hold.
 enum class VisitStep : std::uint8_t {
-    kAnswer = 0,       ///< the answer to the request, or the text of the fault
+    kAnswer = 0,       ///< The bytes are the answer to the request, or the text of the fault.
     kWorking = 1,      ///< The request is a repetition, and the member is still working on it.
     kLoginNeeded = 2,  ///< The request's ticket is missing, or is not valid any more.
     kChallenge = 3,    ///< Answers a VisitLogin with the authenticator's challenge.
     kTicket = 4,       ///< Answers a VisitLogin with the ticket.
     kRejected = 5,     ///< Answers a VisitLogin with the reason for its rejection, as text.
-    /// The bytes are the present membership, as a MembersNow (member_record_schema.h). The member sends this
-    /// before an answer if the membership has changed.
+    /// The bytes are the present membership, as a MembersNow (member_record_schema.h). If the membership has
+    /// changed, the member sends this step first, and the answer afterwards.
     kMembers = 6,
     kHistory = 7,  ///< A HistoryNotice. It precedes the first answer, and the answer to each VisitHello.
 };
 
-/// The envelope of an answer.
-/// step: a VisitStep.
-/// fault: a VisitFault.
-/// leaderId: -1 if the member knows no leader.
-/// leader: the leader's `host:port` for clients. It is set only with kNotLeader.
+/// The envelope of an answer. It repeats the request's visitorId and requestId.
+/// step: what `bytes` hold (a VisitStep).
+/// fault: why the request has failed (a VisitFault).
+/// leaderId: the leader's member id, or -1 if the member knows no leader.
+/// leader: the leader's `host:port` for clients. It is set only with VisitFault::kNotLeader.
 struct VisitAnswer : sbe::Message<VisitSchema, "VisitAnswer", 2, sbe::Field<"visitorId", 1, std::uint64_t>,
                          sbe::Field<"requestId", 2, std::int64_t>, sbe::Field<"leaderId", 3, std::int32_t>,
                          sbe::Field<"step", 4, std::uint8_t>, sbe::Field<"fault", 5, std::uint8_t>,
                          sbe::Data<"leader", 6, sbe::VarAscii>, sbe::Data<"bytes", 7, sbe::VarBytes>> {};
 
-/// Asks for a ticket.
-/// isResponse: the credentials answer the challenge to an earlier VisitLogin with the same requestId.
+/// Logs a visitor in with its `credentials`, and asks for a ticket that proves the login in later requests.
+/// isResponse: 1 if the credentials answer the challenge to an earlier VisitLogin with the same requestId.
 struct VisitLogin : sbe::Message<VisitSchema, "VisitLogin", 3, sbe::Field<"visitorId", 1, std::uint64_t>,
                         sbe::Field<"requestId", 2, std::int64_t>, sbe::Field<"isBulk", 3, std::uint8_t>,
                         sbe::Field<"isResponse", 4, std::uint8_t>, sbe::Data<"endpoint", 5, sbe::VarAscii>,
                         sbe::Data<"credentials", 6, sbe::VarBytes>> {};
 
-// The cluster's own requests. Except for VisitHello, they need a login, and only a member that serves backups
-// answers them.
+// The following requests belong to the cluster itself, and not to a layer. All but VisitHello need a login,
+// and are answered only by a member that is configured to serve backups.
 
 /// A request that asks for nothing. A visitor sends it to log in, if the member requires a login, or to learn
 /// the present membership and history.
@@ -138,14 +138,14 @@ struct Described
 
 /// Asks for up to `max` bytes of the committed log from `position` on. The answer is a LogChunk.
 /// cluster_client::LogDownload sends these requests.
-/// framePosition: the start of a frame, at or shortly before `position`.
-/// historyHigh, historyLow: unless they are 0, a member of another history refuses the request.
+/// framePosition: the start of a frame at or shortly before `position`, where the member begins to read.
+/// historyHigh, historyLow: the expected history, or 0 for any. A member of another one refuses the request.
 struct ReadLog
     : sbe::Message<VisitSchema, "ReadLog", 7, sbe::Field<"position", 1, std::int64_t>,
           sbe::Field<"framePosition", 2, std::int64_t>, sbe::Field<"historyHigh", 3, std::uint64_t>,
           sbe::Field<"historyLow", 4, std::uint64_t>, sbe::Field<"max", 5, std::int32_t>> {};
 
-/// The answer to a ReadLog. It is shorter than requested only if it ends at commitPosition.
+/// The answer to a ReadLog. It is shorter than requested only if the committed log ends (commitPosition).
 /// bytes: the log's stream from `position` on, including the frames' headers. The body of a padding frame is
 /// filled with zeros.
 /// timeNs: the member's clock.
@@ -153,7 +153,7 @@ struct LogChunk : sbe::Message<VisitSchema, "LogChunk", 8, sbe::Field<"position"
                       sbe::Field<"commitPosition", 2, std::int64_t>, sbe::Field<"timeNs", 3, std::int64_t>,
                       sbe::Data<"bytes", 4, sbe::VarBytes>> {};
 
-/// Asks for a part of the member's own snapshot at `position`, and is answered by a FileChunk.
+/// Asks for up to `max` bytes at `offset` of the member's snapshot at `position`. The answer is a FileChunk.
 struct ReadSnapshot : sbe::Message<VisitSchema, "ReadSnapshot", 9, sbe::Field<"position", 1, std::int64_t>,
                           sbe::Field<"offset", 2, std::int64_t>, sbe::Field<"max", 3, std::int32_t>> {};
 

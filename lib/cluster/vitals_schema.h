@@ -18,10 +18,10 @@ struct VitalsSchema : sbe::Schema<"fulmar.cluster.vitals", 7109, 3,
 struct VitalsQuestion : sbe::Message<VitalsSchema, "VitalsQuestion", 1, ClusterIdField, FromField, ToField,
                             sbe::Field<"askedAt", 4, std::int64_t>> {};
 
-/// The answer to a VitalsQuestion.
-/// clock: the sender's wall clock, in nanoseconds since 1970.
-/// standing: a Standing (health/member_health.h).
-/// signs: flags for the sender's conditions, such as a disk that is nearly full (Sign, in the same header).
+/// Answers a VitalsQuestion, and repeats its askedAt. `clock` is the sender's wall clock, in ns since 1970.
+/// standing: whether the sender is a voter, is catching up, and so on (Standing in health/member_health.h).
+/// isSnapshotFailing: 1 if the sender's last snapshot has failed.
+/// signs: flags for the sender's conditions, such as a disk that is nearly full (Sign in member_health.h).
 /// layerState: a byte that the sender's layer shares with the other members (Layer::state_for_peers()).
 /// placement: the sender's kind of port, its core, and whether it spins (layout/placement.h).
 struct VitalsAnswer
@@ -40,10 +40,10 @@ struct LinkVitalsSchema : sbe::Schema<"fulmar.cluster.links", 7178, 1,
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kLinks;
 };
 
-/// The state of a member's encrypted links. A member whose driver has a `secure-dir` sends this before each
+/// The state of a member's sealed links. A member whose driver has a `secure-dir` sends this before each
 /// VitalsAnswer.
-/// mode: a layout::LinkMode.
-/// troubles: see health/trouble_list.h.
+/// mode: whether the driver accepts, sends or requires sealed packets (a layout::LinkMode).
+/// troubles: the troubles of those links, encoded as in health/trouble_list.h.
 struct LinkVitals : sbe::Message<LinkVitalsSchema, "LinkVitals", 1, ClusterIdField, FromField, ToField,
                         sbe::Field<"mode", 4, std::uint8_t>, sbe::Data<"troubles", 5, sbe::VarBytes>> {};
 

@@ -1,6 +1,6 @@
-/// Everything that a member does for its clients. Every member takes their requests to connect, and redirects
-/// them to the leader. The leader puts their messages into the log, fires the services' timers, answers
-/// queries, and sends the replicated state's replies.
+/// Everything that a member does for its clients. A member that does not lead only redirects them to the
+/// leader. The leader puts their messages into the log, fires the services' timers, answers queries, and
+/// sends the replicated state's replies.
 /// threads: the member's thread.
 /// errors: error() is permanent.
 #pragma once

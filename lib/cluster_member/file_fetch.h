@@ -1,7 +1,7 @@
 /// Receives one file at a time from another member's FileServer, and makes it durable under a temporary name.
 /// The owner sends the request and checks the content.
 /// threads: the member's thread.
-/// errors: failure() concerns one transfer; error() is permanent.
+/// errors: failure() ends only the present transfer, whereas error() is permanent.
 #pragma once
 
 #include <cstdint>

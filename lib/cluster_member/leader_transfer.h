@@ -1,6 +1,6 @@
-/// Transfers the leadership to another member when this one should not lead any more. That is so when it
-/// shuts down, cannot replicate, is unreachable for clients, has another state than a quorum, or is to be
-/// demoted or removed.
+/// Transfers the leadership to another member when this one should not lead any more. A leader does so if it
+/// is shutting down, if it cannot replicate, if clients cannot reach it, if its state differs from a
+/// quorum's, or if an operator demotes or removes it.
 /// threads: the member's thread.
 #pragma once
 

@@ -2,7 +2,7 @@
 /// its own, with the log's positions. It follows the growing log until it is stopped, or until the reader has
 /// taken nothing for a second although more is available.
 /// threads: the member's thread.
-/// errors: see trouble(), once is_over() is true.
+/// errors: once is_over() is true, trouble() says why the replay has failed, or is empty.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 /// Shortens a fail-over. A leader names the follower that starts an election first if the leader fails. A
-/// member that is likely to lead soon asks its driver for a leader's streams, so that they are ready when it
-/// is elected. Nothing is sent on them before that, and they are dropped if no election follows.
+/// member that is likely to lead soon creates a leader's streams in advance, so that they are ready when it
+/// is elected. It sends nothing on them until it leads, and drops them if no election follows.
 /// threads: the member's thread.
 #pragma once
 

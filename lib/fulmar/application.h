@@ -39,13 +39,13 @@ inline constexpr SourceId kEverybody = 0;
 
 /// A message in the order. `bytes` stay valid until the handler returns, however long that takes.
 struct Sequenced {
-    std::uint64_t index = 0;   ///< 1, 2, 3 ...; all tools identify a message by its index
-    std::int64_t time_ns = 0;  ///< since 1970; later than the time of every earlier index
-    SourceId from = 0;
-    SourceId to = kEverybody;
+    std::uint64_t index = 0;     ///< 1, 2, 3 ...; all tools identify a message by its index
+    std::int64_t time_ns = 0;    ///< since 1970; later than the time of every earlier index
+    SourceId from = 0;           ///< the source that wrote the message
+    SourceId to = kEverybody;    ///< the source that the message is addressed to
     std::uint64_t sequence = 0;  ///< the writer's sequence number for this message
     std::uint64_t cause = 0;     ///< index of the message that this one answers; 0: none
-    std::uint64_t answers = 0;   ///< the cause's sequence number if the reader wrote the cause; else 0
+    std::uint64_t answers = 0;   ///< if the reader wrote the cause, its sequence number for it; else 0
     bool is_refused = false;     ///< the reader's own message was refused; `bytes` say why
     std::span<const std::byte> bytes{};
 
@@ -69,10 +69,10 @@ enum class SourceEvent : std::uint8_t {
 /// The actions that a handler can take. An application must have no other outputs.
 class Turn {
   public:
-    /// The time of the event that is being handled. In on_timer it is the timer's deadline, or the time of
-    /// the last message if that is later.
+    /// The time of the event that is being handled. In on_timer it is the timer's deadline, unless the
+    /// previous message has a later time. So the time never goes back.
     [[nodiscard]] virtual std::int64_t time_ns() const = 0;
-    /// Sends to the writer of the event that is being handled. It does nothing in on_timer or for a refusal.
+    /// Sends to the writer of the event being handled. It does nothing in on_timer, or for a refused message.
     virtual void reply(std::span<const std::byte> bytes) = 0;
     /// Sends to one source, such as the other side of a trade.
     virtual void send(SourceId to, std::span<const std::byte> bytes) = 0;
@@ -128,33 +128,33 @@ class Application {
     virtual void on_live(std::uint64_t index) { (void)index; }
 
     /// Writes the next part of the state, about `bytes_wanted` bytes, and returns true after the last part.
-    /// The library calls nothing else until then. Replicas with equal states must write equal records.
+    /// No other callback runs between the parts. Replicas with equal states must write equal records.
     /// errors: the snapshot fails if a record is empty or longer than SnapshotWriter::kRecordMax, or if this
-    /// function throws. Drop any iterator before throwing, because messages may then change the state. Before
-    /// the next snapshot the library finishes the failed one: it calls this function until it returns true,
-    /// and discards those records.
+    /// function throws. Messages may then change the state, so drop any saved iterator before throwing. The
+    /// next snapshot must start from the beginning, so the library first calls this function until it returns
+    /// true, and discards those records.
     [[nodiscard]] virtual bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) = 0;
     /// Receives the records of a snapshot, before any other call. `version` is the version of the application
     /// that wrote them.
-    /// errors: return what is wrong with the record.
+    /// errors: return an error that says what is wrong with the record.
     [[nodiscard]] virtual Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) = 0;
-    /// A hash of the whole state, computed from scratch. The library uses it to verify snapshots. Replicas
-    /// also compare it with each other, unless they have a running_hash().
+    /// A hash of the whole state, computed from scratch. The library uses it to verify snapshots. It also
+    /// uses it to compare the replicas' states, unless the application has a running_hash().
     [[nodiscard]] virtual std::uint64_t state_hash() const = 0;
 
     // ---- switching versions and skipping messages, with `fulmar sequencer switch` and `skip`
 
-    /// Override this if the build can act as every version from the returned one up to its own. Such a build
-    /// switches between those versions in place, without a snapshot. It must answer, hash its state and write
-    /// its snapshots exactly as the active version does.
+    /// Override this if the build can also act as older versions, and return the oldest. The build then
+    /// switches between the versions from that one to its own in place, without a snapshot. It must answer,
+    /// hash its state and write its snapshots exactly as the active version does.
     [[nodiscard]] virtual std::optional<std::uint32_t> oldest_version() const { return std::nullopt; }
     /// Tells a build that has an oldest_version() which version to act as from now on. The first call
     /// precedes load_snapshot() and all events. Each later call is a switch in place, to a newer or an older
     /// version, and may convert the state.
     virtual void on_version(std::uint32_t version) { (void)version; }
-    /// Like take_snapshot(), but writes the records that an older version can load. The library calls it when
-    /// an operator goes back to that version by a hand-over. It must write at least one record. Here a record
-    /// may be empty, and the older version then does not receive it.
+    /// Like take_snapshot(), but writes records that the given older version can load. The library calls it
+    /// when an operator goes back to that version by a hand-over. It must write at least one record. An empty
+    /// record counts for that, and is not passed to the older version.
     /// errors: return why these records cannot be written. The switch is then cancelled.
     [[nodiscard]] virtual Result<bool> take_older_snapshot(
         std::uint32_t /*version*/, SnapshotWriter& /*writer*/, std::size_t /*bytes_wanted*/) {
@@ -171,7 +171,7 @@ class Application {
 
     /// Override this to make comparisons cheap. It returns a hash of the whole state, which the application
     /// updates with each change, also in load_snapshot(). RunningHash (fulmar/running_hash.h) maintains such
-    /// a hash. The library adds the timers to it. All replicas of one version that have a running hash must
+    /// a hash. It need not cover the timers. All replicas of one version that have a running hash must
     /// compute it in the same way.
     [[nodiscard]] virtual std::optional<std::uint64_t> running_hash() const { return std::nullopt; }
     /// The number of indexes between two comparisons of the replicas' states, 1,048,576 by default. The

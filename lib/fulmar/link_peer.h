@@ -1,5 +1,5 @@
-/// The identity and role of the driver at the other end of an encrypted link. They come from its certificate
-/// and from the `roles` file.
+/// The identity and role of the driver at the other end of an encrypted link. The identity comes from its
+/// certificate, and the role from the `roles` file.
 /// threads: plain values, with no shared state.
 #pragma once
 

@@ -5,9 +5,9 @@
 ///     return fulmar::follow_checked<fulmar::Pipeline>(
 ///         "engine", 2, argc, argv, stages, std::make_shared<Engine>());
 ///
-/// The first stage receives the order's messages. Every stage, from the first to the last, receives
-/// on_source(), on_live(), and the refusals of what any stage has written. Each stage has its own timers, and
-/// may write into the order. The snapshot and the state hash cover all stages.
+/// The first stage receives the order's messages. All stages receive on_source(), on_live() and refusals,
+/// whichever stage wrote the refused message. Each stage has its own timers, and may write into the order.
+/// The snapshot and the state hash cover all stages.
 /// threads: the application's thread. Nothing is allocated per message after a warm-up.
 #pragma once
 
@@ -72,9 +72,9 @@ class Stage : public Application {
 
   protected:
     /// Calls the next stage's on_message(), whose replies go to `message.from`. The message may be a changed
-    /// copy. Call it any number of times from on_message(), on_timer() or on_source(). Refusals are not
-    /// passed on, because every stage receives them anyway.
-    /// errors: in a pipeline, it throws std::logic_error if it is called from anywhere else.
+    /// copy. Call pass() any number of times from on_message(), on_timer() or on_source(). It does not pass a
+    /// refusal on, because every stage receives refusals anyway.
+    /// errors: in a pipeline, it throws std::logic_error if it is called outside those three callbacks.
     void pass(const Sequenced& message);
 
   private:

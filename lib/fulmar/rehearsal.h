@@ -34,22 +34,22 @@ struct Findings {
     struct Difference {
         Kind kind = Kind::kOutputs;
         std::uint64_t index = 0;
-        /// The message that the application received at `index`. It is empty if the event there was not such
-        /// a message, or if the log's answer came so late that the rehearsal had dropped the message.
+        /// The message that the application received at `index`. It is empty if another kind of event has
+        /// that index, or if the log's output came so late that the rehearsal had dropped the message.
         std::optional<Message> input{};
         std::uint64_t equal = 0;        ///< the number of equal outputs before the first that differs
         std::vector<Message> logged{};  ///< the log's outputs from the first that differs, up to kOutputsKept
-        std::vector<Message> own{};
-        std::uint64_t logged_hash = 0;
-        std::uint64_t own_hash = 0;
-        std::string failure{};  ///< for kSnapshot: why the snapshot failed
+        std::vector<Message> own{};     ///< the build's outputs from the first that differs
+        std::uint64_t logged_hash = 0;  ///< for kState: the hash in the log
+        std::uint64_t own_hash = 0;     ///< for kState: the build's hash
+        std::string failure{};          ///< for kSnapshot: why the snapshot failed
     };
 
     std::uint64_t outputs = 0;  ///< the log's outputs that were compared
-    std::uint64_t states = 0;   ///< the state hashes that were compared; only the build's own version counts
+    std::uint64_t states = 0;   ///< the log's state hashes that were compared: those of the build's version
     std::uint64_t differences = 0;
     std::vector<Difference> first{};  ///< the first differences, up to kDifferencesKept
-    std::uint64_t snapshots = 0;  ///< the build's own snapshots that were checked; only follow() does that
+    std::uint64_t snapshots = 0;      ///< the build's own snapshots that were checked; 0 except in follow()
 };
 
 struct ReplayOptions {
@@ -63,9 +63,9 @@ struct ReplayOptions {
     /// The program that reads the files for the replay. It is searched in PATH, and prints its progress to
     /// stderr.
     std::string tool = "fulmar";
-    /// If set, a build that supports several versions acts as this one for the whole replay. By default a
-    /// build acts as its own version. But if the log has a switch from or to that version, the build follows
-    /// the log's switches.
+    /// If set, a build that supports several versions acts as this one for the whole replay. If not set, the
+    /// build follows the log's switches, provided that one of them is from or to the build's own version.
+    /// Otherwise it acts as its own version throughout.
     std::optional<std::uint32_t> act_as{};
 };
 
@@ -79,7 +79,7 @@ struct ReplayOutcome {
     Verdict verdict = Verdict::kUnknown;
     Findings findings{};
     std::uint64_t from = 0;  ///< the first index that was compared
-    std::uint64_t to = 0;
+    std::uint64_t to = 0;    ///< the last index that was handled
     /// How many outputs the build wrote after the log's last output. They do not count as differences.
     std::uint64_t cut_off = 0;
     std::optional<Error> error{};           ///< why the replay has ended early, or has compared nothing

@@ -37,8 +37,8 @@ struct Answer {
     };
 
     Outcome outcome = Outcome::kRefused;
-    /// Meaningful after a timeout. If true, the application has handled the request or will do so. If false,
-    /// the request may still enter the order.
+    /// Meaningful only with Outcome::kTimedOut. If true, the application has handled the request or will do
+    /// so. If false, the request may still enter the order later.
     bool is_in_order = false;
     std::uint64_t index = 0;  ///< the request's index in the order, or 0 if that is not known
     /// The application's answer. For the other outcomes, one line of text that says why there is no answer.
@@ -76,8 +76,8 @@ struct RequesterOptions {
     /// back off on a DPDK port, and otherwise sleep until they are woken. `--fulmar-idle` overrides this
     /// option.
     std::string idle{};
-    /// If true, open() starts a driver on a thread of its own when no directory is named and no driver runs
-    /// in the default one. The program must link a driver library.
+    /// If true, and no driver's directory is named and no driver runs in the default directory, open() starts
+    /// a media driver on a thread of its own. The program must then link a driver library.
     bool starts_driver = false;
 };
 
@@ -139,8 +139,8 @@ class Requester {
     /// The words of the command line that were not for the requester, without the program's name.
     [[nodiscard]] const std::vector<std::string>& arguments() const;
     /// Why the requester has ended for good: a newer gateway has its name, an operator has halted it, the
-    /// cluster has lost a part of its order, or the cluster has purged messages that `on_message` has not
-    /// received. After EndReason::kOtherHistory even answered requests may have been undone.
+    /// members have purged messages that `on_message` has not received, or the cluster has lost a part of its
+    /// order. That loss is EndReason::kOtherHistory, and may have undone even answered requests.
     [[nodiscard]] const std::optional<Error>& error() const;
     [[nodiscard]] EndReason end_reason() const;
 

@@ -37,9 +37,9 @@ struct SequencerOptions {
     /// The members' client addresses: `id=host:port`, separated by commas. A member's feed uses that port
     /// plus 4.
     std::string members;
-    /// The channel on which members reach this process; port 0 means any port. If it keeps its default and
-    /// the members are on other machines, open() and join() use the address that reaches them
-    /// (fulmar/route.h).
+    /// The channel on which members reach this process; port 0 means any port. The default is on loopback. If
+    /// the members are on other machines, open() and join() replace the default with the local address that
+    /// has a route to them (fulmar/route.h).
     std::string channel{kLocalChannel};
     Duration connect_timeout = seconds(10);
     CredentialsSupplier credentials;
@@ -54,37 +54,37 @@ struct GatewayOptions {
     /// Messages to this gateway are replayed from this index on, before new ones arrive. 0: no replay.
     /// An index beyond the end of the order replays nothing either, and is reported to on_error.
     std::uint64_t from = 0;
-    /// Lets a restarted gateway resume: pass what Gateway::bookmark() returned before the restart. Messages
-    /// are then replayed from the bookmark on, or from the first lost index if the cluster has lost log
-    /// before it. `from` overrides that. Gateway::survived() says what the cluster still has.
+    /// Lets a restarted gateway resume: pass what Gateway::bookmark() returned before the restart. The replay
+    /// begins after the bookmark's index, or after Gateway::Survived::index if the cluster has lost log that
+    /// the gateway had read. If `from` is not 0, the replay begins at `from` instead.
     std::optional<Bookmark> bookmark{};
     /// If true, connect_timeout limits only open(). An open gateway then keeps its messages for as long as
     /// the cluster is unreachable, and reports the outage to on_error.
     bool waits_for_cluster = false;
-    /// If set, only this application gets the gateway's messages. Only this application or a full log can
-    /// then make the leader delay or refuse them. open() fails with EndReason::kRefused if the cluster has no
-    /// such application.
+    /// If set, the gateway's messages go only to this application. Other applications then cannot delay them,
+    /// unless the log is full. open() fails with EndReason::kRefused if the cluster has no application of
+    /// this name.
     std::string application{};
 };
 
 class Gateway {
   public:
     /// The last message that the previous gateway of this name got into the order. Whatever that gateway sent
-    /// later is not in the order, and never will be. An open() that fails does not count as a gateway.
+    /// later is not in the order, and never will be. A gateway whose open() failed does not count.
     struct Previous {
         std::uint64_t sequence = 0;  ///< 0: there is no such message
         std::uint64_t index = 0;
     };
     /// For a gateway that resumes from a bookmark: what the cluster still has from before the restart.
     struct Survived {
-        /// Normally the bookmark's index. If the history has changed, it is the last index that has survived,
-        /// and all later ones are lost. Answers after this index may be delivered again.
+        /// The bookmark's index, unless the cluster has lost log before that index. Then it is the last index
+        /// that has survived, and messages after it may be delivered again.
         std::uint64_t index = 0;
         /// The gateway's messages up to this sequence number, in the bookmark's epoch, are in the order. It
         /// is 0 if that whole epoch is lost.
         std::uint64_t sequence = 0;
-        /// True if the cluster was recovered or restored since the bookmark. It is also true if the cluster
-        /// has lost the bookmark's index or epoch, because they were only in memory.
+        /// True if the cluster was recovered or restored since the bookmark was taken. It is also true if the
+        /// members held the bookmark's index or epoch only in memory, and have lost it.
         bool is_history_changed = false;
     };
     /// A handler may take as long as it needs. However, the cluster declares a gateway gone if it is not
@@ -112,7 +112,7 @@ class Gateway {
     [[nodiscard]] const Previous& previous() const;
     /// Empty if the gateway was opened without a bookmark.
     [[nodiscard]] const std::optional<Survived>& survived() const;
-    /// The place after the last message that the handler has received.
+    /// Returns the place after the last message that the handler has received, for GatewayOptions::bookmark.
     [[nodiscard]] Bookmark bookmark() const;
     [[nodiscard]] SourceId id() const;
     /// Sends to everybody, and returns the message's sequence number, from 1 on. It fails if too many
@@ -154,15 +154,15 @@ struct FollowerOptions {
     /// If false, the replica computes its outputs but sends none. With a `replica` name it is then a standby
     /// until `fulmar sequencer promote`. Without a name it is an observer.
     bool writes = true;
-    /// This replica's own folder for snapshots. It caches the snapshots that the members keep, and makes a
-    /// restart quicker. With a folder, a snapshot is also taken every `snapshot_interval` and by close().
+    /// This replica's own folder for snapshots, or empty for none. It caches the members' snapshots, so a
+    /// restart is quicker. With a folder, a snapshot is also taken every `snapshot_interval` and by close().
     std::string snapshots;
     Duration snapshot_interval = seconds(60);
     /// If true, connect_timeout does not end the follower. It waits for the cluster, and reports that to
     /// on_error.
     bool waits_for_cluster = false;
-    /// If true, the follower neither loads snapshots from the members nor sends them any. Without a folder,
-    /// it replays the order from the application's first index at every start.
+    /// If true, the follower neither loads snapshots from the members nor sends them any. Without a
+    /// `snapshots` folder, it replays the order from the application's first index at every start.
     bool from_start = false;
     /// If true, an observer registers its applications with the cluster. The members then keep the
     /// applications' snapshots and the log after them. Replicas that have a name always register.
@@ -175,8 +175,8 @@ struct FollowerOptions {
     /// be empty.
     bool canary = false;
     /// If true, a replica whose version is not the active one waits with an empty state, until `fulmar
-    /// sequencer switch` hands the state over to it. Once an application has had a switch, its replicas do so
-    /// even without this option.
+    /// sequencer switch` hands the state over to it. The option matters only before an application's first
+    /// switch. After that, such replicas always wait.
     bool awaits_switch = false;
     /// If true, gateways neither wait for the application nor are refused because of it. The log records this
     /// setting once all running replicas of the application agree on it.
@@ -186,9 +186,9 @@ struct FollowerOptions {
     /// binary and libraries.
     std::string build{};
     /// If true, a writing replica on the leader's media driver handles messages before they are committed, so
-    /// that a request and its answer share one sync. Its applications must have no effects outside the order.
-    /// The follower ends with EndReason::kMustRestart if a new leader drops such a message. On any other
-    /// driver this option has no effect.
+    /// that a request and its answer share one sync. A new leader may drop such a message, and the follower
+    /// then ends with EndReason::kMustRestart. So its applications must have no effects outside the order.
+    /// The option has no effect on a driver other than the leader's.
     bool is_eager = false;
 };
 
@@ -196,8 +196,8 @@ struct FollowerOptions {
 /// added.
 class Follower {
   public:
-    /// Reads nothing before the first poll. If nothing arrives within connect_timeout after that, error() is
-    /// set. Time spent in applications, such as loading a snapshot, does not count.
+    /// Creates a follower, which begins to read at its first poll. If nothing arrives within connect_timeout
+    /// from then on, error() is set. Time spent in applications, such as loading a snapshot, does not count.
     /// errors: the folder for snapshots cannot be used, or another replica uses it.
     [[nodiscard]] static Result<std::unique_ptr<Follower>> join(Client& client, FollowerOptions options);
     /// Like the overload above, and sets `reason` to why it failed, or to kNone after success.
@@ -234,8 +234,8 @@ class Follower {
     /// What a canary has found so far. It is null unless this is a canary of that application, and is valid
     /// until close().
     [[nodiscard]] const Findings* findings(std::string_view group) const;
-    /// Leaves the cluster. With a `snapshots` folder the follower first takes a last snapshot, unless it has
-    /// handled uncommitted messages.
+    /// Leaves the cluster. With a `snapshots` folder the follower first takes a last snapshot. An eager
+    /// replica skips that snapshot if its state includes uncommitted messages.
     void close();
 
   private:
@@ -249,8 +249,8 @@ inline constexpr int kRestartStatus = 75;
 /// The main() of a program that runs one application; `--help` lists its flags. It waits for the media driver
 /// and the cluster. Unlike follow_checked(), it checks snapshots only with `--check-snapshots`. It returns:
 /// - 0 after SIGINT or SIGTERM, 1 after a failure, and kRestartStatus if the state must be discarded;
-/// - the value of `--halt-status` if an operator halts or retires the application. Without that flag it
-///   returns 1, unless it uses a cluster file: then it waits for a signal;
+/// - `--halt-status` (default 1) if an operator halts or retires the application. With a cluster file and
+///   without that flag, it waits for a signal instead, so that no supervisor restarts the program;
 /// - with `--replay`, the verdict of replay() (fulmar/rehearsal.h).
 int follow(std::string_view group, std::uint32_t version, Application& application, int argc, char** argv);
 

@@ -40,7 +40,7 @@ class SequencerBench {
         std::string text;           ///< where and how replicas differ; empty if they agree
         std::uint64_t index = 0;    ///< the last index of the order
         std::uint64_t outputs = 0;  ///< the number of messages that applications wrote into the order
-        std::uint64_t crashes = 0;
+        std::uint64_t crashes = 0;  ///< the crashes of replicas that the bench has simulated
         std::uint64_t snapshots = 0;
         std::uint64_t switches = 0;
     };
@@ -56,8 +56,8 @@ class SequencerBench {
     SequencerBench& operator=(const SequencerBench&) = delete;
 
     void group(std::string_view name, Factory factory, GroupOptions options);
-    /// Tests an upgrade: gives an application a second build with a higher version. Each run() switches to it
-    /// and back, in place if that build can act as both versions, and otherwise by hand-overs.
+    /// Tests an upgrade: gives an application a second build with a higher version. run() switches to it, and
+    /// back unless `goes_back` is false. A build that acts as only one version is switched by a hand-over.
     void upgrade(std::string_view name, Factory factory, UpgradeOptions options);
     void watch(Watch watch);
     /// Runs the test: a gateway writes `inputs` messages into the order, while replicas crash and restart.

@@ -28,7 +28,7 @@ namespace fulmar {
 
 class ServiceApplication final : public Application {
   public:
-    /// `interval` is the value that hash_interval() returns.
+    /// `interval` is the number of indexes between comparisons of the replicas' states (hash_interval()).
     explicit ServiceApplication(
         std::unique_ptr<ClusterService> service, std::optional<std::uint64_t> interval = std::nullopt)
         : service_(std::move(service)), interval_(interval) {}

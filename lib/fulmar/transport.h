@@ -31,8 +31,8 @@ namespace fulmar {
 
 struct TransportOptions {
     /// The port of an embedded driver, as in fulmard's `--port`: `udp`, `memif:server:/path`,
-    /// `af_xdp:eth1,ip=10.0.0.2/24`, `pci:...`. If empty, the transport attaches to a driver that is named or
-    /// running, and otherwise starts one on `udp`.
+    /// `af_xdp:eth1,ip=10.0.0.2/24`, `pci:...`. If empty, the transport attaches to the driver in `dir` or in
+    /// the default directory. If no directory is named and no driver runs, it starts one on `udp`.
     std::string port{};
     /// Pins the calling thread to this core, and keeps the program's other threads off it.
     int cpu = kAnyCpu;
@@ -53,8 +53,8 @@ struct TransportOptions {
 
 class Transport {
   public:
-    /// errors: kGeneric with one line of text if the port does not open, the core does not exist, or no
-    /// driver is found.
+    /// errors: ErrorCode::kGeneric with one line of text if the port does not open, the core does not exist,
+    /// or no driver is found.
     [[nodiscard]] static Result<Transport> open(TransportOptions options = {});
     /// Like the overload above, but `--fulmar-port`, `--fulmar-cpu`, `--fulmar-idle` and `--dir` override the
     /// options. arguments() returns the rest of the command line.
@@ -80,8 +80,8 @@ class Transport {
     [[nodiscard]] Result<ExclusivePublication*> publish(const std::string& channel, std::int32_t stream_id);
 
     /// Sends a message at once. While the stream has no subscriber or is back-pressured, the call polls and
-    /// retries for up to `wait`. Inside a handler it polls only the driver. Returns the result of the last
-    /// offer.
+    /// retries for up to `wait`. Inside a handler it polls only the driver, so no handler is re-entered.
+    /// Returns the result of the last offer.
     [[gnu::always_inline]] OfferResult send(
         ExclusivePublication& publication, std::span<const std::byte> message, Duration wait = seconds(10)) {
         return finish_send(publication, message, wait, publication.offer(message));

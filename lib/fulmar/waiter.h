@@ -63,14 +63,14 @@ class Waiter {
     Waiter(Waiter&& other) noexcept;
     Waiter& operator=(Waiter&& other) noexcept;
 
-    /// Wakes the loop when any image of the client gets a frame or ends, when the driver sends an event, and
-    /// when a back-pressured publication gets room. The loop must poll a client that has no thread of its
-    /// own.
+    /// Makes the waiter wake when any image of the client gets a frame or ends, when the driver sends an
+    /// event, and when a back-pressured publication gets room. If the client has no thread of its own, the
+    /// loop must poll it.
     void watch(Client& client);
-    /// Wakes for packets, commands, offers and timers of an inline driver, which the loop must poll. A driver
-    /// with threads of its own needs no watching.
+    /// Makes the waiter wake for the packets, commands, offers and timers of an inline driver, which the loop
+    /// must poll. A driver with threads of its own needs no watching.
     void watch(MediaDriver& driver);
-    /// Wakes while a descriptor is readable. The loop must read it. Call forget() before closing it.
+    /// Wakes the loop while `descriptor` is readable. The loop must read it, and forget() it before closing.
     void watch(int descriptor);
     void forget(int descriptor);
 

@@ -1,4 +1,4 @@
-/// Finds out how near the log that is kept for a backup is to its limit, in a cluster without a sequencer.
+/// Compares the amount of log that is kept for a backup with its limit, in a cluster without a sequencer.
 /// threads: pure functions.  units: bytes
 #pragma once
 

@@ -1,5 +1,5 @@
-/// The time that a leader writes into the log, which never goes back. It jumps forward to the time of the
-/// quorum's clocks. If it is ahead of them, it loses one millisecond a second, so timers keep firing.
+/// The time that a leader writes into the log. It never goes back. If it is behind the quorum's clocks, it
+/// jumps forward. If it is ahead, it runs 0.1 % slower instead of stopping, so that timers keep firing.
 /// threads: one owner.  units: ns since 1970
 #pragma once
 

@@ -1,12 +1,12 @@
-/// Finds and describes differences between members that should be alike, and says whether this member may
-/// lead.
+/// Finds and describes differences between members that should be alike. A member that differs from a quorum
+/// must not lead.
 ///
 /// Members compare their addresses, their shared settings, their services, and the hashes of their states.
 /// For the hashes, the leader names the end of its log several times a second. Each member applies the log up
 /// to that position and sends its hash. A follower that has passed the position already looks the hash up.
 ///
-/// A member whose services or state differ from a quorum's is *apart*, and serves no clients. Members send
-/// their services first in each session, so a candidate knows those of all its voters.
+/// A member whose services or state differ from a quorum's is *apart*, and serves no clients. Each session
+/// begins with the list of services, so a candidate knows the services of all that vote for it.
 ///
 /// threads: the member's.
 #pragma once

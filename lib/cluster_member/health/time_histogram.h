@@ -1,9 +1,9 @@
-/// A histogram of the time that one position of the log takes to reach another, such as from append to
+/// A histogram of how long a log entry takes from one stage to the next, such as from its append to its
 /// commit. It times one sample at a time, so a duty cycle costs two comparisons at any load.
 ///
 /// No sample begins while another is open, so a stall would count only once, however many clients it delays
-/// (coordinated omission). A long sample therefore also counts those that would have begun meanwhile at the
-/// recent rate.
+/// (coordinated omission). To correct that, a long sample also adds the samples that would have begun
+/// meanwhile at the recent rate.
 /// threads: one owner.
 #pragma once
 

@@ -1,7 +1,7 @@
 /// Keeps the list of the members' addresses (MemberOptions::members) current when operators add members.
 ///
-/// A member learns addresses from its stored log, from its replicated state, and from the other members. It
-/// needs the others after it was down, because it cannot get the log from a leader whose address it lacks.
+/// A member learns addresses from its stored log, from its replicated state, and from the other members. Only
+/// the others can tell it the address of a leader that was added while it was down.
 ///
 /// An address is used only while its member belongs to the cluster. So a restored copy of a cluster does not
 /// contact the members of the original.

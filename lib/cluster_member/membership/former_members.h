@@ -1,5 +1,5 @@
-/// Keeps out a member that returns after a recovery has continued the cluster without that member's disk
-/// (raft/given_up_disks.h). It also notices when the others keep this member out for the same reason.
+/// Refuses a member that returns with a disk that a recovery has given up (raft/given_up_disks.h). It also
+/// notices when the others refuse this member for the same reason.
 ///
 /// Each member sends its disk's id when a session begins. So a returning member is refused before it asks for
 /// a vote, and all its messages are ignored. supersession.h decides what the refused member does.

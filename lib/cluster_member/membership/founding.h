@@ -1,8 +1,8 @@
 /// Keeps a member with an empty directory from founding a second cluster (lib/decisions/0075).
 ///
-/// Such a member may not know the other members, if they were added after its configuration was written. So
-/// members send a MemberCall to each silent member of their membership. A member that receives a call founds
-/// no cluster, and learns the caller's address.
+/// Such a member cannot find its cluster if the present members were added after its configuration was
+/// written. So the cluster finds it: each member sends a MemberCall to any member that has gone silent. A
+/// member that receives a call founds no cluster, and learns the caller's address.
 /// threads: the member's thread.
 #pragma once
 

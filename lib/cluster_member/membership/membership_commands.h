@@ -1,5 +1,5 @@
 /// Checks the operators' commands that change the members, and logs each as a MemberRecord. MembershipSteps
-/// carries the records out, also under the next leader.
+/// then changes the membership to match the records, even if the leader changes meanwhile.
 /// threads: the member's thread, while it leads and serves.
 /// errors: one line that says why the command is refused; kResourceTemporarilyUnavailable if the same command
 /// may succeed in a moment.

@@ -1,5 +1,5 @@
-/// Groups the parts of a member that track which cluster it is in, which other members belong to that
-/// cluster, and changes of the membership.
+/// Constructs and owns the parts of a member that deal with membership. They track which cluster the member
+/// is in, who the other members are, and which members are being added or removed.
 /// threads: the member's thread.
 #pragma once
 

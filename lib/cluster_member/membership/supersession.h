@@ -4,9 +4,9 @@
 /// - An operator has recovered the other cluster from this one, while this one's members were unreachable.
 /// - This cluster was founded by mistake, and the other one is older and lists one of its members.
 ///
-/// The leader then suspends this cluster, until an operator overrides that with `resume`. A member without a
-/// leader exits instead. A cluster that was restored from a backup never stops its original, since the
-/// restore may be only a test.
+/// The leader then suspends this cluster, until an operator runs `resume`. A member that has no leader to do
+/// so exits. A cluster that was restored from a backup never stops the cluster that the backup came from,
+/// since the restore may be only a test.
 /// threads: the member's thread.
 /// errors: error() is permanent.
 #pragma once

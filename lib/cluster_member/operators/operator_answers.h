@@ -1,4 +1,4 @@
-/// Encodes a member's answers to its operators. The bytes of an answer are valid until the next one.
+/// Encodes a member's answers to its operators. The bytes are valid until the next answer is encoded.
 /// threads: the member's thread.
 #pragma once
 

@@ -1,11 +1,11 @@
-/// Answers operators who ask for the status over the network, and takes admins' commands from there.
+/// Answers operators who ask for the status over the network, and receives admins' commands that way.
 ///
 /// Every member answers, also without a leader. A request logs in as a client does, but opens no session, so
 /// a question writes nothing into the log. Requests come on a stream of their own, and do not wait behind
 /// clients.
 /// threads: the member's thread.
 /// errors: error() is permanent.
-/// bounds: kVisitorsMax tools at a time. Another one is not answered, and asks again.
+/// bounds: kVisitorsMax tools at a time. A further tool gets no answer, and asks again.
 #pragma once
 
 #include <cstddef>

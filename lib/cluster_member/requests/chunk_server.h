@@ -2,8 +2,8 @@
 /// cluster_client::ChunkDownload is the other end.
 ///
 /// threads: the member's thread. It may be destroyed only together with the Storage.
-/// errors: they go to the visitor: kGone for a file that is not there, kRefused for one that cannot be read.
-/// bounds: kFilesMax open files and kReadsMax requests. Another request is told kAgain.
+/// errors: the visitor gets VisitFault::kGone for a missing file, and kRefused for an unreadable one.
+/// bounds: kFilesMax open files and kReadsMax requests. A further request gets VisitFault::kAgain.
 #pragma once
 
 #include <cstddef>

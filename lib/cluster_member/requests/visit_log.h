@@ -1,11 +1,11 @@
 /// Answers visitors with parts of the committed log, which it reads from the files and checks.
 /// cluster_client::LogDownload is the other end.
 ///
-/// A request that begins where an earlier one ended uses that one's reader, which has read ahead.
+/// A request that begins where an earlier one ended reuses its reader, which has already read ahead.
 /// threads: the member's thread. It may be destroyed only together with the Storage.
-/// errors: they go to the visitor: kGone before the start of the log, kAgain where the files cannot be read,
-/// so that another member is asked.
-/// bounds: kReadersMax readers. Another request is told kAgain.
+/// errors: the visitor gets VisitFault::kGone for a position before the log's start. If the files cannot be
+/// read, it gets VisitFault::kAgain, so that it asks another member.
+/// bounds: kReadersMax readers. A request that needs a further one gets VisitFault::kAgain.
 #pragma once
 
 #include <cstddef>

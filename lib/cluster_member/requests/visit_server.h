@@ -6,7 +6,7 @@
 /// threads: the member's thread.
 /// errors: error() is permanent.
 /// bounds: kClientsMax normal and kBulkClientsMax bulk visitors. A further visitor displaces the one that has
-/// been silent longest, which gets a place again with its next request.
+/// been silent longest. The displaced visitor is admitted again with its next request.
 #pragma once
 
 #include <cstddef>

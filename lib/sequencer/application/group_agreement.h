@@ -8,10 +8,10 @@
 ///     yielding     It drops its own outputs in favour of the logged ones, equal or not, and writes nothing.
 ///     rehearsing   It is under test, so a Comparison counts its differences. It never writes or diverges.
 ///
-/// Yielding exists because an operator can accept the logged outputs after a divergence (lib/decisions/0089).
-/// A replica that starts before the entry of that acceptance yields until it reads the entry. A replica of a
-/// registered application also yields once it has diverged, so it is then both diverged and yielding. If an
-/// acceptance lets it write again, it sends only the outputs that the log lacks.
+/// After a divergence, an operator can accept the logged outputs (lib/decisions/0089). So a replica yields:
+/// - while it replays the log up to such an acceptance, because the differences there are accepted;
+/// - once it has diverged, if its application is registered. It then keeps only the outputs that the log
+///   lacks, and sends them if an acceptance lets it write again.
 /// threads: the replica's thread.
 #pragma once
 

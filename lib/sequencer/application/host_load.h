@@ -1,7 +1,7 @@
-/// Loads a snapshot (host_snapshot.h) into a new ApplicationHost. The file is not trusted. Applications
-/// receive records before the digest is known, so check the file with SnapshotCheck first.
+/// Loads a snapshot (host_snapshot.h) into a new ApplicationHost. The file is not trusted. Its digest comes
+/// last, after the applications have received their records, so check the file with SnapshotCheck first.
 /// threads: one owner.
-/// errors: the file is not valid, or does not fit. The host and its applications are then unusable.
+/// errors: the file is not valid, or is another program's. The host and its applications are then unusable.
 #pragma once
 
 #include <cstddef>

@@ -1,8 +1,8 @@
 /// The SBE schema of the records in an application's snapshot file (host_snapshot.h).
 ///
 /// A file has its records in the sequence in which they are declared here. The records from SnapshotGroup to
-/// SnapshotApplication repeat for each application. SnapshotHead is the exception: only format version 2 has
-/// it, as the first record.
+/// SnapshotApplication repeat for each application. SnapshotHead is declared last but comes first, and only
+/// format version 2 has it.
 /// threads: plain values, with no shared state.
 #pragma once
 
@@ -13,13 +13,13 @@ namespace fulmar::sequencer {
 struct SnapshotSchema : sbe::Schema<"fulmar.sequencer.snapshot", 7108, 1,
                             sbe::Description<"A snapshot of a sequencer's applications.">> {};
 
-/// Says where the snapshot was taken: it holds the state after this index and log position.
+/// Says where the snapshot was taken: it holds the state after this index, log position and time.
 /// groups: the number of applications in the file.
 struct SnapshotBegin : sbe::Message<SnapshotSchema, "SnapshotBegin", 1, sbe::Field<"index", 1, std::uint64_t>,
                            sbe::Field<"position", 2, std::int64_t>, sbe::Field<"time", 3, std::int64_t>,
                            sbe::Field<"groups", 4, std::uint16_t>> {};
 
-/// A SourceState (order_state.h). Sources are sorted by id.
+/// One record for each source, sorted by id. SourceState (order/order_state.h) explains the fields.
 struct SnapshotSource
     : sbe::Message<SnapshotSchema, "SnapshotSource", 2, sbe::Field<"source", 1, std::uint16_t>,
           sbe::Field<"kind", 2, SourceKindType>, sbe::Field<"isGone", 3, std::uint8_t>,
@@ -28,12 +28,12 @@ struct SnapshotSource
           sbe::Field<"previousIndex", 8, std::uint64_t>, sbe::Data<"name", 9, sbe::VarAscii>,
           sbe::Data<"fenced", 10, sbe::VarBytes>> {};
 
-/// A session that writes for the source of the last SnapshotSource.
+/// One record for each writer (a gateway or a replica) of the source in the preceding SnapshotSource record.
 struct SnapshotWriterOf
     : sbe::Message<SnapshotSchema, "SnapshotWriterOf", 3, sbe::Field<"clusterSessionId", 1, std::int64_t>,
           sbe::Field<"openId", 2, std::uint64_t>, sbe::Data<"replica", 3, sbe::VarAscii>> {};
 
-/// Begins the records of one application.
+/// Begins the records of one application, and gives its name and version.
 /// first: the sequence number of the application's first output that is not in the order yet.
 /// hash: the hash of the replica's state (StateComparison::state_hash()).
 struct SnapshotGroup : sbe::Message<SnapshotSchema, "SnapshotGroup", 4,
@@ -41,7 +41,7 @@ struct SnapshotGroup : sbe::Message<SnapshotSchema, "SnapshotGroup", 4,
                            sbe::Field<"hash", 3, std::uint64_t>, sbe::Data<"name", 4, sbe::VarAscii>> {};
 
 /// An application that has a running hash writes this longer form, which earlier builds read as a
-/// SnapshotGroup. The two added fields are a StoredRunningHash (state_hashes.h).
+/// SnapshotGroup. It adds runningHash and correction (StoredRunningHash in state_hashes.h).
 struct SnapshotRunningGroup
     : sbe::Message<SnapshotSchema, "SnapshotRunningGroup", SnapshotGroup::kId,
           sbe::Field<"version", 1, std::uint32_t>, sbe::Field<"first", 2, std::uint64_t>,
@@ -52,8 +52,8 @@ struct SnapshotRunningGroup
 struct SnapshotTimer : sbe::Message<SnapshotSchema, "SnapshotTimer", 5, sbe::Field<"timer", 1, std::uint64_t>,
                            sbe::Field<"deadline", 2, std::int64_t>> {};
 
-/// An output that is not in the order yet. Its bytes follow the fields. A long message continues in the next
-/// records, until it has `length` bytes.
+/// An output that is not in the order yet. Its `length` bytes follow the fields. If they do not fit into one
+/// record, they continue in the next records.
 struct SnapshotOutput : sbe::Message<SnapshotSchema, "SnapshotOutput", 6, sbe::Field<"to", 1, std::uint16_t>,
                             sbe::Field<"length", 2, std::uint32_t>, sbe::Field<"cause", 3, std::uint64_t>> {};
 
@@ -69,11 +69,11 @@ struct SnapshotTimerOutput
 struct SnapshotRun : sbe::Message<SnapshotSchema, "SnapshotRun", 7, sbe::Field<"index", 1, std::uint64_t>,
                          sbe::Field<"sequence", 2, std::uint64_t>, sbe::Field<"count", 3, std::uint64_t>> {};
 
-/// A record that the application's take_snapshot() has written. Its bytes follow the fields.
+/// A record from take_snapshot(), whose bytes follow. `group` is the application's number within the file.
 struct SnapshotApplication
     : sbe::Message<SnapshotSchema, "SnapshotApplication", 8, sbe::Field<"group", 1, std::uint16_t>> {};
 
-/// The last record. `records` counts those before it.
+/// The last record of the file. `records` is the number of all earlier records.
 struct SnapshotEnd : sbe::Message<SnapshotSchema, "SnapshotEnd", 9, sbe::Field<"records", 1, std::uint64_t>> {
 };
 

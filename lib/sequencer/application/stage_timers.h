@@ -1,7 +1,7 @@
-/// Maps the timer ids of a pipeline's stages to ids of the replica, so that two stages can use the same id.
+/// Maps the timer ids of a pipeline's stages to distinct ids, so that two stages can use the same id.
 ///
-/// The replica's id is the stage's id with the stage's rank in the high byte. A stage's id that uses the high
-/// byte itself gets an alias from a table. The alias lasts until the timer fires or is cancelled.
+/// The mapping puts the stage's rank (pipeline_core.h) into the id's high byte. An id that already uses that
+/// byte gets an alias from a table instead. The alias lasts until the timer fires or is cancelled.
 /// threads: one owner. A new alias reuses the memory of those that have ended.
 #pragma once
 

@@ -4,8 +4,8 @@
 ///
 ///     kind:u32  length:u32  bytes  padding to 8
 ///
-/// Frames come in the order kRule, kBegin, kSnapshot, kEntry, kEnd. kBegin and kEnd come once, and the others
-/// any number of times.
+/// The kinds of frames come in this sequence: any number of kRule, one kBegin, any number of kSnapshot, any
+/// number of kEntry, and one kEnd.
 /// threads: plain values, with no shared state.
 #pragma once
 

@@ -1,8 +1,8 @@
 /// Logs a feed reader in, so that members with an authenticator accept its requests for replays.
 ///
 /// A member ignores a replay request that has no valid login ticket. So while the reader waits for a replay,
-/// it sends each member a VisitHello. That gets it a ticket, also after a member's restart, or shows that its
-/// credentials are rejected.
+/// it sends each member a VisitHello. The member then issues a ticket, or rejects the credentials. This also
+/// replaces a ticket that a member's restart has made invalid.
 /// threads: the reader's thread. This class does not poll the Visitor that it is given.
 #pragma once
 

@@ -1,8 +1,8 @@
 /// Computes all timeouts of a feed reader, and adapts them to the measured round trip.
 ///
 /// The round trip is the time from a request for a replay to the arrival of the replay's image. It includes
-/// the time that both drivers need to set up a stream, so it grows with distance and with load. A timeout
-/// leads to a new replay, which takes that long too, so a shorter timeout would gain nothing.
+/// the time that both drivers need to set up a stream, so it grows with distance and with load. After a
+/// timeout the reader asks for a new replay, so a timeout below one round trip would gain nothing.
 /// threads: single-threaded. The class reads no clock.
 #pragma once
 

@@ -1,12 +1,12 @@
 /// Asks the members whether the cluster's log still contains everything that a reader has read, or that a
 /// snapshot was built from. A recovery or a restore may have cut that log off.
 ///
-/// A Trace (trace.h) says how far the reader has come. One that has only a position passes unless the log was
-/// ever cut back to before that position. Members of an older version cannot check, so they pass every trace.
+/// A Trace (trace.h) says how far the reader has come. If it has only a position, any cut of the log before
+/// that position fails the check. With members of an older version, every check succeeds.
 ///
 /// The check repeats its request until a member can answer. The caller decides when to give up.
 /// threads: single-threaded.
-/// errors: error() is permanent: kOtherHistory, kAuthenticationRejected, kInvalidOptions, or kOther.
+/// errors: error() is permanent. Its reason is EndReason::kOtherHistory if the log lacks what was read.
 #pragma once
 
 #include <cstdint>

@@ -1,12 +1,12 @@
 /// Keeps a feed reader from continuing in another history after a recovery or a restore (lib/decisions/0052).
 ///
-/// Each event carries its leadership term, and each term begins with an entry that announces it. So an event
-/// of a term that the reader has not seen begin reveals another history.
+/// Each event carries its leadership term, and each term begins with an entry that announces it. So if an
+/// event has a term that was not announced, the feed has changed to another history.
 ///
 /// That test is not enough when the reader starts, after a long silence, or when the log skips terms. The
 /// guard then stops the reader until a member has confirmed that its log contains what the reader has read.
 /// threads: single-threaded.
-/// errors: error() is permanent: kOtherHistory, kAuthenticationRejected or kInvalidOptions.
+/// errors: error() is permanent: EndReason::kOtherHistory, kAuthenticationRejected or kInvalidOptions.
 #pragma once
 
 #include <cstddef>

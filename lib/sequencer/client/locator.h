@@ -1,10 +1,10 @@
 /// Asks the members where in the log a reader must start to get a given index, time or position. The answer
-/// is a place shortly before that, with the state of all sources there. The reader skips what it does not
-/// want.
+/// is a place shortly before the target, with the state of all sources there. The reader skips what it does
+/// not want.
 ///
 /// The locator repeats its request until a member can answer. The caller decides when to give up.
 /// threads: single-threaded.
-/// errors: error() is permanent: kLogPurged, kAuthenticationRejected, kInvalidOptions, or kOther.
+/// errors: error() is permanent: EndReason::kLogPurged, kAuthenticationRejected, kInvalidOptions or kOther.
 #pragma once
 
 #include <cstdint>

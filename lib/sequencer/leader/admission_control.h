@@ -1,8 +1,8 @@
 /// Applies back pressure to writers. It decides whether the leader takes a batch now, makes it wait in its
 /// writer's stream, or refuses it. A waiting batch delays no other writer. There are four rules:
 ///
-/// 1. Gateways wait while a required application is far behind, starting, away, or in a hand-over. Its
-///    fastest replica counts. Once it has been away for `away_max`, the gateways' batches are refused.
+/// 1. Gateways wait while a required application is far behind, starting, away, or in a hand-over. Only its
+///    fastest replica is considered. Once it has been away for `away_max`, the gateways are refused.
 /// 2. An application is held if more of its replicas have diverged than agree with the order. Its outputs
 ///    then wait, and it counts as away, until an operator decides.
 /// 3. If there are several gateways, each one waits when it has used up its share of the applications'

@@ -1,9 +1,9 @@
 /// Keeps a gateway that floods the order from delaying the messages of other gateways. It is a part of
 /// AdmissionControl.
 ///
-/// Each gateway has a share: the number of messages that it may write in one round. Its next round begins
-/// when the applications have handled all that it wrote before the present round. So the applications always
-/// have work, but never more than two shares from one gateway.
+/// Each gateway has a share: the number of messages that it may write in one round. It may begin round n + 1
+/// when the applications have handled its messages of round n - 1. So the applications always have work, but
+/// never more than two shares from one gateway.
 ///
 /// The share adapts like a delay-based congestion window. Now and then the gateway must wait until none of
 /// its messages is pending, and may then write only a few. That probe measures the round trip without a

@@ -1,4 +1,4 @@
-/// Runs the class Retention (retention/retention.h), which decides what the members keep, inside a member. It
+/// Connects a member to the class Retention (retention/retention.h), which decides what the members keep. It
 /// passes the replicas' heartbeats to Retention, appends the decisions to the log, and makes gateways wait
 /// when the log is full. It also owns the member's store of applications' snapshots.
 /// threads: the member's thread.

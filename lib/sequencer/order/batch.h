@@ -2,7 +2,7 @@
 ///
 ///     length u24 | flags u8 | to u16 | cause u16 | bytes | padding to 8
 ///
-/// `to` is the recipient's source id, or 0 for everybody. `cause` is an offset from the batch's cause.
+/// `to` is the recipient's id, or 0 for everybody. `cause` is the message's cause minus the batch's cause.
 /// threads: single-threaded.
 /// errors: the leader refuses a malformed batch, and readers skip it.
 #pragma once

@@ -20,9 +20,9 @@ inline constexpr std::int32_t kTailStreamId = 111;
 
 /// An eager replica asks the leader for its uncommitted entries, and reports its progress. The replica sends
 /// this periodically, and also in answer to each TailEntry with isAwaited.
-/// tail: the session id of the stream on which it wants the entries.
-/// handled: the last index whose outputs the replica has sent, or 0 while it may not read uncommitted
-/// entries.
+/// tail: the session id of the stream on which the replica wants the entries.
+/// handled: the last index whose outputs the replica has sent, or 0 while the replica is not allowed to read
+/// uncommitted entries.
 struct ReadsAhead : sbe::Message<SequencerSchema, "ReadsAhead", 60, SessionField, SourceField,
                         sbe::Field<"tail", 7, std::int32_t>, sbe::Field<"handled", 8, std::uint64_t>> {};
 

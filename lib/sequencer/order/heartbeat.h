@@ -3,7 +3,7 @@
 /// tells the replica where to start, and asks it for snapshots. A request for a snapshot is called an ask.
 ///
 /// A heartbeat needs a login. It is refused with VisitFault::kRefused if the name belongs to a gateway or to
-/// another principal, and with kAgain while the registration is not committed.
+/// another principal, and with VisitFault::kAgain while the registration is not committed.
 /// threads: plain values, with no shared state.
 #pragma once
 

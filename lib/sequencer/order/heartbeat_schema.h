@@ -62,10 +62,10 @@ struct AttendTrace
     : sbe::Message<AttendSchema, "AttendTrace", 6, sbe::Field<"historyHigh", 1, std::uint64_t>,
           sbe::Field<"historyLow", 2, std::uint64_t>, sbe::Field<"position", 3, std::int64_t>> {};
 
-/// The part of a heartbeat that helps to repair a faulty application: where the replica is parked, and from
-/// which index on its state has not been compared with another replica's. Only a replica that supports
-/// Level::kRepair sends it, after the AttendTrace.
-/// parkedPosition: -1 unless the replica is parked.
+/// The part of a heartbeat that helps to repair a faulty application, such as where the replica is parked.
+/// BuildReport in heartbeat.h explains the fields. The message follows the AttendTrace, and is sent only by a
+/// replica that supports level 4 of the log.
+/// parkedPosition, parkedIndex, parkedTime: where the replica is parked. If it is not, the position is -1.
 struct AttendRepairs
     : sbe::Message<AttendSchema, "AttendRepairs", 7, sbe::Field<"parkedPosition", 1, std::int64_t>,
           sbe::Field<"parkedIndex", 2, std::uint64_t>, sbe::Field<"parkedTime", 3, std::int64_t>,
@@ -87,10 +87,10 @@ using AttendDoubts =
         sbe::Field<"shownAt", 3, std::uint64_t>, sbe::Field<"isOutvoted", 4, std::uint8_t>>;
 /// The part of a heartbeat or an answer that says which states can be trusted. In a heartbeat it follows the
 /// AttendRepairs and any AttendFault. In an answer it follows the AttendLevel.
-/// handOver: the log position of the hand-over at which the replicas vote on their state, or -1 without a
-/// vote.
+/// handOver: in a hand-over, the outgoing replicas vote on their state by reporting its hash. This is the log
+/// position of that hand-over, or -1 without a vote.
 /// votedHash: in a heartbeat, the replica's state hash at that hand-over; in an answer, the majority's.
-/// tie: identifies a vote that had no majority, or is 0 (BuildReport::tied_at, HeartbeatAnswer::tied_in).
+/// tie: 0 unless a vote had no majority. A heartbeat then has its index, and an answer its log position.
 /// doubts: the snapshots whose state may be wrong.
 /// unagreed: the snapshots that the replica has taken since its state last matched another replica's.
 struct AttendStates : sbe::Message<AttendSchema, "AttendStates", 14, sbe::Field<"handOver", 5, std::int64_t>,
@@ -113,8 +113,8 @@ struct AttendLevel : sbe::Message<AttendSchema, "AttendLevel", 11, sbe::Field<"l
 
 template <class... Fields>
 using AttendChangesWith = sbe::Group<"changes", 6, Fields...>;
-/// Extends an answer with the application's active version and its rules, from Level::kFast on. It follows
-/// the AttendResponse.
+/// Extends an answer with the application's active version and its rules. It follows the AttendResponse, and
+/// needs level 3 of the log.
 struct AttendRules
     : sbe::Message<AttendSchema, "AttendRules", 5, VersionField, WithRuleFields<AttendChangesWith>> {};
 

@@ -1,8 +1,8 @@
 /// The entries of a sequencer's log that record which snapshots and how much log the members keep
 /// (lib/decisions/0050). The class Claims (claims.h) applies them.
 ///
-/// They appear from Level::kHistory on. They take no index in the order, so readers of older builds can skip
-/// them. The leader appends a Tick after each one, so that tools can identify the entry by that Tick's index.
+/// They need level 2 of the log. They take no index in the order, so readers of older builds can skip them.
+/// The leader appends a Tick after each one, so that tools can identify the entry by that Tick's index.
 /// threads: plain values, with no shared state.
 #pragma once
 
@@ -31,8 +31,8 @@ using ApplicationField = sbe::Field<"application", 4, std::uint32_t>;
 using VersionField = sbe::Field<"version", 5, std::uint32_t>;
 
 /// Records that an application has a replica of this version. The first such entry assigns the application's
-/// id, and fixes the place at which it begins. The leader repeats the entry periodically, to record that the
-/// version is still in use.
+/// id, and fixes where it begins (firstPosition, firstIndex, firstTime). The leader repeats the entry
+/// periodically, to record that the version is still in use.
 /// fromStart: 1 if the replica uses no snapshots, and needs the log from the application's first place on.
 /// principal: the only principal that may run the application. If it is empty, anybody may.
 struct Registered
@@ -54,7 +54,7 @@ enum class DropCause : std::uint8_t {
 struct DropCauseType : sbe::Enum<"DropCause", DropCause, sbe::Value<"THINNED", DropCause::kThinned>,
                            sbe::Value<"WITHDRAWN", DropCause::kWithdrawn>> {};
 
-/// The members remove a snapshot.
+/// The members remove the snapshot that this version of the application has taken at atIndex.
 struct SnapshotDropped
     : sbe::Message<KeepingSchema, "SnapshotDropped", 3, TermField, TimeField, ApplicationField, VersionField,
           sbe::Field<"atIndex", 6, std::uint64_t>, sbe::Field<"cause", 7, DropCauseType>> {};
@@ -70,7 +70,7 @@ struct SnapshotsUnusable : sbe::Message<KeepingSchema, "SnapshotsUnusable", 4, T
 struct Retired
     : sbe::Message<KeepingSchema, "Retired", 5, TermField, TimeField, sbe::Data<"name", 4, sbe::VarAscii>> {};
 
-/// The members may remove the log before this place.
+/// The members may remove the log before this place, which is given as a log position, an index and a time.
 struct Released : sbe::Message<KeepingSchema, "Released", 6, TermField, TimeField,
                       sbe::Field<"position", 4, std::int64_t>, sbe::Field<"atIndex", 5, std::uint64_t>,
                       sbe::Field<"atTime", 6, std::int64_t>> {};
@@ -78,8 +78,8 @@ struct Released : sbe::Message<KeepingSchema, "Released", 6, TermField, TimeFiel
 template <class... Fields>
 using RuleChangedWith = sbe::Message<KeepingSchema, "RuleChanged", 7, TermField, TimeField, ApplicationField,
     Fields..., sbe::Data<"name", 6, sbe::VarAscii>, sbe::Data<"reason", 7, sbe::VarUtf8>>;
-/// An application's rules change (rules.h). It appears only from Level::kFast on.
-/// reason: why a hand-over is cancelled.
+/// Records a change of an application's rules, such as a switch (rules.h). It needs level 3 of the log.
+/// name: the application's name.  reason: if the change cancels a hand-over, why.
 struct RuleChanged : WithRuleFields<RuleChangedWith> {};
 
 /// The entries above, sorted by template id.

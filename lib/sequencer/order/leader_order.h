@@ -1,8 +1,8 @@
 /// The leader's view of the order: the applied state plus everything that the leader has appended since. It
 /// checks each batch's epoch and numbers, and assigns index and time to each event.
 ///
-/// The leader creates this view when the first event of its term is applied, because no event of an earlier
-/// term can follow that. The view is discarded when the leadership ends.
+/// The leader creates this view when the first event of its term is applied, because by then all events of
+/// earlier terms have been applied. The view is discarded when the leadership ends.
 /// threads: single-threaded. Nothing is allocated for a batch.
 #pragma once
 

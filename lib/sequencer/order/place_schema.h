@@ -31,8 +31,8 @@ using HistoryLowField = sbe::Field<"historyLow", 51, std::uint64_t>;
 /// Asks for a place in the order, from which a reader can start. The answer is a Found, or VisitFault::kGone.
 /// by, value: what to look for, such as an index or a time.
 /// firstSource: the answer lists the sources from this id on; 0 asks for none.
-/// needsDetails: 1 if the reader needs each source's epoch and sequence number at the place. The member then
-/// passes over the places at which it knows only the sources' names.
+/// needsDetails: 1 if the reader needs each source's epoch and sequence number at the place. The member does
+/// not know these for every place, and then answers only with a place for which it does.
 struct Locate : sbe::Message<PlaceSchema, "Locate", 1, sbe::Field<"value", 1, std::int64_t>,
                     sbe::Field<"firstSource", 2, std::uint32_t>, sbe::Field<"by", 3, LocateByType>,
                     sbe::Field<"needsDetails", 4, std::uint8_t>> {};
@@ -40,7 +40,7 @@ struct Locate : sbe::Message<PlaceSchema, "Locate", 1, sbe::Field<"value", 1, st
 /// The answer to a Locate: the place, with the history and the term that the log has there. It is followed by
 /// one FoundSource for each source at that place, as many as fit.
 /// endPosition, endIndex, endTime: how far the member has applied the log.
-/// sources: the total number of sources, including those that did not fit.
+/// sources: how many there are in all.  hasDetails: 1 if their epochs and sequence numbers are known.
 struct Found : sbe::Message<PlaceSchema, "Found", 2, sbe::Field<"position", 1, std::int64_t>, IndexField,
                    TimeField, sbe::Field<"term", 4, std::int64_t>, HistoryHighField, HistoryLowField,
                    sbe::Field<"endPosition", 5, std::int64_t>, sbe::Field<"endIndex", 6, std::uint64_t>,
@@ -48,7 +48,7 @@ struct Found : sbe::Message<PlaceSchema, "Found", 2, sbe::Field<"position", 1, s
                    sbe::Field<"hasDetails", 9, std::uint8_t>> {};
 
 /// One source's state at the place that was found (SourceState in order_state.h).
-/// fenced: the 64-bit open ids of the source's fenced gateways.
+/// fenced: the openId (see Opened) of each gateway that a newer one has fenced, 8 bytes each.
 struct FoundSource
     : sbe::Message<PlaceSchema, "FoundSource", 3, sbe::Field<"sequence", 1, std::uint64_t>, IndexField,
           sbe::Field<"previous", 3, std::uint64_t>, sbe::Field<"previousIndex", 6, std::uint64_t>, EpochField,
@@ -69,9 +69,9 @@ struct CheckHistory : sbe::Message<PlaceSchema, "CheckHistory", 4, HistoryHighFi
 struct HistoryChecked : sbe::Message<PlaceSchema, "HistoryChecked", 5, HistoryHighField, HistoryLowField,
                             sbe::Field<"newestTerm", 1, std::int64_t>> {};
 
-/// A gateway that has opened with a bookmark asks how much the cluster still has of what the bookmark covers.
-/// The answer is a BookmarkChecked, or VisitFault::kOtherHistory or kGone.
-/// openedAt: the index of the asking gateway's new opening, which follows the bookmark's epoch.
+/// A gateway has opened with a bookmark, and asks whether the cluster has lost log since the bookmark was
+/// taken. The answer is a BookmarkChecked, VisitFault::kOtherHistory or VisitFault::kGone.
+/// source, openedAt: the gateway's id, and the index of its new opening. The other fields are the bookmark's.
 struct CheckBookmark : sbe::Message<PlaceSchema, "CheckBookmark", 6, HistoryHighField, HistoryLowField,
                            IndexField, sbe::Field<"openedAt", 1, std::uint64_t>,
                            sbe::Field<"term", 30, std::int64_t>, EpochField, SourceField> {};

@@ -1,5 +1,5 @@
-/// Finds the starts from which an application's state can be rebuilt, given the log and the snapshots that a
-/// member or a backup holds (lib/decisions/0077).
+/// Finds the places (*starts*) from which an application's state can be rebuilt, given the log and the
+/// snapshots that a member or a backup holds (lib/decisions/0077).
 ///
 /// All code that removes log, snapshots or members first calls find_starts(), to learn what must stay. The
 /// status uses the same function.

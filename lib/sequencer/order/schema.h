@@ -19,9 +19,9 @@ struct SequencerSchema
 };
 
 using TermField = sbe::Field<"leadershipTerm", 1, std::int64_t>;
-/// Counts 1, 2, 3 ... through the whole log. A batch has the index of its first message.
+/// The event's index: 1, 2, 3 ... through the whole log. A batch has the index of its first message.
 using IndexField = sbe::Field<"index", 2, std::uint64_t>;
-/// Nanoseconds since 1970. An event's time is greater than the time of every earlier index.
+/// The event's time, in nanoseconds since 1970. It increases strictly from one event to the next.
 using TimeField = sbe::Field<"time", 3, std::int64_t>;
 /// The id that the log assigns to a writer's name.
 using SourceField = sbe::Field<"source", 4, std::uint16_t>;
@@ -31,7 +31,7 @@ using SessionField = sbe::Field<"clusterSessionId", 6, std::int64_t>;
 
 // ---- events of the log
 
-/// Consecutive messages of one writer, as the log holds them. The messages follow these fields (batch.h).
+/// `count` consecutive messages of one source, as the log holds them. They follow these fields (batch.h).
 /// sequence: the sequence number of the first message. The numbers start at 1 in each epoch.
 /// cause: the lowest index that these messages answer, or 0 if they answer nothing.
 struct Batch : sbe::Message<SequencerSchema, "Batch", 1, TermField, IndexField, TimeField,
@@ -45,19 +45,19 @@ enum class SourceKind : std::uint8_t {
 struct SourceKindType : sbe::Enum<"SourceKind", SourceKind, sbe::Value<"GATEWAY", SourceKind::kGateway>,
                             sbe::Value<"GROUP", SourceKind::kGroup>> {};
 
-/// A writer has opened a source. The source's id and epoch are assigned when this event is applied
-/// (order_state.h).
-/// openId: a random number, which stays the same when the request is repeated.
+/// A writer has opened the source `name`. `replica` is the writer's own name if it is a replica. The source's
+/// id and epoch are assigned when this event is applied (order_state.h).
+/// openId: a random number that identifies the request, and stays the same when the request is repeated.
 struct Opened : sbe::Message<SequencerSchema, "Opened", 2, TermField, IndexField, TimeField, SessionField,
                     sbe::Field<"openId", 7, std::uint64_t>, sbe::Field<"kind", 8, SourceKindType>,
                     sbe::Data<"name", 9, sbe::VarAscii>, sbe::Data<"replica", 10, sbe::VarAscii>> {};
 
-/// A gateway opens in two steps, so that an open() that fails leaves Gateway::previous() as it was. Each
-/// Opened of a gateway names its step in the field `replica`, which a gateway does not need otherwise.
-/// Earlier builds leave that field empty, and open in one step.
+/// A gateway opens in two steps, so that an open() that fails leaves Gateway::previous() as it was. It sends
+/// an Opened for each step, with one of the texts below in the field `replica`, which it does not need
+/// otherwise. Earlier builds leave that field empty, and open in one step.
 namespace gateway_step {
 /// The first step: the gateway begins an epoch, but its open() may still fail. If neither kConfirm nor a
-/// message follows, the next gateway of this name is not told about this one.
+/// message follows, this epoch does not count for the next gateway's Gateway::previous().
 inline constexpr std::string_view kTrial = "trial";
 /// The second step: open() has succeeded. The next gateway of this name will see this one as its predecessor
 /// in Gateway::previous(), even if this one sends no message.
@@ -91,10 +91,10 @@ struct RefusalReasonType
           sbe::Value<"TOO_LONG", RefusalReason::kTooLong>, sbe::Value<"AWAY", RefusalReason::kAway>,
           sbe::Value<"LOG_FULL", RefusalReason::kLogFull>> {};
 
-/// The leader has refused messages of a writer. They are not in the order, but their sequence numbers are
-/// used up.
-/// awaited: for kAway and kLogFull, the name of the application that causes the refusal. An explanation may
-/// follow the name (refusal.h).
+/// The leader has refused `count` messages of a writer, from the number `sequence` on. They are not in the
+/// order, but their sequence numbers are used up.
+/// awaited: for RefusalReason::kAway and kLogFull, the name of the application that causes the refusal. An
+/// explanation may follow the name (refusal.h).
 struct Refused
     : sbe::Message<SequencerSchema, "Refused", 4, TermField, IndexField, TimeField,
           sbe::Field<"sequence", 7, std::uint64_t>, SourceField, sbe::Field<"count", 8, std::uint16_t>,
@@ -103,16 +103,16 @@ struct Refused
 /// Advances the order's time while there are no messages.
 struct Tick : sbe::Message<SequencerSchema, "Tick", 5, TermField, IndexField, TimeField> {};
 
-/// The hash of one replica's state after an index. Replicas of one version that have different hashes at the
-/// same index have diverged. Another version of the application may have another state.
+/// The hash of one replica's state after atIndex. Replicas of one version that have different hashes at the
+/// same index have diverged. Hashes of different versions are not compared, since their states may differ.
 struct StateHash
     : sbe::Message<SequencerSchema, "StateHash", 6, TermField, IndexField, TimeField, SessionField,
           SourceField, sbe::Field<"atIndex", 7, std::uint64_t>, sbe::Field<"hash", 8, std::uint64_t>,
           sbe::Field<"version", 9, std::uint32_t>, sbe::Data<"replica", 10, sbe::VarAscii>> {};
 
 /// Logs a replica's Application::running_hash(), so that the other replicas can compare it with their own
-/// (lib/decisions/0093). It appears from Level::kRepair on.
-/// runningIndex, runningHash: the hash of the state after that index.
+/// (lib/decisions/0093). It needs level 4 of the log.
+/// runningHash: the hash of the state after runningIndex.
 /// atIndex, hash: always 0. Earlier builds read this event as a StateHash, and the zeros make them ignore it.
 struct RunningStateHash
     : sbe::Message<SequencerSchema, "RunningStateHash", StateHash::kId, TermField, IndexField, TimeField,
@@ -163,10 +163,10 @@ struct ControlVerbType
           sbe::Value<"PLAN_CHECKS", ControlVerb::kPlanChecks>> {};
 
 /// An operator's command, logged so that replicas can act on it: promote a standby, take a snapshot, or
-/// release a held application. A replica acts on it only if it reads it at the end of the log, and not during
-/// a replay.
+/// release a held application. Only live replicas act on it, so a replica that replays the log does not
+/// repeat old commands.
 /// application: the name under which the application's replicas write.
-/// replica: empty means every replica.
+/// replica: the name of the replica that must act, or empty for every replica.
 struct Instruction : sbe::Message<SequencerSchema, "Instruction", 9, TermField, IndexField, TimeField,
                          sbe::Field<"verb", 7, ControlVerbType>, sbe::Data<"application", 8, sbe::VarAscii>,
                          sbe::Data<"replica", 9, sbe::VarAscii>> {};
@@ -184,7 +184,7 @@ using LogEvents =
 ///
 /// The first three fields let the leader check that a replica's earlier outputs match those in the order
 /// (group_copies.h). Gateways and earlier builds leave them 0.
-/// firstUncompared: the replica's first output that it has not yet compared with the order.
+/// firstUncompared: the number of the replica's first output that it has not yet compared with the order.
 /// sumBefore: the checksum of the replica's outputs from firstUncompared to the start of the batch.
 /// sumAfter: the same checksum, up to the end of the batch.
 struct BatchRequest
@@ -209,7 +209,7 @@ struct ReplayRequest
 struct ReplayStop
     : sbe::Message<SequencerSchema, "ReplayStop", 22, sbe::Field<"sessionId", 1, std::int32_t>> {};
 
-/// An operator's command about a source. Members accept it only from the admins in their configuration.
+/// An operator's command (`verb`) about the source `name`. Members accept it only from configured admins.
 /// timeout: how many nanoseconds the operator waits for replicas.
 /// replica: the verb's argument, which leader/control/operator_wire.h encodes.
 struct ControlRequest : sbe::Message<SequencerSchema, "ControlRequest", 23, SessionField,
@@ -240,7 +240,7 @@ struct SnapshotFailed : sbe::Message<SequencerSchema, "SnapshotFailed", 26, Sess
 inline constexpr std::size_t kSnapshotReasonMax = 240;
 
 /// A replica tells the leader which version it acts as, so that the leader takes outputs only from the active
-/// version. From Level::kFast on, a replica sends this to each leader before its first batch.
+/// version. From level 3 of the log on, a replica sends this to each leader before its first batch.
 /// position: the replica has followed its application's switches and skips up to this log position.
 struct ActsAs : sbe::Message<SequencerSchema, "ActsAs", 27, SessionField, SourceField,
                     sbe::Field<"position", 7, std::int64_t>, sbe::Field<"version", 8, std::uint32_t>> {};
@@ -257,26 +257,26 @@ struct OpenFor
           sbe::Field<"historyLow", 3, std::uint64_t>, sbe::Field<"afterEpoch", 4, std::uint32_t>,
           sbe::Field<"needsFreeName", 5, std::uint8_t>, sbe::Data<"application", 1, sbe::VarAscii>> {};
 
-/// The leader answers an OpenFor with this message, before the OpenAnswer. An idle gateway sends it back
-/// periodically, so that the status can show which application the gateway writes to.
-/// application: the source id of that application.
+/// The leader's answer to an OpenFor, sent before the OpenAnswer. An idle gateway also sends this message to
+/// the leader periodically, so that the status can show which application the gateway writes to.
+/// application: the source id of the application that the gateway writes to.
 /// source: the gateway's id. The leader's answer leaves it unset.
-/// mayReopen: 1 if the cluster is at Level::kRepair, so that every leader supports OpenFor's `afterEpoch`.
+/// mayReopen: 1 if the log has level 4, so that every leader supports OpenFor's `afterEpoch`.
 struct Recipient
     : sbe::Message<SequencerSchema, "Recipient", 29, SessionField, SourceField,
           sbe::Field<"application", 7, std::uint16_t>, sbe::Field<"mayReopen", 8, std::uint8_t>> {};
 /// A longer form of Recipient, in which a writer also reports facts for the status. Earlier leaders read it
 /// as a Recipient.
-/// lacksFrom: normally 0. While a gateway has long received nothing from its feed, it repeats this message
-/// with the first index that it lacks. A plain Recipient counts as 0.
+/// lacksFrom: if a gateway has received nothing from its feed for a long time, the first index that it lacks.
+/// Otherwise 0, which a plain Recipient also implies.
 /// placement: the writer's kind of port, its core, and whether it spins (layout/placement.h); 0: not
 /// reported.
 struct RecipientAndState
     : sbe::Message<SequencerSchema, "RecipientAndState", Recipient::kId, SessionField, SourceField,
           sbe::Field<"application", 7, std::uint16_t>, sbe::Field<"mayReopen", 8, std::uint8_t>,
           sbe::Field<"lacksFrom", 9, std::uint64_t>, sbe::Field<"placement", 10, std::int32_t>> {};
-/// A longer form of ActsAs, from a replica that supports Level::kRepair. Earlier leaders read it as an
-/// ActsAs.
+/// A longer form of ActsAs, whose knowsRepairs says that the replica supports level 4 of the log. Earlier
+/// leaders read it as an ActsAs.
 struct ActsAsWithRepairs
     : sbe::Message<SequencerSchema, "ActsAsWithRepairs", ActsAs::kId, SessionField, SourceField,
           sbe::Field<"position", 7, std::int64_t>, sbe::Field<"version", 8, std::uint32_t>,
@@ -285,12 +285,12 @@ struct ActsAsWithRepairs
 // ---- from the leader to a writer
 
 /// The answer to a ControlRequest.
-/// refusal: the outcome, which leader/control/operator_wire.h encodes.
+/// refusal: despite its name, any outcome of the command, as leader/control/operator_wire.h encodes it.
 struct ControlAnswer
     : sbe::Message<SequencerSchema, "ControlAnswer", 42, SessionField,
           sbe::Field<"correlationId", 7, std::int64_t>, sbe::Data<"refusal", 8, sbe::VarUtf8>> {};
 
-/// Tells a writer that its opening is committed, and that it writes in this epoch from now on.
+/// Tells a writer that its opening (openId) is committed, and gives it its source id and its epoch.
 /// sequence: the number of the source's last message that the order has in this epoch.
 /// previous, previousIndex: the number and the index of the source's last message in the previous epoch.
 /// index: the opening's index.
@@ -332,7 +332,7 @@ struct OpenRefusal : sbe::Message<SequencerSchema, "OpenRefusal", 43, SessionFie
                          sbe::Field<"openId", 7, std::uint64_t>, sbe::Data<"reason", 8, sbe::VarUtf8>> {};
 
 /// Acknowledges a writer's messages.
-/// next: the number that the leader expects next. It may go down after a change of leader.
+/// next: the sequence number that the leader expects next. It may go down after a change of leader.
 /// sequenced: all messages up to this number are committed.
 /// epoch: the source's current epoch. A writer with an older one has been fenced.
 struct Progress

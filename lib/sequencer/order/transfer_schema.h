@@ -2,7 +2,7 @@
 /// backups read them. They are visits, and all of them need a login.
 ///
 /// A replica sends SnapshotOffer, the SnapshotParts and SnapshotFinish to the leader. Each is answered by
-/// SnapshotProgress, and each may be repeated. The faults mean:
+/// SnapshotProgress, and each may be repeated. A VisitFault in the answer means:
 /// - kAgain: repeat the request a little later.
 /// - kGone: the leader does not know this upload, because the leader is new or has dropped it. Offer the
 ///   snapshot again.
@@ -35,14 +35,14 @@ using SnapshotOfferWith =
 struct SnapshotOffer : WithSnapshotFields<SnapshotOfferWith> {};
 
 /// A part of the snapshot's file. The leader accepts it only if it begins where the bytes received so far
-/// end. It answers with a SnapshotProgress in either case, and delays that answer while its disk is behind.
+/// end. It always answers with a SnapshotProgress, and delays the answer while its disk lags behind.
 struct SnapshotPart
     : sbe::Message<TransferSchema, "SnapshotPart", 2, TransferApplicationField, TransferVersionField,
           TransferIndexField, sbe::Field<"offset", 4, std::uint64_t>, sbe::Data<"bytes", 5, sbe::VarBytes>> {
 };
 
-/// Asks whether the upload has succeeded. The leader answers kAgain until a quorum holds the file and the log
-/// records that. A SnapshotProgress without isKept means that parts are missing.
+/// Ends an upload. The answer is VisitFault::kAgain while the leader replicates and logs the file. Otherwise
+/// it is a SnapshotProgress: with isKept the upload has succeeded, and without it parts are missing.
 struct SnapshotFinish : sbe::Message<TransferSchema, "SnapshotFinish", 3, TransferApplicationField,
                             TransferVersionField, TransferIndexField> {};
 
@@ -55,23 +55,23 @@ struct SnapshotProgress
     : sbe::Message<TransferSchema, "SnapshotProgress", 4, sbe::Field<"received", 1, std::uint64_t>,
           sbe::Field<"isKept", 2, std::uint8_t>> {};
 
-/// Asks any member for at most `max` bytes of a kept snapshot. The answer is a FileChunk, as for the
-/// cluster's own snapshots. The fault is kGone if this member does not hold the file, and kAgain while the
-/// member checks its files after a start. A leader also serves a snapshot that it is receiving, and answers
-/// kAgain for bytes that it has not written yet.
+/// Asks any member for at most `max` bytes of a kept snapshot, from `offset` on. The answer is a FileChunk,
+/// or VisitFault::kGone if this member does not hold the file. A leader also serves a snapshot that it is
+/// still receiving. VisitFault::kAgain means that the leader has not written those bytes yet, or that the
+/// member has just started and is still checking its files.
 struct SnapshotRead
     : sbe::Message<TransferSchema, "SnapshotRead", 5, TransferApplicationField, TransferVersionField,
           TransferIndexField, sbe::Field<"offset", 4, std::uint64_t>, sbe::Field<"max", 5, std::uint32_t>> {};
 
 /// Asks the leader to describe a snapshot that is still being uploaded, so that the new version in a
-/// hand-over can begin to fetch it early. The log may never list that snapshot. The fault is kGone if there
-/// is no such upload, and kUnknown from an older leader.
+/// hand-over can begin to fetch it early. The log may never list that snapshot. The answer is
+/// VisitFault::kGone if there is no such upload, and VisitFault::kUnknown from an older leader.
 struct ArrivalQuery : sbe::Message<TransferSchema, "ArrivalQuery", 6, TransferApplicationField,
                           TransferVersionField, TransferIndexField> {};
 
 template <class... Fields>
 using SnapshotArrivingWith = sbe::Message<TransferSchema, "SnapshotArriving", 7, Fields...>;
-/// Answers ArrivalQuery.
+/// Answers an ArrivalQuery with the description of the snapshot that is being uploaded.
 struct SnapshotArriving : WithSnapshotFields<SnapshotArrivingWith> {};
 
 /// The messages above, sorted by template id.

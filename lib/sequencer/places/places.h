@@ -1,5 +1,5 @@
-/// Finds the log position of a message index or a time (lib/decisions/0052). Readers ask for that to start in
-/// the middle of the log (order/place_schema.h), and Retention asks where the log can be purged.
+/// Finds the log position of a message index or a time (lib/decisions/0052). Readers need it to start in the
+/// middle of the log (order/place_schema.h), and Retention needs it to decide where to purge.
 ///
 /// The member records a checkpoint about every 512 KiB as it applies the log. Checkpoints exist only in its
 /// memory. So after a start it rebuilds the older ones in the background, from its snapshots and its log.

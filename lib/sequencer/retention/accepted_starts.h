@@ -1,8 +1,8 @@
-/// Keeps a way back after an operator has accepted a divergence (lib/decisions/0089). The members keep a
-/// snapshot from before the divergence and the log after it, so that a corrected build can recompute the
-/// state.
+/// Makes it possible to correct the state after an operator has accepted a divergence (lib/decisions/0089).
+/// The members keep a snapshot from before the divergence and the log after it, so that a corrected build can
+/// recompute the state.
 ///
-/// They do so only while there is room. Unlike a retention claim, this never fills the log.
+/// Unlike a retention claim, this lasts only while there is room, so it never makes the log full.
 /// threads: pure functions.
 #pragma once
 

@@ -1,7 +1,7 @@
 /// The rules by which the leader registers applications and accepts their snapshots.
 /// threads: pure functions.
-/// errors: one line for the replica's user. kResourceTemporarilyUnavailable means that the replica should
-/// retry.
+/// errors: one line for the replica's user. ErrorCode::kResourceTemporarilyUnavailable means that the replica
+/// should retry.
 #pragma once
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 /// Decides which replica the leader asks for a snapshot, and when. Each such request is an ask.
 ///
 /// Each version of an application needs a snapshot whenever the log has grown by a set amount. It needs one
-/// at once if it could not restart, or if its newest snapshot is lost or doubted.
+/// at once if its replicas would be unable to restart, or if its newest snapshot is lost or doubted.
 ///
 /// A replica handles no messages during its snapshot. So only one replica of an application is asked at a
 /// time, and replicas that do not write are preferred.

@@ -1,5 +1,5 @@
-/// Finds the log position from which each version of an application would restart (order/rebuild.h), and the
-/// version for which the members must always keep such a start.
+/// Finds the log position from which each version of an application would restart (order/rebuild.h). It also
+/// picks the one version that must always be able to restart, so that the members never purge its log.
 /// threads: pure functions.
 #pragma once
 

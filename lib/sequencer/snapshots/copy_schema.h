@@ -20,8 +20,8 @@ using PendingGroupWith = sbe::Group<"uploads", 6, sbe::Field<"number", 7, std::u
 
 /// The leader periodically tells all members to fetch the snapshots that replicas are uploading to it. It
 /// logs each snapshot when a quorum holds it.
-/// logPosition: every snapshot that the leader logs after this position is announced in such a message first.
-/// number: identifies an upload within the term.
+/// logPosition: the leader logs no snapshot after this position without first listing it in such a message.
+/// number: identifies an upload within the leadership `term`.
 struct PendingSnapshots
     : sbe::Message<cluster::FilesSchema, "PendingSnapshots", 10, cluster::ClusterIdField, cluster::FromField,
           cluster::ToField, sbe::Field<"term", 4, std::int64_t>, sbe::Field<"logPosition", 5, std::int64_t>,

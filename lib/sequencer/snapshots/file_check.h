@@ -1,5 +1,5 @@
 /// Reads a whole file in blocks, to compute its length and its checksum.
-/// threads: as for StorageTask.
+/// threads: one thread, which also polls the storage.
 /// errors: those of the storage.
 #pragma once
 

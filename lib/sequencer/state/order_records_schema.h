@@ -19,7 +19,7 @@ struct SnapshotOrder : sbe::Message<SnapshotSchema, "SnapshotOrder", 7, sbe::Fie
                            sbe::Field<"timestamp", 2, ClusterTime>> {};
 
 /// One record for each source, sorted by id (SourceState in order/order_state.h). If a replica of the source
-/// has ever diverged, a SnapshotDispute is appended to the record. Older builds skip that part.
+/// has ever diverged, a SnapshotDispute is appended to the record. Older builds skip the appended part.
 struct SnapshotSource
     : sbe::Message<SnapshotSchema, "SnapshotSource", 8, sbe::Field<"source", 1, std::uint16_t>,
           sbe::Field<"kind", 2, SourceKindType>, sbe::Field<"epoch", 3, std::uint32_t>,
@@ -55,8 +55,8 @@ struct SnapshotReplica
     : sbe::Message<SnapshotSchema, "SnapshotReplica", 10, sbe::Field<"logPosition", 1, std::int64_t>,
           sbe::Data<"replica", 2, sbe::VarAscii>> {};
 
-// The following records say what the members keep for applications (order/claims.h). They are written from
-// Level::kHistory on.
+// The following records say what the members keep for applications (order/claims.h).
+// They need level 2 of the log.
 
 /// Begins the records of the retention claims.
 /// position, atIndex, atTime: the members may purge the log before this place.
@@ -65,7 +65,7 @@ struct SnapshotClaims : sbe::Message<SnapshotSchema, "SnapshotClaims", 16,
                             sbe::Field<"position", 1, std::int64_t>, sbe::Field<"atIndex", 2, std::uint64_t>,
                             sbe::Field<"atTime", 3, std::int64_t>, sbe::Field<"lastId", 4, std::uint32_t>> {};
 
-/// One record for each registered application, sorted by id (ClaimedApplication in order/claims.h).
+/// One record for each registered application, sorted by id. ClaimedApplication (order/claims.h) explains it.
 /// position, atIndex, atTime: the place at which the application begins with an empty state.
 struct SnapshotApplication
     : sbe::Message<SnapshotSchema, "SnapshotApplication", 17, sbe::Field<"position", 1, std::int64_t>,
@@ -99,7 +99,7 @@ struct SnapshotOrderAtBranch
           sbe::Field<"atIndex", 2, std::uint64_t>, sbe::Field<"atTime", 3, std::int64_t>> {};
 
 /// One record for each gateway, with its epoch and sequence number at the preceding SnapshotOrderAtBranch.
-/// From it, a gateway with a bookmark learns which of its messages have survived the branch.
+/// Members use it to tell a gateway with a bookmark which of its messages have survived the branch.
 struct SnapshotGatewayAtBranch
     : sbe::Message<SnapshotSchema, "SnapshotGatewayAtBranch", 22, sbe::Field<"sequence", 1, std::uint64_t>,
           sbe::Field<"previous", 2, std::uint64_t>, sbe::Field<"epoch", 3, std::uint32_t>,
@@ -109,8 +109,8 @@ template <class... Fields>
 using SnapshotRuleWith = sbe::Message<SnapshotSchema, "SnapshotRule", 23, Fields...>;
 /// One record for each change of the preceding SnapshotApplication's rules, such as a switch or a skip.
 struct SnapshotRule : WithRuleFields<SnapshotRuleWith> {};
-/// Marks a switch that can still be undone, because the new version has written nothing yet. The byte follows
-/// that switch's SnapshotRule. Older members ignore it.
+/// A byte that follows the SnapshotRule of a switch if that switch can still be undone, because the new
+/// version has written nothing yet. Older members ignore it.
 inline constexpr std::byte kUntriedMark{1};
 
 using ClaimRecords = sbe::Messages<SnapshotClaims, SnapshotApplication, SnapshotVersionUse, SnapshotKeptFile,

@@ -1,8 +1,8 @@
 /// Reads the feed for a gateway, and passes its messages to the gateway's Inbox.
 ///
-/// The gateway's handler is told which of the gateway's own messages an answer belongs to. The inbox knows
-/// that only if it has read that earlier message. A gateway that resumes in the middle of the log may meet an
-/// answer first. This class then rewinds to the earlier message, and delivers nothing twice. If the members
+/// With each answer, the handler is told which of the gateway's requests it answers. For that the inbox must
+/// have read the request. A gateway that resumes in the middle of the log may meet an answer whose request
+/// lies before its start. This class then rewinds to the request, and delivers nothing twice. If the members
 /// purge that part of the log meanwhile, it continues from the oldest place that is left.
 /// threads: single-threaded.
 /// errors: error() is permanent.

@@ -5,7 +5,7 @@
 /// opening may lie far ahead of what it has read. If a recovery loses that opening, the gateway's source id,
 /// epoch and bookmark are meaningless.
 /// threads: single-threaded.
-/// errors: error() is permanent, and has the reason kOtherHistory.
+/// errors: error() is permanent, and has EndReason::kOtherHistory.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
-/// A counter on a gateway's own driver that shows that its messages are held back or refused. The counter
-/// exists only while that lasts.
+/// Shows in a counter on the gateway's own driver that the leader holds back or refuses the gateway's
+/// messages. The counter is removed when the leader takes them again.
 /// threads: the client's thread.
 #pragma once
 

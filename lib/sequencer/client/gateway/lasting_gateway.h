@@ -1,6 +1,6 @@
 /// A gateway that opens itself again when the cluster has declared it gone, or its media driver has ended
-/// (lib/decisions/0099). It never blocks, and is the core of a Requester. The caller passes the media
-/// driver's client to use().
+/// (lib/decisions/0099). It never blocks, and is the core of a Requester. The caller connects to the media
+/// driver, and passes each new Client to use().
 /// threads: single-threaded.
 /// errors: error() is permanent.
 #pragma once

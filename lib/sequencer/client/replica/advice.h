@@ -1,6 +1,6 @@
 /// Formats the `fulmar` commands that a replica's error messages recommend to the operator. The commands name
 /// the cluster with `--members`, because a replica knows no member's directory. On a member's machine the
-/// tool finds the directory from that option, and then needs no login.
+/// tool uses that option to find the member's directory, and then needs no login.
 /// threads: pure functions.
 #pragma once
 

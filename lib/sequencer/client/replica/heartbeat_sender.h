@@ -1,6 +1,6 @@
 /// Sends one application's heartbeats to the leader for as long as the replica runs (order/heartbeat.h). It
-/// keeps sending when no leader answers, and also to members of an older version, which may be upgraded
-/// meanwhile.
+/// keeps sending while no leader answers. It also keeps sending if the members are too old to support
+/// heartbeats, because they may be upgraded meanwhile.
 /// threads: the visitor's thread.
 #pragma once
 

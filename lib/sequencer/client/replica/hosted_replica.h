@@ -13,10 +13,10 @@
 ///     Writing      has a session, and sends its output                Halted
 ///     Halted       has lost its session to an operator's halt
 ///
-/// An application that throws or diverges stays in its state, because its writer or its beacon still reports
-/// to the members. Its Replica records why it has stopped. A parked replica also stays in its state.
+/// A replica that throws, diverges or parks does not move to another state of this table, because it must
+/// keep reporting to the members. The class Replica records why it has stopped.
 /// threads: the follower's thread.
-/// errors: FollowerServices::end() and report().
+/// errors: fatal ones go to FollowerServices::end(), and others to FollowerServices::report().
 #pragma once
 
 #include <initializer_list>

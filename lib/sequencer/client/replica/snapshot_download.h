@@ -2,7 +2,7 @@
 /// download continues with another. It tries every member before it reports the snapshot as damaged or gone.
 /// There is no timeout if no member answers.
 /// threads: the visitor's thread.
-/// errors: outcome() and error().
+/// errors: outcome() says how the download has ended, and error() says why it has failed.
 #pragma once
 
 #include <cstdint>

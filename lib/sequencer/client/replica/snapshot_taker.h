@@ -3,7 +3,7 @@
 ///     for a hand-over            to the members; this kind is taken first
 ///     at the leader's request    to the members, and to the follower's folder
 ///     at `snapshot_interval`     to the follower's folder
-///     of a canary                nowhere; it is only checked
+///     for a canary               nowhere; it is only checked
 ///
 /// If the follower has a SnapshotChecker, a snapshot is kept only after it has passed that check.
 /// threads: the follower's thread.

@@ -1,8 +1,8 @@
 /// Uploads a snapshot's file to the leader, until the log lists the snapshot (order/transfer_schema.h). The
-/// upload starts over when the leader changes. A poll reads only a few parts, so the replica keeps answering
-/// meanwhile.
+/// upload starts over when the leader changes. A poll reads only a few parts of the file, so the replica
+/// keeps handling messages meanwhile.
 /// threads: the visitor's thread.
-/// errors: result().
+/// errors: result() says why the upload has failed.
 #pragma once
 
 #include <cstddef>

@@ -1,8 +1,8 @@
 /// Tells the members that a standby runs, so that operators see whether a fail-over would work.
 ///
-/// A standby has no session and does not know who leads, so it sends to every member. It uses streams of its
-/// own for that. On a shared stream, this message would block all later ones at a suspended member of an
-/// earlier build.
+/// A standby has no session and does not know who leads, so it sends to every member. It uses separate
+/// streams, because a suspended member of an earlier build does not consume this message. On a shared stream,
+/// the message would block all later ones.
 /// threads: single-threaded.
 /// errors: none, since the standby works without the beacon.
 #pragma once

@@ -4,7 +4,7 @@
 /// only if it is the next one for the replica, and belongs to the term that the feed has reached.
 ///
 /// The feed later delivers the same entries as committed. As in Raft, two entries with the same term and
-/// position are equal, so comparing their terms confirms what was applied.
+/// position are equal, so the reader only compares the terms to confirm what it has applied.
 /// threads: the follower's thread.
 /// errors: FollowerServices::end() is called if a new leader has dropped entries that were applied.
 #pragma once

@@ -1,5 +1,5 @@
 /// Logs an operator's decision to accept an application's logged outputs after its replicas have diverged.
-/// Replicas then no longer compare their own outputs with those before that entry (lib/decisions/0089).
+/// Replicas then ignore differences in the outputs that were logged before the decision (lib/decisions/0089).
 /// threads: the member's thread.
 #pragma once
 

@@ -16,7 +16,7 @@ namespace fulmar::sequencer {
 /// answer of a member that does not lead.
 /// differsAt: the index at which the replica has diverged, or 0.
 /// own, logged: the digests of the replica's result and of the logged result at differsAt.
-/// version: the application's version, or -1 if it is not known.
+/// version: the version that the replica runs, or -1 if it is not known.  isEager: 1 for an eager replica.
 using ReplicaGroup = sbe::Group<"replicas", 17, sbe::Field<"applied", 18, std::uint64_t>,
     sbe::Field<"differsAt", 23, std::uint64_t, sbe::Since<4>>,
     sbe::Field<"own", 24, std::uint64_t, sbe::Since<4>>,
@@ -32,8 +32,8 @@ using ReplicaGroup = sbe::Group<"replicas", 17, sbe::Field<"applied", 18, std::u
 /// keptFrom: the position from which the members keep the log for the application.
 ///
 /// Only the leader knows these fields:
-/// state: an ApplicationState.
-/// live, diverged, standbys: how many such replicas the application has.
+/// state: the application's health (an ApplicationState).
+/// live, diverged, standbys: the numbers of the application's live, diverged and standby replicas.
 /// recipient: the application that a gateway writes to, if it writes to only one.
 /// inputs: whether that gateway's messages are taken, held or refused (an InputVerdict).
 using SourceGroup =
@@ -59,12 +59,12 @@ struct InputStateType
     : sbe::Enum<"InputState", InputVerdict, sbe::Value<"TAKEN", InputVerdict::kTaken>,
           sbe::Value<"HELD", InputVerdict::kHeld>, sbe::Value<"REFUSED", InputVerdict::kRefused>> {};
 
-/// The sequencer's status, as far as this member has applied the log. A long list of sources takes several
-/// answers.
-/// clock: the member's clock, in nanoseconds since 1970.
-/// nextSource: the first source that did not fit into this answer, or 0 if none is left.
-/// awaited: the application that the gateways wait for.
+/// The sequencer's status as of `index` and `time`, which this member has applied. `clock` is its wall clock.
+/// beginPosition, endPosition: the range of the member's log.  isServing: 1 if the member leads.
+/// inputs: whether gateways' messages are taken.  awaited: the application that the gateways wait for.
 /// refused: how many messages this process has refused while it led.
+/// nextSource: a long list of sources takes several answers. This is the first source that did not fit into
+/// this one, or 0 if none is left.
 struct SequencerAnswer
     : sbe::Message<cluster::OperatorSchema, "SequencerAnswer", 4,
           sbe::Field<"correlationId", 1, std::int64_t>, sbe::Field<"memberId", 2, std::int32_t>,
@@ -88,7 +88,7 @@ struct SequencerCommand
           sbe::Data<"replica", 5, sbe::VarAscii>, sbe::Since<5>> {};
 
 /// Lists the standbys for an operator, as many as fit into one answer.
-/// source: the id of the standby's application.
+/// source, version: the id of the standby's application, and the version that the standby runs.
 /// applied: the last index that the standby has handled. It is 0 while the standby catches up, and after it
 /// has diverged.
 struct StandbysAnswer
@@ -113,9 +113,9 @@ using ChangeGroupWith = sbe::Group<"changes", 6, Fields...>;
 using InactiveGroup = sbe::Group<"inactive", 7, sbe::Field<"differsAt", 8, std::uint64_t>,
     sbe::Field<"version", 9, std::uint32_t>, sbe::Field<"isWaiting", 10, std::uint8_t>,
     sbe::Data<"name", 11, sbe::VarAscii>>;
-/// Lists the applications with their versions, as a part of VersionsAnswer.
-/// active: the active version.
-/// stoppedAt: the index of the event at which the application's replicas throw, or 0.
+/// Lists the applications with their `active` versions, as a part of VersionsAnswer.
+/// isOptional: 1 if gateways do not wait for the application.
+/// stoppedAt: the index of the event at which its replicas throw, or 0.  isSkippable: 1 if it can be skipped.
 /// changes: the most recent changes of the application's rules, such as switches and skips.
 using VersionedGroup = sbe::Group<"applications", 2, sbe::Field<"stoppedAt", 3, std::uint64_t>,
     sbe::Field<"active", 4, std::uint32_t>, sbe::Field<"isOptional", 5, std::uint8_t>,
@@ -133,11 +133,11 @@ using KeptApplicationGroup = sbe::Group<"applications", 25, sbe::Field<"firstInd
     sbe::Field<"isRequired", 29, std::uint8_t>, WithSnapshotFields<KeptSnapshotGroupWith>,
     sbe::Data<"name", 31, sbe::VarAscii>>;
 
-/// Tells an operator how much log the member keeps, and for whom (RetentionView, retention/retention_view.h).
-/// oldestIndex: the member has the order after this index.
-/// limitedBy: the member whose disk makes `limit` lower than `log-max`, or -1.
-/// nextItem: where the next answer must continue, or 0 if this one is complete. The items are numbered
-/// through all three lists: alarms, holders and applications.
+/// Tells an operator how much log the member keeps, and for whom. RetentionView (retention/retention_view.h)
+/// explains the fields.
+/// limitedBy: the member whose disk makes `limit` lower than the setting `log-max`, or -1.
+/// nextItem: long lists take several answers. The items of `alarms`, `holders` and `applications` are
+/// numbered in one sequence, and this is the first item that did not fit, or 0 if none is left.
 struct RetentionAnswer
     : sbe::Message<cluster::OperatorSchema, "RetentionAnswer", 12,
           sbe::Field<"correlationId", 1, std::int64_t>, sbe::Field<"oldestIndex", 2, std::uint64_t>,
@@ -162,10 +162,10 @@ struct UncheckedAnswer
               sbe::Data<"application", 4, sbe::VarAscii>, sbe::Data<"name", 5, sbe::VarAscii>>,
           sbe::Since<7>> {};
 
-/// Tells an operator how the gateways and replicas run. It lists those that have reported this, as many as
-/// fit.
+/// Tells an operator where the gateways and replicas run. It lists those that have reported their placement,
+/// as many as fit into one answer.
 /// placement: the writer's kind of port, its core, and whether it spins (layout/placement.h).
-/// replica: the replica's name. It is empty for a gateway.
+/// name: the gateway's or application's name.  replica: the replica's name, or empty for a gateway.
 struct PlacementsAnswer
     : sbe::Message<cluster::OperatorSchema, "PlacementsAnswer", 42,
           sbe::Field<"correlationId", 1, std::int64_t>,

@@ -1,8 +1,8 @@
 /// Checks whether an application can switch to another version or skip a message now, and whether a hand-over
 /// has the snapshots that it needs.
 /// threads: pure functions.
-/// errors: one line for the operator. With kResourceTemporarilyUnavailable the check may succeed soon, once
-/// the leader knows which replicas are running.
+/// errors: each has one line of text for the operator. ErrorCode::kResourceTemporarilyUnavailable means that
+/// the same check may pass later, for example when a missing replica has started or caught up.
 #pragma once
 
 #include <optional>

@@ -1,8 +1,8 @@
-/// Runs switches of versions and skips on the leader, by logging the changes of applications' rules
+/// Carries out version switches and skips on the leader, by logging changes of the applications' rules
 /// (order/rules.h). An operator asks for some changes, and others follow from the replicas' heartbeats, such
 /// as the end of a hand-over.
 ///
-/// It makes a decision only after its previous entry has been applied. It does nothing below Level::kFast.
+/// It needs level 3 of the log. It decides nothing until its previous entry has been applied.
 /// threads: the member's thread.
 #pragma once
 

@@ -1,8 +1,8 @@
 /// Decides how an application can switch to another version when its active version crashes or cannot start
 /// (lib/decisions/0087). A normal switch is impossible then, because it needs a live replica. Instead the
-/// switch begins where a replica is parked, or the last switch is undone.
+/// switch begins where a replica is parked, or the most recent switch is undone.
 /// threads: pure functions.
-/// errors: as in switch_checks.h.
+/// errors: one line for the operator. ErrorCode::kResourceTemporarilyUnavailable: the check may pass later.
 #pragma once
 
 #include "sequencer/leader/control/switch_checks.h"

@@ -1,5 +1,5 @@
 /// Lists, for operators, the replicas that do not test their snapshots by loading them (lib/decisions/0088).
-/// It also explains why a planned hand-over could lose state unnoticed.
+/// It also builds the warning that a planned hand-over could lose state unnoticed.
 ///
 /// Such a replica is not reported as a trouble, because programs built with earlier releases never run that
 /// test.
