@@ -16,9 +16,9 @@ struct SettingsSchema : sbe::Schema<"fulmar.cluster.settings", 7141, 2,
 
 /// The sender's settings, such as the log's term length and MTU. The recipient compares them with its own.
 /// durability: when an entry counts as stored (a raft::Durability).
-/// ingress: the address at which the sender serves clients. It is empty if that is the sender's address in
-/// the configuration's [members], and `*` if there are several addresses.
-/// isOutside: 1 if the sender leads, and the recipient is not in its committed membership.
+/// ingress: the address at which the sender serves clients. Two values are special: empty means the sender's
+/// address in the configuration's [members], and `*` means that it has several addresses.
+/// isOutside: 1 tells the recipient that it is not in the committed membership. Only a leader sets it.
 /// writers: a digest of the settings that say which applications may write, and with which logins
 /// (LayerOptions::writers_digest).
 struct OwnSettings

@@ -134,8 +134,8 @@ class Application {
     /// next snapshot must start from the beginning, so the library first calls this function until it returns
     /// true, and discards those records.
     [[nodiscard]] virtual bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) = 0;
-    /// Receives the records of a snapshot, before any other call. `version` is the version of the application
-    /// that wrote them.
+    /// Receives a snapshot's records, one in each call, before any event. `version` is the version of the
+    /// application that wrote them.
     /// errors: return an error that says what is wrong with the record.
     [[nodiscard]] virtual Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) = 0;
     /// A hash of the whole state, computed from scratch. The library uses it to verify snapshots. It also

@@ -65,9 +65,9 @@ struct RequesterOptions {
     /// signal.
     std::function<bool()> gives_up{};
 
-    /// If set, such as to `af_xdp:eth1,ip=10.0.1.20/24`, the media driver is embedded in the program, and
-    /// call() and poll() run it. The program must link fulmar-driver, or fulmar-socket-driver for `udp`.
-    /// `--fulmar-port` overrides this option.
+    /// The port of a media driver inside the program, such as `af_xdp:eth1,ip=10.0.1.20/24`, or empty for
+    /// none. call() and poll() run that driver. The program must link fulmar-driver, or fulmar-socket-driver
+    /// for `udp`. `--fulmar-port` overrides this option.
     std::string port{};
     /// Pins the thread that calls open() to this core, and keeps the program's other threads off it.
     /// `--fulmar-cpu` overrides this option.

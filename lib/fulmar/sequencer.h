@@ -54,9 +54,9 @@ struct GatewayOptions {
     /// Messages to this gateway are replayed from this index on, before new ones arrive. 0: no replay.
     /// An index beyond the end of the order replays nothing either, and is reported to on_error.
     std::uint64_t from = 0;
-    /// Lets a restarted gateway resume: pass what Gateway::bookmark() returned before the restart. The replay
-    /// begins after the bookmark's index, or after Gateway::Survived::index if the cluster has lost log that
-    /// the gateway had read. If `from` is not 0, the replay begins at `from` instead.
+    /// To resume after a restart, pass the last Gateway::bookmark(). The replay begins after its index. If
+    /// the cluster has lost that index, the replay begins after the last one that is left (Survived::index).
+    /// A `from` other than 0 overrides both.
     std::optional<Bookmark> bookmark{};
     /// If true, connect_timeout limits only open(). An open gateway then keeps its messages for as long as
     /// the cluster is unreachable, and reports the outage to on_error.

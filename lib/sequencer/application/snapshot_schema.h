@@ -63,9 +63,9 @@ struct SnapshotTimerOutput
           sbe::Field<"to", 1, std::uint16_t>, sbe::Field<"length", 2, std::uint32_t>,
           sbe::Field<"cause", 3, std::uint64_t>, sbe::Field<"isOfTimer", 4, std::uint8_t>> {};
 
-/// Records that `count` of the application's own messages have consecutive indexes from `index` on, and
-/// consecutive sequence numbers from `sequence` on. The replica needs this to match answers to its messages
-/// (own_messages.h).
+/// A range of `count` messages that the application wrote, with consecutive indexes and sequence numbers.
+/// index, sequence: those of the first message. An answer names its request by index, and these ranges give
+/// the replica that request's sequence number (order/own_messages.h).
 struct SnapshotRun : sbe::Message<SnapshotSchema, "SnapshotRun", 7, sbe::Field<"index", 1, std::uint64_t>,
                          sbe::Field<"sequence", 2, std::uint64_t>, sbe::Field<"count", 3, std::uint64_t>> {};
 

@@ -1,8 +1,8 @@
 /// Asks the members whether the cluster's log still contains everything that a reader has read, or that a
 /// snapshot was built from. A recovery or a restore may have cut that log off.
 ///
-/// A Trace (trace.h) says how far the reader has come. If it has only a position, any cut of the log before
-/// that position fails the check. With members of an older version, every check succeeds.
+/// A Trace (trace.h) says how far the reader has come. One without history and term fails after any earlier
+/// cut, unless the log records a snapshot at its position. Members of earlier builds let every trace pass.
 ///
 /// The check repeats its request until a member can answer. The caller decides when to give up.
 /// threads: single-threaded.

@@ -52,9 +52,9 @@ struct Opened : sbe::Message<SequencerSchema, "Opened", 2, TermField, IndexField
                     sbe::Field<"openId", 7, std::uint64_t>, sbe::Field<"kind", 8, SourceKindType>,
                     sbe::Data<"name", 9, sbe::VarAscii>, sbe::Data<"replica", 10, sbe::VarAscii>> {};
 
-/// A gateway opens in two steps, so that an open() that fails leaves Gateway::previous() as it was. It sends
-/// an Opened for each step, with one of the texts below in the field `replica`, which it does not need
-/// otherwise. Earlier builds leave that field empty, and open in one step.
+/// A gateway opens in two steps, so that a failed open() does not change the next one's Gateway::previous().
+/// Each step is an Opened. A gateway has no replica name, so the field `replica` names the step, with one of
+/// the texts below. Earlier builds leave that field empty, and open in one step.
 namespace gateway_step {
 /// The first step: the gateway begins an epoch, but its open() may still fail. If neither kConfirm nor a
 /// message follows, this epoch does not count for the next gateway's Gateway::previous().
@@ -121,9 +121,9 @@ struct RunningStateHash
           sbe::Field<"runningIndex", 11, std::uint64_t>, sbe::Field<"runningHash", 12, std::uint64_t>,
           sbe::Data<"replica", 10, sbe::VarAscii>> {};
 
-/// A replica reports that it has diverged: its result at atIndex differs from the one that the log holds for
-/// its application.
-/// own, logged: the digests of the two results.
+/// A replica reports that it has diverged: its output at atIndex, or its state after atIndex, differs from
+/// what the log has for its application.
+/// own, logged: the digests of the replica's output or state, and of the log's.
 struct Diverged
     : sbe::Message<SequencerSchema, "Diverged", 7, TermField, IndexField, TimeField, SessionField,
           SourceField, sbe::Field<"atIndex", 7, std::uint64_t>, sbe::Field<"own", 8, std::uint64_t>,

@@ -41,8 +41,8 @@ struct SnapshotPart
           TransferIndexField, sbe::Field<"offset", 4, std::uint64_t>, sbe::Data<"bytes", 5, sbe::VarBytes>> {
 };
 
-/// Ends an upload. The answer is VisitFault::kAgain while the leader replicates and logs the file. Otherwise
-/// it is a SnapshotProgress: with isKept the upload has succeeded, and without it parts are missing.
+/// Ends an upload. While the leader replicates and logs the file, it answers VisitFault::kAgain. Otherwise it
+/// answers with a SnapshotProgress. If isKept is 1, the upload has succeeded. If it is 0, parts are missing.
 struct SnapshotFinish : sbe::Message<TransferSchema, "SnapshotFinish", 3, TransferApplicationField,
                             TransferVersionField, TransferIndexField> {};
 

@@ -83,7 +83,7 @@ struct SnapshotVersionUse
 
 template <class... Fields>
 using SnapshotKeptFileWith = sbe::Message<SnapshotSchema, "SnapshotKeptFile", 19, Fields...>;
-/// One record for each snapshot that the members keep of the preceding SnapshotApplication.
+/// One record for each kept snapshot. It belongs to the application of the preceding SnapshotApplication.
 struct SnapshotKeptFile : WithSnapshotFields<SnapshotKeptFileWith> {};
 
 /// One record for each name that an operator has retired, with the place of its last retirement. The record

@@ -1,7 +1,7 @@
 /// Carries out operators' commands to the sequencer, and answers each when the log shows its result.
 ///
-/// The member passes on the commands that it receives (cluster_member/operators/operator_commands.h).
-/// Commands on a client session arrive in control_requests.h, which passes some of them to this class too.
+/// Commands come from the member (cluster_member/operators/operator_commands.h), or from a client session
+/// (control_requests.h). Instructions to replicas that come on a session bypass this class.
 /// threads: the member's thread.
 /// bounds: kPendingMax commands wait; more are refused.
 #pragma once
