@@ -55,7 +55,9 @@ void Visitor::Core::on_fragment(std::span<const std::byte> fragment, const Heade
         const std::size_t index = arriving->second % kMembersMax;
         VisitLink& link = *links_[index];
         link.on_heard(now_);
-        excuse_queued(index, static_cast<VisitId>(arriving->second / kMembersMax), 0);
+        if (const std::pair present{now_, arriving->second}; std::exchange(excused_, present) != present) {
+            excuse_queued(index, static_cast<VisitId>(arriving->second / kMembersMax), 0);
+        }
         if (now_ - link.sent_at() > kSlowLinkTimeout) {
             (void)link.send(kGreeting, hello_request());  // A member drops a visitor that says nothing.
         }

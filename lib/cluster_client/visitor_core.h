@@ -122,6 +122,8 @@ class Visitor::Core {
     client::Requested<Subscription> answers_;
     std::optional<connecting::Caller> caller_;        // of answers_
     std::map<std::int32_t, std::uint64_t> arriving_;  // the wire id of each session's last long answer
+    /// The time and the arriving answer of the last excuse_queued(). A burst of fragments needs only one.
+    std::pair<Instant, std::uint64_t> excused_{};
     std::string driver_error_;
     Instant listen_at_;
 
