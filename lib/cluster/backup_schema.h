@@ -18,8 +18,8 @@ struct BackupSchema : sbe::Schema<"fulmar.cluster.backup", 7119, 2,
 /// A backup reports that it has the log up to `position`, and asks the leader to log that as a BackupReached.
 /// historyHigh, historyLow: the id of that log's history.  name: the backup's name.
 /// head: the hash of the backup's newest manifest.
-/// expected: the `head` of its last logged report, or empty for the first one. The leader ignores the report
-/// if the log has another head, so a backup can neither replace another's claim nor undo its retirement.
+/// expected: the `head` of this backup's last logged report, or empty for its first report. If `expected`
+/// does not match the log, the leader ignores the report. So no backup can overwrite another's claim.
 /// goesOn: 1 if the backup runs continuously, 0 if it ends when it has caught up.
 struct ReportBackup
     : sbe::Message<BackupSchema, "ReportBackup", 1, sbe::Field<"historyHigh", 1, std::uint64_t>,

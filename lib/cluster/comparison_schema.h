@@ -27,8 +27,8 @@ struct ListedMember : sbe::Message<ComparisonSchema, "ListedMember", 1, ClusterI
 struct RunningServices : sbe::Message<ComparisonSchema, "RunningServices", 2, ClusterIdField, FromField,
                              ToField, sbe::Data<"names", 4, sbe::VarUtf8>> {};
 
-/// The leader asks a follower to send its StateHash to all members when it has applied the log up to
-/// `position`. That is the end of the leader's log, so no follower has passed it when the request arrives.
+/// The leader's request for a state hash. When the follower has applied the log up to `position`, it sends
+/// its StateHash to all members. `position` is the end of the leader's log, so no follower is past it yet.
 struct HashRequest : sbe::Message<ComparisonSchema, "HashRequest", 3, ClusterIdField, FromField, ToField,
                          sbe::Field<"term", 4, std::int64_t>, sbe::Field<"position", 5, std::int64_t>> {};
 

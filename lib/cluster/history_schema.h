@@ -16,8 +16,8 @@ struct HistorySchema : sbe::Schema<"fulmar.cluster.history", 7111, 1,
 
 /// A new history begins. historyHigh and historyLow are its id, and the log has `level` from here on.
 /// cause: why it begins, such as a recovery or a restore (a BranchCause).
-/// branchPosition: the log before this position is shared with the previous history. It may lie before this
-/// entry, because a recovery or a restore first writes the event that begins a new leadership term.
+/// branchPosition: where the new history parts from the previous one. That position may precede this entry,
+/// because a recovery or a restore first logs the start of a new leadership term.
 struct HistoryBegins
     : sbe::Message<HistorySchema, "HistoryBegins", 1, LeadershipTermId,
           sbe::Field<"timestamp", 2, ClusterTime>, sbe::Field<"branchPosition", 3, std::int64_t>,

@@ -1,4 +1,4 @@
-/// The messages by which a cluster refuses a member that returns with a disk that a recovery has given up.
+/// The messages that keep a member from rejoining with its old disk after a recovery.
 ///
 /// A recovery lets a cluster continue after it has lost a quorum of its disks. It gives up the missing disks
 /// for good (raft/given_up_disks.h). Older builds are not sent these messages (ProtocolVersion).
@@ -18,7 +18,7 @@ struct RecoverySchema : sbe::Schema<"fulmar.cluster.recovery", 7106, 1,
 struct OwnDisk : sbe::Message<RecoverySchema, "OwnDisk", 1, ClusterIdField, FromField, ToField,
                      sbe::Field<"diskHigh", 4, std::uint64_t>, sbe::Field<"diskLow", 5, std::uint64_t>> {};
 
-/// Tells a member that a recovery has given up its disk.
+/// Refuses the recipient, because a recovery has given up the recipient's disk. The fields are the disk's id.
 struct DiskGivenUp : sbe::Message<RecoverySchema, "DiskGivenUp", 2, ClusterIdField, FromField, ToField,
                          sbe::Field<"diskHigh", 4, std::uint64_t>, sbe::Field<"diskLow", 5, std::uint64_t>> {
 };

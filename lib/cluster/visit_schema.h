@@ -139,7 +139,7 @@ struct Described
 /// Asks for up to `max` bytes of the committed log from `position` on. The answer is a LogChunk.
 /// cluster_client::LogDownload sends these requests.
 /// framePosition: the start of a frame at or shortly before `position`, where the member begins to read.
-/// historyHigh, historyLow: the expected history, or 0 for any. A member of another one refuses the request.
+/// historyHigh, historyLow: the expected history, or 0 for any. If the member's history differs, it refuses.
 struct ReadLog
     : sbe::Message<VisitSchema, "ReadLog", 7, sbe::Field<"position", 1, std::int64_t>,
           sbe::Field<"framePosition", 2, std::int64_t>, sbe::Field<"historyHigh", 3, std::uint64_t>,
@@ -153,7 +153,7 @@ struct LogChunk : sbe::Message<VisitSchema, "LogChunk", 8, sbe::Field<"position"
                       sbe::Field<"commitPosition", 2, std::int64_t>, sbe::Field<"timeNs", 3, std::int64_t>,
                       sbe::Data<"bytes", 4, sbe::VarBytes>> {};
 
-/// Asks for up to `max` bytes at `offset` of the member's snapshot at `position`. The answer is a FileChunk.
+/// Asks for a FileChunk of a snapshot: up to `max` bytes from `offset` on. `position` selects the snapshot.
 struct ReadSnapshot : sbe::Message<VisitSchema, "ReadSnapshot", 9, sbe::Field<"position", 1, std::int64_t>,
                           sbe::Field<"offset", 2, std::int64_t>, sbe::Field<"max", 3, std::int32_t>> {};
 

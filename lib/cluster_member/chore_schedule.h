@@ -1,5 +1,5 @@
-/// Decides which of a member's duty cycles also do the chores. Chores are the work that no message waits for
-/// while the log flows: timeouts, snapshots, replays, operators' commands and counters.
+/// Decides which of a member's duty cycles also do the chores. Chores are background work, off the path of
+/// clients' messages: timeouts, snapshots, replays, operators' commands and counters.
 /// threads: the member's thread.
 #pragma once
 

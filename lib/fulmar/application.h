@@ -96,7 +96,7 @@ class Turn {
     [[nodiscard]] virtual std::size_t max_length() const { return kDefaultMaxLength; }
     /// The limit at the default `log-term-length` of 16 MiB.
     static constexpr std::size_t kDefaultMaxLength = (std::size_t{2} << 20) - 64;
-    /// The version whose rules apply to this event. See Application::oldest_version().
+    /// The version that the application must act as for this event. See Application::oldest_version().
     [[nodiscard]] virtual std::uint32_t version() const { return 0; }
 
   protected:
@@ -122,17 +122,17 @@ class Application {
         (void)event;
         (void)turn;
     }
-    /// Called when the replica has handled everything that was in the order when it joined. Later events are
-    /// new, so they may have effects outside the order, such as publishing market data. `index` differs
-    /// between replicas, so the state must not depend on it.
+    /// Called once the replica has caught up with the order. From then on, handlers may have effects outside
+    /// the order, such as publishing market data. `index` is the last index handled. It differs between
+    /// replicas, so the application's state must not depend on it.
     virtual void on_live(std::uint64_t index) { (void)index; }
 
     /// Writes the next part of the state, about `bytes_wanted` bytes, and returns true after the last part.
     /// No other callback runs between the parts. Replicas with equal states must write equal records.
-    /// errors: the snapshot fails if a record is empty or longer than SnapshotWriter::kRecordMax, or if this
-    /// function throws. Messages may then change the state, so drop any saved iterator before throwing. The
-    /// next snapshot must start from the beginning, so the library first calls this function until it returns
-    /// true, and discards those records.
+    /// errors: an exception fails the snapshot, and so does a record that is empty or longer than
+    /// SnapshotWriter::kRecordMax. Messages are handled again after a failure, so drop any saved iterator
+    /// before throwing. Before the next snapshot, the library finishes the failed one: it calls this function
+    /// until the result is true, and discards those records.
     [[nodiscard]] virtual bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) = 0;
     /// Receives a snapshot's records, one in each call, before any event. `version` is the version of the
     /// application that wrote them.
@@ -144,17 +144,17 @@ class Application {
 
     // ---- switching versions and skipping messages, with `fulmar sequencer switch` and `skip`
 
-    /// Override this if the build can also act as older versions, and return the oldest. The build then
-    /// switches between the versions from that one to its own in place, without a snapshot. It must answer,
-    /// hash its state and write its snapshots exactly as the active version does.
+    /// Override this if the build can also act as older versions, and return the oldest one. A switch between
+    /// two versions that the build supports then needs no snapshot. The build must answer, hash its state and
+    /// write its snapshots exactly as the active version does.
     [[nodiscard]] virtual std::optional<std::uint32_t> oldest_version() const { return std::nullopt; }
     /// Tells a build that has an oldest_version() which version to act as from now on. The first call
     /// precedes load_snapshot() and all events. Each later call is a switch in place, to a newer or an older
     /// version, and may convert the state.
     virtual void on_version(std::uint32_t version) { (void)version; }
-    /// Like take_snapshot(), but writes records that the given older version can load. The library calls it
-    /// when an operator goes back to that version by a hand-over. It must write at least one record. An empty
-    /// record counts for that, and is not passed to the older version.
+    /// Like take_snapshot(), but writes records that the given older version can load. It is called when an
+    /// operator goes back to that version by a hand-over. At least one record is required. If there is no
+    /// state to save, write an empty record, which the older version does not receive.
     /// errors: return why these records cannot be written. The switch is then cancelled.
     [[nodiscard]] virtual Result<bool> take_older_snapshot(
         std::uint32_t /*version*/, SnapshotWriter& /*writer*/, std::size_t /*bytes_wanted*/) {

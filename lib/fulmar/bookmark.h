@@ -1,6 +1,6 @@
-/// A gateway's place in the order. A gateway stores its bookmark with the effects of the messages that it has
-/// handled, and passes it to its next open(). It then learns which of its messages have survived, even if the
-/// cluster has lost a part of its log meanwhile.
+/// A bookmark records how far a gateway has read the order. The program saves the bookmark together with its
+/// own state, and passes it to Gateway::open() after a restart. Even if the cluster has lost a part of its
+/// log meanwhile, the gateway then learns which of its messages have survived.
 /// threads: plain values, with no shared state.
 #pragma once
 

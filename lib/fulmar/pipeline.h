@@ -1,13 +1,13 @@
-/// A pipeline joins several stages into one application. What a stage passes on reaches the next stage in the
-/// same turn, so it costs no trip through the log.
+/// A pipeline joins several stages into one application. A stage passes a message to the next stage by a
+/// direct call, so the message makes no round trip through the log.
 ///
 ///     const fulmar::Pipeline::Stages stages{std::make_shared<RiskCheck>()};
 ///     return fulmar::follow_checked<fulmar::Pipeline>(
 ///         "engine", 2, argc, argv, stages, std::make_shared<Engine>());
 ///
-/// The first stage receives the order's messages. All stages receive on_source(), on_live() and refusals,
-/// whichever stage wrote the refused message. Each stage has its own timers, and may write into the order.
-/// The snapshot and the state hash cover all stages.
+/// The first stage receives the order's messages. All stages receive on_source() and on_live(). If the log
+/// refuses a stage's message, all stages are told. Each stage has its own timers, and may write into the
+/// order. The snapshot and the state hash cover all stages.
 /// threads: the application's thread. Nothing is allocated per message after a warm-up.
 #pragma once
 

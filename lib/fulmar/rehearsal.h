@@ -34,8 +34,8 @@ struct Findings {
     struct Difference {
         Kind kind = Kind::kOutputs;
         std::uint64_t index = 0;
-        /// The message that the application received at `index`. It is empty if another kind of event has
-        /// that index, or if the log's output came so late that the rehearsal had dropped the message.
+        /// The input message that the application received at `index`. It is empty if that index is not a
+        /// message, or if the rehearsal's bounded buffer of inputs no longer held the message.
         std::optional<Message> input{};
         std::uint64_t equal = 0;        ///< the number of equal outputs before the first that differs
         std::vector<Message> logged{};  ///< the log's outputs from the first that differs, up to kOutputsKept
@@ -63,9 +63,9 @@ struct ReplayOptions {
     /// The program that reads the files for the replay. It is searched in PATH, and prints its progress to
     /// stderr.
     std::string tool = "fulmar";
-    /// If set, a build that supports several versions acts as this one for the whole replay. If not set, the
-    /// build follows the log's switches, provided that one of them is from or to the build's own version.
-    /// Otherwise it acts as its own version throughout.
+    /// The version that a build with several versions acts as, for the whole replay. By default the build
+    /// acts as its own version. But if the log has a switch from or to that version, the default is to follow
+    /// all of the log's switches.
     std::optional<std::uint32_t> act_as{};
 };
 
@@ -86,8 +86,8 @@ struct ReplayOutcome {
     std::vector<std::uint32_t> versions{};  ///< the versions that the build has acted as, sorted
 };
 
-/// Rehearses on a stored log, with no driver and no cluster. `application` must be new. Afterwards it has the
-/// state after ReplayOutcome::to.
+/// Rehearses on a stored log, with no driver and no cluster. Pass a newly constructed `application`. When the
+/// call returns, the application has handled the order up to the index ReplayOutcome::to.
 [[nodiscard]] ReplayOutcome replay(
     std::string_view group, std::uint32_t version, Application& application, const ReplayOptions& options);
 

@@ -61,8 +61,8 @@ struct RequesterOptions {
     /// Receives all messages other than answers: published messages, messages from timers, and further or
     /// late replies.
     Gateway::Handler on_message{};
-    /// open() calls this periodically while it waits, and fails if it returns true, for example after a
-    /// signal.
+    /// Lets the program interrupt open(), for example after a signal. open() calls this function periodically
+    /// while it waits. If the function returns true, open() fails.
     std::function<bool()> gives_up{};
 
     /// The port of a media driver inside the program, such as `af_xdp:eth1,ip=10.0.1.20/24`, or empty for
@@ -72,12 +72,12 @@ struct RequesterOptions {
     /// Pins the thread that calls open() to this core, and keeps the program's other threads off it.
     /// `--fulmar-cpu` overrides this option.
     int cpu = kAnyCpu;
-    /// How call() and poll() wait: `wake`, `backoff`, `yield` or `spin`. By default they spin with a `cpu`,
-    /// back off on a DPDK port, and otherwise sleep until they are woken. `--fulmar-idle` overrides this
-    /// option.
+    /// How call() and poll() wait: `wake`, `backoff`, `yield` or `spin`. If `cpu` is set, the default is
+    /// `spin`. Otherwise it is `backoff` on a DPDK port, and `wake` (sleep until woken) elsewhere.
+    /// `--fulmar-idle` overrides this option.
     std::string idle{};
-    /// If true, and no driver's directory is named and no driver runs in the default directory, open() starts
-    /// a media driver on a thread of its own. The program must then link a driver library.
+    /// Lets open() start a media driver on a new thread, unless a driver runs in the default directory. The
+    /// program must link a driver library. Naming a driver's directory turns this option off.
     bool starts_driver = false;
 };
 
@@ -100,8 +100,8 @@ class Requester {
         }
         Duration length;
     };
-    /// A callback may call request(), but neither call() nor poll(). If it throws, poll() or call() serves
-    /// the other requests and then rethrows.
+    /// Receives a request's outcome. It may call request(), but neither call() nor poll(). If a callback
+    /// throws, poll() or call() first serves the other requests, and then rethrows the exception.
     using Callback = std::function<void(const Answer&)>;
 
     /// Finds the cluster as follow() does: by the cluster file, or by `--members`, `--dir`, `--channel` and

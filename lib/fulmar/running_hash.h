@@ -1,4 +1,4 @@
-/// A hash of a collection that is updated with each change, for Application::running_hash().
+/// An incremental hash of a collection, for Application::running_hash(). Update the hash with each change:
 ///
 ///     hash_.remove(account, balance);
 ///     balance += amount;

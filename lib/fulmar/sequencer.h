@@ -54,9 +54,9 @@ struct GatewayOptions {
     /// Messages to this gateway are replayed from this index on, before new ones arrive. 0: no replay.
     /// An index beyond the end of the order replays nothing either, and is reported to on_error.
     std::uint64_t from = 0;
-    /// To resume after a restart, pass the last Gateway::bookmark(). The replay begins after its index. If
-    /// the cluster has lost that index, the replay begins after the last one that is left (Survived::index).
-    /// A `from` other than 0 overrides both.
+    /// To resume after a restart, pass the last Gateway::bookmark(). The replay begins after the bookmark's
+    /// index. If the cluster has lost that index, the replay begins after Survived::index instead.
+    /// If `from` is not 0, the replay begins at `from`, even with a bookmark.
     std::optional<Bookmark> bookmark{};
     /// If true, connect_timeout limits only open(). An open gateway then keeps its messages for as long as
     /// the cluster is unreachable, and reports the outage to on_error.
@@ -77,22 +77,22 @@ class Gateway {
     };
     /// For a gateway that resumes from a bookmark: what the cluster still has from before the restart.
     struct Survived {
-        /// The bookmark's index, unless the cluster has lost log before that index. Then it is the last index
-        /// that has survived, and messages after it may be delivered again.
+        /// The index up to which the order is still as the gateway read it. Normally this is the bookmark's
+        /// index. After a loss of log it may be lower, and later messages may be delivered again.
         std::uint64_t index = 0;
-        /// The gateway's messages up to this sequence number, in the bookmark's epoch, are in the order. It
-        /// is 0 if that whole epoch is lost.
+        /// The sequence number of the last message that is still in the order, among those that the gateway
+        /// sent in the bookmark's epoch. If that whole epoch is lost, the value is 0.
         std::uint64_t sequence = 0;
         /// True if the cluster was recovered or restored since the bookmark was taken. It is also true if the
         /// members held the bookmark's index or epoch only in memory, and have lost it.
         bool is_history_changed = false;
     };
-    /// A handler may take as long as it needs. However, the cluster declares a gateway gone if it is not
-    /// polled within the members' `session-timeout`.
+    /// Receives the messages that poll() delivers. A handler may be slow, but the program must poll again
+    /// within the members' `session-timeout`. Otherwise the cluster declares the gateway gone.
     using Handler = std::function<void(const Sequenced&)>;
 
-    /// The limits on messages in flight. They are large enough to buffer an election at the full message
-    /// rate.
+    /// The limits on messages in flight. They are high enough that a gateway can keep sending at full rate
+    /// while the cluster elects a leader.
     static constexpr std::uint64_t kOpenMessagesMax = std::uint64_t{1} << 19;
     static constexpr std::size_t kOpenBytesMax = std::size_t{64} << 20;
 
@@ -110,7 +110,7 @@ class Gateway {
     Gateway& operator=(const Gateway&) = delete;
 
     [[nodiscard]] const Previous& previous() const;
-    /// Empty if the gateway was opened without a bookmark.
+    /// What the cluster still has from before the restart. If open() had no bookmark, the result is empty.
     [[nodiscard]] const std::optional<Survived>& survived() const;
     /// Returns the place after the last message that the handler has received, for GatewayOptions::bookmark.
     [[nodiscard]] Bookmark bookmark() const;
@@ -158,8 +158,8 @@ struct FollowerOptions {
     /// restart is quicker. With a folder, a snapshot is also taken every `snapshot_interval` and by close().
     std::string snapshots;
     Duration snapshot_interval = seconds(60);
-    /// If true, connect_timeout does not end the follower. It waits for the cluster, and reports that to
-    /// on_error.
+    /// If true, the follower ignores connect_timeout, and waits for the cluster without a time limit. It
+    /// reports the wait to on_error.
     bool waits_for_cluster = false;
     /// If true, the follower neither loads snapshots from the members nor sends them any. Without a
     /// `snapshots` folder, it replays the order from the application's first index at every start.
@@ -181,14 +181,14 @@ struct FollowerOptions {
     /// If true, gateways neither wait for the application nor are refused because of it. The log records this
     /// setting once all running replicas of the application agree on it.
     bool is_optional = false;
-    /// Identifies this build. A replica parks (stops and waits) before an event that has crashed the same
-    /// build, whereas a different build tries that event once. If empty, the id is derived from the program's
-    /// binary and libraries.
+    /// The id of this build. If an event has crashed a replica, a replica with the same id parks (stops and
+    /// waits) before that event. A replica with another id tries the event once. By default the id is derived
+    /// from the program's binary and libraries.
     std::string build{};
-    /// If true, a writing replica on the leader's media driver handles messages before they are committed, so
-    /// that a request and its answer share one sync. A new leader may drop such a message, and the follower
-    /// then ends with EndReason::kMustRestart. So its applications must have no effects outside the order.
-    /// The option has no effect on a driver other than the leader's.
+    /// If true, a writing replica handles messages before they are committed, so that a request and its
+    /// answer share one disk sync. This works only on the leader's media driver. If a new leader drops such a
+    /// message, the follower ends with EndReason::kMustRestart. The applications of an eager replica must
+    /// therefore have no effects outside the order.
     bool is_eager = false;
 };
 
@@ -228,8 +228,8 @@ class Follower {
     /// The same as Turn::max_length(). It is 0 until something has arrived from the log.  units: bytes
     [[nodiscard]] std::size_t max_length() const;
     /// Describes where the application's state came from, such as `the snapshot at index 700 from member 1`.
-    /// The text is empty before the application has started, and if it has started at the beginning of the
-    /// order.
+    /// The text is empty in two cases: the application has not started yet, or it has started at the
+    /// beginning of the order.
     [[nodiscard]] std::string_view origin(std::string_view group) const;
     /// What a canary has found so far. It is null unless this is a canary of that application, and is valid
     /// until close().
@@ -247,16 +247,16 @@ class Follower {
 inline constexpr int kRestartStatus = 75;
 
 /// The main() of a program that runs one application; `--help` lists its flags. It waits for the media driver
-/// and the cluster. Unlike follow_checked(), it checks snapshots only with `--check-snapshots`. It returns:
+/// and the cluster. `--check-snapshots` turns on the checks of follow_checked(). The result is:
 /// - 0 after SIGINT or SIGTERM, 1 after a failure, and kRestartStatus if the state must be discarded;
-/// - `--halt-status` (default 1) if an operator halts or retires the application. With a cluster file and
-///   without that flag, it waits for a signal instead, so that no supervisor restarts the program;
+/// - the value of `--halt-status` after an operator's halt or retire. The default is 1, but with a cluster
+///   file the default is to wait for a signal, so that no supervisor restarts the program;
 /// - with `--replay`, the verdict of replay() (fulmar/rehearsal.h).
 int follow(std::string_view group, std::uint32_t version, Application& application, int argc, char** argv);
 
-/// Like follow(), but checks that each snapshot loads, unless `--no-check-snapshots` is given. A check runs
-/// the program again in a child process, where this call loads the snapshot, compares state_hash(), and
-/// exits. Each process calls `make` once. If `make` throws, the cluster's status shows the error.
+/// Like follow(), but checks that each snapshot loads; `--no-check-snapshots` turns that off. For a check,
+/// the program is started again as a child process, which loads the snapshot and compares state_hash().
+/// `make` creates the application, once per process. If `make` throws, the cluster's status shows the error.
 int follow_checked(std::string_view group, std::uint32_t version,
     const std::function<std::unique_ptr<Application>()>& make, int argc, char** argv);
 

@@ -64,8 +64,8 @@ class SequencerBench {
     /// Then all replicas catch up. Now and then the gateway disconnects and reopens, which applications see
     /// in on_source().
     Outcome run(const Input& input, std::uint64_t inputs);
-    /// Call this after run(). It advances the time to the next timer's deadline, `deadlines` times. It stops
-    /// before a deadline that is more than a year away.
+    /// Fires pending timers after run(), by advancing the time from one deadline to the next. `deadlines` is
+    /// the most steps to take. If the next deadline is more than a year away, the call returns early.
     Outcome run_timers(int deadlines);
 
   private:

@@ -36,8 +36,8 @@ struct TransportOptions {
     std::string port{};
     /// Pins the calling thread to this core, and keeps the program's other threads off it.
     int cpu = kAnyCpu;
-    /// How poll() waits: `wake`, `backoff`, `yield` or `spin`. By default it spins with a `cpu`, backs off on
-    /// a DPDK port, and otherwise sleeps until it is woken.
+    /// How poll() waits: `wake`, `backoff`, `yield` or `spin`. If `cpu` is set, the default is `spin`.
+    /// Otherwise it is `backoff` on a DPDK port, and `wake` (sleep until woken) elsewhere.
     std::string idle{};
     /// The directory of the driver to attach to. With a `port`, it is the embedded driver's directory.
     std::string dir{};
@@ -53,8 +53,8 @@ struct TransportOptions {
 
 class Transport {
   public:
-    /// errors: ErrorCode::kGeneric with one line of text if the port does not open, the core does not exist,
-    /// or no driver is found.
+    /// Starts an embedded media driver, or attaches to a running one. See TransportOptions::port.
+    /// errors: ErrorCode::kGeneric if the port does not open, the core does not exist, or no driver is found.
     [[nodiscard]] static Result<Transport> open(TransportOptions options = {});
     /// Like the overload above, but `--fulmar-port`, `--fulmar-cpu`, `--fulmar-idle` and `--dir` override the
     /// options. arguments() returns the rest of the command line.
@@ -94,8 +94,8 @@ class Transport {
     /// Polls once, without waiting. This overload suits a loop that has already read client().now().
     int poll(Instant now) { return round_->run(now).frames; }
 
-    /// False once the driver that the transport attached to has ended, or after a signal with
-    /// `ends_at_signal`.
+    /// Whether the program should keep polling. The result becomes false when the media driver ends. If
+    /// `ends_at_signal` is set, SIGINT and SIGTERM also make it false.
     [[nodiscard]] bool is_open() const;
     /// The underlying client, for features that Transport lacks, such as counters and archives.
     [[nodiscard]] Client& client() const;

@@ -42,11 +42,11 @@ class Waiter {
   public:
     class Core;
 
-    /// The longest sleep. So within this time a loop also notices changes that wake nobody, such as a
-    /// counter's value.
+    /// The longest time that a waiter sleeps. Some changes wake no thread, such as a counter's new value.
+    /// This limit ensures that the loop still notices them.
     static constexpr Duration kSleepMax = milliseconds(100);
 
-    /// The number of sleeps, by what has ended them.
+    /// Counts the waiter's sleeps. Each field counts those that were ended in one way.
     struct Counts {
         std::uint64_t woken = 0;      ///< by a doorbell, a descriptor or a Waker
         std::uint64_t timed_out = 0;  ///< by a deadline
@@ -67,8 +67,8 @@ class Waiter {
     /// event, and when a back-pressured publication gets room. If the client has no thread of its own, the
     /// loop must poll it.
     void watch(Client& client);
-    /// Makes the waiter wake for the packets, commands, offers and timers of an inline driver, which the loop
-    /// must poll. A driver with threads of its own needs no watching.
+    /// Watches a driver that the loop itself polls (Threading::kInline). The waiter then wakes for the
+    /// driver's packets, commands, offers and timers. A driver with threads of its own needs no watching.
     void watch(MediaDriver& driver);
     /// Wakes the loop while `descriptor` is readable. The loop must read it, and forget() it before closing.
     void watch(int descriptor);

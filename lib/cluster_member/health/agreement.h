@@ -1,4 +1,4 @@
-/// Finds out whether a quorum of voters has the same value, and whether a given member has that value too.
+/// Checks whether a quorum agrees on a value, such as a state hash, and whether a given member agrees too.
 /// threads: pure functions.
 #pragma once
 

@@ -1,4 +1,4 @@
-/// Compares the amount of log that is kept for a backup with its limit, in a cluster without a sequencer.
+/// Checks whether a backup makes the members keep too much log. Only clusters without a sequencer use this.
 /// threads: pure functions.  units: bytes
 #pragma once
 

@@ -2,11 +2,11 @@
 /// must not lead.
 ///
 /// Members compare their addresses, their shared settings, their services, and the hashes of their states.
-/// For the hashes, the leader names the end of its log several times a second. Each member applies the log up
-/// to that position and sends its hash. A follower that has passed the position already looks the hash up.
+/// Several times a second, the leader asks for the hashes at the present end of its log. Each member sends
+/// its hash when it has applied the log up to that position.
 ///
-/// A member whose services or state differ from a quorum's is *apart*, and serves no clients. Each session
-/// begins with the list of services, so a candidate knows the services of all that vote for it.
+/// A member whose services or state differ from a quorum's is *apart*, and serves no clients. Members
+/// exchange their lists of services when they connect, so a candidate has them before any vote.
 ///
 /// threads: the member's.
 #pragma once

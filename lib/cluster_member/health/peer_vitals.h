@@ -1,5 +1,5 @@
-/// Exchanges vitals with the other members: each one's wall clock, its standing, and the state of its
-/// driver's sealed links.
+/// Asks the other members for their *vitals*, and reports this member's. Vitals are a member's wall clock,
+/// its Standing (voter, catching up and so on), and the state of its media driver's sealed links.
 /// threads: the member's.
 #pragma once
 

@@ -1,7 +1,7 @@
 /// Keeps the list of the members' addresses (MemberOptions::members) current when operators add members.
 ///
-/// A member learns addresses from its stored log, from its replicated state, and from the other members. Only
-/// the others can tell it the address of a leader that was added while it was down.
+/// A member learns addresses from its stored log, from its replicated state, and from the other members. The
+/// last source is needed after a downtime, because the present leader may have been added meanwhile.
 ///
 /// An address is used only while its member belongs to the cluster. So a restored copy of a cluster does not
 /// contact the members of the original.

@@ -1,5 +1,5 @@
-/// Refuses a member that returns with a disk that a recovery has given up (raft/given_up_disks.h). It also
-/// notices when the others refuse this member for the same reason.
+/// A recovery gives up the disks of the missing members (raft/given_up_disks.h). If a member returns with
+/// such a disk, this class refuses it. The class also notices when the others refuse this member.
 ///
 /// Each member sends its disk's id when a session begins. So a returning member is refused before it asks for
 /// a vote, and all its messages are ignored. supersession.h decides what the refused member does.

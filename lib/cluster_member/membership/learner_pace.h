@@ -1,5 +1,5 @@
-/// Tells the leader when a learner has caught up, so that it can become a voter. If the log grows too fast
-/// for the learner to catch up, this class also says when the leader must slow the log down
+/// Decides when a learner has caught up and can become a voter. If the log grows too fast for the learner to
+/// catch up, this class also tells the leader when it must throttle the writing of new entries
 /// (lib/decisions/0120).
 /// threads: the member's thread.
 /// units: positions in the log

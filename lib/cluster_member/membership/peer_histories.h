@@ -1,9 +1,9 @@
 /// Exchanges levels and histories with the other members, and keeps out a member whose log belongs to another
 /// history.
 ///
-/// The consensus assumes that two logs with the same term at a position are equal up to there. That does not
-/// hold for a directory of another cluster, or for one from before a restore. So all messages of such a
-/// member are ignored. A member exits when a majority of the configured members belong to another history.
+/// The consensus assumes that two logs with the same term at a position are equal up to there. That is false
+/// if a peer's directory comes from another cluster, or from before a restore. So such a peer is ignored. If
+/// most of the configured members have another history than this member, this member exits.
 ///
 /// threads: the member's thread.
 /// errors: error() is permanent.

@@ -1,12 +1,12 @@
-/// Stops this cluster when it finds that another cluster has taken its place, so that only one of them serves
-/// clients (lib/decisions/0075). That happens in two cases:
+/// If another cluster has replaced this one, this class stops the replaced cluster, so that only one of the
+/// two serves clients (lib/decisions/0075). A cluster counts as replaced in two cases:
 ///
 /// - An operator has recovered the other cluster from this one, while this one's members were unreachable.
-/// - This cluster was founded by mistake, and the other one is older and lists one of its members.
+/// - This cluster was founded by mistake, with a member that still belongs to an older cluster.
 ///
-/// The leader then suspends this cluster, until an operator runs `resume`. A member that has no leader to do
-/// so exits. A cluster that was restored from a backup never stops the cluster that the backup came from,
-/// since the restore may be only a test.
+/// The leader then suspends this cluster, until an operator runs `resume`. If there is no leader, the member
+/// exits instead. A copy that was restored from a backup never stops the original cluster, because the
+/// restore may be only a test.
 /// threads: the member's thread.
 /// errors: error() is permanent.
 #pragma once

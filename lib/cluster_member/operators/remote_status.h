@@ -1,8 +1,8 @@
-/// Answers operators who ask for the status over the network, and receives admins' commands that way.
+/// Serves operators over the network: it answers status requests, and receives admins' commands.
 ///
-/// Every member answers, also without a leader. A request logs in as a client does, but opens no session, so
-/// a question writes nothing into the log. Requests come on a stream of their own, and do not wait behind
-/// clients.
+/// Every member answers, even while the cluster has no leader. The operator's tool logs in like a client, but
+/// opens no session, so a question writes nothing into the log. Requests come on a stream of their own, so
+/// they do not queue behind clients' messages.
 /// threads: the member's thread.
 /// errors: error() is permanent.
 /// bounds: kVisitorsMax tools at a time. A further tool gets no answer, and asks again.

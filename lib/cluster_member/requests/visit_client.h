@@ -1,5 +1,5 @@
-/// What a member keeps about one visitor: the stream on which it answers, and the requests that it has not
-/// answered yet. The member may drop this state at any time, because the visitor's next request rebuilds it.
+/// A member's state for one visitor: the stream for the answers, and the requests that are still unanswered.
+/// The member may drop this state at any time, because the visitor's next request rebuilds it.
 /// threads: the member's thread.
 #pragma once
 
