@@ -1,5 +1,5 @@
-/// What a canary sends to the leader in place of a ReplicaHeartbeat (lib/decisions/0068). The answer is a
-/// HeartbeatAnswer that never asks for a snapshot.
+/// A canary's report to the leader: how many outputs and states it has compared, and how many differ. The
+/// report replaces the heartbeat (lib/decisions/0068). Its HeartbeatAnswer never asks for a snapshot.
 /// threads: plain values, with no shared state.
 #pragma once
 

@@ -1,9 +1,9 @@
 /// Keeps the leader from mixing the outputs of replicas that have diverged from each other.
 ///
-/// The order takes the first copy of each output, whichever replica sent it. If it took some outputs from
-/// each of two different replicas, neither would agree with the result. So each batch carries a checksum of
-/// the replica's outputs that it has not yet compared with the order (output_sum.h). The leader takes the
-/// batch only if the outputs that it has appended have the same checksum.
+/// The order takes the first copy of each output, whichever replica sent it. A mix of two diverged replicas'
+/// outputs would match neither replica. So each batch carries a checksum (output_sum.h) of the earlier
+/// outputs that its sender has not yet compared with the order. The leader accepts the batch only if its own
+/// log has the same checksum for those outputs.
 /// threads: single-threaded. The class allocates once for each group.
 #pragma once
 

@@ -85,12 +85,12 @@ template <sbe::Name name, std::uint16_t id>
 using AttendDoubts =
     sbe::Group<name, id, sbe::Field<"index", 1, std::uint64_t>, sbe::Field<"stateHash", 2, std::uint64_t>,
         sbe::Field<"shownAt", 3, std::uint64_t>, sbe::Field<"isOutvoted", 4, std::uint8_t>>;
-/// The part of a heartbeat or an answer that says which states can be trusted. In a heartbeat it follows the
-/// AttendRepairs and any AttendFault. In an answer it follows the AttendLevel.
-/// handOver: in a hand-over, the outgoing replicas vote on their state by reporting its hash. This is the log
-/// position of that hand-over, or -1 without a vote.
-/// votedHash: in a heartbeat, the replica's state hash at that hand-over; in an answer, the majority's.
-/// tie: 0 unless a vote had no majority. A heartbeat then has its index, and an answer its log position.
+/// Extends a heartbeat or an answer with the snapshots in doubt, and with the vote in a hand-over: the
+/// outgoing replicas each report the hash of their state, and the majority's hash wins.
+/// In a heartbeat it follows the AttendRepairs and any AttendFault. In an answer it follows the AttendLevel.
+/// handOver: the log position of the hand-over that votedHash belongs to, or -1 if there is no hash.
+/// votedHash: in a heartbeat, the replica's hash; in an answer, the majority's.
+/// tie: 0 unless a vote was tied. Then it is the vote's index in a heartbeat, and its position in an answer.
 /// doubts: the snapshots whose state may be wrong.
 /// unagreed: the snapshots that the replica has taken since its state last matched another replica's.
 struct AttendStates : sbe::Message<AttendSchema, "AttendStates", 14, sbe::Field<"handOver", 5, std::int64_t>,
@@ -113,8 +113,8 @@ struct AttendLevel : sbe::Message<AttendSchema, "AttendLevel", 11, sbe::Field<"l
 
 template <class... Fields>
 using AttendChangesWith = sbe::Group<"changes", 6, Fields...>;
-/// Extends an answer with the application's active version and its rules. It follows the AttendResponse, and
-/// needs level 3 of the log.
+/// Extends an answer with the application's rules and active version. This message follows the
+/// AttendResponse, and needs level 3 of the log.
 struct AttendRules
     : sbe::Message<AttendSchema, "AttendRules", 5, VersionField, WithRuleFields<AttendChangesWith>> {};
 

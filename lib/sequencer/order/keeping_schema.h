@@ -17,7 +17,7 @@ namespace fulmar::sequencer {
 struct KeepingSchema : sbe::Schema<"fulmar.sequencer.keeping", 7112, 1,
                            sbe::Description<"The entries of a sequencer's log that say what is kept.">> {};
 
-/// The roles of a replica, from the least to the most essential.
+/// Whether a replica writes. The values are ranked: members remember the highest role in each group.
 enum class ReplicaRole : std::uint8_t {
     kObserver = 0,  ///< The replica never writes.
     kStandby = 1,   ///< The replica writes once an operator promotes it.
@@ -30,10 +30,10 @@ struct ReplicaRoleType
 using ApplicationField = sbe::Field<"application", 4, std::uint32_t>;
 using VersionField = sbe::Field<"version", 5, std::uint32_t>;
 
-/// Records that an application has a replica of this version. The first such entry assigns the application's
-/// id, and fixes where it begins (firstPosition, firstIndex, firstTime). The leader repeats the entry
+/// Records that an application has a replica of this version. The application's first such entry assigns its
+/// id and its starting place (firstPosition, firstIndex, firstTime). The leader repeats the entry
 /// periodically, to record that the version is still in use.
-/// fromStart: 1 if the replica uses no snapshots, and needs the log from the application's first place on.
+/// fromStart: 1 if the replica uses no snapshots, and so needs all of the log from that starting place on.
 /// principal: the only principal that may run the application. If it is empty, anybody may.
 struct Registered
     : sbe::Message<KeepingSchema, "Registered", 1, TermField, TimeField, ApplicationField, VersionField,
@@ -79,7 +79,7 @@ template <class... Fields>
 using RuleChangedWith = sbe::Message<KeepingSchema, "RuleChanged", 7, TermField, TimeField, ApplicationField,
     Fields..., sbe::Data<"name", 6, sbe::VarAscii>, sbe::Data<"reason", 7, sbe::VarUtf8>>;
 /// Records a change of an application's rules, such as a switch (rules.h). It needs level 3 of the log.
-/// name: the application's name.  reason: if the change cancels a hand-over, why.
+/// name: the application's name.  reason: only a change that cancels a hand-over has one, and it says why.
 struct RuleChanged : WithRuleFields<RuleChangedWith> {};
 
 /// The entries above, sorted by template id.

@@ -1,5 +1,5 @@
-/// Describes an application's answer that the leader has refused as too long, so that the gateway that waits
-/// for it can be told (lib/decisions/0129).
+/// When the leader refuses an application's answer as too long, a gateway may still be waiting for that
+/// answer. A LongAnswer tells the gateway which answer was refused (lib/decisions/0129).
 ///
 /// The leader writes the description as text into the field `awaited` of the Refused event. Readers of
 /// earlier releases ignore that field for RefusalReason::kTooLong.

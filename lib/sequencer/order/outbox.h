@@ -1,6 +1,6 @@
-/// A writer's outgoing messages, by sequence number. Each is kept until it is in the order. They are stored
-/// in batch format (batch.h), so sending needs no copy.
-/// threads: single-threaded. It allocates only when it holds more messages or bytes than ever before.
+/// Keeps a writer's outgoing messages, by sequence number, until they are in the order. The messages are
+/// stored in batch format (batch.h), so sending needs no copy.
+/// threads: single-threaded. The outbox allocates only when it holds more messages or bytes than ever before.
 #pragma once
 
 #include <algorithm>

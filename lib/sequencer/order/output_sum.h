@@ -1,5 +1,5 @@
-/// A checksum of a message that a replica writes. Sums of these show whether two replicas wrote the same
-/// range of messages. It does not protect against an adversary.
+/// The checksum of one output of a replica. Adding the checksums of a range of outputs shows whether two
+/// replicas wrote the same outputs there. The checksum is not cryptographic.
 /// threads: pure functions.
 #pragma once
 

@@ -1,4 +1,4 @@
-/// A place in the order, between two messages of the log.
+/// A place is a point between two entries of the log: its position, and the index and time before it.
 /// threads: plain values, with no shared state.
 #pragma once
 

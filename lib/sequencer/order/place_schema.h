@@ -31,8 +31,8 @@ using HistoryLowField = sbe::Field<"historyLow", 51, std::uint64_t>;
 /// Asks for a place in the order, from which a reader can start. The answer is a Found, or VisitFault::kGone.
 /// by, value: what to look for, such as an index or a time.
 /// firstSource: the answer lists the sources from this id on; 0 asks for none.
-/// needsDetails: 1 if the reader needs each source's epoch and sequence number at the place. The member does
-/// not know these for every place, and then answers only with a place for which it does.
+/// needsDetails: 1 if the reader needs each source's epoch and sequence number at the place. The member then
+/// considers only the places for which it knows those numbers.
 struct Locate : sbe::Message<PlaceSchema, "Locate", 1, sbe::Field<"value", 1, std::int64_t>,
                     sbe::Field<"firstSource", 2, std::uint32_t>, sbe::Field<"by", 3, LocateByType>,
                     sbe::Field<"needsDetails", 4, std::uint8_t>> {};
@@ -76,7 +76,7 @@ struct CheckBookmark : sbe::Message<PlaceSchema, "CheckBookmark", 6, HistoryHigh
                            IndexField, sbe::Field<"openedAt", 1, std::uint64_t>,
                            sbe::Field<"term", 30, std::int64_t>, EpochField, SourceField> {};
 
-/// The answer to a CheckBookmark. The fields are those of Gateway::Survived.
+/// The answer to a CheckBookmark: the index and sequence number that have survived (see Gateway::Survived).
 struct BookmarkChecked
     : sbe::Message<PlaceSchema, "BookmarkChecked", 7, IndexField, sbe::Field<"sequence", 1, std::uint64_t>,
           sbe::Field<"isHistoryChanged", 3, std::uint8_t>> {};

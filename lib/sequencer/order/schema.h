@@ -45,14 +45,14 @@ enum class SourceKind : std::uint8_t {
 struct SourceKindType : sbe::Enum<"SourceKind", SourceKind, sbe::Value<"GATEWAY", SourceKind::kGateway>,
                             sbe::Value<"GROUP", SourceKind::kGroup>> {};
 
-/// A writer has opened the source `name`. `replica` is the writer's own name if it is a replica. The source's
-/// id and epoch are assigned when this event is applied (order_state.h).
+/// A writer has opened the source `name`. A replica puts its own name in the field `replica`. The source's id
+/// and epoch are assigned when this event is applied (order_state.h).
 /// openId: a random number that identifies the request, and stays the same when the request is repeated.
 struct Opened : sbe::Message<SequencerSchema, "Opened", 2, TermField, IndexField, TimeField, SessionField,
                     sbe::Field<"openId", 7, std::uint64_t>, sbe::Field<"kind", 8, SourceKindType>,
                     sbe::Data<"name", 9, sbe::VarAscii>, sbe::Data<"replica", 10, sbe::VarAscii>> {};
 
-/// A gateway opens in two steps, so that a failed open() does not change the next one's Gateway::previous().
+/// A gateway opens in two steps, so that Gateway::previous() can skip a gateway whose open() has failed.
 /// Each step is an Opened. A gateway has no replica name, so the field `replica` names the step, with one of
 /// the texts below. Earlier builds leave that field empty, and open in one step.
 namespace gateway_step {
@@ -248,17 +248,17 @@ struct ActsAs : sbe::Message<SequencerSchema, "ActsAs", 27, SessionField, Source
 /// A gateway names the one application that it writes to. It appends this to its first Opened, in the same
 /// message. The leader does not log it.
 /// application: the application's name. Empty means the cluster's only application.
-/// needsFreeName: the leader denies the opening if a gateway of the same name is connected.
-/// afterEpoch: 0, or the epoch that a reopening gateway had before. The leader denies the opening if another
-/// gateway has opened the name since that epoch.
-/// historyHigh, historyLow: the history of afterEpoch. The leader denies the opening in another history.
+/// needsFreeName: 1 asks the leader to deny the opening if a gateway of the same name is connected.
+/// afterEpoch: the last epoch of a gateway that reopens, or 0. If another gateway has opened the name since
+/// that epoch, the leader denies the opening.
+/// historyHigh, historyLow: afterEpoch's history. If the cluster's differs, the leader denies the opening.
 struct OpenFor
     : sbe::Message<SequencerSchema, "OpenFor", 28, sbe::Field<"historyHigh", 2, std::uint64_t>,
           sbe::Field<"historyLow", 3, std::uint64_t>, sbe::Field<"afterEpoch", 4, std::uint32_t>,
           sbe::Field<"needsFreeName", 5, std::uint8_t>, sbe::Data<"application", 1, sbe::VarAscii>> {};
 
-/// The leader's answer to an OpenFor, sent before the OpenAnswer. An idle gateway also sends this message to
-/// the leader periodically, so that the status can show which application the gateway writes to.
+/// Names the application that a gateway writes to. The leader sends this in answer to an OpenFor, before the
+/// OpenAnswer. An idle gateway sends it to the leader periodically, for display in the status.
 /// application: the source id of the application that the gateway writes to.
 /// source: the gateway's id. The leader's answer leaves it unset.
 /// mayReopen: 1 if the log has level 4, so that every leader supports OpenFor's `afterEpoch`.
@@ -267,10 +267,10 @@ struct Recipient
           sbe::Field<"application", 7, std::uint16_t>, sbe::Field<"mayReopen", 8, std::uint8_t>> {};
 /// A longer form of Recipient, in which a writer also reports facts for the status. Earlier leaders read it
 /// as a Recipient.
-/// lacksFrom: if a gateway has received nothing from its feed for a long time, the first index that it lacks.
-/// Otherwise 0, which a plain Recipient also implies.
-/// placement: the writer's kind of port, its core, and whether it spins (layout/placement.h); 0: not
-/// reported.
+/// lacksFrom: normally 0. When a gateway's feed has been silent for a long time, this is the first index that
+/// the gateway has not received.
+/// placement: the writer's kind of port, its processor core, and whether it busy-spins, encoded as in
+/// layout/placement.h. It is 0 if the writer does not report them.
 struct RecipientAndState
     : sbe::Message<SequencerSchema, "RecipientAndState", Recipient::kId, SessionField, SourceField,
           sbe::Field<"application", 7, std::uint16_t>, sbe::Field<"mayReopen", 8, std::uint8_t>,
@@ -301,8 +301,8 @@ struct OpenAnswer
           sbe::Field<"previous", 9, std::uint64_t>, sbe::Field<"previousIndex", 10, std::uint64_t>,
           sbe::Field<"index", 11, std::uint64_t>, sbe::Field<"position", 12, std::int64_t>> {};
 
-/// Precedes the OpenAnswer to a gateway, and names the history and the leader's term. Earlier builds ignore
-/// it.
+/// Tells a gateway the cluster's history and the leader's term, which the gateway records in its bookmarks.
+/// This message precedes the OpenAnswer. Earlier builds ignore it.
 struct OpenHistory : sbe::Message<SequencerSchema, "OpenHistory", 45, SessionField,
                          sbe::Field<"openId", 7, std::uint64_t>, sbe::Field<"historyHigh", 8, std::uint64_t>,
                          sbe::Field<"historyLow", 9, std::uint64_t>, sbe::Field<"term", 10, std::int64_t>> {};

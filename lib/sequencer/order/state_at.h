@@ -1,4 +1,4 @@
-/// A hash of a replica's state, and its decoding from a StateHash or a RunningStateHash in the log.
+/// Reads the hash of a replica's state from a StateHash or a RunningStateHash event of the log.
 /// threads: plain values, with no shared state.
 #pragma once
 

@@ -21,7 +21,7 @@ namespace fulmar::sequencer {
 struct TransferSchema : sbe::Schema<"fulmar.sequencer.transfers", 7117, 1,
                             sbe::Description<"Applications' snapshots, to and from members.">> {};
 
-/// The most bytes of SnapshotParts that a sender may leave unanswered. The leader may refuse more.
+/// The most bytes of SnapshotParts that a sender may have in flight. The leader may refuse parts beyond that.
 inline constexpr std::uint64_t kUploadWindow = 1024 * 1024;
 
 using TransferApplicationField = sbe::Field<"application", 1, std::uint32_t>;
@@ -34,8 +34,8 @@ using SnapshotOfferWith =
 /// Begins an upload, or asks how many bytes of it the leader has received.
 struct SnapshotOffer : WithSnapshotFields<SnapshotOfferWith> {};
 
-/// A part of the snapshot's file. The leader accepts it only if it begins where the bytes received so far
-/// end. It always answers with a SnapshotProgress, and delays the answer while its disk lags behind.
+/// A part of the snapshot's file. The leader ignores a part whose offset is not the end of the bytes received
+/// so far. The answer is a SnapshotProgress, which the leader delays while its disk lags behind.
 struct SnapshotPart
     : sbe::Message<TransferSchema, "SnapshotPart", 2, TransferApplicationField, TransferVersionField,
           TransferIndexField, sbe::Field<"offset", 4, std::uint64_t>, sbe::Data<"bytes", 5, sbe::VarBytes>> {

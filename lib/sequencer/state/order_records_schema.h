@@ -50,7 +50,7 @@ struct SnapshotSourceWriter
     : sbe::Message<SnapshotSchema, "SnapshotSourceWriter", 9, sbe::Field<"clusterSessionId", 1, std::int64_t>,
           sbe::Field<"openId", 2, std::uint64_t>, sbe::Data<"replica", 3, sbe::VarAscii>> {};
 
-/// One record for each replica of the preceding SnapshotSource that has a snapshot.
+/// The log position of one replica's snapshot. The replica belongs to the preceding SnapshotSource.
 struct SnapshotReplica
     : sbe::Message<SnapshotSchema, "SnapshotReplica", 10, sbe::Field<"logPosition", 1, std::int64_t>,
           sbe::Data<"replica", 2, sbe::VarAscii>> {};
@@ -109,8 +109,8 @@ template <class... Fields>
 using SnapshotRuleWith = sbe::Message<SnapshotSchema, "SnapshotRule", 23, Fields...>;
 /// One record for each change of the preceding SnapshotApplication's rules, such as a switch or a skip.
 struct SnapshotRule : WithRuleFields<SnapshotRuleWith> {};
-/// A byte that follows the SnapshotRule of a switch if that switch can still be undone, because the new
-/// version has written nothing yet. Older members ignore it.
+/// Marks a switch that can still be undone, because the new version has written nothing yet. This byte
+/// follows the switch's SnapshotRule. Older members ignore it.
 inline constexpr std::byte kUntriedMark{1};
 
 using ClaimRecords = sbe::Messages<SnapshotClaims, SnapshotApplication, SnapshotVersionUse, SnapshotKeptFile,
