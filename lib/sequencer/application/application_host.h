@@ -2,8 +2,8 @@
 /// log.
 ///
 /// The host does no I/O. Its owner reads the log and passes every message to apply(). After each poll the
-/// owner sends each replica's pending outputs, reports its next timer, and checks whether it has stopped.
-/// Equal logs give equal application states and equal outputs, whenever and wherever they are read.
+/// owner checks each replica for pending outputs, for its next timer, and for an error that has stopped it.
+/// The same log always gives the same application states and the same outputs.
 ///
 ///     ApplicationHost host;
 ///     Replica& engine = host.add("engine", 1, application);

@@ -1,9 +1,9 @@
 /// Lets a replica apply a switch of versions before it has read that switch's log entry.
 ///
 /// A switch normally takes effect at its entry. Two kinds take effect earlier in the log
-/// (lib/decisions/0087): one switches where a replica is parked, and the other undoes the previous switch.
-/// The leader announces both in its answers to heartbeats. A replica switches at the earlier place, and
-/// ignores all other switches and state hashes from there up to the entry.
+/// (lib/decisions/0087): a switch at the place of a parked replica, and the undoing of the previous switch.
+/// The leader announces both kinds in its answers to heartbeats. The replica switches at the earlier place,
+/// and ignores all other switches and state hashes between that place and the entry.
 /// threads: plain values, with no shared state.
 #pragma once
 

@@ -4,14 +4,14 @@
 /// Normally the replica is *confirming*: it expects each logged output to equal its own. It is not confirming
 /// while any of these holds:
 ///
-///     diverged     An output or a state hash has differed. It still receives everything, and writes nothing.
+///     diverged     Its output or state hash has differed. It still receives all events, and writes nothing.
 ///     yielding     It drops its own outputs in favour of the logged ones, equal or not, and writes nothing.
 ///     rehearsing   It is under test, so a Comparison counts its differences. It never writes or diverges.
 ///
 /// After a divergence, an operator can accept the logged outputs (lib/decisions/0089). So a replica yields:
 /// - while it replays the log up to such an acceptance, because the differences there are accepted;
-/// - once it has diverged, if its application is registered. It then keeps only the outputs that the log
-///   lacks, and sends them if an acceptance lets it write again.
+/// - after it has diverged in a registered application. The replica then keeps only the outputs that the log
+///   lacks, so that it can send them after an acceptance.
 /// threads: the replica's thread.
 #pragma once
 

@@ -1,7 +1,7 @@
-/// Loads a snapshot (host_snapshot.h) into a new ApplicationHost. The file is not trusted. Its digest comes
-/// last, after the applications have received their records, so check the file with SnapshotCheck first.
+/// Loads a snapshot file (host_snapshot.h) into a new ApplicationHost. Check the file with SnapshotCheck
+/// first, because this class passes records to the applications before it has verified the file's digest.
 /// threads: one owner.
-/// errors: the file is not valid, or is another program's. The host and its applications are then unusable.
+/// errors: the file is invalid or holds other applications. The host and its applications are then unusable.
 #pragma once
 
 #include <cstddef>

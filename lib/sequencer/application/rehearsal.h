@@ -1,8 +1,8 @@
-/// Runs a build of an application on the log, and compares its outputs with the logged ones instead of
-/// sending them. Replays and canaries use it (fulmar/rehearsal.h).
+/// Runs a build of an application on the log, and compares the build's outputs with the logged ones instead
+/// of sending them. This class serves canaries, and replays of a stored log (fulmar/rehearsal.h).
 ///
-/// It wraps the build, so that the Comparison sees each input. It never passes on_live(), so the build has no
-/// effects outside the order.
+/// The class wraps the build, so that the Comparison sees each input. It never calls the build's on_live(),
+/// so the build has no effects outside the order.
 /// threads: the host's thread.
 #pragma once
 

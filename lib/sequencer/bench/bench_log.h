@@ -1,8 +1,8 @@
 /// Simulates a sequencer's leader and its log in memory, on virtual time. The replicas of a SequencerBench
 /// read this log.
 ///
-/// Like a real leader, it gives each batch its index and time, and drops the messages that it has already.
-/// An appended entry is not in the order until commit() is called, and a change of leader loses it.
+/// Like a real leader, this class gives each batch its index and time, and drops duplicate messages. Entries
+/// join the order only when commit() is called. A change of leader drops the uncommitted entries.
 /// threads: one owner.
 #pragma once
 

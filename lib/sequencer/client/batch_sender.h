@@ -1,8 +1,8 @@
 /// Splits a writer's outbox into batches of one frame each, and decides when to resend (go-back-N).
 ///
-/// The writer does not wait for an acknowledgement before the next batch. The leader accepts messages only in
-/// the order of their numbers, so after a loss it drops all later ones and its progress stops. The sender
-/// then goes back to the missing message.
+/// Batches are sent without waiting for acknowledgements. The leader accepts messages only in the order of
+/// their sequence numbers, so it drops every message that follows a lost one. When the leader's
+/// acknowledgements stop advancing, this class resends from the lost message on.
 /// threads: single-threaded. The class does no I/O and allocates nothing.
 #pragma once
 

@@ -1,11 +1,11 @@
 /// Reads the committed log from a given position: every message once and in order, even if members fail.
 ///
 /// One subscription merges the feeds of several members, which carry the same frames at the same positions. A
-/// member replays whatever the reader has missed, including the log from before it started. The next frame is
-/// taken from whichever stream has it.
+/// member replays whatever the reader has missed, including the log from before the reader started. The next
+/// frame is taken from whichever stream has it.
 ///
-/// A handler may take as long as it likes. Its bytes stay valid, and a replay supplies what was missed
-/// meanwhile.
+/// A handler may take as long as it likes. The message's bytes stay valid during the call, and a replay
+/// supplies what the reader has missed meanwhile.
 /// threads: single-threaded.
 /// errors: error() is permanent. It is set if the options are invalid, if the members refuse the credentials,
 /// if no member has the log from this position any more, or if their log is of another history.

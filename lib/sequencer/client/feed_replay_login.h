@@ -1,8 +1,8 @@
-/// Logs a feed reader in, so that members with an authenticator accept its requests for replays.
+/// Gets a feed reader the login tickets that it needs to request replays from members with an authenticator.
 ///
-/// A member ignores a replay request that has no valid login ticket. So while the reader waits for a replay,
-/// it sends each member a VisitHello. The member then issues a ticket, or rejects the credentials. This also
-/// replaces a ticket that a member's restart has made invalid.
+/// A member ignores a replay request that has no valid ticket. So while the reader waits for a replay, this
+/// class sends each member a VisitHello. The member then issues a ticket, or rejects the credentials. A
+/// member's restart makes its tickets invalid, and the reader gets a new one in the same way.
 /// threads: the reader's thread. This class does not poll the Visitor that it is given.
 #pragma once
 

@@ -1,8 +1,8 @@
 /// Asks the members whether the cluster's log still contains everything that a reader has read, or that a
 /// snapshot was built from. A recovery or a restore may have cut that log off.
 ///
-/// A Trace (trace.h) says how far the reader has come. One without history and term fails after any earlier
-/// cut, unless the log records a snapshot at its position. Members of earlier builds let every trace pass.
+/// A Trace (trace.h) says how far the reader has come. If it names no history and no term, and lies beyond a
+/// cut, it passes only at the position of a logged snapshot. Members of earlier builds let every trace pass.
 ///
 /// The check repeats its request until a member can answer. The caller decides when to give up.
 /// threads: single-threaded.

@@ -1,4 +1,4 @@
-/// Sends one request to the members at a time, and repeats it until a member can answer.
+/// Holds one open request to the members, and repeats that request until a member can answer.
 /// threads: single-threaded.
 #pragma once
 

@@ -2,8 +2,8 @@
 /// sends the pending messages to the current leader.
 ///
 /// When the session ends, the writer connects again and repeats its opening. A replica then simply continues.
-/// A gateway continues only if the log has not declared it gone meanwhile, because applications may have
-/// acted on that event.
+/// A gateway continues too, unless the leader has meanwhile logged the end of its session (a Gone event). The
+/// gateway must then stop, because applications may have acted on that event.
 /// threads: single-threaded.
 /// errors: error() is permanent, and nothing is sent after it is set.
 #pragma once

@@ -2,7 +2,7 @@
 /// writer's stream, or refuses it. A waiting batch delays no other writer. There are four rules:
 ///
 /// 1. Gateways wait while a required application is far behind, starting, away, or in a hand-over. Only its
-///    fastest replica is considered. Once it has been away for `away_max`, the gateways are refused.
+///    fastest replica counts. Once the application has been away for `away_max`, the gateways are refused.
 /// 2. An application is held if more of its replicas have diverged than agree with the order. Its outputs
 ///    then wait, and it counts as away, until an operator decides.
 /// 3. If there are several gateways, each one waits when it has used up its share of the applications'
@@ -13,7 +13,7 @@
 /// For a gateway that writes to only one application, rules 1 and 3 consider only that application, whether
 /// it is required or not. If that application is halted, it counts as away.
 ///
-/// Rules 1 and 4 are evaluated once a millisecond, so a batch only reads the result.
+/// Rules 1 and 4 are evaluated once a millisecond, and the check of each batch uses the stored result.
 /// threads: the member's thread. Nothing is allocated per batch.
 #pragma once
 

@@ -1,8 +1,8 @@
 /// Serves the eager replicas on the leader's media driver, so that a message and its answer are committed
 /// with one sync instead of two (lib/decisions/0097).
 ///
-/// The leader copies each new Batch and Tick to a stream for each such replica, its tail. It delays
-/// replicating the entry until those replicas have answered, or for at most kAnswerTimeout.
+/// Each such replica has a stream, called its *tail*, to which the leader copies each new Batch and Tick. The
+/// leader delays replicating the entry until those replicas have answered, for at most kAnswerTimeout.
 ///
 /// A full tail never blocks the log. An entry that does not fit reaches the replica through the feed.
 /// threads: the member's thread. Nothing is allocated per entry.

@@ -1,4 +1,4 @@
-/// The members' setting `sequencer.logins`, which names the login of each application (lib/decisions/0123).
+/// The setting `sequencer.logins`, which says which principal may run each application (lib/decisions/0123).
 /// threads: plain values, with no shared state.
 #pragma once
 

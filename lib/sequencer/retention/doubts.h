@@ -1,5 +1,5 @@
-/// Tracks doubts: snapshots that may have a wrong state, because their replica has differed from others since
-/// it took them (lib/decisions/0122). Doubts are not logged. Replicas repeat them to the next leader instead.
+/// Tracks doubts (lib/decisions/0122). When a replica differs from the others, its recent snapshots may hold
+/// a wrong state, so they are doubted. Doubts are not logged, and replicas repeat them to the next leader.
 /// threads: the member's thread.
 /// bounds: kDoubtsMax doubts for each application, and kSendersMax remembered uploads.
 #pragma once

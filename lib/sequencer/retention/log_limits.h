@@ -1,9 +1,9 @@
 /// Computes how much log the members may keep, from the setting `log-max` and the room on their disks. There
 /// are two limits:
 ///
-/// - The log that retention claims need is limited by the disks of the leader and of a quorum. So one member
-///   with a full disk neither stops the gateways nor costs an application its log.
-/// - The log that is kept only for the setting `retention` is limited by the smallest disk.
+/// - For retention claims, the limit depends on the disks of the leader and of a quorum. So one member with a
+///   full disk neither stops the gateways nor costs an application its log.
+/// - For log that only the setting `retention` keeps, the limit depends on the smallest disk.
 /// threads: pure functions.
 /// units: bytes
 #pragma once

@@ -6,8 +6,8 @@
 /// A replica handles no messages during its snapshot. So only one replica of an application is asked at a
 /// time, and replicas that do not write are preferred.
 ///
-/// A replica whose take_snapshot() seems to be a stub is asked again now and then, since its state may just
-/// have been empty.
+/// If take_snapshot() writes nothing, it may be unimplemented (a *stub*), or the state may just be empty. So
+/// such a replica is asked again now and then.
 /// threads: the member's thread.
 #pragma once
 

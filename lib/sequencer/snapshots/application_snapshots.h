@@ -1,11 +1,11 @@
 /// Replicates applications' snapshots into the members' directories (lib/decisions/0049).
 ///
-/// The leader receives a file from a replica, has the followers fetch it, and logs it when a quorum of voters
-/// has synced and checked it. Every member fetches the listed snapshots that it lacks, and removes those that
-/// are not listed. At level 1 nothing is kept.
+/// The leader receives a file from a replica, and tells the other members to fetch it. Once a quorum of
+/// voters has synced and checked the file, the leader lists the snapshot in the log. Every member fetches the
+/// listed snapshots that it lacks, and removes the unlisted ones. At level 1 no snapshots are kept.
 /// threads: the member's thread.
 /// errors: they go to on_error, and the operation is retried.
-/// owner: this object may be destroyed only together with the storage, as the member is.
+/// owner: this object may be destroyed only together with the storage.
 #pragma once
 
 #include <cstddef>

@@ -18,9 +18,9 @@ inline constexpr std::size_t kUploadsMax = 8;
 template <class... Fields>
 using PendingGroupWith = sbe::Group<"uploads", 6, sbe::Field<"number", 7, std::uint64_t>, Fields...>;
 
-/// The leader periodically tells all members to fetch the snapshots that replicas are uploading to it. It
-/// logs each snapshot when a quorum holds it.
-/// logPosition: the leader logs no snapshot after this position without first listing it in such a message.
+/// The leader periodically tells all members to fetch the snapshots that replicas are uploading to it. The
+/// leader logs each snapshot once a quorum holds it.
+/// logPosition: the end of the leader's log. Any snapshot logged later is first announced in such a message.
 /// number: identifies an upload within the leadership `term`.
 struct PendingSnapshots
     : sbe::Message<cluster::FilesSchema, "PendingSnapshots", 10, cluster::ClusterIdField, cluster::FromField,
@@ -41,7 +41,7 @@ struct Holdings : sbe::Message<cluster::FilesSchema, "Holdings", 11, cluster::Cl
 template <class... Fields>
 using CopyRequestWith = sbe::Message<cluster::FilesSchema, "CopyRequest", 12, cluster::ClusterIdField,
     cluster::FromField, cluster::ToField, Fields..., sbe::Field<"sessionId", 4, std::int32_t>>;
-/// Asks a member to publish this snapshot to the sender's catch-up address, with this session id.
+/// Asks a member to publish this snapshot with this session id, to the requesting member's catch-up address.
 struct CopyRequest : WithSnapshotFields<CopyRequestWith> {};
 
 /// Refuses the CopyRequest with this session id: the member does not hold the snapshot, or will not send the

@@ -1,8 +1,8 @@
 /// Tracks the applications' snapshot files in a member's directory: which exist, and whether they are intact.
 ///
-/// A file counts as held if its bytes had the right checksum as they arrived, or once it has been read back
-/// and verified. Each file is verified every hour, and also soon after it has arrived, after the member has
-/// started, and after a reader has used it. A damaged file stays until an intact one replaces it.
+/// The member holds a snapshot once the file's checksum has matched, either on arrival or when read back.
+/// Each file is read back every hour. It is also read back soon after its arrival, after the member's start,
+/// and after a reader has used it. A damaged file stays until an intact one replaces it.
 /// threads: one thread, which also polls the StorageHub.
 /// errors: they go to Hooks::on_error, and the operation is retried.
 /// owner: this object may be destroyed only together with the storage.

@@ -1,5 +1,5 @@
-/// Answers the requests of order/transfer_schema.h: it decodes them, and passes them to Uploads or to the
-/// files.
+/// Answers the visits that upload or download applications' snapshots (order/transfer_schema.h). The class
+/// Uploads handles the uploads, and downloads are served from the member's files.
 /// threads: the member's thread.
 /// errors: they are sent to the visitor.
 #pragma once

@@ -1,6 +1,6 @@
-/// The leader's side of snapshot uploads: it receives the file from a replica, waits until a quorum of voters
-/// holds it, and logs it. Followers and replicas may read the file while it arrives (lib/decisions/0094).
-/// Each application has one upload at a time, or two during a hand-over.
+/// The leader's side of snapshot uploads: it receives a file from a replica, waits until a quorum of voters
+/// holds the file, and then logs the snapshot. Other members and replicas may read the file while it arrives
+/// (lib/decisions/0094). Each application has one upload at a time, or two during a hand-over.
 /// threads: the member's thread.
 /// errors: they are sent to the replica.
 /// owner: this object may be destroyed only together with the storage.

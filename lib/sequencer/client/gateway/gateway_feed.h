@@ -1,9 +1,9 @@
 /// Reads the feed for a gateway, and passes its messages to the gateway's Inbox.
 ///
-/// With each answer, the handler is told which of the gateway's requests it answers. For that the inbox must
-/// have read the request. A gateway that resumes in the middle of the log may meet an answer whose request
-/// lies before its start. This class then rewinds to the request, and delivers nothing twice. If the members
-/// purge that part of the log meanwhile, it continues from the oldest place that is left.
+/// The inbox can match an answer to its request only after reading that request. A gateway that resumes in
+/// the middle of the log may meet an answer to a request from before its starting place. This class then
+/// rewinds to the request, and delivers nothing twice. If the members purge that part of the log meanwhile,
+/// reading continues from the oldest place that is left.
 /// threads: single-threaded.
 /// errors: error() is permanent.
 #pragma once

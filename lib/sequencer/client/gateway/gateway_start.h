@@ -1,8 +1,8 @@
 /// Finds the place in the log at which a gateway that has just opened begins to read.
 ///
-/// By default that is the gateway's own opening, and no member needs to be asked. If GatewayOptions has a
-/// `from` index or a bookmark, the class asks a member for the place. With a bookmark it first asks whether
-/// the cluster has lost anything since, which gives Gateway::survived().
+/// By default the gateway reads from its own opening. If GatewayOptions has a `from` index or a bookmark,
+/// this class asks a member for the place. With a bookmark it first asks whether the cluster has lost
+/// anything that the bookmark covers. Gateway::survived() returns that answer.
 /// threads: single-threaded.
 /// errors: error() is permanent.
 #pragma once

@@ -1,5 +1,5 @@
-/// Shows in a counter on the gateway's own driver that the leader holds back or refuses the gateway's
-/// messages. The counter is removed when the leader takes them again.
+/// While the leader holds back or refuses a gateway's messages, this class shows a counter on the gateway's
+/// own media driver. It removes the counter when the leader takes the messages again.
 /// threads: the client's thread.
 #pragma once
 

@@ -1,4 +1,4 @@
-/// A gateway that opens itself again when the cluster has declared it gone, or its media driver has ended
+/// A gateway that reopens after the cluster has ended its session, or after its media driver has ended
 /// (lib/decisions/0099). It never blocks, and is the core of a Requester. The caller connects to the media
 /// driver, and passes each new Client to use().
 /// threads: single-threaded.

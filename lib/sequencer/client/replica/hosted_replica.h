@@ -2,14 +2,14 @@
 ///
 ///     state        the replica                                        next
 ///     Registering  waits for the leader to say where it begins        Queued, Failed
-///     Queued       waits while the applications before it load        Loading, Failed
+///     Queued       waits until the earlier applications have loaded   Loading, Failed
 ///     Loading      fetches and loads a snapshot, or begins empty      Awaiting, Loaded, Failed
 ///     Awaiting     waits for a switch to its version, or a snapshot   Loading, Loaded, Failed
 ///     Failed       has no state, and ends the follower
 ///     Loaded       waits for the follower to open the feed            Reading, TakingOver, Writing
 ///     Reading      is a standby, an observer or a canary              Promoted
-///     TakingOver   has loaded a hand-over, and reads to the log's end Promoted
-///     Promoted     writes after this poll, unless it has stopped      Writing
+///     TakingOver   reads from a hand-over's snapshot to the log's end Promoted
+///     Promoted     will start writing after this poll, unless stopped Writing
 ///     Writing      has a session, and sends its output                Halted
 ///     Halted       has lost its session to an operator's halt
 ///

@@ -1,5 +1,5 @@
-/// Keeps a replica from repeating a call into the application that has crashed an earlier process of the same
-/// build (lib/decisions/0086). What it does depends on the call:
+/// Prevents a crash loop (lib/decisions/0086). If a call into the application has crashed an earlier process
+/// of the same build, the replica does not repeat that call. What happens instead depends on the call:
 ///
 /// - For an event's handler or on_live(), the follower parks before the call. It then reads no log, but keeps
 ///   sending heartbeats.

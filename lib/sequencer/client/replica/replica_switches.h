@@ -1,6 +1,6 @@
-/// Does one replica's part when its application switches versions. It decides whether the replica's version
-/// may run, and provides the snapshot that a hand-over needs from it (lib/decisions/0121). The SnapshotTaker
-/// writes the file.
+/// Does one replica's part when its application switches versions. This class decides whether the replica's
+/// version may run. In a hand-over it also uploads the replica's snapshot (lib/decisions/0121), after the
+/// SnapshotTaker has written the file.
 /// threads: the follower's thread.
 #pragma once
 

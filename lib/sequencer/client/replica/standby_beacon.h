@@ -1,8 +1,8 @@
 /// Tells the members that a standby runs, so that operators see whether a fail-over would work.
 ///
-/// A standby has no session and does not know who leads, so it sends to every member. It uses separate
-/// streams, because a suspended member of an earlier build does not consume this message. On a shared stream,
-/// the message would block all later ones.
+/// A standby has no session and does not know who leads, so the beacon sends a Standby message to every
+/// member. The beacon has streams of its own. While a member of an earlier build is suspended, it leaves
+/// Standby messages unread, and on a shared stream they would block all later messages.
 /// threads: single-threaded.
 /// errors: none, since the standby works without the beacon.
 #pragma once

@@ -1,7 +1,7 @@
 /// Carries out operators' commands to the sequencer, and answers each when the log shows its result.
 ///
 /// Commands come from the member (cluster_member/operators/operator_commands.h), or from a client session
-/// (control_requests.h). Instructions to replicas that come on a session bypass this class.
+/// (control_requests.h). If a session's command is for replicas, it goes straight to replica_instructions.h.
 /// threads: the member's thread.
 /// bounds: kPendingMax commands wait; more are refused.
 #pragma once

@@ -59,10 +59,10 @@ struct InputStateType
     : sbe::Enum<"InputState", InputVerdict, sbe::Value<"TAKEN", InputVerdict::kTaken>,
           sbe::Value<"HELD", InputVerdict::kHeld>, sbe::Value<"REFUSED", InputVerdict::kRefused>> {};
 
-/// The sequencer's status as of `index` and `time`, which this member has applied. `clock` is its wall clock.
+/// The sequencer's status at the member's last applied `index` and `time`.  clock: the member's wall clock.
 /// beginPosition, endPosition: the range of the member's log.  isServing: 1 if the member leads.
 /// inputs: whether gateways' messages are taken.  awaited: the application that the gateways wait for.
-/// refused: how many messages this process has refused while it led.
+/// refused: how many messages the member has refused as the leader since its process started.
 /// nextSource: a long list of sources takes several answers. This is the first source that did not fit into
 /// this one, or 0 if none is left.
 struct SequencerAnswer

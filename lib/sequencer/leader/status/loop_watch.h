@@ -1,9 +1,9 @@
 /// Detects applications that answer each other's messages in an endless loop (lib/decisions/0091). The result
 /// is shown to operators, and the leader does not stop the loop.
 ///
-/// The watch picks an index, and follows the answers to the messages up to it, then the answers to those, and
-/// so on. Normally this chain ends soon, and the watch picks a new index. In a loop the chain keeps returning
-/// to the same applications.
+/// The watch picks an index, and takes all messages up to that index as roots. It follows the answers to the
+/// roots, then the answers to those answers, and so on. Normally this chain ends soon, and the watch picks a
+/// new index. In a loop the chain keeps returning to the same applications.
 /// threads: the member's thread. A batch outside the chain costs one comparison.
 /// bounds: kRunsMax ranges of messages in the chain.
 #pragma once
