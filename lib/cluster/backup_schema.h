@@ -15,11 +15,11 @@ namespace fulmar::cluster {
 struct BackupSchema : sbe::Schema<"fulmar.cluster.backup", 7119, 2,
                           sbe::Description<"The requests of backups, and their answers.">> {};
 
-/// A backup reports that it has the log up to `position`, and asks the leader to log that as a BackupReached.
-/// historyHigh, historyLow: the id of that log's history.  name: the backup's name.
-/// head: the hash of the backup's newest manifest.
-/// expected: the `head` of this backup's last logged report, or empty for its first report. If `expected`
-/// does not match the log, the leader ignores the report. So no backup can overwrite another's claim.
+/// A backup reports that it has copied the log up to `position`. The leader logs this as a BackupReached.
+/// historyHigh, historyLow: the id of the history that the backup copies.  name: the backup's name.
+/// head: the hash of the backup's newest manifest.  expected: the `head` that the log last recorded for this
+/// name, or empty if the name has no claim. The leader logs the report only if `expected` is right, so that
+/// two backups with the same name cannot overwrite each other's claim.
 /// goesOn: 1 if the backup runs continuously, 0 if it ends when it has caught up.
 struct ReportBackup
     : sbe::Message<BackupSchema, "ReportBackup", 1, sbe::Field<"historyHigh", 1, std::uint64_t>,

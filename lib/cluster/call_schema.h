@@ -12,8 +12,8 @@ struct CallSchema : sbe::Schema<"fulmar.cluster.calls", 7175, 1,
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kCalls;
 };
 
-/// Reminds a silent member of the cluster to which it belongs. The recipient may have restarted with an empty
-/// directory, and would otherwise create a second cluster. A MAC follows the message.
+/// Tells a member that has gone silent which cluster it belongs to. That member may have restarted with an
+/// empty directory, and would otherwise create a second cluster. A MAC follows the message.
 /// firstHigh, firstLow: the id of the cluster's first history.  historyHigh, historyLow: of its present one.
 /// foundedAt: when the first history began, or 0 if the cluster was created at level 1 of the log.
 /// seat: the sender's own member record (an encoded MemberSeat), if an operator has added the sender.

@@ -114,8 +114,8 @@ struct VisitLogin : sbe::Message<VisitSchema, "VisitLogin", 3, sbe::Field<"visit
 // The following requests belong to the cluster itself, and not to a layer. All but VisitHello need a login,
 // and are answered only by a member that is configured to serve backups.
 
-/// A request that asks for nothing. A visitor sends it to log in, if the member requires a login, or to learn
-/// the present membership and history.
+/// An empty request. A visitor sends it to learn the present membership and history, or to find out whether
+/// it must log in. If it must, the member answers kLoginNeeded, and the visitor then sends a VisitLogin.
 struct VisitHello : sbe::Message<VisitSchema, "VisitHello", 4> {};
 
 /// Asks for a description of the cluster. The answer is a Described (cluster/visit_description.h).

@@ -1,5 +1,5 @@
 /// Tracks the free space on a member's disk, by asking the storage once a second.
-/// threads: the member's.  owner: it may be destroyed only after the storage, or while no request is open.
+/// threads: the member's.  owner: do not destroy it while the storage can still complete its open request.
 #pragma once
 
 #include <cstdint>

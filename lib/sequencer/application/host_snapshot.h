@@ -7,8 +7,8 @@
 /// Format version 2 holds one application, and begins with a record that describes it. Version 1 holds all of
 /// a host's applications. It is written while the cluster is at level 1, so that earlier builds can read it.
 ///
-/// Replicas of the same applications write the same bytes at the same place. The owner handles the files, and
-/// gives a file its final name only when all of it is durable.
+/// Replicas of the same applications write identical files at the same place in the log. The caller stores
+/// the bytes, and gives the file its final name only when all of it is durable.
 /// threads: one owner.
 #pragma once
 

@@ -122,7 +122,7 @@ using VersionedGroup = sbe::Group<"applications", 2, sbe::Field<"stoppedAt", 3, 
     sbe::Field<"isSkippable", 13, std::uint8_t>, WithRuleFields<ChangeGroupWith>, InactiveGroup,
     sbe::Data<"name", 12, sbe::VarAscii>>;
 
-/// Tells an operator about the applications' versions and skips, for as many applications as fit.
+/// Lists each application's versions and skipped messages for an operator, as many as fit into one answer.
 struct VersionsAnswer : sbe::Message<cluster::OperatorSchema, "VersionsAnswer", 25,
                             sbe::Field<"correlationId", 1, std::int64_t>, VersionedGroup, sbe::Since<6>> {};
 
