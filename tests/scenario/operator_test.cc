@@ -13,9 +13,17 @@ namespace {
 
 using operator_client::CallCause;
 
+/// The simulator's drivers would give up on a client that has the default interval of keep-alives.
+agent::DriverOptions driver_for_tools() {
+    agent::DriverOptions driver = sim::base_plan(1).driver;
+    driver.client_liveness_timeout = seconds(10);
+    return driver;
+}
+
 class OperatorScene : public SequencerStage {
   public:
-    OperatorScene() : SequencerStage({}, seconds(10), {microseconds(200), milliseconds(2)}) {
+    OperatorScene()
+        : SequencerStage({}, seconds(10), {microseconds(200), milliseconds(2)}, driver_for_tools()) {
         run_for(milliseconds(500));  // The followers hear of the leader.
     }
 
@@ -80,8 +88,8 @@ TEST_CASE_FIXTURE(OperatorScene, "operator: a follower passes a command on to it
     REQUIRE(run(operator_client::ClusterCall(connection, {cluster::OperatorVerb::kSuspend}, client_time()))
                 .value()
                 .has_value());
-    run_for(milliseconds(200));
-    const auto status = run(operator_client::StatusCall(connection)).value();
+    const Instant applied = client_time() + milliseconds(200);
+    const auto status = run(operator_client::StatusCall(connection, std::nullopt, applied)).value();
     REQUIRE(status.has_value());
     CHECK((*status)->get<"memberId">() == follower());
     CHECK((*status)->get<"isSuspended">() != 0);
@@ -107,7 +115,8 @@ TEST_CASE_FIXTURE(OperatorScene, "operator: a sequencer's command goes to the ne
     CHECK(leader() != former);
     // Only a leader that has the command can say this.
     REQUIRE_FALSE(done.has_value());
-    CHECK(done.error().message.starts_with("no standby of 'ghost' has begun to write"));
+    const std::string& refusal = done.error().message;
+    CHECK_MESSAGE(refusal.starts_with("no standby of 'ghost' has begun to write"), refusal);
 }
 
 TEST_CASE_FIXTURE(OperatorScene, "operator: a driver without a member is silent") {
