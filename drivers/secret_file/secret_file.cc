@@ -1,5 +1,6 @@
 #include "drivers/secret_file/secret_file.h"
 
+#include <cerrno>
 #include <cstddef>
 #include <cstdlib>
 #include <fcntl.h>
@@ -37,6 +38,10 @@ Status check_readers(const Descriptor& file, const std::string& path, Readers re
     struct stat facts {};
     // Of the file that is open: whatever takes its name meanwhile is another.
     if (!file.is_open() || ::fstat(file.get(), &facts) != 0) {
+        return cannot_read(path);
+    }
+    if (S_ISDIR(facts.st_mode)) {
+        errno = EISDIR;
         return cannot_read(path);
     }
     const auto refuse = [&](const std::string& who, const std::string& change) {

@@ -64,6 +64,7 @@ TEST_CASE("secret file: is refused when more can read it, with the command that 
 TEST_CASE("secret file: what is none is refused") {
     const Place place;
     CHECK(place.refusal(Readers::kOwner) == "cannot read " + place.path + ": No such file or directory");
+    CHECK(read_secret_file("/", Readers::kOwner).error().message == "cannot read /: Is a directory");
     place.write(std::string((1 << 20) + 1, 'x'), 0600);
     CHECK(place.refusal(Readers::kOwner) ==
           place.path + " has more than 1048576 bytes, too many for such a file");
