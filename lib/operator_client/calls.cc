@@ -47,7 +47,8 @@ CallProgress<AnswerBytes> RequestCall::poll(Instant now) {
 }
 
 CallError RequestCall::interrupted() const {
-    return may_take_effect() ? outcome_abandoned() : connection_->silence();
+    return may_take_effect() ? outcome_abandoned()
+                             : CallError(CallCause::kSilence, "interrupted before the member answered");
 }
 
 bool RequestCall::may_take_effect() const {

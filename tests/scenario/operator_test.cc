@@ -119,6 +119,12 @@ TEST_CASE_FIXTURE(OperatorScene, "operator: a sequencer's command goes to the ne
     CHECK_MESSAGE(refusal.starts_with("no standby of 'ghost' has begun to write"), refusal);
 }
 
+TEST_CASE_FIXTURE(OperatorScene, "operator: an interrupted question does not blame the member") {
+    operator_client::StatusCall call(open_local(follower()));
+    REQUIRE_FALSE(call.poll(client_time()).value().has_value());
+    CHECK(call.interrupted().message.starts_with("interrupted"));
+}
+
 TEST_CASE_FIXTURE(OperatorScene, "operator: a driver without a member is silent") {
     auto& connection = open_local(kClients, milliseconds(100));
     CHECK(has_failed_by(run(operator_client::StatusCall(connection)), CallCause::kSilence));
