@@ -16,6 +16,7 @@ namespace {
 struct DevOptions {
     std::optional<int> size;
     bool is_fresh = false;
+    bool is_unchecked = false;
     bool is_json = false;
     std::vector<std::string> words;
 };
@@ -49,7 +50,8 @@ Status run_dev(const DevOptions& options) {
     watch_signals();
     FULMAR_TRY(programs, programs_in(options.words));
     FULMAR_TRY(folder, DevFolder::open(options.size, options.is_fresh));
-    for (const Program& program : folder->had_data() ? programs : std::vector<Program>()) {
+    const bool is_checked = folder->had_data() && !options.is_unchecked;
+    for (const Program& program : is_checked ? programs : std::vector<Program>()) {
         FULMAR_TRY_VOID(check_against_log(program, *folder));
     }
     warn_of_environment();
@@ -69,6 +71,8 @@ Run add_dev(CLI::App& app) {
             "the number of members: 1 at first, and then as before")
         ->check(CLI::IsMember({1, 3}));
     verb->add_flag("--fresh", options->is_fresh, "erase the data of earlier runs");
+    verb->add_flag(
+        "--unchecked", options->is_unchecked, "start the build without replaying earlier runs first");
     verb->add_flag("--json", options->is_json, "one JSON object per line");
     verb->footer(
         "It needs no root, and listens on free ports of 127.0.0.1. The folder .fulmar has its data, the members' output,\n"

@@ -25,6 +25,14 @@ std::filesystem::file_time_type built_at(const std::string& file) {
     return std::filesystem::last_write_time(file, is_being_built);
 }
 
+/// Says what a replay has found first, as the predicate of a sentence about the build.
+std::string describe_finding(const nlohmann::json& outcome) {
+    const std::string failure = outcome.value("error", outcome.value("/first/0/failure"_json_pointer, ""));
+    return !failure.empty() ? "fails on the log of earlier runs, since " + failure
+                            : fmt::format("disagrees with the log of earlier runs at index {}",
+                                  outcome.value("/first/0/index"_json_pointer, std::uint64_t{0}));
+}
+
 }  // namespace
 
 Status check_against_log(const Program& program, const DevFolder& folder) {
@@ -45,10 +53,7 @@ Status check_against_log(const Program& program, const DevFolder& folder) {
         for (const std::string& line : replay.take_lines()) {
             if (const auto outcome = nlohmann::json::parse(line, nullptr, false);
                 outcome.contains("first") && outcome["verdict"] == "different") {
-                why = outcome.contains("error")
-                          ? "fails on the log of earlier runs, since " + outcome.value("error", "")
-                          : fmt::format("disagrees with the log of earlier runs at index {}",
-                                outcome.value("/first/0/index"_json_pointer, std::uint64_t{0}));
+                why = describe_finding(outcome);
             }
         }
         if (steady_clock::now() >= tell_at) {
@@ -63,8 +68,10 @@ Status check_against_log(const Program& program, const DevFolder& folder) {
         return Done{};
     }
     return fail(ErrorCode::kGeneric,
-        fmt::format("{} {}: correct the build, or add --fresh to begin again without that log; to keep the "
-                    "state under a higher version, start `fulmar dev` with the former build, {}",
+        fmt::format(
+            "{} {}: correct the build, add --fresh to begin again without that log, or add --unchecked "
+            "to skip that message or because you have accepted those answers; to keep the "
+            "state under a higher version, start `fulmar dev` with the former build, {}",
             name, why.empty() ? describe_end(*status) + " on the log of earlier runs" : why, kHowToHandOver));
 }
 

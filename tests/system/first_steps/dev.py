@@ -1,6 +1,7 @@
 """fulmar new and fulmar dev."""
 import os
 import pathlib
+import re
 import shutil
 import signal
 import socket
@@ -87,6 +88,38 @@ class Dev(DevTest):
                             '--replica next', 'sequencer switch')
         self.dev('--fresh', '--', BOOK, env={'BUG': 'twice', 'VERSION': '2'})
         self.assertEqual(self.send('1'), 'position 1\n')
+
+    def test_a_snapshot_that_does_not_load_is_named(self):
+        dev = self.dev('--', BOOK)
+        self.assertEqual(self.send('5'), 'position 5\n')
+        dev.stop()
+        self.assert_refused(self.begin_dev('--', BOOK, env={'BUG': 'throws-load'}), 1, 'snapshot', 'bad request')
+
+    def test_an_accepted_answer_does_not_cost_the_state(self):
+        clock = {'BUG': 'clock'}
+        dev = self.dev('--', BOOK, env=clock)
+        self.assertEqual((self.send('5'), self.send('odd')[:8]), ('position 5\n', 'rejected'))
+        await_that(lambda: run([TOOL, 'sequencer', 'continue', 'book'], 60).returncode == 0, 'the acceptance', 60)
+        dev.stop()
+        self.assert_refused(self.begin_dev('--', BOOK, env=clock), 1, 'disagrees', '--unchecked')
+        self.dev('--unchecked', '--', BOOK, env=clock)
+        self.assertEqual(self.send('1'), 'position 6\n')
+
+    def test_a_message_can_be_skipped_after_a_stop(self):
+        throws = {'BUG': 'throws'}
+        dev = self.dev('--', BOOK, env=throws)
+        self.assertEqual(self.send('5'), 'position 5\n')
+        sender = self.start([TOOL, 'send', 'odd'])
+        dev.await_line('bad request', 60)
+        sender.kill()
+        dev.stop()
+        self.assert_refused(self.begin_dev('--', BOOK, env=throws), 1, 'bad request', '--unchecked')
+        dev = self.begin_dev('--unchecked', '--', BOOK, env=throws)
+        skip = await_that(lambda: re.search(r'sequencer skip book \d+', run([TOOL, 'status']).stdout), 'the advice', 60)
+        skipped = run([TOOL, *skip[0].split()], 60)
+        self.assertEqual(skipped.returncode, 0, skipped.output())
+        dev.await_line('"ready"', 60)
+        self.assertEqual(self.send('1'), 'position 6\n')
 
     def test_a_stopped_one_and_a_copy_of_its_folder_say_what_to_start(self):
         dev = self.dev('--', BANK)
