@@ -121,7 +121,8 @@ def metrics() -> str:
     arrays = re.findall(r'(?:std::array|auto) (k\w+)(?: = std::to_array<std::string_view>\(\s*)?\{([^}]*)\}', code)
     states = {name: re.findall(r'"(\w+)"', texts) for name, texts in arrays}
     # The array of a metric's states is named before the metric, or in the options after its help.
-    row = rf'(?:one_of\(\s*[\w:]+,\s*(?:\w+::)?(k\w+),\s*)?"(fulmar_\w+)",\s*(?:\.help =\s*)?({TEXT})(?:,\s*\{{[^}}]*\.states = (k\w+))?'
+    row = (r'(?:one_of\(\s*[\w:]+,\s*(?:\w+::)?(k\w+),\s*)?"(fulmar_\w+)",\s*(?:\.help =\s*)?'
+           rf'({TEXT})(?:,\s*\{{[^}}]*\.states = (k\w+))?')
     for before, name, text, after in re.findall(row, code):
         array = before or after
         found.setdefault(name, joined(text) + (f' States: `{"`, `".join(states[array])}`.' if array else ''))
