@@ -1,7 +1,7 @@
 # Rules for new lines (scripts/checks/new_lines.py), as tests, so that scripts/test --all counts them.
 lint_env = {'PYTHONDONTWRITEBYTECODE': '1'}
 test('lint tidy', find_program('python3'), args: [files('../../scripts/checks/tidy.py'), meson.project_build_root()],
-    env: lint_env, suite: 'lint', timeout: 1200, priority: 1)
+    env: lint_env + {'TIDY_SECONDS': '60'}, suite: 'lint', timeout: 1200, priority: 1)
 test('lint format', find_program('../../scripts/format'), args: '--check', suite: 'lint', timeout: 300)
 foreach rule : ['shell', 'python', 'imports', 'types', 'package', 'java', 'rust']
     test('lint ' + rule, find_program('python3'), args: [files('../../scripts/checks/lint.py'), rule],

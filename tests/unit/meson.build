@@ -50,14 +50,18 @@ foreach name, groups : unit_programs
     endforeach
 endforeach
 
+# These take half the time of all unit tests under the address sanitizer. There, only scripts/check full runs them.
+heavy_tests = ['archive recovery', 'cluster_log crash', 'cluster_member flushes', 'cluster_member member records',
+    'cluster_member memory restart', 'cluster_member outcome', 'cluster_member pace', 'cluster_member two clusters',
+    'exchange replicas', 'restore restore', 'sequencer_leader gateway shares']
 fs = import('fs')
 foreach group, what : unit_groups
     program = group in program_of ? program_of[group] : executable(group.underscorify() + '_test', what['files'], what.get('with', []),
         dependencies: [unit_dep, what['deps']])
     foreach file : what['files']
-        name = fs.stem(file).replace('_test', '').replace('_', ' ')
-        test(group.split(' ')[0] + ' ' + name, program, args: '--source-file=*' / fs.name(fs.parent(file)) / fs.name(file),
-            suite: ['unit'] + what.get('suites', []), protocol: 'exitcode', timeout: 120)
+        name = group.split(' ')[0] + ' ' + fs.stem(file).replace('_test', '').replace('_', ' ')
+        test(name, program, args: '--source-file=*' / fs.name(fs.parent(file)) / fs.name(file),
+            suite: ['unit'] + what.get('suites', []) + (name in heavy_tests ? ['heavy'] : []), protocol: 'exitcode', timeout: 120)
     endforeach
 endforeach
 # What the compiler does not say of sources that are compiled as one.
