@@ -35,7 +35,7 @@ TEST_CASE("whole file: it is read to its end, or beyond the limit") {
 
 TEST_CASE("whole file: an error has the path and the reason") {
     const fulmar::test::TemporaryDirectory directory;
-    const std::string path = directory.path();
+    const std::string& path = directory.path();
     CHECK(
         fulmar::drivers::read_whole_file(path).error().message == "cannot read " + path + ": Is a directory");
     CHECK(fulmar::drivers::read_whole_file(path + "/none").error().message ==
