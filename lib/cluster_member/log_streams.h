@@ -87,7 +87,7 @@ class LogStreams {
     LogStore& log_;
     raft::Order order_;
     bool is_order_open_ = false;  // An order to stop or to truncate is still in progress.
-    // A former leader records its own stream up to this position before it stops; 0: none.
+    // A former leader records its own stream up to this position. It is 0 in all other cases.
     std::int64_t tail_end_ = 0;
     LogPublisher publisher_;
     LogFollower follower_;

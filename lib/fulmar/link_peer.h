@@ -12,7 +12,7 @@
 
 namespace fulmar {
 
-/// What a peer may do. Gateways and operators also have a reader's permissions, and members have all.
+/// A peer's permissions. Gateways and operators also have a reader's. Members have all permissions.
 enum class LinkRole : std::uint8_t { kReader = 1, kGateway, kOperator, kMember };
 
 inline constexpr std::array kLinkRoles{

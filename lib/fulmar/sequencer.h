@@ -110,7 +110,7 @@ class Gateway {
     Gateway& operator=(const Gateway&) = delete;
 
     [[nodiscard]] const Previous& previous() const;
-    /// What the cluster still has from before the restart. If open() had no bookmark, the result is empty.
+    /// Returns how much of the earlier run the cluster still has. It is empty if open() had no bookmark.
     [[nodiscard]] const std::optional<Survived>& survived() const;
     /// Returns the place after the last message that the handler has received, for GatewayOptions::bookmark.
     [[nodiscard]] Bookmark bookmark() const;

@@ -1,5 +1,5 @@
-/// What a member knows about its own health and the cluster's, and the table of facts that says in which
-/// counter, metric and field of the status each value is published (lib/decisions/0080). A reader of counters
+/// The facts that a member knows about its own health and the cluster's. A table says in which counter,
+/// metric and field of the status each fact is published (lib/decisions/0080). A reader of counters
 /// or of a status rebuilds a MemberHealth from them, and finds its troubles with the member's own rules.
 /// threads: values.
 #pragma once
@@ -222,7 +222,7 @@ struct MemberHealth {
     [[nodiscard]] std::string why_not_ready(const health::Reader& reader = {}) const;
 };
 
-/// What only some rows of kHealthFacts need.
+/// The optional columns of kHealthFacts.
 struct HealthFactOptions {
     std::string_view status_field{};  ///< The StatusAnswer has the fact in the field of this name.
     std::int64_t if_absent = 0;       ///< Readers assume it for a member that is too old to publish the fact.

@@ -1,4 +1,4 @@
-/// What the sources of the JNI library share. That library connects the Java classes to fulmar/c.h.
+/// The shared declarations of the JNI library, which connects the Java classes to fulmar/c.h.
 /// Java passes text as UTF-8 in a byte[], and messages by the address of a private direct buffer.
 /// threads: any thread that is attached to the JVM.
 #pragma once

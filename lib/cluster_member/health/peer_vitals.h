@@ -20,7 +20,7 @@ namespace fulmar::cluster {
 
 class PeerVitals {
   public:
-    /// What a member reports about itself.
+    /// A member's report about itself.
     struct Told {
         Standing standing = Standing::kCatchingUp;
         bool is_snapshot_failing = false;
@@ -28,7 +28,7 @@ class PeerVitals {
         std::uint8_t layer_state = 0;
         std::int32_t placement = 0;
     };
-    /// What a member reports about its driver's sealed links.
+    /// A member's report about its driver's sealed links.
     struct ToldLinks {
         layout::LinkMode mode = layout::LinkMode::kOff;
         std::vector<std::byte> troubles{};

@@ -22,7 +22,7 @@ class VisitClient {
     /// The limit for the deferred requests of one visitor.
     static constexpr std::size_t kOpenMax = 64;
 
-    /// What all clients of a VisitServer share. It outlives them.
+    /// The state that all clients of a VisitServer share. It outlives them.
     struct Host {
         const MemberOptions& options;
         Client& client;
