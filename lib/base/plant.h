@@ -138,6 +138,20 @@ enum class Plant : int {
     kTakenInLaterTerm,     ///< an eager replica's output is sent to a later leader, which takes it
     kUncommittedSnapshot,  ///< an eager replica takes a snapshot of an index that is not committed
     kOutlivesCut,          ///< an eager replica goes on after the entries that it has read were cut
+    kDropUncounted,        ///< what a leader drops from an inbox does not count for `previous`
+    kAddressedForgotten,   ///< the last addressed indexes are 0 after a snapshot was loaded
+    kFetchOverlaps,        ///< an event that was fetched is taken again when it is pushed
+    kFetchEndsEarly,       ///< a gap counts as filled one event before its end
+    kRunCutLate,           ///< a run for an inbox has the next recipient's first message
+    kRunKeepsIndex,        ///< a run for an inbox keeps its batch's index
+    kDeliveredAtAppend,    ///< an inbox gets a batch when the leader appends it
+    kInboxTermUnchecked,   ///< a new leader serves an inbox without checking its history
+    kFencedStaysRouted,    ///< a fenced gateway gets its successor's inbox
+    kFullEgressLives,      ///< a gateway that reads nothing counts as alive
+    kTenantReplays,        ///< a tenant gets a replay of the log
+    kTenantTakesName,      ///< a tenant may use another's name
+    kPicksAgain,           ///< a repeated opening gets a second free name
+    kBookmarkAhead,        ///< a bookmark covers events that have arrived, and were not handled
     kCount,
 };
 

@@ -118,11 +118,11 @@ std::string Session::ingress_endpoints() const {
     return init_.options.ingress_endpoints.empty() ? "" : endpoints_text(members);
 }
 
-int Session::poll(Instant now) {
+int Session::poll(Instant now, int fragments_max) {
     if (ended_ || is_in_handler_) {
         return 0;
     }
-    const int received = init_.egress->poll(assembler_, kFragmentsPerPoll);
+    const int received = init_.egress->poll(assembler_, fragments_max);
     if (ended_) {
         return received;
     }

@@ -75,7 +75,7 @@ class Session {
     Session(const Session&) = delete;
     Session& operator=(const Session&) = delete;
 
-    int poll(Instant now);
+    int poll(Instant now, int fragments_max = kFragmentsPerPoll);
     [[nodiscard]] Instant next_due(Instant now) const;
     SendResult send(std::span<const std::byte> command) { return say(commands_, command); }
     SendResult read(std::span<const std::byte> question) { return say(questions_, question); }

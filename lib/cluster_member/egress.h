@@ -52,6 +52,15 @@ class Egress {
     }
     void post(std::span<const std::byte> head, std::span<const std::byte> payload);
 
+    /// Like post(), but returns false instead of keeping a message that cannot be sent now.
+    [[nodiscard]] bool try_post(std::span<const std::byte> head, std::span<const std::byte> payload) {
+        return waiting_.empty() && offer(head, payload);
+    }
+    /// The longest message that needs only one frame, or 0 while there is no stream.  units: bytes
+    [[nodiscard]] std::size_t frame_length() const {
+        return publication_ != nullptr ? static_cast<std::size_t>(publication_->max_payload_length()) : 0;
+    }
+
   private:
     /// With all endpoints of a cluster in it.
     static constexpr std::size_t kHeadMax = 4096;

@@ -12,11 +12,12 @@
 
 namespace fulmar {
 
-/// A peer's permissions. Gateways and operators also have a reader's. Members have all permissions.
-enum class LinkRole : std::uint8_t { kReader = 1, kGateway, kOperator, kMember };
+/// A peer's permissions. Gateways and operators also have a reader's. Members have all permissions. A tenant
+/// may only run gateways under its own names, and read their inboxes.
+enum class LinkRole : std::uint8_t { kReader = 1, kGateway, kOperator, kMember, kTenant };
 
 inline constexpr std::array kLinkRoles{
-    LinkRole::kReader, LinkRole::kGateway, LinkRole::kOperator, LinkRole::kMember};
+    LinkRole::kReader, LinkRole::kGateway, LinkRole::kOperator, LinkRole::kMember, LinkRole::kTenant};
 
 [[nodiscard]] constexpr std::string_view link_role_name(LinkRole role) {
     switch (role) {
@@ -24,6 +25,7 @@ inline constexpr std::array kLinkRoles{
         case LinkRole::kGateway: return "gateway";
         case LinkRole::kOperator: return "operator";
         case LinkRole::kMember: return "member";
+        case LinkRole::kTenant: return "tenant";
     }
     return {};
 }
@@ -45,7 +47,8 @@ struct LinkPeer {
 
     /// Returns whether the peer has all permissions of the role `needed`.
     [[nodiscard]] bool acts_as(LinkRole needed) const {
-        return role == needed || role == LinkRole::kMember || needed == LinkRole::kReader;
+        return role == needed || role == LinkRole::kMember ||
+               (needed == LinkRole::kReader && role != LinkRole::kTenant);
     }
 };
 

@@ -79,6 +79,7 @@ struct RequesterOptions {
     /// Lets open() start a media driver on a new thread, unless a driver runs in the default directory. The
     /// program must link a driver library. Naming a driver's directory turns this option off.
     bool starts_driver = false;
+    Reads reads = Reads::kDefault;
 };
 
 class Requester {

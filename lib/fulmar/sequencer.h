@@ -47,6 +47,20 @@ struct SequencerOptions {
     std::function<void(const Error&)> on_error;
 };
 
+/// What the members send to a gateway. A tenant may not read the feed, and gets kInboxAndPublished instead.
+/// Below level 5 of the log, every gateway reads the feed.
+enum class Reads : std::uint8_t {
+    /// kInbox for a Requester without on_message, and otherwise kFeed.
+    kDefault,
+    /// The whole order, from which the gateway selects. An answer comes one hop sooner. The gateway also gets
+    /// what other gateways send to everybody.
+    kFeed,
+    /// Only its own messages, their refusals, and what applications send to this gateway.
+    kInbox,
+    /// The inbox, and what applications send to everybody.
+    kInboxAndPublished,
+};
+
 struct GatewayOptions {
     SequencerOptions sequencer;
     /// The name under which the gateway writes. A newer gateway with the same name fences the older one.
@@ -65,6 +79,7 @@ struct GatewayOptions {
     /// unless the log is full. open() fails with EndReason::kRefused if the cluster has no application of
     /// this name.
     std::string application{};
+    Reads reads = Reads::kDefault;
 };
 
 class Gateway {

@@ -22,6 +22,10 @@ constexpr std::size_t kNameMax = 255;
 constexpr std::size_t kEagerPrefix = sbe::encoded_length<EagerBatch>;
 /// The time that a replica gets to catch up before it sends to a new leader.
 constexpr Duration kCatchUpTimeout = milliseconds(100);
+/// The members keep two streams for each of thousands of gateways. Longer messages widen the ingress.
+constexpr std::int32_t kInboxTermLength = 256 * 1024;
+/// The egress streams of inboxes have ids from here to twice this.
+constexpr std::int32_t kInboxStreamsFrom = 1 << 29;
 
 EndReason reason_of(const ClusterError& failed_connect) {
     switch (failed_connect.cluster_code) {
@@ -38,7 +42,23 @@ EndReason reason_of(const ClusterError& failed_connect) {
 /// Filters the messages for this session. Other sessions may share the stream.
 struct SourceWriter::Receiver {
     SourceWriter* writer;
+    std::span<const std::byte> message;
 
+    void operator()(const sbe::Decoder<Delivery>& delivery) const {
+        if (delivery.get<"clusterSessionId">() == writer->session_->id() && writer->on_delivery_ &&
+            delivery.get<"leadershipTerm">() == writer->leader_term()) {
+            writer->session_->heard_of(writer->leader_term());
+            writer->on_delivery_(delivery, message.subspan(delivery.encoded_length()));
+        }
+    }
+    void operator()(const sbe::Decoder<InboxOffer>& offer) const {
+        if (offer.get<"clusterSessionId">() == writer->session_->id() &&
+            offer.get<"openId">() == writer->open_id_ && offer.data<"name">().size() <= kNameMax) {
+            writer->log_term_length_ = offer.get<"logTermLength">();
+            writer->is_tenant_ = offer.get<"isTenant">() != 0;
+            writer->offered_name_ = offer.data<"name">();
+        }
+    }
     void operator()(const sbe::Decoder<OpenAnswer>& answer) const {
         if (answer.get<"clusterSessionId">() == writer->session_->id()) {
             writer->on_answer(answer);
@@ -77,7 +97,7 @@ struct SourceWriter::Receiver {
     }
 };
 
-int SourceWriter::poll(Instant now) {
+int SourceWriter::poll(Instant now, int fragments_max) {
     FULMAR_SIM_ASSERT(!sender_ || (session_ != nullptr && opening_ && !error_),
         "only a healthy, opened source has a sender");
     FULMAR_SIM_ASSERT(
@@ -91,7 +111,7 @@ int SourceWriter::poll(Instant now) {
     if (session_ == nullptr) {
         return connect();
     }
-    const int work = session_->poll(now);
+    const int work = session_->poll(now, fragments_max);
     if (error_) {
         session_.reset();  // the writer ended in a callback, when the session could not be destroyed
     } else if (!session_->is_open()) {
@@ -141,6 +161,12 @@ ClusterClientOptions SourceWriter::session_options() const {
     session.credentials = options_.sequencer.credentials;
     session.client_name = options_.replica.empty() ? options_.name : options_.name + "/" + options_.replica;
     session.client_name.resize(std::min(session.client_name.size(), std::size_t{100}));
+    if (options_.wants_inbox) {
+        session.term_length = kInboxTermLength;
+        // Gateways may share a port. With one stream id they would read, and hold up, each other's inboxes.
+        session.egress_stream_id =
+            kInboxStreamsFrom + static_cast<std::int32_t>(client_.next_correlation_id() % kInboxStreamsFrom);
+    }
     return session;
 }
 
@@ -232,7 +258,7 @@ void SourceWriter::send_open() {
     opening.data<"replica">(replica_or_step());
     std::array<std::byte, sbe::encoded_length<OpenFor> + kNameMax> tail;
     sbe::Encoder<OpenFor> wish(tail);
-    wish.set<"needsFreeName">(static_cast<std::uint8_t>(options_.terms.needs_free_name));
+    wish.set<"needsFreeName">(options_.terms.needs_free_name ? kPicksName : std::uint8_t{0});
     if (const auto& after = options_.terms.after) {
         wish.set<"afterEpoch">(after->epoch)
             .set<"historyHigh">(after->history.high)
@@ -259,8 +285,8 @@ void SourceWriter::on_session_end() {
 
 void SourceWriter::on_message(std::span<const std::byte> message) {
     // Unknown messages are ignored. They may come from a later version.
-    (void)sbe::dispatch<sbe::Messages<OpenAnswer, Progress, OpenRefusal, Denial, OpenHistory, Recipient>>(
-        message, Receiver{this});
+    (void)sbe::dispatch<sbe::Messages<Delivery, Progress, OpenAnswer, OpenRefusal, Denial, OpenHistory,
+        Recipient, InboxOffer>>(message, Receiver{this, message});
 }
 
 void SourceWriter::on_denial(DenialCause cause) {
@@ -310,7 +336,10 @@ void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
     if (!opening_) {
         opening_ = Opening{answer.get<"source">(), epoch, sequence, answer.get<"previous">(),
             answer.get<"previousIndex">(), answer.get<"index">(), answer.get<"position">(), history_,
-            answer_term_, recipient_, may_reopen_};
+            answer_term_, recipient_, may_reopen_, log_term_length_, is_tenant_};
+        if (options_.terms.needs_free_name && !offered_name_.empty()) {
+            options_.name = offered_name_;
+        }
     }
     if (max_length_ == 0) {
         max_length_ = session_->message_length() - length_in_batch(0) - kBatchHeader;

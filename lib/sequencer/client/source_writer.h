@@ -11,6 +11,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -23,8 +24,8 @@
 #include "fulmar/sequencer.h"
 #include "sequencer/application/ending.h"
 #include "sequencer/client/batch_sender.h"
+#include "sequencer/order/inbox_schema.h"
 #include "sequencer/order/outbox.h"
-#include "sequencer/order/schema.h"
 
 namespace fulmar::sequencer {
 
@@ -42,7 +43,9 @@ class SourceWriter final : private cluster_client::Companion {
         cluster::HistoryId history{};  ///< Set only for a gateway, and only from Level::kHistory on.
         std::int64_t term = 0;         ///< Set only for a gateway, and not by a leader of an older version.
         SourceId recipient = kEverybody;
-        bool may_reopen = false;  ///< Every possible leader supports Terms::after.
+        bool may_reopen = false;           ///< Every possible leader supports Terms::after.
+        std::int32_t log_term_length = 0;  ///< It is 0 unless every possible leader serves inboxes.
+        bool is_tenant = false;
     };
     /// The conditions that a requester's gateway puts on its opening (OpenFor).
     struct Terms {
@@ -63,7 +66,9 @@ class SourceWriter final : private cluster_client::Companion {
         std::string application{};  ///< the only recipient of a gateway's messages, if there is one
         bool is_eager = false;      ///< If true, batches leave room for an EagerBatch prefix.
         Terms terms{};
+        bool wants_inbox = false;  ///< The gateway means to get its inbox on the session's egress.
     };
+    using OnDelivery = std::function<void(const sbe::Decoder<Delivery>&, std::span<const std::byte> bytes)>;
 
     /// Says that an eager replica has read uncommitted entries of `term` after `after_index`. Only that
     /// term's leader may accept the answers to them.
@@ -80,7 +85,9 @@ class SourceWriter final : private cluster_client::Companion {
     SourceWriter& operator=(const SourceWriter&) = delete;
 
     /// Connects, opens the source, and processes the leader's messages.
-    int poll(Instant now);
+    int poll(Instant now, int fragments_max = cluster_client::Session::kFragmentsPerPoll);
+    /// Sets the function that poll() calls for each Delivery.
+    void on_delivery(OnDelivery handler) { on_delivery_ = std::move(handler); }
     [[nodiscard]] Instant next_due(Instant now) const {
         return is_open() ? session_->next_due(now) : now + base::kUnsteadyLook;
     }
@@ -104,6 +111,8 @@ class SourceWriter final : private cluster_client::Companion {
     [[nodiscard]] bool is_open() const { return sender_.has_value(); }
     /// Empty until the source has been opened.
     [[nodiscard]] const std::optional<Opening>& opening() const { return opening_; }
+    /// It differs from Options::name once the leader has picked a free one.
+    [[nodiscard]] const std::string& name() const { return options_.name; }
     [[nodiscard]] std::uint64_t open_id() const { return open_id_; }
     /// The id of Options::application, once the source has been opened.
     [[nodiscard]] SourceId recipient() const { return recipient_; }
@@ -169,7 +178,7 @@ class SourceWriter final : private cluster_client::Companion {
     [[nodiscard]] ClusterClientOptions session_options() const;
 
     Client& client_;
-    const Options options_;
+    Options options_;
     Outbox& outbox_;
     Instant now_{};
     std::unique_ptr<cluster_client::Connector> connector_;
@@ -184,8 +193,12 @@ class SourceWriter final : private cluster_client::Companion {
     std::uint64_t unanswered_ = 0;
     Confirmation confirmation_ = Confirmation::kNotRequested;
     EndReason refusal_reason_ = EndReason::kRefused;
-    cluster::HistoryId history_;  ///< history_ and answer_term_ arrive before the leader's OpenAnswer.
+    cluster::HistoryId history_;  ///< This and the next four arrive before the leader's OpenAnswer.
     std::int64_t answer_term_ = 0;
+    std::int32_t log_term_length_ = 0;
+    bool is_tenant_ = false;
+    std::string offered_name_;
+    OnDelivery on_delivery_;
     std::optional<Opening> opening_;
     std::optional<BatchSender> sender_;
     std::int64_t progress_term_ = 0;            ///< the term of the latest progress report

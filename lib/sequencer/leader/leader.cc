@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/plant.h"
+#include "sequencer/order/inbox_schema.h"
 
 namespace fulmar::sequencer {
 namespace {
@@ -33,6 +34,7 @@ cluster::SessionId sender_of(std::span<const std::byte> message) {
         case ActsAs::kId:
         case ReadsAhead::kId:
         case Recipient::kId:
+        case WantInbox::kId:
         case SnapshotFailed::kId:
         case ReplicaVersion::kId: at = kBlockAt; break;
         case Standby::kId: return -1;
@@ -180,17 +182,19 @@ ControlledAction Leader::on_opening(std::span<const std::byte> message) {
         // The log has an event about this name that must be applied first.
         return ControlledAction::kAbort;
     }
+    const auto tail = message.subspan(opening->encoded_length());
     const std::size_t sources = applied_.sources().size();
     if (source == nullptr && sources + order_->names_opening() >= OrderState::kSourcesMax) [[unlikely]] {
         if (sources < OrderState::kSourcesMax) {
             return ControlledAction::kAbort;  // The openings in the log may take the last ids.
         }
-        deny(session->id, opening->get<"openId">(),
-            {DenialCause::kNameTaken,
-                "the order already has 65,535 names, which is its limit: use a name that it has"});
+        const std::string why =
+            "the order already has 65,535 names, which is its limit: use a name that it has";
+        // After kNameTaken, a gateway that shares its name would try other numbers.
+        picks_name(tail) ? refuse_opening(session->id, opening->get<"openId">(), why)
+                         : deny(session->id, opening->get<"openId">(), {DenialCause::kNameTaken, why});
         return refuse();
     }
-    const auto tail = message.subspan(opening->encoded_length());
     auto denial = openings_.judge(*opening, source, session->principal);
     if (const auto terms = sbe::Decoder<OpenFor>::decode(tail); terms && !denial) {
         denial = Openings::judge_terms(*terms, opening->get<"openId">(), source,
@@ -213,7 +217,7 @@ ControlledAction Leader::on_opening(std::span<const std::byte> message) {
     if (!append(head, message.subspan(kStampEnd, opening->encoded_length() - kStampEnd), 1)) {
         return ControlledAction::kAbort;
     }
-    order_->on_opening(name, source);
+    order_->on_opening(name, source, opening->get<"openId">());
     if (const Writer* replaced = source ? openings_.replace(*opening, *source) : nullptr) {
         deny(replaced->session, replaced->open_id, Openings::replaced(replaced->replica));
     }

@@ -69,6 +69,9 @@ class Leader {
     /// A superseded cluster has no ticks, so that its readers stop being live.
     void set_superseded(bool is_superseded) { is_superseded_ = is_superseded; }
 
+    /// If an Opened asks for a free name, returns the same message with that name. The result is valid until
+    /// the next call. Any other message is returned as it is.
+    [[nodiscard]] std::span<const std::byte> with_picked_name(std::span<const std::byte> opening);
     /// Returns whether a writer's message that has come over a sealed link may go on to the calls below.
     [[nodiscard]] bool admit(std::span<const std::byte> message, const LinkPeer& peer);
     /// Handles a BatchRequest. It waits while the cluster is suspended. A suspension stops nothing else, so
@@ -188,6 +191,9 @@ class Leader {
     [[nodiscard]] ControlledAction refuse();
     /// Returns null if there is no such session, or if it is ending.
     [[nodiscard]] cluster::ClientSessions::Session* open_session(cluster::SessionId id);
+    [[nodiscard]] bool has_level(cluster::Level level) const {
+        return history_ != nullptr && history_->level >= level;
+    }
 
     // The next three return false if the log cannot take the event now.
 
@@ -238,6 +244,14 @@ class Leader {
     /// Returns the `awaited` of a Refused event.
     [[nodiscard]] std::string_view awaited_text(SourceId to, RefusalReason reason);
 
+    // ---- leader_names.cc
+
+    /// Whether the OpenFor in `tail` lets this leader pick the gateway's name.
+    [[nodiscard]] bool picks_name(std::span<const std::byte> tail) const;
+    /// Returns the name `stem`n that this open id has already, or else the free one with the lowest n.
+    [[nodiscard]] std::string pick_name(
+        std::string_view stem, std::uint64_t open_id, std::span<const std::byte> principal) const;
+
     // ---- leader_versions.cc
     [[nodiscard]] ControlledAction on_acts_as(std::span<const std::byte> message);
     /// Whether what this replica says of its state may go into the log.
@@ -282,6 +296,7 @@ class Leader {
     std::map<SourceId, std::string> absences_;  ///< what awaited_text() has returned in the last milliseconds
     EagerReplicas eager_{sessions_, log_, applied_};
     Openings openings_;
+    std::vector<std::byte> picked_;  ///< what with_picked_name() has returned
     ReplicaInstructions instructions_;
     Instant now_;  ///< of the last poll
     Instant progress_due_;

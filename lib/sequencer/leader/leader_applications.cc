@@ -83,7 +83,7 @@ Status Leader::admit_application(const sbe::Decoder<Opened>& opening, std::span<
     }
     const std::string_view name = wish->data<"application">();
     FULMAR_TRY(application, name == kEveryApplication ? Result<SourceId>(kEverybody) : find_recipient(name));
-    const bool may_reopen = history_ != nullptr && history_->level >= cluster::Level::kRepair;
+    const bool may_reopen = has_level(cluster::Level::kRepair);
     const cluster::SessionId session = opening.get<"clusterSessionId">();
     sessions_.post<Recipient>(session, [&](auto& message) {
         message.template set<"clusterSessionId">(session).template set<"application">(application);

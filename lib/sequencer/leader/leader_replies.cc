@@ -3,6 +3,7 @@
 
 #include "base/plant.h"
 #include "sequencer/leader/leader.h"
+#include "sequencer/order/inbox_schema.h"
 
 namespace fulmar::sequencer {
 
@@ -17,6 +18,16 @@ void Leader::answer_opening(
                 .template set<"historyHigh">(history.high)
                 .template set<"historyLow">(history.low)
                 .template set<"term">(log_.term());
+        });
+    }
+    const cluster::ClientSessions::Session* asker = sessions_.find(session);
+    if (asker != nullptr && source.kind == SourceKind::kGateway && has_level(cluster::Level::kInbox)) {
+        sessions_.post<InboxOffer>(session, [&](auto& offer) {
+            offer.template set<"clusterSessionId">(session)
+                .template set<"openId">(open_id)
+                .template set<"logTermLength">(sessions_.options().log_term_length)
+                .template set<"isTenant">(static_cast<std::uint8_t>(asker->is_tenant));
+            offer.template data<"name">(source.name);
         });
     }
     sessions_.post<OpenAnswer>(session, [&](auto& answer) {

@@ -6,6 +6,7 @@
 #include "cluster/state_machine.h"
 #include "cluster_member/client_connects.h"
 #include "cluster_member/member_counters.h"
+#include "sequencer/leader/inbox_router.h"
 #include "sequencer/leader/options.h"
 #include "sequencer/leader/status/counters.h"
 
@@ -84,6 +85,9 @@ Result<std::int64_t> OrderLayer::apply(
     }
     if (batch) [[likely]] {
         FULMAR_TRY_VOID(state_.apply(*batch, entry));
+        if (router_ != nullptr) {
+            router_->on_batch(*batch, entry);
+        }
     } else {
         FULMAR_TRY_VOID(apply_rare(entry, position, sessions));
     }
@@ -94,7 +98,14 @@ Status OrderLayer::apply_rare(
     std::span<const std::byte> entry, std::int64_t position, const cluster::SessionTable& sessions) {
     const auto opened = sbe::Decoder<Opened>::decode(entry);
     if (!opened) {
-        return state_.apply(entry, position);
+        FULMAR_TRY_VOID(state_.apply(entry, position));
+        if (router_ != nullptr) {
+            router_->on_entry(entry);
+        }
+        return Done{};
+    }
+    if (router_ != nullptr) {
+        router_->before_opened(*opened, entry);
     }
     const cluster::SessionTable::Session* session = sessions.find(opened->get<"clusterSessionId">());
     const SourceState* source = nullptr;
@@ -102,6 +113,21 @@ Status OrderLayer::apply_rare(
     FULMAR_TRY_VOID(state_.apply(*opened, source,
         session == nullptr ? std::span<const std::byte>() : std::span(session->opening.principal)));
     on_opened(*opened, source, position);
+    return Done{};
+}
+
+void OrderLayer::on_history(const cluster::History& /*history*/, const cluster::Branch& branch) {
+    state_.on_branch(branch);
+    if (router_ != nullptr && branch.has_cut()) {
+        router_->on_cut();
+    }
+}
+
+Status OrderLayer::load_snapshot(std::uint16_t template_id, std::span<const std::byte> record) {
+    FULMAR_TRY_VOID(state_.load_snapshot(template_id, record));
+    if (router_ != nullptr) {
+        router_->on_snapshot();
+    }
     return Done{};
 }
 

@@ -9,6 +9,8 @@
 
 namespace fulmar::sequencer {
 
+class InboxRouter;
+
 class OrderLayer : public cluster::Layer {
   public:
     /// The order as far as this member has applied the log.
@@ -24,17 +26,13 @@ class OrderLayer : public cluster::Layer {
     }
     [[nodiscard]] Result<std::int64_t> apply(
         std::span<const std::byte> entry, std::int64_t position, const cluster::SessionTable& sessions) final;
-    void on_history(const cluster::History& /*history*/, const cluster::Branch& branch) override {
-        state_.on_branch(branch);
-    }
+    void on_history(const cluster::History& history, const cluster::Branch& branch) final;
     void on_session_end(cluster::SessionId session) final { state_.on_session_end(session); }
     [[nodiscard]] std::int64_t log_needed_from() const override { return applied().needed_from(); }
     [[nodiscard]] bool take_snapshot(std::size_t part, SnapshotWriter& writer) const final {
         return state_.take_snapshot(part, writer);
     }
-    [[nodiscard]] Status load_snapshot(std::uint16_t template_id, std::span<const std::byte> record) final {
-        return state_.load_snapshot(template_id, record);
-    }
+    [[nodiscard]] Status load_snapshot(std::uint16_t template_id, std::span<const std::byte> record) final;
 
     [[nodiscard]] Result<std::span<const std::byte>> answer(
         const cluster::OperatorQuestion& question, Instant now, std::span<std::byte> buffer) override;
@@ -43,6 +41,8 @@ class OrderLayer : public cluster::Layer {
 
   protected:
     [[nodiscard]] const MemberOrder& state() const { return state_; }
+    /// The router sees everything that is applied from now on.
+    void route_with(InboxRouter& router) { router_ = &router; }
 
   private:
     /// It is called before an entry is applied that begins at or after the position that it has returned
@@ -58,6 +58,7 @@ class OrderLayer : public cluster::Layer {
         std::span<const std::byte> entry, std::int64_t position, const cluster::SessionTable& sessions);
 
     MemberOrder state_;
+    InboxRouter* router_ = nullptr;
     std::int64_t mark_at_ = 0;
     std::int64_t batch_term_ = 0;  ///< of the last batch
 };

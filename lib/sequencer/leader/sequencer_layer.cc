@@ -1,5 +1,6 @@
 // Puts the sequencer on top of a cluster's member. Every member publishes the committed log as a feed, and
-// replays it to readers. The member that leads takes writers' messages and operators' commands.
+// replays it to readers. The member that leads takes writers' messages and operators' commands, and sends
+// gateways their inboxes.
 #include <memory>
 #include <set>
 #include <utility>
@@ -16,6 +17,7 @@
 #include "sequencer/leader/control/operator_wire.h"
 #include "sequencer/leader/feed_publisher.h"
 #include "sequencer/leader/feed_replays.h"
+#include "sequencer/leader/inbox_router.h"
 #include "sequencer/leader/leader.h"
 #include "sequencer/leader/options.h"
 #include "sequencer/leader/order_layer.h"
@@ -45,10 +47,12 @@ class SequencerLayer final : public OrderLayer {
           feed_(member.options, member.client, member.storage, member.log),
           replays_(member.options, member.client, member.storage, member.log, member.tickets),
           places_(member_, applied(), claims()),
+          inboxes_(member_, applied(), places_),
           retention_handler_(options_, member_, state(), leader_, places_),
           commands_(member_, leader_, retention_handler_.retention(), retention_handler_.switches()),
           acceptances_(member_, leader_, retention_handler_.retention(), retention_handler_.switches()),
           monitor_(member.options, member.client, applied(), leader_) {
+        route_with(inboxes_);
         leader_.set_history(member.state.history());
         leader_.set_claims(claims());
         leader_.eager().enable(member.client, member.state);
@@ -78,8 +82,10 @@ class SequencerLayer final : public OrderLayer {
     }
     [[nodiscard]] std::int64_t read_until() const override { return feed_.read_until(); }
 
-    int poll(Instant now) override { return leader_.poll(now, member_.leadership); }
-    [[nodiscard]] Instant next_due(Instant now) const override { return leader_.next_due(now); }
+    int poll(Instant now) override { return inboxes_.poll(now) + leader_.poll(now, member_.leadership); }
+    [[nodiscard]] Instant next_due(Instant now) const override {
+        return earlier(leader_.next_due(now), inboxes_.next_due(now));
+    }
 
     std::optional<ControlledAction> on_ingress(
         std::span<const std::byte> message, const LinkPeer* peer, Instant now) override {
@@ -90,6 +96,7 @@ class SequencerLayer final : public OrderLayer {
             case ControlRequest::kId:
                 return sequencer::execute(
                     message, {member_.options, member_.sessions, leader_, now, &commands_, peer});
+            case Opened::kId: message = leader_.with_picked_name(message); break;
             default: break;
         }
         if (peer != nullptr && !leader_.admit(message, *peer)) {
@@ -97,7 +104,12 @@ class SequencerLayer final : public OrderLayer {
         }
         switch (kind) {
             case BatchRequest::kId:
-                return leader_.on_batch(message, member_.state.is_suspended() && leads(), now);
+                return inboxes_.holds(message)
+                           ? ControlledAction::kAbort
+                           : leader_.on_batch(message, member_.state.is_suspended() && leads(), now);
+            case WantInbox::kId:
+                return inboxes_.on_request(message, now) ? std::optional(ControlledAction::kContinue)
+                                                         : std::nullopt;
             case EagerBatch::kId:
                 return leader_.on_eager_batch(message, member_.state.is_suspended() && leads(), now);
             default: return leader_.on_message(message, now);
@@ -258,6 +270,7 @@ class SequencerLayer final : public OrderLayer {
     FeedPublisher feed_;
     FeedReplays replays_;
     Places places_;
+    InboxRouter inboxes_;
     RetentionHandler retention_handler_;
     OperatorCommands commands_;
     Acceptances acceptances_;

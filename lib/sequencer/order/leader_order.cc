@@ -33,13 +33,14 @@ LeaderOrder::Judged LeaderOrder::judge(
                           : Judged{Verdict::kTake, static_cast<std::uint16_t>(known)};
 }
 
-void LeaderOrder::on_opening(std::string_view name, const SourceState* source) {
-    const std::uint32_t pending = ++openings_.try_emplace(std::string(name), 0).first->second;
+void LeaderOrder::on_opening(std::string_view name, const SourceState* source, std::uint64_t open_id) {
+    Pending& pending = openings_[std::string(name)];
+    pending = {pending.count + 1, open_id};
     if (source != nullptr) {
         FULMAR_ASSERT(source->id < cursors_.size(), "every applied source has a cursor");
         ++cursors_[source->id].openings;
         FULMAR_SIM_ASSERT(
-            cursors_[source->id].openings == pending, "name and source count the same openings");
+            cursors_[source->id].openings == pending.count, "name and source count the same openings");
     }
 }
 
@@ -49,8 +50,8 @@ void LeaderOrder::on_opened(const SourceState& source) {
     }
     Cursor& cursor = cursors_[source.id];
     if (const auto opening = openings_.find(source.name); opening != openings_.end()) {
-        cursor.openings = --opening->second;
-        if (opening->second == 0) {
+        cursor.openings = --opening->second.count;
+        if (cursor.openings == 0) {
             openings_.erase(opening);
         }
     }

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -69,7 +70,7 @@ class LeaderOrder {
     /// An opening was appended. The source's batches wait until it is applied, because it may fence their
     /// writer.
     /// source: the source with that name, or null if there is none yet.
-    void on_opening(std::string_view name, const SourceState* source);
+    void on_opening(std::string_view name, const SourceState* source, std::uint64_t open_id = 0);
     /// An opening was applied.
     void on_opened(const SourceState& source);
     /// A Gone event was appended.
@@ -77,6 +78,11 @@ class LeaderOrder {
     /// Whether the source accepts messages, now or as soon as its pending openings are applied.
     [[nodiscard]] bool is_open(SourceId source) const { return cursor(source).epoch != 0; }
     [[nodiscard]] bool is_opening(std::string_view name) const { return openings_.contains(name); }
+    /// Returns the open id of the name's last opening that is appended but not applied.
+    [[nodiscard]] std::optional<std::uint64_t> opener_of(std::string_view name) const {
+        const auto found = openings_.find(name);
+        return found != openings_.end() ? std::optional(found->second.open_id) : std::nullopt;
+    }
     /// How many names have an opening that is appended but not applied.
     [[nodiscard]] std::size_t names_opening() const { return openings_.size(); }
     [[nodiscard]] bool is_opening(SourceId source) const { return cursor(source).openings > 0; }
@@ -90,6 +96,10 @@ class LeaderOrder {
         std::uint32_t openings = 0;  ///< the number of openings that are appended but not applied yet
         std::uint64_t next = 1;
     };
+    struct Pending {
+        std::uint32_t count = 0;
+        std::uint64_t open_id = 0;
+    };
     [[nodiscard]] Cursor cursor(SourceId source) const {
         return source < cursors_.size() ? cursors_[source] : Cursor{};
     }
@@ -99,7 +109,7 @@ class LeaderOrder {
     std::vector<Cursor> cursors_;      // by source
     std::vector<GroupCopies> copies_;  // by source
     /// Counts the pending openings by name, because a new name has no source yet.
-    std::map<std::string, std::uint32_t, std::less<>> openings_;
+    std::map<std::string, Pending, std::less<>> openings_;
 };
 
 }  // namespace fulmar::sequencer

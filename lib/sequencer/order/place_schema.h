@@ -1,5 +1,5 @@
-/// The requests that find a place in the order and check a reader's history, and their answers. They are
-/// visits, and every member answers them (lib/decisions/0052).
+/// The requests that find a place in the order, check a reader's history and fill a gap in an inbox, and
+/// their answers. They are visits, and every member answers them (lib/decisions/0052).
 /// threads: plain values, with no shared state.
 #pragma once
 
@@ -7,7 +7,7 @@
 
 #include "fulmar/sbe/description.h"
 #include "fulmar/sbe/value.h"
-#include "sequencer/order/schema.h"
+#include "sequencer/order/inbox_schema.h"
 
 namespace fulmar::sequencer {
 
@@ -80,5 +80,19 @@ struct CheckBookmark : sbe::Message<PlaceSchema, "CheckBookmark", 6, HistoryHigh
 struct BookmarkChecked
     : sbe::Message<PlaceSchema, "BookmarkChecked", 7, IndexField, sbe::Field<"sequence", 1, std::uint64_t>,
           sbe::Field<"isHistoryChanged", 3, std::uint8_t>> {};
+
+/// Asks for a part of a gateway's inbox. The answer is an InboxChunk, VisitFault::kGone or kOtherHistory.
+/// historyHigh, historyLow, term, position: a Trace that the member's log must contain.
+/// after, until: the gateway has everything up to the first index, and needs everything up to the second.
+/// offset: how many bytes of the first record the gateway has already.
+struct ReadInbox
+    : sbe::Message<PlaceSchema, "ReadInbox", 8, HistoryHighField, HistoryLowField,
+          sbe::Field<"term", 1, std::int64_t>, sbe::Field<"position", 2, std::int64_t>,
+          sbe::Field<"after", 3, std::uint64_t>, sbe::Field<"until", 6, std::uint64_t>, OpenIdField,
+          sbe::Field<"offset", 8, std::uint32_t>, SourceField, WantsPublishedField> {};
+
+/// The answer to a ReadInbox. The next bytes of the inbox follow these fields, as in a Delivery.
+/// index: the bytes complete the inbox up to this index. It is 0 if the member has more bytes at hand.
+struct InboxChunk : sbe::Message<PlaceSchema, "InboxChunk", 9, IndexField> {};
 
 }  // namespace fulmar::sequencer

@@ -248,7 +248,8 @@ struct ActsAs : sbe::Message<SequencerSchema, "ActsAs", 27, SessionField, Source
 /// A gateway names the one application that it writes to. It appends this to its first Opened, in the same
 /// message. The leader does not log it.
 /// application: the application's name. Empty means the cluster's only application.
-/// needsFreeName: 1 asks the leader to deny the opening if a gateway of the same name is connected.
+/// needsFreeName: any value but 0 asks the leader to deny the opening if a gateway of the same name is
+/// connected. With kPicksName, a leader at level 5 first replaces the name NAME-n by the lowest free one.
 /// afterEpoch: the last epoch of a gateway that reopens, or 0. If another gateway has opened the name since
 /// that epoch, the leader denies the opening.
 /// historyHigh, historyLow: afterEpoch's history. If the cluster's differs, the leader denies the opening.
@@ -256,6 +257,7 @@ struct OpenFor
     : sbe::Message<SequencerSchema, "OpenFor", 28, sbe::Field<"historyHigh", 2, std::uint64_t>,
           sbe::Field<"historyLow", 3, std::uint64_t>, sbe::Field<"afterEpoch", 4, std::uint32_t>,
           sbe::Field<"needsFreeName", 5, std::uint8_t>, sbe::Data<"application", 1, sbe::VarAscii>> {};
+inline constexpr std::uint8_t kPicksName = 2;
 
 /// Names the application that a gateway writes to. The leader sends this in answer to an OpenFor, before the
 /// OpenAnswer. An idle gateway sends it to the leader periodically, for display in the status.

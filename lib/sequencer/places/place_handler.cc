@@ -77,6 +77,7 @@ void PlaceHandler::answer() {
         case Locate::kId: return answer_as<Locate>();
         case CheckHistory::kId: return answer_as<CheckHistory>();
         case CheckBookmark::kId: return answer_as<CheckBookmark>();
+        case ReadInbox::kId: return answer_as<ReadInbox>();
         default: return;
     }
 }
@@ -96,42 +97,72 @@ void PlaceHandler::answer_as() {
 }
 
 void PlaceHandler::on(const sbe::Decoder<Locate>& request) {
-    const LocateBy by = request.get<"by">();
-    const std::int64_t value = request.get<"value">();
-    const bool needs_details = request.get<"needsDetails">() != 0;
-    if (!sbe::known<LocateByType>(by)) {
+    if (!sbe::known<LocateByType>(request.get<"by">())) {
         return visit_.refuse(
             VisitFault::kRefused, member_name() + " cannot find a place in that way: upgrade it");
     }
+    if (const auto hit =
+            find(request.get<"by">(), request.get<"value">(), request.get<"needsDetails">() != 0)) {
+        send_place(*hit, request.get<"firstSource">());
+    }
+}
+
+std::optional<PlaceIndex::Hit> PlaceHandler::find(LocateBy by, std::int64_t value, bool needs_details) {
     const Place applied{parts_.member.state.position(), parts_.applied.index(), parts_.applied.time_ns()};
     if (!parts_.has_caught_up && is_beyond(applied, by, value)) {
-        return refuse_for_lag();
+        refuse_for_lag();
+        return std::nullopt;
     }
     const std::optional<PlaceIndex::Hit> hit = parts_.index.find(by, value, needs_details);
     const bool is_live = hit && by != LocateBy::kOldest && hit->stretch >= parts_.index.live_from();
-    if (!is_live && !parts_.has_read_snapshots) {
-        return refuse_for_rebuild();
-    }
-    if ((!hit || by == LocateBy::kOldest) && !needs_details && hurry(std::nullopt)) {
-        return refuse_for_rebuild();
+    const auto is_far = [&] {
+        const std::int64_t furthest =
+            std::min(hit->unscanned_until.value_or(0), by == LocateBy::kPosition ? value : INT64_MAX);
+        return furthest - hit->checkpoint->place.position > parts_.index.spacing();
+    };
+    if ((!is_live && !parts_.has_read_snapshots) ||
+        ((!hit || by == LocateBy::kOldest) && !needs_details && parts_.hurry(std::nullopt)) ||
+        (hit && is_far() && parts_.hurry(hit))) {
+        refuse_for_rebuild();
+        return std::nullopt;
     }
     if (!hit) {
-        return refuse_missing(by, value, needs_details);
+        refuse_missing(by, value, needs_details);
     }
-    const std::int64_t furthest =
-        std::min(hit->unscanned_until.value_or(0), by == LocateBy::kPosition ? value : INT64_MAX);
-    if (furthest - hit->checkpoint->place.position > parts_.index.spacing() && hurry(hit)) {
-        return refuse_for_rebuild();
-    }
-    send_place(*hit, request.get<"firstSource">());
+    return hit;
 }
 
-bool PlaceHandler::hurry(const std::optional<PlaceIndex::Hit>& hit) {
+bool PlaceHandler::Parts::hurry(const std::optional<PlaceIndex::Hit>& hit) const {
     if (hit) {
-        return hit->unscanned_until && parts_.rebuild.hurry(hit->stretch);
+        return hit->unscanned_until && rebuild.hurry(hit->stretch);
     }
-    const auto& [begin, first] = *parts_.index.stretches().begin();
-    return first.run.checkpoints().empty() && parts_.rebuild.hurry(begin);
+    const auto& [begin, first] = *index.stretches().begin();
+    return first.run.checkpoints().empty() && rebuild.hurry(begin);
+}
+
+void PlaceHandler::on(const sbe::Decoder<ReadInbox>& request) {
+    if (!admit_history({.history = {request.get<"historyHigh">(), request.get<"historyLow">()},
+            .term = request.get<"term">(),
+            .position = request.get<"position">()})) {
+        return;
+    }
+    const std::uint64_t after = request.get<"after">();
+    const std::uint64_t until = request.get<"until">();
+    if (until > parts_.applied.index()) {
+        return refuse_for_lag();
+    }
+    const SourceState* gateway = parts_.applied.find(request.get<"source">());
+    if (gateway == nullptr || gateway->kind != SourceKind::kGateway || after >= until) {
+        return visit_.refuse(VisitFault::kRefused, "the request names no gap in a gateway's inbox");
+    }
+    if (const auto hit = find(LocateBy::kIndex, static_cast<std::int64_t>(after + 1), false)) {
+        parts_.inboxes.serve({.reply = visit_.defer(),
+            .selection = {gateway->id, request.get<"openId">(), request.get<"wantsPublished">() != 0},
+            .after = after,
+            .until = until,
+            .offset = request.get<"offset">(),
+            .start = hit->checkpoint->place});
+    }
 }
 
 void PlaceHandler::send_place(const PlaceIndex::Hit& hit, std::uint32_t first_source) {
@@ -179,8 +210,7 @@ void PlaceHandler::refuse_missing(LocateBy by, std::int64_t value, bool needs_de
             "; look for older ones in the backup, with `fulmar sequencer log --backup-dir DIR`");
 }
 
-KnownLog PlaceHandler::known_log(std::int64_t position) const {
-    const cluster::LayerPorts& member = parts_.member;
+KnownLog PlaceHandler::Parts::known_log(std::int64_t position) const {
     KnownLog known{.history = member.state.history(),
         .applied = member.state.position(),
         .applied_term = member.state.term(),
@@ -194,52 +224,67 @@ KnownLog PlaceHandler::known_log(std::int64_t position) const {
     const std::vector<raft::TermEntry>& terms = member.consensus.terms().entries();
     const auto after = std::ranges::lower_bound(terms, position, {}, &raft::TermEntry::base);
     known.terms = after == terms.begin()
-                      ? parts_.index.terms_before(position)
+                      ? index.terms_before(position)
                       : PlaceIndex::TermRange{std::prev(after)->term, std::prev(after)->term};
     return known;
+}
+
+HistoryVerdict PlaceHandler::Parts::judge(const ClaimedLog& claimed) const {
+    KnownLog known = known_log(claimed.position);
+    known.learns_terms = true;
+    known.has_snapshot_there = claimed.term == 0 && has_snapshot_at(applied, claimed.position);
+    const HistoryVerdict verdict = sequencer::judge(claimed, known);
+    if (verdict != HistoryVerdict::kUnscanned || !has_read_snapshots ||
+        hurry(index.find(LocateBy::kPosition, claimed.position, false))) {
+        return verdict;
+    }
+    known.learns_terms = false;
+    return sequencer::judge(claimed, known);
+}
+
+bool PlaceHandler::admit_history(const ClaimedLog& claimed) {
+    if (claimed.position < 0 || claimed.term < 0) {
+        visit_.refuse(VisitFault::kRefused, "the request names a negative position or term");
+        return false;
+    }
+    switch (parts_.judge(claimed)) {
+        case HistoryVerdict::kSame: return true;
+        case HistoryVerdict::kBehind: refuse_for_lag(); break;
+        case HistoryVerdict::kUnscanned: refuse_for_rebuild(); break;
+        case HistoryVerdict::kForeign:
+            visit_.refuse(VisitFault::kOtherHistory,
+                "what this process has read " + describe_foreign(claimed.history) +
+                    "; check the members' addresses, or discard its state and start it again");
+            break;
+        case HistoryVerdict::kCut:
+            visit_.refuse(VisitFault::kOtherHistory,
+                describe_cut(*first_cut_after(parts_.member.state.history(), claimed.history)) +
+                    ", and this process has read further; discard its state and start it again");
+            break;
+        case HistoryVerdict::kLost:
+            visit_.refuse(VisitFault::kOtherHistory,
+                "the cluster's log no longer has what this process has read before position " +
+                    std::to_string(claimed.position) + ", in term " + std::to_string(claimed.term) +
+                    ": the cluster was recovered or replaced, or has lost entries that were only in memory; "
+                    "discard this process's state and start it again");
+            break;
+    }
+    return false;
 }
 
 void PlaceHandler::on(const sbe::Decoder<CheckHistory>& request) {
     const ClaimedLog claimed{.history = {request.get<"historyHigh">(), request.get<"historyLow">()},
         .term = request.get<"term">(),
         .position = request.get<"position">()};
-    if (claimed.position < 0 || claimed.term < 0) {
-        return visit_.refuse(VisitFault::kRefused, "the request names a negative position or term");
+    if (!admit_history(claimed)) {
+        return;
     }
-    KnownLog known = known_log(claimed.position);
-    known.learns_terms = true;
-    known.has_snapshot_there = claimed.term == 0 && has_snapshot_at(parts_.applied, claimed.position);
-    HistoryVerdict verdict = judge(claimed, known);
-    if (verdict == HistoryVerdict::kUnscanned && parts_.has_read_snapshots &&
-        !hurry(parts_.index.find(LocateBy::kPosition, claimed.position, false))) {
-        known.learns_terms = false;
-        verdict = judge(claimed, known);
-    }
-    switch (verdict) {
-        case HistoryVerdict::kSame: break;
-        case HistoryVerdict::kBehind: return refuse_for_lag();
-        case HistoryVerdict::kUnscanned: return refuse_for_rebuild();
-        case HistoryVerdict::kForeign:
-            return visit_.refuse(VisitFault::kOtherHistory,
-                "what this process has read " + describe_foreign(claimed.history) +
-                    "; check the members' addresses, or discard its state and start it again");
-        case HistoryVerdict::kCut:
-            return visit_.refuse(VisitFault::kOtherHistory,
-                describe_cut(*first_cut_after(known.history, claimed.history)) +
-                    ", and this process has read further; discard its state and start it again");
-        case HistoryVerdict::kLost:
-            return visit_.refuse(VisitFault::kOtherHistory,
-                "the cluster's log no longer has what this process has read before position " +
-                    std::to_string(claimed.position) + ", in term " + std::to_string(claimed.term) +
-                    ": the cluster was recovered or replaced, or has lost entries that were only in memory; "
-                    "discard this process's state and start it again");
-    }
-    const cluster::HistoryId history = history_at(known.history, claimed.position);
+    const cluster::HistoryId history = history_at(parts_.member.state.history(), claimed.position);
     visit_.answer(cluster::encode_visit<HistoryChecked>(
         [&](sbe::Encoder<HistoryChecked>& answer) {
             answer.set<"historyHigh">(history.high)
                 .set<"historyLow">(history.low)
-                .set<"newestTerm">(known.applied_term);
+                .set<"newestTerm">(parts_.member.state.term());
         },
         sbe::encoded_length<HistoryChecked>));
 }

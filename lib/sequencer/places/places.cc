@@ -32,6 +32,7 @@ class Places::Core {
           claims_(claims),
           index_(checkpoint_spacing(member.options)),
           rebuild_({member.options, member.storage, member.log, applied, index_}),
+          inboxes_(member_, applied),
           first_log_end_(member.log.end()) {}
 
     std::int64_t mark(std::int64_t position) { return index_.mark(applied_, position, member_.state.term()); }
@@ -39,10 +40,9 @@ class Places::Core {
         index_.note_opening(applied_, event, position);
     }
 
-    int poll(Instant now) {
-        if (now < poll_at_) {
-            return 0;
-        }
+    int poll(Instant now) { return inboxes_.poll(now) + (now < poll_at_ ? 0 : poll_index(now)); }
+
+    int poll_index(Instant now) {
         if (!member_.snapshots.holds_state()) {
             (void)mark(member_.state.position());  // The log may have other entries than events, or none.
         }
@@ -51,16 +51,20 @@ class Places::Core {
         return work;
     }
 
-    void on_visit(cluster::Visit& visit) {
+    [[nodiscard]] HistoryVerdict judge(const ClaimedLog& claimed) {
+        return index_.live_from() ? parts().judge(claimed) : HistoryVerdict::kUnscanned;
+    }
+
+    [[nodiscard]] PlaceHandler::Parts parts() {
         index_.trim(member_.log.begin_position());
-        const PlaceHandler::Parts parts{.member = member_,
+        return {.member = member_,
             .applied = applied_,
             .claims = claims_,
             .index = index_,
             .rebuild = rebuild_,
+            .inboxes = inboxes_,
             .has_read_snapshots = rebuild_.has_read(snapshots()),
             .has_caught_up = has_caught_up()};
-        PlaceHandler(parts, visit).answer();
     }
 
     [[nodiscard]] std::optional<Place> find(LocateBy by, std::int64_t value) const {
@@ -99,6 +103,7 @@ class Places::Core {
     const Claims& claims_;
     PlaceIndex index_;
     IndexRebuild rebuild_;
+    InboxChunks inboxes_;
     const std::int64_t first_log_end_;
     Instant poll_at_{};
 };
@@ -117,7 +122,10 @@ int Places::poll(Instant now) {
     return core_->poll(now);
 }
 void Places::on_visit(cluster::Visit& visit) {
-    core_->on_visit(visit);
+    PlaceHandler(core_->parts(), visit).answer();
+}
+HistoryVerdict Places::judge(const ClaimedLog& claimed) {
+    return core_->judge(claimed);
 }
 std::optional<Place> Places::at_or_before(std::int64_t position) const {
     return core_->find(LocateBy::kPosition, position);

@@ -24,6 +24,8 @@ class Visit;
 namespace fulmar::sequencer {
 
 class Claims;
+struct ClaimedLog;
+enum class HistoryVerdict : std::uint8_t;
 
 class Places {
   public:
@@ -39,10 +41,13 @@ class Places {
     [[nodiscard]] std::int64_t mark(std::int64_t position);
     /// Call this before an Opened event is applied.
     void before_opening(const sbe::Decoder<Opened>& event, std::int64_t position);
-    /// Advances the background rebuild. Call this with the member's chores. Returns the work done.
+    /// Advances the background rebuild, and the answers to ReadInbox. Call this with the member's chores.
+    /// Returns the work done.
     int poll(Instant now);
     /// Answers a request of PlaceSchema.
     void on_visit(cluster::Visit& visit);
+    /// Decides whether this member's log still contains what a reader has read.
+    [[nodiscard]] HistoryVerdict judge(const ClaimedLog& claimed);
 
     // The next three functions return only places whose table of sources is fully known. While checkpoints
     // are being rebuilt, they may return an earlier place than they will afterwards, or nothing.

@@ -25,7 +25,8 @@ Gateway::Core::Core(Client& client, GatewayOptions options, Owner owner)
               .waits_for_cluster = options_.waits_for_cluster,
               .needs_confirmation = true,
               .application = options_.application,
-              .terms = owner.terms},
+              .terms = owner.terms,
+              .wants_inbox = options_.reads == Reads::kInbox || options_.reads == Reads::kInboxAndPublished},
           outbox_),
       visitor_(client, {.members = options_.sequencer.members,
                            .channel = options_.sequencer.channel,
@@ -42,6 +43,7 @@ bool Gateway::Core::begin(Instant now) {
     }
     if (!start_) {
         const SourceWriter::Opening& opening = *writer_.opening();
+        options_.name = writer_.name();
         if (owner_.on_opening && !owner_.on_opening(opening) && options_.from != 0) {
             options_.from = opening.index;
         }
@@ -65,7 +67,7 @@ bool Gateway::Core::begin(Instant now) {
         writer_.end(*feed_->error());
     }
     if (has_feed) {
-        writer_.set_max_length(sequencer::max_length_in_log(feed_->reader().term_length()));
+        writer_.set_max_length(sequencer::max_length_in_log(feed_->term_length()));
         writer_.confirm();
         read_at_ = now;
     } else if (now >= show_at_) {
@@ -76,7 +78,9 @@ bool Gateway::Core::begin(Instant now) {
 
 std::string Gateway::Core::step() const {
     if (feed_) {
-        return "the log's feed, which members send to " + options_.sequencer.channel;
+        return (feed_->reads_feed() ? "the log's feed, which members send to "
+                                    : "its inbox, which the leader sends to ") +
+               options_.sequencer.channel;
     }
     return start_ ? start_->step() : std::string(writer_.step());
 }
@@ -101,18 +105,17 @@ SendResult Gateway::Core::send(std::span<const std::byte> message) {
 }
 
 int Gateway::Core::poll(Instant now, const Handler& handler) {
-    int work = writer_.poll(now);
+    FULMAR_SIM_ASSERT(error() || (feed_ && counters_), "a gateway is polled only after it has opened");
+    int work = writer_.poll(now, !error() && feed_->is_full() ? 0 : kMessagesPerPoll);
     if (error()) {
         return work;
     }
-    FULMAR_SIM_ASSERT(feed_ && counters_, "a gateway is polled only after it has opened");
     const int read = feed_->poll(now, handler, kMessagesPerPoll);
     work += read;
     // A member that is cut off has a live feed too, but without ticks.
     read_at_ = read > 0 ? now : read_at_;
     counters_->on_round(now, read > 0 ? client_.now() : now, feed_->inbox().handled(),
-        feed_->reader().is_live() && read < kMessagesPerPoll &&
-            now - read_at_ < sequencer::ClusterWait::kLong);
+        feed_->is_live() && read < kMessagesPerPoll && now - read_at_ < sequencer::ClusterWait::kLong);
     if (feed_->error()) {
         writer_.end(*feed_->error());
     }
@@ -139,7 +142,7 @@ void Gateway::Core::tell_leader(Instant now) {
     const auto name_recipient = [this](auto& message) -> auto& {
         return message.template set<"application">(writer_.recipient());
     };
-    if (silent_intervals_ >= kSilentIntervalsMax) {
+    if (silent_intervals_ >= kSilentIntervalsMax && feed_->reads_feed()) {
         has_complained_ = true;
         (void)writer_.send_control<sequencer::RecipientAndState>([&](auto& message) {
             name_recipient(message).template set<"lacksFrom">(feed_->inbox().handled() + 1);
@@ -150,10 +153,10 @@ void Gateway::Core::tell_leader(Instant now) {
 }
 
 Instant Gateway::Core::next_due(Instant now) const {
-    if (outbox_.next() != first_unflushed_) {
+    if (outbox_.next() != first_unflushed_ || feed_->is_full()) {
         return now;
     }
-    return earlier(writer_.next_due(now), base::next_look(now, feed_->reader().is_live()));
+    return earlier(writer_.next_due(now), base::next_look(now, feed_->is_live()));
 }
 
 int Gateway::Core::flush() {

@@ -1,4 +1,4 @@
-/// The implementation of a gateway: a writer into the order and a reader of the feed. Code that must not
+/// The implementation of a gateway: a writer into the order and a reader of it. Code that must not
 /// block, such as the simulator, polls this class directly.
 /// threads: single-threaded.
 #pragma once

@@ -13,7 +13,7 @@ constexpr std::int64_t kCauseDistanceMax = std::int64_t{256} << 20;
 }  // namespace
 
 GatewayFeed::GatewayFeed(Client& client, cluster_client::Visitor& visitor, const GatewayOptions& options,
-    const SourceWriter& writer, const GatewayStart& start, Inbox::OnLongAnswer on_long_answer)
+    SourceWriter& writer, const GatewayStart& start, Inbox::OnLongAnswer on_long_answer)
     : client_(client),
       visitor_(visitor),
       options_(options),
@@ -24,11 +24,23 @@ GatewayFeed::GatewayFeed(Client& client, cluster_client::Visitor& visitor, const
       inbox_({options.name, opening_.id, opening_.epoch, writer.open_id(), opening_.index,
                  std::move(on_long_answer)},
           start.from()) {
-    read_from(start.trace(), start.index());
+    const bool reads_feed = options.reads == Reads::kDefault || options.reads == Reads::kFeed;
+    if (opening_.log_term_length <= 0 || (reads_feed && !opening_.is_tenant)) {
+        read_from(start.trace(), start.index());
+        return;
+    }
+    guard_.trust_opening();
+    causes_until_ = opening_.epoch > 1 ? std::min(start.index(), opening_.previous_index) : 0;
+    const bool replays = start.from() != 0 && start.from() < opening_.index;
+    selected_.emplace(
+        writer, visitor, options.reads != Reads::kInbox, replays ? start.index() : opening_.index);
 }
 
 void GatewayFeed::read_from(const Trace& trace, std::uint64_t index) {
     causes_until_ = opening_.epoch > 1 ? std::min(index, opening_.previous_index) : 0;
+    if (selected_) {
+        return selected_->seek(index);
+    }
     reader_.emplace(client_,
         FeedReader::Options{.members = options_.sequencer.members,
             .channel = options_.sequencer.channel,
@@ -43,14 +55,14 @@ void GatewayFeed::read_from(const Trace& trace, std::uint64_t index) {
 
 bool GatewayFeed::await(Instant now) {
     bool has_message = false;
-    (void)reader_->poll(
+    (void)read(
         now,
-        [&has_message](auto, std::int64_t) {
+        [&has_message](auto) {
             has_message = true;
             return false;
         },
         1);
-    return has_message;
+    return selected_ ? selected_->has_begun() : has_message;
 }
 
 int GatewayFeed::poll_for_causes(Instant now, const Gateway::Handler& handler, int messages_max) {
@@ -65,23 +77,24 @@ int GatewayFeed::poll_for_causes(Instant now, const Gateway::Handler& handler, i
         return 0;
     }
     std::uint64_t cause = 0;
-    const int read = reader_->poll(
+    const int work = read(
         now,
-        [&](std::span<const std::byte> message, std::int64_t) {
+        [&](std::span<const std::byte> message) {
             cause = inbox_.first_cause(message, causes_until_);
             return cause == 0 && take(message, handler);
         },
         messages_max);
-    turned_at_ = reader_->position() < turned_at_ ? turned_at_ : 0;
+    turned_at_ = progress() < turned_at_ ? turned_at_ : 0;
     if (cause != 0) {
         locator_.emplace(visitor_, Locator::Wanted{.by = LocateBy::kIndex,
                                        .value = static_cast<std::int64_t>(cause),
                                        .needs_details = false,
                                        .needs_sources = false});
-    } else if (reader_->position() - opening_.position > kCauseDistanceMax) {
+    } else if ((selected_ ? selected_->live_position() : reader_->position()) - opening_.position >
+               kCauseDistanceMax) {
         causes_until_ = 0;
     }
-    return read;
+    return work;
 }
 
 void GatewayFeed::locate_oldest() {
@@ -100,7 +113,7 @@ void GatewayFeed::go_back() {
     const bool is_useful = !error && !found.is_fallback && found.place.index < causes_until_ &&
                            first_position_ - found.place.position <= kCauseDistanceMax;
     if (is_useful) {
-        turned_at_ = std::max(turned_at_, reader_->position());
+        turned_at_ = std::max(turned_at_, progress());
         inbox_.rewind();
         read_from(found.trace, found.place.index);
     }
@@ -110,8 +123,9 @@ void GatewayFeed::go_back() {
 
 void GatewayFeed::evade_purge() {
     const Located& found = locator_->result();
-    if (!locator_->error() && found.trace.position > reader_->position() &&
-        found.trace.position <= turned_at_) {
+    const std::int64_t oldest =
+        selected_ ? static_cast<std::int64_t>(found.place.index) : found.trace.position;
+    if (!locator_->error() && oldest > progress() && oldest <= turned_at_) {
         inbox_.rewind();
         read_from(found.trace, found.place.index);
     } else {
@@ -123,7 +137,7 @@ void GatewayFeed::evade_purge() {
 
 Bookmark GatewayFeed::bookmark() const {
     // The epoch belongs to the history of the opening, even while older ones are replayed.
-    const Trace trace = reader_->trace();
+    const Trace trace = selected_ ? Trace{} : reader_->trace();
     const cluster::HistoryId history =
         trace.position > opening_.position && trace.history.is_set() ? trace.history : opening_.history;
     return {.history_high = history.high,

@@ -24,6 +24,9 @@ class GatewayGuard {
     GatewayGuard(std::uint64_t open_id, std::uint64_t index, std::int64_t term)
         : open_id_(open_id), opened_at_(index), opened_in_(term), term_(term) {}
 
+    /// The leader checks the history, so the opening itself need not be read.
+    void trust_opening() { has_read_opening_ = true; }
+
     /// Whether the gateway may take the next message of the log. The log may be read again from an earlier
     /// place.
     [[nodiscard]] bool admits(std::span<const std::byte> message) {

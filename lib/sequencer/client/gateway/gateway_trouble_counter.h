@@ -29,7 +29,8 @@ class GatewayTroubleCounter {
         std::uint64_t oldest_open = 0;  ///< the number of the oldest message in flight; 0: none
     };
 
-    GatewayTroubleCounter(Client& client, std::string name) : client_(client), name_(std::move(name)) {}
+    /// Both outlive it.
+    GatewayTroubleCounter(Client& client, const std::string& name) : client_(client), name_(name) {}
 
     void update(Instant now, const Facts& facts);
 
@@ -37,7 +38,7 @@ class GatewayTroubleCounter {
     void show(std::int32_t type_id, std::string_view reason);
 
     Client& client_;
-    const std::string name_;
+    const std::string& name_;
     client::PendingCounter counter_;
     std::int32_t shown_ = 0;  ///< the present counter's type id; 0: there is no counter
     std::string reason_;

@@ -14,7 +14,11 @@ LastingGateway::LastingGateway(RequesterOptions options, std::uint64_t seed, con
     : options_(std::move(options)),
       random_(seed),
       name_(options_.name + (options_.shares_name ? "-0" : "")),
-      resumption_(resumption) {}
+      resumption_(resumption) {
+    if (options_.reads == Reads::kDefault && !options_.on_message) {
+        options_.reads = Reads::kInbox;
+    }
+}
 
 LastingGateway::~LastingGateway() {
     if (is_open_ && gateway_->writer().is_open()) {
@@ -122,7 +126,8 @@ void LastingGateway::open() {
             .from = place.from,
             .bookmark = place.bookmark,
             .waits_for_cluster = true,
-            .application = options_.application},
+            .application = options_.application,
+            .reads = options_.reads},
         Gateway::Core::Owner{.terms = terms,
             .on_opening = [this](const SourceWriter::Opening& opening) { return on_epoch(opening); },
             .on_long_answer = [this](
@@ -135,6 +140,7 @@ bool LastingGateway::on_epoch(const SourceWriter::Opening& opening) {
     const bool is_previous_ours = epoch_ && opening.previous_index > epoch_->index;
     requests_.on_reopened(is_previous_ours ? opening.previous : 0);
     epoch_ = opening;
+    name_ = gateway_->writer().name();
     names_tried_ = 0;
     if (!std::exchange(is_replay_lost_, false) && (options_.on_message || requests_.awaits_answer())) {
         return true;

@@ -77,8 +77,8 @@ class LastingGateway {
     [[nodiscard]] EndReason end_reason() const { return end_reason_; }
 
   private:
-    /// The most processes that can share a name. The search for a free name ends after twice as many
-    /// attempts.
+    /// Below level 5 the leader picks no name, and only so many processes can share one. The search for a
+    /// free name ends after twice as many attempts.
     static constexpr std::uint64_t kSharedNamesMax = 256;
 
     static constexpr Duration kRetryPause = milliseconds(100);

@@ -1,0 +1,44 @@
+/// The messages by which the leader sends a gateway its inbox (lib/decisions/0137). None of them is logged.
+/// place_schema.h has the visit that fills a gap.
+/// threads: plain values, with no shared state.
+#pragma once
+
+#include <cstdint>
+
+#include "sequencer/order/schema.h"
+
+namespace fulmar::sequencer {
+
+using OpenIdField = sbe::Field<"openId", 7, std::uint64_t>;
+using WantsPublishedField = sbe::Field<"wantsPublished", 20, std::uint8_t>;
+
+/// Precedes a gateway's OpenAnswer from level 5 of the log on, when every possible leader serves inboxes.
+/// logTermLength: it gives the longest message.
+/// isTenant: 1 if the gateway may not read the feed.
+/// name: the gateway's name, which the leader may have picked.
+struct InboxOffer : sbe::Message<SequencerSchema, "InboxOffer", 46, SessionField, OpenIdField,
+                        sbe::Field<"logTermLength", 8, std::int32_t>, sbe::Field<"isTenant", 9, std::uint8_t>,
+                        sbe::Data<"name", 10, sbe::VarAscii>> {};
+
+/// A gateway asks the leader to push its inbox from now on. The answer is Delivery 0, or a Denial
+/// if the log no longer has what the gateway has seen of it.
+/// historyHigh, historyLow, leadershipTerm, position: how far the gateway has seen the log.
+/// request: a number that changes whenever the gateway needs a new start. Repeats have the same number.
+struct WantInbox
+    : sbe::Message<SequencerSchema, "WantInbox", 30, SessionField, OpenIdField,
+          sbe::Field<"historyHigh", 8, std::uint64_t>, sbe::Field<"historyLow", 9, std::uint64_t>, TermField,
+          sbe::Field<"position", 10, std::int64_t>, sbe::Field<"request", 11, std::uint32_t>, SourceField,
+          WantsPublishedField> {};
+
+/// The next bytes of a gateway's inbox follow these fields. The bytes form the records of an InboxQueue, and
+/// may end anywhere in a record.
+/// position: how far the leader has applied the log.
+/// number: it counts the deliveries. 0 is a new start, which voids an unfinished record.
+/// previous: the last index that was addressed to the gateway before that start. A gateway that has not come
+/// that far has a gap.
+/// request: that of the WantInbox.
+struct Delivery : sbe::Message<SequencerSchema, "Delivery", 47, SessionField, TermField,
+                      sbe::Field<"position", 7, std::int64_t>, sbe::Field<"previous", 8, std::uint64_t>,
+                      sbe::Field<"number", 9, std::uint64_t>, sbe::Field<"request", 10, std::uint32_t>> {};
+
+}  // namespace fulmar::sequencer
