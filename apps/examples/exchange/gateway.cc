@@ -88,7 +88,8 @@ int main(int argc, char** argv) {
         .name = name,
         .application = "engine",
         .on_message = on_message,
-        .gives_up = [] { return !running; }});
+        .gives_up = [] { return !running; },
+        .reads = fulmar::Reads::kInbox});
     if (!requester) {
         return failed(requester.error());
     }

@@ -18,6 +18,24 @@ bool receives(const Options& given) {
     return given.is_true("receives") || given.text("bookmark") || given.text("from");
 }
 
+/// Only the feed has what other gateways send to everybody.
+Reads reads_of(const Options& given) {
+    const auto word = given.text("reads");
+    if (!word) {
+        if (given.is_true("receives") || given.text("from")) {
+            return Reads::kFeed;
+        }
+        return given.text("bookmark") ? Reads::kInboxAndPublished : Reads::kInbox;
+    }
+    if (*word == "feed") {
+        return Reads::kFeed;
+    }
+    if (*word != "inbox" && *word != "inbox-and-published") {
+        given.refuse_value("reads", "write inbox, inbox-and-published or feed");
+    }
+    return *word == "inbox" ? Reads::kInbox : Reads::kInboxAndPublished;
+}
+
 LastingGateway::Resumption resumption_of(const Options& given) {
     const auto text = given.text("bookmark");
     const auto bookmark = text ? parse_bookmark(*text) : std::nullopt;
@@ -138,7 +156,8 @@ class GatewayObject final : public LoopObject {
         RequesterOptions options{.sequencer = loop()->sequencer(),
             .name = given.text("name").value_or(""),
             .application = given.text("application").value_or(""),
-            .shares_name = given.is_true("shares-name")};
+            .shares_name = given.is_true("shares-name"),
+            .reads = reads_of(given)};
         if (options.name.empty()) {
             raise(FULMAR_INVALID, "a gateway needs a name: give the option name");
         }
@@ -253,7 +272,8 @@ fulmar_status fulmar_gateway_open(
         auto& handle = result(gateway);
         const Use<ClientObject> use(client);
         auto opened = std::make_unique<GatewayObject>(use->loop(),
-            Options(options, {"name", "application", "shares-name", "receives", "bookmark", "from"}));
+            Options(
+                options, {"name", "application", "shares-name", "receives", "bookmark", "from", "reads"}));
         opened->await_opening(use.pin());
         open_handle(std::move(opened), handle);
     });

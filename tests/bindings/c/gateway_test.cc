@@ -1,6 +1,7 @@
 // Gateways, against a replica on a thread of this process.
 #include <array>
 #include <thread>
+#include <utility>
 
 #include "fulmar/bookmark.h"
 #include "rig.h"
@@ -122,6 +123,26 @@ TEST_CASE_FIXTURE(Sequencer, "c gateway: a successor ends it, and resumes from i
     expect_error(fulmar_gateway_send(former, "x", 1, 0, nullptr), FULMAR_ENDED, "replaced this one");
     CHECK(fulmar_last_error()->reason_name == std::string("FENCED"));
     fulmar_gateway_close(former);
+}
+
+TEST_CASE_FIXTURE(Sequencer, "c gateway: only the feed has another gateway's message to everybody") {
+    await_replica();
+    expect_error(fulmar_gateway_open(client.handle, Options{"name=a", "reads=all"}.get(), &gateway),
+        FULMAR_INVALID, "write inbox");
+    const auto first_heard = [this](Options options) {
+        open(std::move(options));
+        fulmar_gateway* const listener = gateway;
+        open({"name=herald", "application=*"});
+        REQUIRE_OK(fulmar_gateway_send(gateway, "news", 4, FULMAR_FOREVER, nullptr));
+        REQUIRE(take(1)[0].kind == FULMAR_SEQUENCED);
+        fulmar_gateway_close(std::exchange(gateway, listener));
+        REQUIRE_OK(fulmar_gateway_request(gateway, "own", 3, FULMAR_FOREVER, nullptr));
+        std::string text = take(1)[0].text;
+        fulmar_gateway_close(gateway);
+        return text;
+    };
+    CHECK(first_heard({"name=wide", "receives=true"}) == "news");
+    CHECK(first_heard({"name=narrow", "receives=true", "reads=inbox-and-published"}) == "own");
 }
 
 TEST_CASE_FIXTURE(Sequencer, "c gateway: a close of its client ends a call that would wait for ever") {

@@ -308,6 +308,17 @@ public final class GatewayCases {
         }
     }
 
+    static void testReadsSelectsWhatItReceives() throws Exception {
+        for (Gateway.Reads reads : Gateway.Reads.values()) {
+            try (Gateway gateway = Gateway.named("selector").application("probe").receives().reads(reads).open()) {
+                gateway.send("!publish", LONG);
+                gateway.request("x", LONG);
+                boolean isInbox = reads == Gateway.Reads.INBOX;
+                Cases.equal(receive(gateway, 2).get(1).kind(), isInbox ? Message.Kind.ANSWERED : Message.Kind.MESSAGE);
+            }
+        }
+    }
+
     static void testItResumesFromABookmark() throws Exception {
         List<Message> news;
         String start;

@@ -1,6 +1,7 @@
 """Both gateways, against one member and one replica."""
 import asyncio
 import gc
+import itertools
 import pathlib
 import pickle
 import queue
@@ -95,6 +96,24 @@ class Gateways(MemberTest):
         with self.assertRaises(ConnectionError) as caught:
             fulmar.Gateway(nobody(), 'name', connect_timeout=0.1)
         self.assertEqual(caught.exception.reason, 'TIMED_OUT')
+
+    def test_reads_selects_what_it_receives(self):
+        self.assertRaisesRegex(ValueError, 'write inbox', self.open, reads='all')
+        with self.open() as first:
+            first.call(b'echo')
+        with fulmar.Gateway(self.members, 'herald', application='*') as herald:
+            herald.send(b'mute news').result()
+        self.teller.call(b'publish 1')
+        for options, wanted in (({'receives': True}, [b'mute news', b'0']), ({}, [b'0']), ({'reads': 'inbox'}, []),
+                                ({'reads': 'feed'}, [b'mute news', b'0'])):
+            with self.subTest(**options), self.open(bookmark=first.bookmark, **options) as gateway:
+                end = gateway.send(b'mute end').result().index
+                received = itertools.takewhile(lambda message, end=end: message.index < end, gateway)
+                self.assertEqual([message.data for message in received if not message.is_own], wanted)
+
+    def test_sharers_report_the_names_that_they_got(self):
+        sharers = [self.open(shares_name=True) for _ in range(3)]
+        self.assertEqual([each.name for each in sharers], [f'{self.name}-{number}' for number in range(3)])
 
     def test_a_bookmark_resumes_after_what_was_received(self):
         with self.open(receives=True) as first:

@@ -171,7 +171,10 @@ typedef struct fulmar_gateway_state {
  *                excludes the next three options, since the gateway may lose its name during a pause
  *   receives     true: poll also returns each FULMAR_MESSAGE to this gateway or to everybody
  *   bookmark     the text of an earlier run's bookmark; receive all messages after that place
- *   from         receive the messages from this index on */
+ *   from         receive the messages from this index on
+ *   reads        what the members send: `inbox` is only what is this gateway's own, `inbox-and-published`
+ *                adds what applications publish, and `feed` is the whole order; default: feed with receives
+ *                or from, inbox-and-published with only a bookmark, and otherwise inbox */
 fulmar_status fulmar_gateway_open(
     fulmar_client* client, const char* const* options, fulmar_gateway** gateway);
 /* Closes the gateway without waiting. Messages that have no outcome yet may still enter the order. */

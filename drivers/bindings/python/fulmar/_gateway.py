@@ -1,7 +1,7 @@
 """What the blocking gateway and the one for asyncio have in common."""
 import abc
 import contextlib
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from . import _native
 from ._connection import Path, duration, options
@@ -76,6 +76,7 @@ class BaseGateway(abc.ABC):
 
     def __init__(self, members: str | None = None, name: str | None = None, *, application: str | None = None,
                  shares_name: bool = False, receives: bool = False, bookmark: str | None = None, from_index: int | None = None,
+                 reads: Literal['inbox', 'inbox-and-published', 'feed'] | None = None,
                  cluster: Path | None = None, credentials_file: Path | None = None, channel: str | None = None,
                  dir: Path | None = None, connect_timeout: float | None = None) -> None:
         """A single argument is the name. The cluster file then says where the members are.
@@ -87,6 +88,9 @@ class BaseGateway(abc.ABC):
         receives          Keep for receive() what is sent to this gateway or to everybody, and what send() has written.
         bookmark          Receive all that follows this bookmark of an earlier run.
         from_index        Receive from this index on.
+        reads             What the members send: "inbox" is only what is this gateway's own, "inbox-and-published" adds what
+                          applications publish, and "feed" is the whole order. The default is "feed" with receives or
+                          from_index, "inbox-and-published" with only a bookmark, and otherwise "inbox".
         cluster           the cluster file; default: FULMAR_CLUSTER, or that of `fulmar dev` in this folder
         credentials_file  the login for the members
         channel           where members reach this program; default: the address that reaches them
@@ -100,8 +104,8 @@ class BaseGateway(abc.ABC):
         self._receives = bool(receives) or bookmark is not None or from_index is not None
         self._client_options = options(members=members, name=name, cluster=cluster, credentials_file=credentials_file,
                                        channel=channel, dir=dir, connect_timeout=duration(connect_timeout))
-        self._options = options(name=name, application=application, shares_name=bool(shares_name), receives=self._receives,
-                                bookmark=bookmark, **{'from': from_index})
+        self._options = options(name=name, application=application, shares_name=bool(shares_name), receives=bool(receives),
+                                bookmark=bookmark, reads=reads, **{'from': from_index})
         self._last_received: Message | None = None
         self._start()
 

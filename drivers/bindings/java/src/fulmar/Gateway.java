@@ -73,6 +73,22 @@ public final class Gateway implements AutoCloseable {
         return new Builder(name);
     }
 
+    /** What the members send to a gateway. */
+    public enum Reads {
+        /** Only its own messages, their refusals, and what applications send to it. */
+        INBOX("inbox"),
+        /** The inbox, and what applications publish. */
+        INBOX_AND_PUBLISHED("inbox-and-published"),
+        /** The whole order. An answer comes one hop sooner, and other gateways' messages to everybody come too. */
+        FEED("feed");
+
+        private final String word;
+
+        Reads(String word) {
+            this.word = word;
+        }
+    }
+
     /** The options of a gateway. Each has a default. */
     public static final class Builder {
         private final String name;
@@ -117,6 +133,14 @@ public final class Gateway implements AutoCloseable {
         /** Receives from this index on. */
         public Builder from(long index) {
             return set(gatewayOptions, "from", index);
+        }
+
+        /**
+         * Says what the members send. The default is {@code FEED} with {@link #receives} or {@link #from},
+         * {@code INBOX_AND_PUBLISHED} with only a {@link #bookmark}, and otherwise {@code INBOX}.
+         */
+        public Builder reads(Reads reads) {
+            return set(gatewayOptions, "reads", requireNonNull(reads, "reads").word);
         }
 
         /** Names the cluster file. The default is {@code FULMAR_CLUSTER}, or that of {@code fulmar dev} in this folder. */
