@@ -246,6 +246,13 @@ def _lone_request(programs: Programs) -> Row:
                        ratios=[Ratio(f'{side}, in commands', side, command, 'p50') for side in requests])
 
 
+def _both_ways(programs: Programs, durability: str, medium: str) -> Row:
+    sides = {f'by the {reads}': members(programs, 'sequencer', 3, medium, durability, '--reads', reads)
+             for reads in ('feed', 'inbox')}
+    return _of_members(programs, 'sequencer', f'the two ways of an answer, {durability}, {medium}', sides, True,
+                       ratios=[Ratio('inbox to feed at p50', 'by the inbox', 'by the feed', 'p50')])
+
+
 def _one_order(programs: Programs, size: int) -> Row:
     """With two threads, the members have one core and the clients the other."""
     command = members(programs, 'sequencer', 3, 'memif', 'memory', '--size', str(size), '--in-flight', '4000')
@@ -265,7 +272,8 @@ def sequencer_rows(programs: Programs) -> list[Row]:
     single = {**commands(), beside: commands('--beside')[plain], eager: commands('--eager')[plain]}
     return [_of_members(programs, 'sequencer', 'one message and its answer at a time', single, True, picture='sequencer',
                         ratios=[Ratio(f'eager to "{other}" at p50', eager, other, 'p50') for other in (plain, beside)]),
-            _lone_request(programs), _one_order(programs, 32), _one_order(programs, 288),
+            _lone_request(programs), _both_ways(programs, 'memory', 'memif'), _both_ways(programs, 'quorum', 'udp'),
+            _one_order(programs, 32), _one_order(programs, 288),
             _of_members(programs, 'sequencer', '4,000 at a time', commands(*many), False),
             _of_members(programs, 'sequencer', '4,000 at a time, with an MTU of 8,192', jumbo, False)]
 

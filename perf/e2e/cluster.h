@@ -32,6 +32,7 @@ struct ClusterOptions {
     double limit_us = 0;        ///< then looks for the highest rate whose p99.9 is below; 0: does not
     bool has_trace = false;     ///< lone requests are traced after each measurement
     bool has_flood = false;     ///< what one gateway's flood does to another's messages is measured instead
+    std::vector<std::string> reads;  ///< `feed` or `inbox`, each measured in turn; none: the feed
 };
 
 /// Exit status: 0 pass, 1 a check failed, 2 it could not run.

@@ -210,6 +210,11 @@ int main(int argc, char** argv) {
             "also trace lone requests: `path` in the figures has their hops, and the time of the turns that carry them")
         ->needs("--members")
         ->excludes({"--apart", "--beside", "--eager", "--flood", "--replay"});
+    sequencer
+        ->add_option("--reads", cluster_options.reads,
+            "what the members send to the gateway: feed or inbox; inbox,feed measures one after the other [feed]")
+        ->delimiter(',')
+        ->excludes({"--flood", "--replay"});
     fulmar::perf::DeployedOptions deployed;
     deployed.program = argv[0];
     add_deployed(*sequencer, deployed);
@@ -251,6 +256,14 @@ int main(int argc, char** argv) {
         }
         if (cluster_options.has_trace && cluster_options.durability != "memory") {
             return usage("--trace sees only turns and no syncs, so it needs --durability memory");
+        }
+        for (const std::string& word : cluster_options.reads) {
+            if (word != "feed" && word != "inbox") {
+                return usage("--reads takes feed or inbox, and not '" + word + "'");
+            }
+        }
+        if (cluster_options.reads.size() > 1 && (deployed.cluster || cluster_options.limit_us > 0)) {
+            return usage("--cluster and --limit report one result, so give --reads one word");
         }
         cluster_options.is_beside = cluster_options.is_beside || cluster_options.is_eager;
         for (const std::string& rate : cluster_rates) {

@@ -55,6 +55,8 @@ class RoundTrips {
     /// Adds to the figures.
     virtual void describe(nlohmann::ordered_json& extra) = 0;
 
+    /// The first measurement calls it by itself.
+    void warm_up();
     /// A body has come back.
     void hear(std::span<const std::byte> body);
     /// Sends one body, and polls until it is back. Returns false if it does not come.
@@ -66,7 +68,6 @@ class RoundTrips {
 
   private:
     int poll_timed();
-    void warm_up();
     void run(double rate, Duration length);
     /// A name for who counts instructions: perf/micro/cluster_instructions.
     [[gnu::noinline]] void run_measured(double rate, Duration length);

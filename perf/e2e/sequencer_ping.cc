@@ -80,7 +80,8 @@ Status SequencerPing::open_gateway() {
     FULMAR_TRY(gateway, Gateway::open(node_.client(),
                             {.sequencer = sequencer_,
                                 .name = names_.gateway,
-                                .application = names_.is_guest ? names_.application : ""},
+                                .application = names_.is_guest ? names_.application : "",
+                                .reads = reads_inbox() ? Reads::kInbox : Reads::kFeed},
                             refusal_));
     gateway_ = std::move(gateway);
     if (options_.size_max > gateway_->max_length()) {
@@ -96,10 +97,25 @@ void SequencerPing::serve() {
     }
 }
 
-bool SequencerPing::measure_all() {
+bool SequencerPing::measure_rates() {
     bool is_well = true;
     for (const double rate : stage_.cluster.rates) {
         is_well = (stop_requested() || measure(rate)) && is_well;
+    }
+    return is_well;
+}
+
+bool SequencerPing::measure_all() {
+    bool is_well = measure_rates();
+    while (is_well && way_ + 1 < stage_.cluster.reads.size() && !stop_requested()) {
+        ++way_;
+        gateway_.reset();
+        if (const Status opened = open_gateway(); !opened) {
+            (void)cannot_run(opened.error());
+            return false;
+        }
+        warm_up();
+        is_well = measure_rates();
     }
     if (is_well && stage_.cluster.limit_us > 0 && !stop_requested()) {
         const Duration limit = nanoseconds(std::llround(stage_.cluster.limit_us * 1e3));
@@ -205,6 +221,7 @@ void SequencerPing::describe(nlohmann::ordered_json& extra) {
     extra["followers"] = followers_.size();
     extra["beside"] = stage_.cluster.is_beside;
     extra["eager"] = stage_.cluster.is_eager;
+    extra["reads"] = reads_inbox() ? "inbox" : "feed";
     extra["sequenced_per_s"] = std::round(sequenced_per_s);
     extra["sequenced_ns"] = {{"p50", at(50)}, {"p99", at(99)}, {"p999", at(99.9)}, {"p9999", at(99.99)}};
     if (commands_ && found().cpu_share > 0) {

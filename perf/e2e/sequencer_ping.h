@@ -53,8 +53,8 @@ class SequencerPing final : public RoundTrips {
     [[nodiscard]] Status open_gateway();
     /// Runs the application until it ends, or until a signal.
     void serve();
-    /// Measures at each of the stage's rates, and then looks for the highest one within its limit. Returns
-    /// whether all messages came back.
+    /// Measures at each of the stage's rates and with each of its `reads`, and then looks for the highest
+    /// rate within its limit. Returns whether all messages came back.
     [[nodiscard]] bool measure_all();
     /// Returns the highest rate within the limit, if measure_all() has searched for one.
     [[nodiscard]] std::optional<double> highest_rate() const { return highest_rate_; }
@@ -68,6 +68,10 @@ class SequencerPing final : public RoundTrips {
   private:
     /// The client of the applications.
     [[nodiscard]] Result<Client*> open_beside();
+    [[nodiscard]] bool measure_rates();
+    [[nodiscard]] bool reads_inbox() const {
+        return !stage_.cluster.reads.empty() && stage_.cluster.reads[way_] == "inbox";
+    }
     int poll() override;
     bool send(std::span<const std::byte> body) override { return gateway_->send(body).is_ok(); }
     [[nodiscard]] bool is_open() const override {
@@ -88,6 +92,7 @@ class SequencerPing final : public RoundTrips {
     std::unique_ptr<Node> beside_;  // on the leader's machine
     std::vector<std::unique_ptr<Follower>> followers_;
     std::unique_ptr<Gateway> gateway_;
+    std::size_t way_ = 0;                   // which of the stage's `reads` the gateway has
     EndReason refusal_ = EndReason::kNone;  // of the start
     base::Histogram sequenced_;             // until the gateway reads its message in the order
     Instant reset_at_;

@@ -8,15 +8,16 @@ from typing import Any
 MEMIF = '--members', '3', '--memif', '--hugepages', 'off', '--duration', '0.1'
 
 
-def measure(*words: str) -> Any:
+def measure(*words: str) -> list[Any]:
     command = [sys.argv[1], 'sequencer', '--durability', 'memory', '--json', *words]
-    return json.loads(subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout.splitlines()[-1])
+    return [json.loads(line) for line in subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout.splitlines()]
 
 
 # It also fails when a gateway's messages wait behind another one's flood.
 measure('--members', '1', '--flood', '--duration', '0.3')
-path = measure(*MEMIF, '--trace')['path']
-assert path['hops'] == 6 and path['worked_out_ns'] > 0, path
+paths = {each['reads']: each['path'] for each in measure(*MEMIF, '--trace', '--reads', 'inbox,feed')}
+assert {reads: path['hops'] for reads, path in paths.items()} == {'inbox': 7, 'feed': 6}, paths
+assert all(path['worked_out_ns'] > 0 for path in paths.values()), paths
 if len(os.sched_getaffinity(0)) > 1:
-    apart = measure(*MEMIF, '--apart', '--in-flight', '100')
+    apart = measure(*MEMIF, '--apart', '--in-flight', '100')[-1]
     assert apart['members_busy_share'] > 0, apart
