@@ -89,7 +89,7 @@ constexpr std::array kTimeUnitWords{Word<TimeUnit>{cluster::kTimeUnitNames[0], T
     Word<TimeUnit>{cluster::kTimeUnitNames[2], TimeUnit{2}}};
 
 constexpr std::array kLevelWords{Word<Level>{"1", Level::kFirst}, Word<Level>{"2", Level::kHistory},
-    Word<Level>{"3", Level::kFast}, Word<Level>{"4", Level::kRepair}};
+    Word<Level>{"3", Level::kFast}, Word<Level>{"4", Level::kRepair}, Word<Level>{"5", Level::kInbox}};
 
 constexpr std::array kDivergenceWords{
     Word<OnDivergence>{"continue", OnDivergence::kContinue}, Word<OnDivergence>{"hold", OnDivergence::kHold}};

@@ -122,7 +122,8 @@ def play(run):
     elif not result['pass']:
         result['why'] = f'no client was answered for {silence:.0f} ms, and {SILENCE_MAX_MS:.0f} ms are allowed'
     elif 'exchange_engine' in old:
-        result['sequencer'] = play_sequencer(run.say, old, knows_rules=options.commit != '579fdcf')
+        result['sequencer'] = play_sequencer(run.say, old, knows_rules=options.commit != '579fdcf',
+                                             has_requester=options.commit not in ('579fdcf', 'f94f2fc1'))
         if any(result['sequencer'].values()):
             result.update({'pass': False, 'why': f'a gateway of the release has counted {result["sequencer"]}'})
     return result

@@ -1,8 +1,11 @@
 """The second half of `scripts/lab rolling`: the release's matching engine and gateway keep working while a sequencer's members
 move to this build, back to the release, to this build again, and to the newest level. They also read the entries
-of a new member, and the gateway lives through a switch of versions."""
+of a new member, and the gateway lives through a switch of versions. If the release has a Requester, those of both builds
+take the same steps."""
 import json
 import os
+import struct
+import subprocess
 import tempfile
 
 from harness import FULMAR, FULMARD, SLOW, Process, await_that, limit, run
@@ -13,6 +16,8 @@ ENGINE = os.environ.get('EXCHANGE_PROGRAMS', 'build/apps/examples/exchange') + '
 SETTINGS = {'services': [], 'sequencer': {'enabled': True}, 'log-term-length': '256k', 'segment-length': '256k',
             'snapshot-interval': '256k'}
 RETENTION = {'enabled': True, 'retention': '1s', 'log-max': '8m'}
+# The exchange's CancelOrder for order 0, which the engine rejects. Its bytes are a line of ASCII.
+CANCEL = struct.pack('<4HQ', 8, 2, 92, 1, 0).decode('ascii') + '\n'
 
 
 class OldPrograms:
@@ -24,6 +29,7 @@ class OldPrograms:
         self.directory = directory
         self.processes = [Process([FULMARD, '--dir', f'{directory}/driver'])]
         self.processes[0].await_line('ready')
+        self.requesters: list[Process] = []
 
     def start(self, program: str, *args: object) -> Process:
         self.processes.append(Process([self.programs[program], '--dir', f'{self.directory}/driver', '--members',
@@ -36,8 +42,24 @@ class OldPrograms:
         engine.await_line('live at index', 60)
         return engine
 
+    def add_requesters(self) -> None:
+        """Starts `fulmar send` of both builds. They share one name, and stay until the end."""
+        for tool in (self.programs['fulmar'], FULMAR):
+            self.processes.append(Process([tool, 'send', '--to', 'engine', '--json', '--timeout', round(limit(60)), '--dir',
+                                           f'{self.directory}/driver', '--members', self.cluster.ingress()],
+                                          stdin=subprocess.PIPE))
+            self.requesters.append(self.processes[-1])
+        self.check_requesters()
+
+    def check_requesters(self) -> None:
+        for each in self.requesters:
+            before = each.stdout.count('"answered"')
+            each.send(CANCEL)
+            await_that(lambda each=each, before=before: each.stdout.count('"answered"') > before, 'an answer', 60, each)
+
     def check_orders(self) -> None:
-        """A new gateway gets exactly one answer to each of its orders."""
+        """Each Requester gets an answer, and a new gateway gets exactly one answer to each of its orders."""
+        self.check_requesters()
         gateway = self.start('exchange_load', '--name', 'check', '--count', 200, '--rate', 2000, '--patience', round(limit(30)))
         assert gateway.wait(60) == 0, f'a gateway of the release: {gateway.output()}'
 
@@ -121,30 +143,41 @@ def check_logins(cluster: Cluster, old: OldPrograms) -> None:
 
 
 def check_tool(old: OldPrograms) -> None:
-    """The tool of a release with levels shows the status, and exports a log that has entries of a higher one."""
-    def tool(*words: object) -> str:
-        done = run([old.programs['fulmar'], 'sequencer', *words, '--dir', f'{old.directory}/driver',
+    """The tool of a release with levels shows the status, and backs up and exports a log that has entries of a higher one."""
+    def tool(*words: object, noun: str = 'sequencer') -> str:
+        done = run([old.programs['fulmar'], noun, *words, '--dir', f'{old.directory}/driver',
                     '--members', old.cluster.ingress()], 60)
         assert done.returncode == 0, done.output()
         return done.stdout
     old.start_engine('a')
+    for words in (('sequencer', 'snapshot', 'engine'), ('cluster', 'snapshot')):
+        taken = order(old.cluster, *words)
+        assert taken.returncode == 0, taken.output()
+    tool('run', f'{old.directory}/backup', '--once', '--name', 'old', noun='backup')
+    verified = run([FULMAR, 'backup', 'verify', f'{old.directory}/backup'], 60)
+    assert verified.returncode == 0, verified.output()
     index = json.loads(tool('status', '--json'))['index']
     halted = order(old.cluster, 'sequencer', 'halt', 'engine')
     assert halted.returncode == 0, halted.output()
     assert 'halted' in tool('log', '--from', index, '--end'), 'the export ends at the record of a command'
 
 
-def play_steps(say, programs: dict[str, str], cluster: Cluster, old: OldPrograms, knows_rules: bool) -> dict[str, int]:
+def play_steps(say, programs: dict[str, str], cluster: Cluster, old: OldPrograms, knows_rules: bool,
+               has_requester: bool) -> dict[str, int]:
     engines = [old.start_engine(name) for name in 'ab']
     filling = old.start('exchange_load', '--name', 'filling', '--rate', 5000, '--count', 10**9)
     await_that(lambda: all(member.status()['log_begin'] > 0 for member in cluster.members), 'a purge by the release', 90, filling)
     filling.stop(60)
     steady = old.start('exchange_load', '--name', 'steady', '--rate', 200, '--count', 10**9, '--patience', round(limit(60)))
+    if has_requester:
+        old.add_requesters()
     for program in (NODE, programs['fulmar-node'], NODE):
         roll(cluster, program)
         old.check_orders()
         say(f"the release's engines and gateways work with {program}")
     raise_level(cluster)
+    if has_requester:
+        old.add_requesters()  # This build's gets an inbox now, and its name from the leader.
     old.check_orders()
     # From its own snapshot, by a replay across the entry that raised the level.
     engines[1].kill()
@@ -167,7 +200,7 @@ def play_steps(say, programs: dict[str, str], cluster: Cluster, old: OldPrograms
     return {key: result[key] for key in ('duplicated', 'contradictions')}
 
 
-def play_sequencer(say, programs: dict[str, str], knows_rules: bool) -> dict[str, int]:
+def play_sequencer(say, programs: dict[str, str], knows_rules: bool, has_requester: bool) -> dict[str, int]:
     """Returns the faults that a gateway has counted which ran all the while."""
     settings = {**SETTINGS, 'sequencer': RETENTION} if knows_rules else SETTINGS
     with tempfile.TemporaryDirectory(prefix='fulmar-rolling-') as directory, Cluster(Loopback(), settings=settings) as cluster:
@@ -177,6 +210,6 @@ def play_sequencer(say, programs: dict[str, str], knows_rules: bool) -> dict[str
         cluster.leader()
         old = OldPrograms(programs, cluster, directory)
         try:
-            return play_steps(say, programs, cluster, old, knows_rules)
+            return play_steps(say, programs, cluster, old, knows_rules, has_requester)
         finally:
             old.close()

@@ -91,7 +91,7 @@ class Apart(BookTest):
         await_that(lambda: 'gateway_held' not in top(self.clients.dir), 'the end of the hold', 30)
 
     def test_a_copy_that_is_not_listed_leaves_no_trace(self):
-        for level in (1, 4):
+        for level in (1, 5):
             self.members(sequencer={'applications': ['book']}, level=level)
             book = self.running('book')
             self.assert_ends(self.begin('a', app='test-copy'), "does not have 'test-copy' in `sequencer.applications`")

@@ -54,7 +54,7 @@ class RunningHashes(BookTest):
 
     def write_sample(self):
         """Is run by name, as tests/golden/README.md says."""
-        self.serve()
+        self.serve(level=4)
         self.do('snapshot', 'book')
         self.desk.ask('odd')
         self.pass_an_interval()

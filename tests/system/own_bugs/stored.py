@@ -1,4 +1,4 @@
-"""A member's directory with the rules and records of level 4 opens whole."""
+"""A member's directory with the rules and records of level 4 opens whole, and so does one that has risen to level 5."""
 import os
 import pathlib
 import tarfile
@@ -7,6 +7,7 @@ from harness import FULMAR, await_that, main, run
 from harness.book_rig import BookTest
 
 SAMPLE = pathlib.Path(__file__).resolve().parents[2] / 'golden/rules/repairs.tar.xz'
+INBOX_SAMPLE = SAMPLE.with_name('inbox.tar.xz')
 
 
 class Stored(BookTest):
@@ -17,7 +18,7 @@ class Stored(BookTest):
 
     def write_sample(self):
         """Is run by name, as tests/golden/README.md says."""
-        self.members(sequencer={'away-max': '120s'})
+        self.members(sequencer={'away-max': '120s'}, level=4)
         replica, desk = self.live('a', bug='throws-timer'), self.gateway()
         desk.ask(5, 'timer')
         replica.wait()
@@ -55,6 +56,33 @@ class Stored(BookTest):
         exported = run([FULMAR, 'sequencer', 'log', '--member-dir', self.leader.dir, '--source', 'book']).stdout
         for text in ('skips timer 7', 'keeps its answers', 'parked', 'goes back from version 3 to 2', 'user:'):
             self.assertIn(text, exported)
+
+
+class StoredInbox(BookTest):
+    def send(self, request):
+        sent = run([FULMAR, 'send', *self.place(), '--to', 'book', request], 60)
+        self.assertEqual(sent.returncode, 0, sent.output())
+        return sent.stdout
+
+    def write_sample(self):
+        """Is run by name, as tests/golden/README.md says."""
+        self.members(level=4)
+        self.live('a')
+        self.send(1)
+        for verb in ('upgrade', 'snapshot'):
+            self.assertEqual(run([FULMAR, 'cluster', verb, '--dir', self.leader.driver_dir]).returncode, 0)
+        await_that(lambda: self.leader.status()['snapshot'] > 0, "the member's snapshot", 30)
+        self.assertEqual(self.send(2), 'position 3\n')
+        self.leader.kill()
+        with tarfile.open(INBOX_SAMPLE, 'w:xz') as sample:
+            sample.add(self.leader.dir, os.path.basename(self.leader.dir))
+
+    def test_the_stored_sample(self):
+        with tarfile.open(INBOX_SAMPLE) as sample:
+            self.members(fill=sample.extractall)
+        self.live('later')
+        self.assertEqual((self.send(4), self.leader.status()['level']), ('position 7\n', 5))
+        self.assertIn('rises to 5', run([FULMAR, 'cluster', 'log', self.leader.dir]).stdout)
 
 
 if __name__ == '__main__':
