@@ -73,8 +73,8 @@ Status check_links(const DriverSettings& s) {
             "needs a secure-dir, the folder with this driver's certificate");
     }
     if (!port::PeerRule::is_valid(s.link_peer)) {
-        return refuse(
-            "secure-peer", s.link_peer, "must be reader, gateway, operator, member or a name in lower case");
+        return refuse("secure-peer", s.link_peer,
+            "must be reader, gateway, operator, member, tenant or a name in lower case");
     }
     return Done{};
 }

@@ -82,6 +82,13 @@ Status Images::check(const ImageRequest& request, std::int32_t& window) const {
                 std::to_string(services_.options.stream_session_limit) +
                 "; raise stream-session-limit, or close another sender: channel=" + subscription->channel);
     }
+    if (const auto& longest = subscription->params.term_length; request.peer != nullptr &&
+                                                                request.peer->role == LinkRole::kTenant &&
+                                                                longest && setup.term_length > *longest) {
+        return fail(ErrorCode::kInvalidChannel,
+            "a stream of " + request.peer->name + " was refused, because a tenant's terms may have at most " +
+                std::to_string(*longest) + " bytes here: shorten its term-length");
+    }
     const auto& asked = subscription->params.receiver_window_length;
     const std::int32_t buffer = request.transport->binding->rcvbuf_length();
     const std::int32_t by_port = buffer > 0 ? kSocketWindow : kDeviceWindow;

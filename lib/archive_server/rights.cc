@@ -23,6 +23,9 @@ bool Rights::is_peer_of(const Image& image) const {
 }
 
 std::string Rights::why_not(std::uint16_t template_id) const {
+    if (!peer.acts_as(LinkRole::kReader)) {
+        return refusal("only other roles may use an archive");
+    }
     const bool is_gateway = peer.acts_as(LinkRole::kGateway);
     const bool is_operator = peer.acts_as(LinkRole::kOperator);
     switch (template_id) {

@@ -15,8 +15,8 @@ std::string log_tag(raft::Term term, std::uint16_t attempt) {
 }  // namespace
 
 std::vector<std::string> own_channels(const MemberOptions& options, std::string MemberAddress::*purpose) {
-    const std::string peer =
-        role_parameter(options, purpose == &MemberAddress::ingress ? LinkRole::kReader : LinkRole::kMember);
+    const std::string peer = purpose == &MemberAddress::ingress ? ingress_parameters(options)
+                                                                : role_parameter(options, LinkRole::kMember);
     std::vector<std::string> channels;
     if (const MemberAddress* own = options.find(options.id)) {
         channels.push_back(listen_channel(own->*purpose) + peer);

@@ -5,6 +5,7 @@
 
 #include "base/plant.h"
 #include "cluster_member/peers.h"
+#include "cluster_member/tenants.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -40,6 +41,12 @@ void ClientConnects::on_request(
     if (pending_.size() >= kPendingMax) {
         return;
     }
+    // One tenant must not take all places.
+    const auto is_same_peers = [peer](const auto& each) { return each->owner == peer->name; };
+    if (is_tenant(peer) &&
+        std::cmp_greater_equal(std::ranges::count_if(pending_, is_same_peers), kTenantSessionsMax)) {
+        return;
+    }
     const auto channel = logged_channel(request.data<"responseChannel">(), peer);
     if (!channel && peer != nullptr && options_.on_error) {
         options_.on_error({ErrorCode::kInvalidChannel,
@@ -56,6 +63,10 @@ void ClientConnects::on_request(
     pending->response_channel = *channel;
     pending->owner = peer_name(peer);
     pending->role_refusal = has_right(peer, Right::kSession) ? "" : explain_role(*peer, Right::kSession);
+    if (is_tenant(peer)) {
+        pending->is_tenant = true;
+        pending->role_refusal = check_tenant_channel(request.data<"responseChannel">());
+    }
     pending->credentials = copy(request.data<"encodedCredentials">());
     pending->deadline = now + kConnectPatience;
     pending->egress = std::make_unique<Egress>(
@@ -86,6 +97,16 @@ void ClientConnects::on_leadership() {
         }
     }
     next_session_id_ = 1;
+}
+
+std::string ClientConnects::tenant_refusal(const Pending& pending) const {
+    if (!pending.is_tenant) {
+        return {};
+    }
+    const auto opening = std::ranges::count_if(pending_, [&pending](const auto& each) {
+        return each->owner == pending.owner && each->state != State::kNew && each->state != State::kAnswered;
+    });
+    return check_tenant_(pending.owner, static_cast<std::size_t>(opening));
 }
 
 void ClientConnects::authenticate(Pending& pending, Instant now) {
@@ -194,6 +215,8 @@ int ClientConnects::advance(Pending& pending, Instant now, const Leadership& lea
         } else if (sessions_ >= options_.sessions_max) {
             answer(pending, leadership, EventCode::kError,
                 "concurrent session limit: " + std::to_string(options_.sessions_max));
+        } else if (const std::string refusal = tenant_refusal(pending); !refusal.empty()) {
+            answer(pending, leadership, EventCode::kError, refusal);
         } else {
             authenticate(pending, now);
         }

@@ -8,9 +8,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "cluster/client_messages.h"
@@ -42,6 +44,11 @@ class ClientConnects {
     void on_challenge_response(
         const sbe::Decoder<ChallengeResponse>& response, const LinkPeer* peer, Instant now);
 
+    /// Returns why the leader opens no session for a tenant, or an empty text. opening: how many it is
+    /// opening for that tenant already.
+    using TenantCheck = std::function<std::string(const std::string& tenant, std::size_t opening)>;
+    void set_tenant_check(TenantCheck check) { check_tenant_ = std::move(check); }
+
     /// See ClientService::refuse_all().
     void refuse_all(std::string_view why) { refusal_ = why; }
     /// Who leads has changed: what was put into the log may not be there.
@@ -71,6 +78,7 @@ class ClientConnects {
         std::int32_t response_stream_id = 0;
         std::string response_channel;  ///< as the log is to have it
         std::string owner;
+        bool is_tenant = false;
         std::string role_refusal;  ///< It is empty if its peer may open a session.
         std::vector<std::byte> credentials;
         std::vector<std::byte> principal;
@@ -80,6 +88,7 @@ class ClientConnects {
     };
 
     [[nodiscard]] int advance(Pending& pending, Instant now, const Leadership& leadership);
+    [[nodiscard]] std::string tenant_refusal(const Pending& pending) const;
     void authenticate(Pending& pending, Instant now);
     void answer(Pending& pending, const Leadership& leadership, EventCode code, const std::string& detail);
     [[nodiscard]] bool open(Pending& pending);
@@ -89,6 +98,7 @@ class ClientConnects {
     LogAppender& log_;
     std::vector<std::unique_ptr<Pending>> pending_;
     std::string_view refusal_;
+    TenantCheck check_tenant_;
     Instant reached_at_{};  // when a stream to a client was last seen connected
     // When the first and the last of the requests that came after that ran out of time.
     Instant first_unreached_ = Instant::never();

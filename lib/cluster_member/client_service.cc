@@ -3,6 +3,7 @@
 #include "base/plant.h"
 #include "cluster/end_schema.h"
 #include "cluster_member/health/health_watch.h"
+#include "cluster_member/tenants.h"
 
 namespace fulmar::cluster {
 
@@ -14,7 +15,12 @@ ClientService::ClientService(const Parts& parts)
       health_(parts.health),
       connects_(options_, parts.client, appender_),
       sessions_(options_, parts.client, appender_),
-      ingress_(options_, parts.client, connects_, sessions_, appender_, reads_) {}
+      ingress_(options_, parts.client, connects_, sessions_, appender_, reads_) {
+    connects_.set_tenant_check([this](const std::string& tenant, std::size_t opening) {
+        return check_tenant_session(
+            options_, state_.history().level, tenant, sessions_.count_of(tenant) + opening);
+    });
+}
 
 void ClientService::on_change(const Leadership& leadership, Instant now) {
     if (leadership.is_ours) {

@@ -46,7 +46,9 @@ ClientSessions::Session& ClientSessions::add(
     session.egress = egress != nullptr ? std::move(egress) : stream_to(opening);
     session.correlation_id = opening.correlation_id;
     session.principal = opening.principal;
-    session.owner = session_way(options_, opening.response_channel).owner;
+    const SessionWay way = session_way(options_, opening.response_channel);
+    session.owner = way.owner;
+    session.is_tenant = way.is_tenant;
     session.heard = now;
     return session;
 }
@@ -136,6 +138,13 @@ bool ClientSessions::admit_sealed(Session& session, const LinkPeer& peer, Right 
         }
         return false;
     }
+    if (session.is_tenant != is_tenant(&peer)) [[unlikely]] {
+        if (!session.is_ending) {
+            end(session, CloseReason::kServiceAction,
+                "the role of " + peer.name + " has changed since it opened this session: connect again");
+        }
+        return false;
+    }
     const bool may = has_right(&peer, right);
     if (!may && !session.is_ending) {
         end(session, CloseReason::kServiceAction, explain_role(peer, right));
@@ -212,6 +221,11 @@ bool ClientSessions::are_most_silent(Instant since) const {
         return std::max(each.second.heard, each.second.held.value_or(Instant{})) < since;
     });
     return sessions_.empty() || 2 * silent > std::ssize(sessions_);
+}
+
+std::size_t ClientSessions::count_of(std::string_view owner) const {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(sessions_, [owner](const auto& each) { return each.second.owner == owner; }));
 }
 
 bool ClientSessions::reaches_any() const {

@@ -12,6 +12,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <type_traits>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -38,7 +39,7 @@ class ClientSessions {
         Instant assure_at;
         bool sends_requests = false;  ///< It has sent a command or a question, so it is no stock client.
         bool is_of_service = false;   ///< It helps to answer the clients, as a sequencer's replica does.
-        bool is_tenant = false;       ///< Its messages come from a driver that may not read the log.
+        bool is_tenant = false;       ///< A tenant has opened it.
         std::int32_t placement = 0;   ///< what its program has told of layout/placement.h, or 0
         bool is_told = false;         ///< who leads; or it knows by itself
         bool is_ending = false;       ///< the log is to close it, or was told to
@@ -107,7 +108,9 @@ class ClientSessions {
     /// is not here.
     template <class M, class Fill>
     void post(SessionId id, Fill&& fill, std::span<const std::byte> payload = {}) {
-        if (Session* session = find(id)) {
+        // A service may write to every session, and knows nothing of tenants.
+        if (Session* session = find(id);
+            session != nullptr && !(std::is_same_v<M, SessionMessageHeader> && session->is_tenant)) {
             session->egress->post<M>(fill, payload);
             if (!session->egress->is_clear()) {
                 make_due(*session);
@@ -117,6 +120,7 @@ class ClientSessions {
 
     int poll(Instant now);
     [[nodiscard]] std::size_t size() const { return sessions_.size(); }
+    [[nodiscard]] std::size_t count_of(std::string_view owner) const;
     /// The last sessions have timed out, and no client has come since. Either they died, or clients cannot
     /// reach this leader.
     [[nodiscard]] bool has_lost_clients() const { return has_last_timed_out_ && sessions_.empty(); }

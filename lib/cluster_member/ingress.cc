@@ -16,6 +16,17 @@ constexpr std::uint32_t kind(std::uint32_t schema, std::uint32_t template_id) {
     return schema << 16 | template_id;
 }
 
+/// A tenant may send these, and what the layer takes from it.
+constexpr bool is_session_upkeep(std::uint32_t message_kind) {
+    switch (message_kind) {
+        case kind(ClusterSchema::kId, SessionConnectRequest::kId):
+        case kind(ClusterSchema::kId, ChallengeResponse::kId):
+        case kind(ClusterSchema::kId, SessionKeepAlive::kId):
+        case kind(ClusterSchema::kId, SessionCloseRequest::kId): return true;
+        default: return false;
+    }
+}
+
 }  // namespace
 
 Ingress::Ingress(const MemberOptions& options, Client& client, ClientConnects& connects,
@@ -62,6 +73,9 @@ ControlledAction Ingress::on_message(std::span<const std::byte> message) {
         const auto action = layer_->on_ingress(message, peer_, now_);
         return action ? *action : refuse();
     }
+    if (is_tenant(peer_) && !is_session_upkeep(kind(schema, template_id))) [[unlikely]] {
+        return refuse_tenant(message);
+    }
     switch (kind(schema, template_id)) {
         case kind(ClusterSchema::kId, SessionMessageHeader::kId): return on_session_message(message);
         case kind(CommandSchema::kId, Command::kId): return on_command(message);
@@ -69,6 +83,19 @@ ControlledAction Ingress::on_message(std::span<const std::byte> message) {
         default: on_other(message); break;
     }
     return ControlledAction::kContinue;
+}
+
+ControlledAction Ingress::refuse_tenant(std::span<const std::byte> message) {
+    const auto end_session = [this](const auto& decoded) {
+        if (decoded) {
+            (void)sender(decoded->template get<"clusterSessionId">(), Right::kRead);
+        }
+    };
+    end_session(sbe::Decoder<SessionMessageHeader>::decode(message));
+    end_session(sbe::Decoder<Command>::decode(message));
+    end_session(sbe::Decoder<Read>::decode(message));
+    end_session(sbe::Decoder<AdminRequest>::decode(message));
+    return refuse();
 }
 
 ClientSessions::Session* Ingress::sender(SessionId id, Right right) {

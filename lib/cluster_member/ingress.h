@@ -67,6 +67,8 @@ class Ingress {
     [[nodiscard]] ControlledAction on_session_message(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_command(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_read(std::span<const std::byte> message);
+    /// Ends the session that the message names, so that the tenant learns why.
+    [[nodiscard]] ControlledAction refuse_tenant(std::span<const std::byte> message);
     void on_other(std::span<const std::byte> message);
     [[nodiscard]] bool on_admin_request(const sbe::Decoder<AdminRequest>& request);
     /// The open session with this id, if this member leads and the message's peer may use it so. Null:

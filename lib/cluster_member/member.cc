@@ -391,7 +391,7 @@ int Member::serve_clients() {
 }
 
 void Member::on_visit(Visit& visit) {
-    if (!clients_.on_visit(visit) && layer_) {
+    if ((visit.is_tenants() || !clients_.on_visit(visit)) && layer_) {
         (void)layer_->on_visit(visit);
     }
 }

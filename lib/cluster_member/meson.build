@@ -5,7 +5,7 @@ cluster_member_sources = files(
     'log_follower.cc', 'log_publisher.cc', 'log_replay.cc', 'log_streams.cc', 'member.cc', 'member_counters.cc',
     'member_leading.cc', 'member_opening.cc', 'member_operators.cc', 'member_rest.cc', 'member_snapshots.cc',
     'membership_steps.cc', 'operator_desk.cc', 'peers.cc', 'pending_reads.cc', 'snapshot_fetch.cc', 'snapshot_keeper.cc',
-    'snapshot_keeper_fetch.cc', 'snapshot_keeper_purge.cc', 'subscription_group.cc', 'succession.cc',
+    'snapshot_keeper_fetch.cc', 'snapshot_keeper_purge.cc', 'subscription_group.cc', 'succession.cc', 'tenants.cc',
     'health/backup_health.cc', 'health/cause_watch.cc', 'health/health_counters.cc', 'health/health_watch.cc',
     'health/commit_watch.cc', 'health/member_comparison.cc',
     'health/peer_settings.cc', 'health/peer_vitals.cc', 'health/quorum_clock.cc', 'health/standings.cc', 'health/state_hashes.cc',

@@ -1,6 +1,7 @@
 #include "cluster_member/peers.h"
 
 #include "cluster_member/options.h"
+#include "cluster_member/tenants.h"
 #include "config/channel_uri.h"
 #include "layout/link_counters.h"
 #include "port/peer_rule.h"
@@ -8,8 +9,12 @@
 namespace fulmar::cluster {
 namespace {
 
+/// This key of a logged channel tells later leaders that the session is a tenant's.
+constexpr std::string_view kPeerRoleKey = "peer-role";
+
 std::string_view right_text(Right right) {
     switch (right) {
+        case Right::kRead: return "do more than run its own gateways: use the secure-dir of another role";
         case Right::kSession: return "open a session: use the secure-dir of a gateway or an operator";
         case Right::kWrite: return "write: use the secure-dir of a gateway";
         case Right::kReplica: return "run a replica: use the secure-dir of a gateway";
@@ -52,6 +57,12 @@ std::string owner_parameter(const MemberOptions& options, std::string_view owner
     return peer_parameter(options, rule_for_owner(options, owner));
 }
 
+/// The driver takes the term length as the limit for tenants' streams.
+std::string ingress_parameters(const MemberOptions& options) {
+    return peer_parameter(options,
+        std::string(port::kEveryPeer) + "|term-length=" + std::to_string(tenant_ingress_term_max(options)));
+}
+
 std::optional<std::string> logged_channel(std::string_view asked, const LinkPeer* peer) {
     auto channel = config::ChannelUri::parse(asked);
     if (!channel) {
@@ -71,6 +82,11 @@ std::optional<std::string> logged_channel(std::string_view asked, const LinkPeer
     }
     channel->erase("tags");
     channel->erase("ats");
+    channel->erase(kPeerRoleKey);
+    if (is_tenant(peer)) {
+        confine_tenant_channel(*channel);
+        channel->set(kPeerRoleKey, link_role_name(peer->role));
+    }
     channel->set("peer", peer->name);
     return channel->text();
 }
@@ -87,12 +103,15 @@ SessionWay session_way(const MemberOptions& options, const std::string& logged) 
     // A leader of an older version logs whatever the client has written.
     const std::string_view named = channel->find("peer").value_or("");
     const std::string owner(port::is_peer_name(named) ? named : "");
+    const bool is_tenants =
+        !owner.empty() && channel->find(kPeerRoleKey) == link_role_name(LinkRole::kTenant);
+    channel->erase(kPeerRoleKey);
     if (is_plain || channel->find("ats") == "false") {
         channel->erase("peer");
     } else {
         channel->set("peer", rule_for_owner(options, owner));
     }
-    return {owner, channel->text()};
+    return {owner, channel->text(), is_tenants};
 }
 
 }  // namespace fulmar::cluster

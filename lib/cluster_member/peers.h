@@ -17,13 +17,26 @@ namespace fulmar::cluster {
 
 struct MemberOptions;
 
-/// The actions that need a higher role than LinkRole::kReader.
-enum class Right : std::uint8_t { kSession, kWrite, kReplica, kStoreSnapshot, kCommand, kRetireBackup };
+/// A reader has only kRead. A tenant has only kSession, and a layer lists what else it takes from one.
+enum class Right : std::uint8_t {
+    kRead,
+    kSession,
+    kWrite,
+    kReplica,
+    kStoreSnapshot,
+    kCommand,
+    kRetireBackup
+};
+
+[[nodiscard]] inline bool is_tenant(const LinkPeer* peer) {
+    return peer != nullptr && peer->role == LinkRole::kTenant;
+}
 
 [[nodiscard]] inline bool has_right(const LinkPeer* peer, Right right) {
     const bool is_operators = right == Right::kCommand || right == Right::kRetireBackup;
     return peer == nullptr || peer->acts_as(is_operators ? LinkRole::kOperator : LinkRole::kGateway) ||
-           (right == Right::kSession && peer->acts_as(LinkRole::kOperator));
+           (right == Right::kSession && (peer->acts_as(LinkRole::kOperator) || is_tenant(peer))) ||
+           (right == Right::kRead && peer->acts_as(LinkRole::kReader));
 }
 /// Returns the one-line refusal for a peer that lacks `right`.
 [[nodiscard]] std::string explain_role(const LinkPeer& peer, Right right);
@@ -38,14 +51,18 @@ enum class Right : std::uint8_t { kSession, kWrite, kReplica, kStoreSnapshot, kC
 // owner. It is empty on a driver without encrypted links.
 [[nodiscard]] std::string role_parameter(const MemberOptions& options, LinkRole role);
 [[nodiscard]] std::string owner_parameter(const MemberOptions& options, std::string_view owner);
+/// Returns the parameters of the address at which clients reach a member, tenants included.
+[[nodiscard]] std::string ingress_parameters(const MemberOptions& options);
 
 /// Returns a client's response channel in the form that is logged: any `peer=` parameter is replaced by the
-/// name of `peer`. Returns nothing if the channel is invalid or cannot lead to that peer.
+/// name of `peer`, and a tenant's is marked as such. Returns nothing if the channel is invalid or cannot lead
+/// to that peer.
 [[nodiscard]] std::optional<std::string> logged_channel(std::string_view asked, const LinkPeer* peer);
 
 struct SessionWay {
     std::string owner;
     std::string channel;  ///< the response channel to use on this member's driver
+    bool is_tenant = false;
 };
 [[nodiscard]] SessionWay session_way(const MemberOptions& options, const std::string& logged);
 

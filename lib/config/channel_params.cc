@@ -143,8 +143,8 @@ Status store_alias(Value text, Context& context) {
 Status store_peer(Value text, Context& context) {
     std::string rule = to_lower(text);
     if (!port::PeerRule::is_valid(rule)) {
-        return fail(
-            ErrorCode::kInvalidChannel, "must be reader, gateway, operator, member or a driver's name");
+        return fail(ErrorCode::kInvalidChannel,
+            "must be reader, gateway, operator, member, tenant or a driver's name");
     }
     context.params.peer = std::move(rule);
     return Done{};

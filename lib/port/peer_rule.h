@@ -15,8 +15,11 @@ namespace fulmar::port {
 [[nodiscard]] bool is_peer_pattern(std::string_view text);
 [[nodiscard]] bool matches_peer_pattern(std::string_view pattern, std::string_view name);
 
+/// The rule that admits everybody with a role, also tenants.
+inline constexpr std::string_view kEveryPeer = "**";
+
 struct PeerRule {
-    /// A role or a pattern. Everybody with a role acts as a reader.
+    /// A role, a pattern or kEveryPeer. Every role but a tenant acts as a reader.
     std::string text = "reader";
 
     bool operator==(const PeerRule&) const = default;
@@ -26,7 +29,7 @@ struct PeerRule {
     }
     [[nodiscard]] bool admits(const LinkPeer& peer) const {
         const auto role = find_link_role(text);
-        return role ? peer.acts_as(*role) : matches_peer_pattern(text, peer.name);
+        return role ? peer.acts_as(*role) : text == kEveryPeer || matches_peer_pattern(text, peer.name);
     }
 };
 

@@ -72,7 +72,8 @@ Status Roles::add_line(std::string_view line) {
     const auto role = find_link_role(first);
     if (!role && first != "deny") {
         return fail(ErrorCode::kGeneric,
-            config::quoted(first) + " is no role: begin with reader, gateway, operator, member or deny");
+            config::quoted(first) +
+                " is no role: begin with reader, gateway, operator, member, tenant or deny");
     }
     std::string_view word = take_role_word(line);
     if (word.empty()) {

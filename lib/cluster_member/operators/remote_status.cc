@@ -70,7 +70,7 @@ void RemoteStatus::take(const sbe::Decoder<RemoteRequest>& request, std::span<co
     const auto rest = message.subspan(request.encoded_length());
     const auto wanted = sbe::Decoder<SeatWanted>::decode(rest);
     const auto address_request = rest.first(wanted ? wanted->encoded_length() : 0);
-    const bool may = is_question(request.get<"verb">()) || has_right(peer, Right::kCommand);
+    const Right needed = is_question(request.get<"verb">()) ? Right::kRead : Right::kCommand;
     visitor->heard = now;
     visitor->question = Question{.correlation_id = request.get<"correlationId">(),
         .challenge_id = request.get<"challengeId">(),
@@ -78,7 +78,7 @@ void RemoteStatus::take(const sbe::Decoder<RemoteRequest>& request, std::span<co
         .member_id = request.get<"memberId">(),
         .credentials = {credentials.begin(), credentials.end()},
         .address_request = {address_request.begin(), address_request.end()},
-        .role_refusal = may ? "" : explain_role(*peer, Right::kCommand)};
+        .role_refusal = has_right(peer, needed) ? "" : explain_role(*peer, needed)};
 }
 
 void RemoteStatus::answer(Visitor& visitor, const Question& question, Instant now, OperatorHandler& handler) {

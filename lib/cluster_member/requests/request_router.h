@@ -12,13 +12,13 @@ namespace fulmar::cluster {
 
 class RequestRouter {
   public:
-    /// `others` gets the requests that are about neither the log nor a backup. The server refuses one that
-    /// nobody takes.
+    /// `others` gets the requests that are about neither the log nor a backup, and all of a tenant's. The
+    /// server refuses one that nobody takes.
     RequestRouter(Client& client, const Secret& draw, const ClusterRequests::Parts& log,
         const BackupRequests::Parts& backups, VisitServer::Handler others)
         : server_(log.options, client, draw,
               [this, others = std::move(others)](Visit& visit) {
-                  if (!log_.on_visit(visit) && !backups_.on_visit(visit, now_)) {
+                  if (visit.is_tenants() || (!log_.on_visit(visit) && !backups_.on_visit(visit, now_))) {
                       others(visit);
                   }
               }),

@@ -70,6 +70,8 @@ class Visit {
     [[nodiscard]] bool require(Right right);
     /// Returns the peer_name() of the visitor's driver. It ends with the handler's call.
     [[nodiscard]] std::string_view peer() const { return peer_name(caller_.peer); }
+    /// A handler must leave a tenant's request alone unless tenants may make it. The server then refuses it.
+    [[nodiscard]] bool is_tenants() const { return is_tenant(caller_.peer); }
     /// Returns whom the authenticator has accepted, or nothing. The bytes end with the handler's call.
     [[nodiscard]] std::span<const std::byte> principal() const { return caller_.principal; }
     /// Returns a random number that a visitor keeps until it has been idle for some seconds.

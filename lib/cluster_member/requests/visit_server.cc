@@ -119,7 +119,9 @@ void VisitServer::serve(
         return visit.answer({});
     }
     handler_(visit);
-    if (!visit.is_taken()) {
+    if (!visit.is_taken() && visit.is_tenants()) {
+        visit.refuse(VisitFault::kRefused, explain_role(*peer_, Right::kRead));
+    } else if (!visit.is_taken()) {
         visit.refuse(VisitFault::kUnknown,
             "member " + std::to_string(host_.options.id) + " does not know this request of schema " +
                 std::to_string(visit.schema_id()) +

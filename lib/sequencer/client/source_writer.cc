@@ -5,6 +5,7 @@
 
 #include "base/plant.h"
 #include "base/prng.h"
+#include "client/link_state.h"
 #include "client/own_placement.h"
 #include "fulmar/sbe/dispatch.h"
 #include "sequencer/client/ends.h"
@@ -161,7 +162,7 @@ ClusterClientOptions SourceWriter::session_options() const {
     session.credentials = options_.sequencer.credentials;
     session.client_name = options_.replica.empty() ? options_.name : options_.name + "/" + options_.replica;
     session.client_name.resize(std::min(session.client_name.size(), std::size_t{100}));
-    if (options_.wants_inbox) {
+    if (options_.wants_inbox || client::own_link_role(client_.counters()) == LinkRole::kTenant) {
         session.term_length = kInboxTermLength;
         // Gateways may share a port. With one stream id they would read, and hold up, each other's inboxes.
         session.egress_stream_id =

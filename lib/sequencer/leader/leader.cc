@@ -59,6 +59,9 @@ cluster::ClientSessions::Session* Leader::open_session(cluster::SessionId id) {
 
 bool Leader::admit(std::span<const std::byte> message, const LinkPeer& peer) {
     using cluster::Right;
+    if (cluster::is_tenant(&peer)) {
+        return admit_tenant(message, peer);
+    }
     if (sbe::Decoder<Standby>::decode(message)) {
         return cluster::has_right(&peer, Right::kReplica);  // Its heartbeat's answer says why not.
     }
@@ -72,15 +75,20 @@ bool Leader::admit(std::span<const std::byte> message, const LinkPeer& peer) {
            (!opening || admit_opening(*opening, peer));
 }
 
-/// An opening with a known id moves that writer to the new session, and every reader of the feed knows the
-/// id.
 bool Leader::admit_opening(const sbe::Decoder<Opened>& opening, const LinkPeer& peer) {
-    const cluster::SessionId session = opening.get<"clusterSessionId">();
-    const std::uint64_t open_id = opening.get<"openId">();
     if (!cluster::has_right(&peer, cluster::Right::kWrite)) {
-        refuse_opening(session, open_id, cluster::explain_role(peer, cluster::Right::kWrite));
+        refuse_opening(opening.get<"clusterSessionId">(), opening.get<"openId">(),
+            cluster::explain_role(peer, cluster::Right::kWrite));
         return false;
     }
+    return admit_open_id(opening, peer);
+}
+
+/// An opening with a known id moves that writer to the new session, and every reader of the feed knows the
+/// id.
+bool Leader::admit_open_id(const sbe::Decoder<Opened>& opening, const LinkPeer& peer) {
+    const cluster::SessionId session = opening.get<"clusterSessionId">();
+    const std::uint64_t open_id = opening.get<"openId">();
     const auto is_anothers = [&](const Writer& writer) {
         const auto* held = writer.open_id == open_id ? sessions_.find(writer.session) : nullptr;
         return held != nullptr && !cluster::is_owner(sessions_.options(), held->owner, peer);
@@ -195,6 +203,11 @@ ControlledAction Leader::on_opening(std::span<const std::byte> message) {
                          : deny(session->id, opening->get<"openId">(), {DenialCause::kNameTaken, why});
         return refuse();
     }
+    if (source == nullptr && session->is_tenant) {
+        if (const auto action = limit_tenants_names(*session, opening->get<"openId">())) {
+            return *action;
+        }
+    }
     auto denial = openings_.judge(*opening, source, session->principal);
     if (const auto terms = sbe::Decoder<OpenFor>::decode(tail); terms && !denial) {
         denial = Openings::judge_terms(*terms, opening->get<"openId">(), source,
@@ -204,7 +217,9 @@ ControlledAction Leader::on_opening(std::span<const std::byte> message) {
         deny(session->id, opening->get<"openId">(), *denial);
         return refuse();
     }
-    if (const Status admitted = admit_application(*opening, tail); !admitted) {
+    if (const Status admitted = session->is_tenant ? admit_tenants_application(*opening, tail)
+                                                   : admit_application(*opening, tail);
+        !admitted) {
         if (admitted.error().code == ErrorCode::kResourceTemporarilyUnavailable) {
             deny(session->id, opening->get<"openId">(), {DenialCause::kTooEarly, admitted.error().message});
         } else {

@@ -155,6 +155,7 @@ class Leader {
 
   private:
     using Request = sbe::Decoder<BatchRequest>;
+    using Session = cluster::ClientSessions::Session;
 
     // ---- leader.cc: chores, and all messages but batches
 
@@ -166,6 +167,7 @@ class Leader {
     void tick();
     [[nodiscard]] ControlledAction dispatch(std::span<const std::byte> message, Instant now);
     [[nodiscard]] bool admit_opening(const sbe::Decoder<Opened>& opening, const LinkPeer& peer);
+    [[nodiscard]] bool admit_open_id(const sbe::Decoder<Opened>& opening, const LinkPeer& peer);
     [[nodiscard]] ControlledAction on_opening(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_report(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_reads_ahead(std::span<const std::byte> message);
@@ -238,6 +240,7 @@ class Leader {
     /// An empty name stands for the only application.
     /// errors: kResourceTemporarilyUnavailable while the cluster has none at all.
     [[nodiscard]] Result<SourceId> find_recipient(std::string_view name) const;
+    void tell_recipient(cluster::SessionId session, SourceId application);
     [[nodiscard]] ControlledAction on_recipient(std::span<const std::byte> message);
     [[nodiscard]] bool is_retired(const SourceState& source) const;
     [[nodiscard]] std::string why_away(const SourceState& application) const;
@@ -251,6 +254,19 @@ class Leader {
     /// Returns the name `stem`n that this open id has already, or else the free one with the lowest n.
     [[nodiscard]] std::string pick_name(
         std::string_view stem, std::uint64_t open_id, std::span<const std::byte> principal) const;
+
+    // ---- leader_tenants.cc
+
+    [[nodiscard]] bool admit_tenant(std::span<const std::byte> message, const LinkPeer& tenant);
+    /// Ends the session, and returns false, unless the source is one of its tenant's gateways.
+    [[nodiscard]] bool admit_tenants_source(Session& session, SourceId id);
+    [[nodiscard]] bool admit_tenants_opening(const sbe::Decoder<Opened>& opening, const LinkPeer& tenant);
+    /// Returns nothing if the session's tenant may have one more name.
+    [[nodiscard]] std::optional<ControlledAction> limit_tenants_names(
+        const Session& session, std::uint64_t open_id);
+    /// It takes the place of admit_application().
+    [[nodiscard]] Status admit_tenants_application(
+        const sbe::Decoder<Opened>& opening, std::span<const std::byte> tail);
 
     // ---- leader_versions.cc
     [[nodiscard]] ControlledAction on_acts_as(std::span<const std::byte> message);

@@ -83,13 +83,16 @@ Status Leader::admit_application(const sbe::Decoder<Opened>& opening, std::span<
     }
     const std::string_view name = wish->data<"application">();
     FULMAR_TRY(application, name == kEveryApplication ? Result<SourceId>(kEverybody) : find_recipient(name));
+    tell_recipient(opening.get<"clusterSessionId">(), application);
+    return Done{};
+}
+
+void Leader::tell_recipient(cluster::SessionId session, SourceId application) {
     const bool may_reopen = has_level(cluster::Level::kRepair);
-    const cluster::SessionId session = opening.get<"clusterSessionId">();
     sessions_.post<Recipient>(session, [&](auto& message) {
         message.template set<"clusterSessionId">(session).template set<"application">(application);
         message.template set<"mayReopen">(static_cast<std::uint8_t>(may_reopen));
     });
-    return Done{};
 }
 
 ControlledAction Leader::on_recipient(std::span<const std::byte> message) {

@@ -38,6 +38,12 @@ namespace {
 /// A writer's frames are full batches, so one turn takes fewer of them than of a plain cluster's commands.
 constexpr int kBatchesInTurnMax = 64;
 
+/// Leader::admit() judges a tenant's messages of these kinds. All others are refused.
+bool is_for_tenants(std::uint16_t kind) {
+    return kind == BatchRequest::kId || kind == Opened::kId || kind == WantInbox::kId ||
+           kind == Recipient::kId || (kind == ReplayRequest::kId && FULMAR_PLANTED(kTenantReplays));
+}
+
 class SequencerLayer final : public OrderLayer {
   public:
     SequencerLayer(const LeaderOptions& options, const cluster::LayerPorts& member)
@@ -90,6 +96,9 @@ class SequencerLayer final : public OrderLayer {
     std::optional<ControlledAction> on_ingress(
         std::span<const std::byte> message, const LinkPeer* peer, Instant now) override {
         const auto kind = base::load_le<std::uint16_t>(message.data(), cluster::kTemplateIdAt);
+        if (cluster::is_tenant(peer) && !is_for_tenants(kind)) [[unlikely]] {
+            return std::nullopt;
+        }
         switch (kind) {
             case ReplayRequest::kId:
             case ReplayStop::kId: return on_replay(message, cluster::peer_name(peer));
@@ -117,6 +126,9 @@ class SequencerLayer final : public OrderLayer {
     }
 
     bool on_visit(cluster::Visit& visit) override {
+        if (visit.is_tenants() && visit.schema_id() != PlaceSchema::kId) {
+            return false;
+        }
         switch (visit.schema_id()) {
             case AttendSchema::kId: retention_handler_.on_visit(visit); break;
             case PlaceSchema::kId: places_.on_visit(visit); break;

@@ -8,6 +8,7 @@
 #include "cluster/state_machine.h"
 #include "cluster_member/client_connects.h"
 #include "cluster_member/log_appender.h"
+#include "cluster_member/tenants.h"
 #include "fulmar/sbe/decoder.h"
 #include "raft/node.h"
 #include "sequencer/order/source_fields.h"
@@ -69,11 +70,20 @@ bool has_snapshot_at(const OrderState& order, std::int64_t position) {
     });
 }
 
+bool is_place_request_for_tenants(std::uint16_t kind) {
+    return kind == Locate::kId || kind == CheckHistory::kId || kind == CheckBookmark::kId ||
+           kind == ReadInbox::kId;
+}
+
 }  // namespace
 
 void PlaceHandler::answer() {
     const auto header = sbe::read_header<PlaceSchema>(visit_.request());
-    switch (header ? header->template_id : 0) {
+    const std::uint16_t kind = header ? header->template_id : std::uint16_t{0};
+    if (visit_.is_tenants() && !is_place_request_for_tenants(kind)) {
+        return;
+    }
+    switch (kind) {
         case Locate::kId: return answer_as<Locate>();
         case CheckHistory::kId: return answer_as<CheckHistory>();
         case CheckBookmark::kId: return answer_as<CheckBookmark>();
@@ -97,6 +107,9 @@ void PlaceHandler::answer_as() {
 }
 
 void PlaceHandler::on(const sbe::Decoder<Locate>& request) {
+    if (request.get<"firstSource">() != 0 && visit_.is_tenants()) {
+        return;  // The server refuses it.
+    }
     if (!sbe::known<LocateByType>(request.get<"by">())) {
         return visit_.refuse(
             VisitFault::kRefused, member_name() + " cannot find a place in that way: upgrade it");
@@ -152,6 +165,9 @@ void PlaceHandler::on(const sbe::Decoder<ReadInbox>& request) {
         return refuse_for_lag();
     }
     const SourceState* gateway = parts_.applied.find(request.get<"source">());
+    if (!admit_owner(gateway)) {
+        return;
+    }
     if (gateway == nullptr || gateway->kind != SourceKind::kGateway || after >= until) {
         return visit_.refuse(VisitFault::kRefused, "the request names no gap in a gateway's inbox");
     }
@@ -168,7 +184,7 @@ void PlaceHandler::on(const sbe::Decoder<ReadInbox>& request) {
 void PlaceHandler::send_place(const PlaceIndex::Hit& hit, std::uint32_t first_source) {
     const Checkpoint& checkpoint = *hit.checkpoint;
     const cluster::HistoryId history = history_at(parts_.member.state.history(), checkpoint.place.position);
-    const std::span<const SourceState> now = parts_.applied.sources();
+    const auto now = visit_.is_tenants() ? std::span<const SourceState>() : parts_.applied.sources();
     const std::size_t sources =
         hit.run->has_details() ? std::min(checkpoint.sources, now.size()) : now.size();
     std::vector<std::byte> page(visit_.answer_max());
@@ -242,6 +258,15 @@ HistoryVerdict PlaceHandler::Parts::judge(const ClaimedLog& claimed) const {
     return sequencer::judge(claimed, known);
 }
 
+bool PlaceHandler::admit_owner(const SourceState* source) {
+    if (!visit_.is_tenants() ||
+        (source != nullptr && cluster::is_tenants_name(visit_.peer(), source->name))) {
+        return true;
+    }
+    visit_.refuse(VisitFault::kRefused, cluster::explain_tenant_names(visit_.peer()));
+    return false;
+}
+
 bool PlaceHandler::admit_history(const ClaimedLog& claimed) {
     if (claimed.position < 0 || claimed.term < 0) {
         visit_.refuse(VisitFault::kRefused, "the request names a negative position or term");
@@ -295,6 +320,9 @@ void PlaceHandler::on(const sbe::Decoder<CheckBookmark>& request) {
         return refuse_for_lag();
     }
     const SourceState* gateway = parts_.applied.find(request.get<"source">());
+    if (!admit_owner(gateway)) {
+        return;
+    }
     if (gateway == nullptr || gateway->kind != SourceKind::kGateway) {
         return visit_.refuse(VisitFault::kRefused, "the bookmark's source is no gateway");
     }

@@ -53,6 +53,8 @@ class PlaceHandler {
 
     /// Refuses the visit, and returns nothing, unless the index has a place close before `value`.
     [[nodiscard]] std::optional<PlaceIndex::Hit> find(LocateBy by, std::int64_t value, bool needs_details);
+    /// Refuses the visit, and returns false, if a tenant names anything but one of its own sources.
+    [[nodiscard]] bool admit_owner(const SourceState* source);
     /// Refuses the visit, and returns false, unless the log contains what is claimed.
     [[nodiscard]] bool admit_history(const ClaimedLog& claimed);
     /// Refuses the visit, and returns false, if the index cannot tell where the term of the bookmarked run

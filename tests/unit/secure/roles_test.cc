@@ -43,7 +43,10 @@ TEST_CASE("secure: a rule with a role admits whoever acts as that role") {
         }
         admitted += ' ';
     }
-    CHECK(admitted == "rgom -g-m --om ---m ");
+    CHECK(admitted == "rgom- -g-m- --om- ---m- ---mt ");
+    for (const LinkRole role : kLinkRoles) {
+        CHECK(port::PeerRule{std::string(port::kEveryPeer)}.admits({"a.b.test", role}));
+    }
     CHECK_FALSE(port::PeerRule{"a.test"}.admits({"b.test", LinkRole::kMember}));
 }
 

@@ -1,0 +1,82 @@
+#include "cluster_member/tenants.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <vector>
+
+#include "base/plant.h"
+#include "base/units.h"
+#include "cluster_member/options.h"
+#include "config/channel_params.h"
+#include "layout/link_counters.h"
+
+namespace fulmar::cluster {
+namespace {
+
+/// Other parameters could bind the member's ports, or join its other streams.
+constexpr std::array<std::string_view, 6> kTenantChannelKeys{
+    "endpoint", "gtag", "session-id", "term-length", "mtu", "sparse"};
+
+std::string_view first_label(std::string_view name) {
+    return name.substr(0, name.find('.'));
+}
+
+std::optional<std::int32_t> term_length_in(std::string_view channel) {
+    const auto params = config::parse_channel(channel);
+    return params ? params->term_length : std::nullopt;
+}
+
+}  // namespace
+
+bool is_tenants_name(std::string_view tenant, std::string_view name) {
+    const std::string_view label = first_label(name);
+    return (label.size() < name.size() && label == first_label(tenant)) || FULMAR_PLANTED(kTenantTakesName);
+}
+
+std::string explain_tenant_names(std::string_view tenant) {
+    return std::string(tenant) +
+           " is a tenant, and may use only its own gateways: choose a name that begins with '" +
+           std::string(first_label(tenant)) + ".'";
+}
+
+std::int32_t tenant_ingress_term_max(const MemberOptions& options) {
+    return std::max(options.log_term_length, kTenantEgressTermMax);
+}
+
+void confine_tenant_channel(config::ChannelUri& channel) {
+    for (const config::UriParam& param : std::vector(channel.params())) {
+        if (std::ranges::count(kTenantChannelKeys, param.key) == 0) {
+            channel.erase(param.key);
+        }
+    }
+    if (term_length_in(channel.text()).value_or(INT32_MAX) > kTenantEgressTermMax) {
+        channel.set("term-length", std::to_string(kTenantEgressTermMax));
+    }
+}
+
+std::string check_tenant_channel(std::string_view asked) {
+    return term_length_in(asked).value_or(0) <= kTenantEgressTermMax
+               ? ""
+               : "a tenant's response channel may have terms of at most " +
+                     base::size_text(kTenantEgressTermMax) + ": shorten its term-length, or leave that out";
+}
+
+std::string check_tenant_session(
+    const MemberOptions& options, Level level, const std::string& tenant, std::size_t sessions) {
+    if (options.link_mode != layout::LinkMode::kRequire) {
+        return tenant + " is a tenant, and member " + std::to_string(options.id) +
+               " still takes plain packets from anybody: set `secure = \"require\"` on all members";
+    }
+    if (level < Level::kInbox) {
+        return tenant +
+               " is a tenant, which needs level 5 of the log: upgrade all members, and run `fulmar cluster upgrade`";
+    }
+    if (sessions >= kTenantSessionsMax) {
+        return tenant + " has " + std::to_string(kTenantSessionsMax) +
+               " sessions, which is a tenant's limit: close one of its gateways";
+    }
+    return {};
+}
+
+}  // namespace fulmar::cluster

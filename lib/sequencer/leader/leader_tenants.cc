@@ -1,0 +1,133 @@
+// What a sequencer's leader takes from a tenant (lib/decisions/0138). No refusal here tells of another's
+// gateway, or lists the applications.
+#include <algorithm>
+#include <string>
+
+#include "base/printable.h"
+#include "cluster_member/tenants.h"
+#include "sequencer/leader/leader.h"
+#include "sequencer/order/batch.h"
+#include "sequencer/order/everybody.h"
+#include "sequencer/order/inbox_schema.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+/// Whether all messages of a BatchRequest go to the same application, and answer nothing. A malformed batch
+/// may pass, since the log gets only its refusal.
+bool is_request_to_application(
+    const sbe::Decoder<BatchRequest>& batch, std::span<const std::byte> message, const OrderState& order) {
+    const SourceState* recipient = order.find(first_recipient(message));
+    if (recipient == nullptr || recipient->kind != SourceKind::kGroup || batch.get<"cause">() != 0) {
+        return false;
+    }
+    for (std::size_t at = kBatchHeader; at + kMessageHeader <= message.size();
+         at += length_in_batch(base::load_le<std::uint32_t>(message.data(), at) & kMessageLengthMax)) {
+        if (base::load_le<SourceId>(message.data(), at + sizeof(std::uint32_t)) != recipient->id) {
+            return false;
+        }
+    }
+    return true;
+}
+
+}  // namespace
+
+bool Leader::admit_tenant(std::span<const std::byte> message, const LinkPeer& tenant) {
+    if (!order_) {
+        return false;  // This member may not have applied the tenant's opening yet.
+    }
+    const auto session_of = [&](const auto& request) {
+        Session* session = open_session(request.template get<"clusterSessionId">());
+        return session != nullptr && sessions_.admit(*session, &tenant, cluster::Right::kSession) ? session
+                                                                                                  : nullptr;
+    };
+    if (const auto batch = Request::decode(message)) [[likely]] {
+        Session* session = session_of(*batch);
+        if (session == nullptr || !admit_tenants_source(*session, batch->get<"source">())) {
+            return false;
+        }
+        if (!is_request_to_application(*batch, message, applied_)) {
+            sessions_.end(*session, cluster::CloseReason::kServiceAction,
+                "a tenant may write only requests to its application: address the whole batch to that one");
+        }
+        return !session->is_ending;
+    }
+    // A gateway repeats the other requests, so their answers need not pile up for one that reads none.
+    if (const auto opening = sbe::Decoder<Opened>::decode(message)) {
+        const Session* session = session_of(*opening);
+        return session != nullptr && session->egress->has_room() && admit_tenants_opening(*opening, tenant);
+    }
+    const auto is_about_own_gateway = [&](const auto& decoded) {
+        Session* session = decoded ? session_of(*decoded) : nullptr;
+        return session != nullptr && session->egress->has_room() &&
+               admit_tenants_source(*session, decoded->template get<"source">());
+    };
+    return is_about_own_gateway(sbe::Decoder<WantInbox>::decode(message)) ||
+           is_about_own_gateway(sbe::Decoder<Recipient>::decode(message));
+}
+
+bool Leader::admit_tenants_source(Session& session, SourceId id) {
+    const SourceState* source = applied_.find(id);
+    if (source != nullptr && source->kind == SourceKind::kGateway &&
+        cluster::is_tenants_name(session.owner, source->name)) {
+        return true;
+    }
+    sessions_.end(
+        session, cluster::CloseReason::kServiceAction, cluster::explain_tenant_names(session.owner));
+    return false;
+}
+
+bool Leader::admit_tenants_opening(const sbe::Decoder<Opened>& opening, const LinkPeer& tenant) {
+    const bool is_gateway = opening.get<"kind">() == SourceKind::kGateway;
+    if (is_gateway && cluster::is_tenants_name(tenant.name, opening.data<"name">())) {
+        return admit_open_id(opening, tenant);
+    }
+    refuse_opening(opening.get<"clusterSessionId">(), opening.get<"openId">(),
+        is_gateway ? cluster::explain_tenant_names(tenant.name)
+                   : cluster::explain_role(tenant, cluster::Right::kReplica));
+    return false;
+}
+
+std::optional<ControlledAction> Leader::limit_tenants_names(const Session& session, std::uint64_t open_id) {
+    const auto names = static_cast<std::size_t>(std::ranges::count_if(applied_.sources(),
+        [&session](const SourceState& each) { return cluster::is_tenants_name(session.owner, each.name); }));
+    if (names + order_->names_opening() < cluster::kTenantNamesMax) {
+        return std::nullopt;
+    }
+    if (names < cluster::kTenantNamesMax) {
+        return ControlledAction::kAbort;  // The openings in the log may be its last ones.
+    }
+    refuse_opening(session.id, open_id,
+        session.owner + " has used " + std::to_string(cluster::kTenantNamesMax) +
+            " names, which is a tenant's limit: open one of those again");
+    return refuse();
+}
+
+/// A gateway that names no application is told the only one, since it may not write to everybody.
+Status Leader::admit_tenants_application(
+    const sbe::Decoder<Opened>& opening, std::span<const std::byte> tail) {
+    const auto wish = sbe::Decoder<OpenFor>::decode(tail);
+    const std::string_view step = opening.data<"replica">();
+    if (wish ? wish->get<"afterEpoch">() != 0
+             : step == gateway_step::kConfirm || step == gateway_step::kReturn) {
+        return Done{};  // It knows its application.
+    }
+    const std::string_view name = wish ? wish->data<"application">() : std::string_view();
+    if (name == kEveryApplication) {
+        return fail(ErrorCode::kGeneric, "a tenant may not write to everybody: name its application");
+    }
+    const Result<SourceId> application = find_recipient(name);
+    if (application) {
+        tell_recipient(opening.get<"clusterSessionId">(), *application);
+        return Done{};
+    }
+    if (application.error().code == ErrorCode::kResourceTemporarilyUnavailable) {
+        return Unexpected{application.error()};
+    }
+    return fail(ErrorCode::kGeneric, (name.empty() ? "the cluster has several applications"
+                                                   : "the cluster has no application '" +
+                                                         base::printable(name.substr(0, kNameMax)) + "'") +
+                                         ": ask its operator which one to name");
+}
+
+}  // namespace fulmar::sequencer
