@@ -59,6 +59,18 @@ std::string with_denial(const std::string& roles, const std::string& peer, bool 
     return is_denied ? text + "deny " + peer + "\n" : text;
 }
 
+/// The line comes before all other grants, since a wider pattern would give a tenant its role.
+std::string with_tenants(const std::string& roles, const std::string& pattern) {
+    const std::vector<std::string> grant{"tenant", pattern};
+    std::vector<std::string> lines = lines_of(roles);
+    if (std::ranges::find(lines, grant, words_in) != lines.end()) {
+        return roles;
+    }
+    lines.insert(std::ranges::find_if(lines, [](const std::string& line) { return !words_in(line).empty(); }),
+        "tenant   " + pattern);
+    return fmt::format("{}\n", fmt::join(lines, "\n"));
+}
+
 }  // namespace
 
 std::vector<std::string> Keyring::dirs() const {
@@ -188,6 +200,9 @@ bool Keyring::has_token(const std::string& dir) const {
 }
 
 Status Keyring::give_token(const std::string& dir) {
+    if (is_tenant(dir)) {
+        return Done{};
+    }
     for (const std::string& other : dirs()) {
         if (has_token(other) && !is_denied(other)) {
             folder_->write(dir + "/token", folder_->text_of(other + "/token"));
@@ -202,7 +217,8 @@ Status Keyring::give_token(const std::string& dir) {
 Status Keyring::replace_token() {
     FULMAR_TRY(token, draw(kTokenBytes));
     for (const std::string& dir : dirs()) {
-        if (!is_denied(dir)) {
+        // A folder that has neither token nor certificate may be a tenant's.
+        if (!is_denied(dir) && !is_tenant(dir) && (has_token(dir) || certificate_in(dir))) {
             folder_->write(dir + "/token", token + "\n");
         }
     }
@@ -275,10 +291,20 @@ Status Keyring::add(const std::string& dir, LinkRole role, const std::vector<std
             folder_->write(dir + file, text);
         }
     }
-    FULMAR_TRY_VOID(give_token(dir));
-    return folder_->has("authority/key.pem")
-               ? issue_into(dir, {new_name(dir, role), addresses}, kCertificateDays)
-               : Done{};
+    const std::string name = new_name(dir, role);
+    FULMAR_TRY_VOID(role == LinkRole::kTenant ? grant_tenants(name) : give_token(dir));
+    return folder_->has("authority/key.pem") ? issue_into(dir, {name, addresses}, kCertificateDays) : Done{};
+}
+
+Status Keyring::grant_tenants(const std::string& name) {
+    for (const std::string& dir : dirs()) {
+        FULMAR_TRY(before, folder_->read(dir + "/roles"));
+        if (const std::string after = with_tenants(before, "*" + name.substr(name.find('.')));
+            after != before) {
+            folder_->write(dir + "/roles", after);
+        }
+    }
+    return Done{};
 }
 
 Status Keyring::renew(const std::string& dir, int days) {

@@ -52,7 +52,7 @@ class Keyring {
     [[nodiscard]] std::optional<Rotation> rotation() const;
 
     /// The first secure-dir brings an authority. Without the authority's key, a later one gets no
-    /// certificate.
+    /// certificate. The first tenant brings its role's line to each `roles`, since older drivers reject it.
     [[nodiscard]] Status add(
         const std::string& dir, LinkRole role, const std::vector<std::string>& addresses);
     /// Gives one of its own secure-dirs a new key and certificate, and the token if it has lost that.
@@ -69,6 +69,12 @@ class Keyring {
     [[nodiscard]] std::optional<secure::Certificate> judged_in(const std::string& dir) const;
     [[nodiscard]] std::string new_name(const std::string& dir, LinkRole role) const;
     [[nodiscard]] bool has_own_certificate(const std::string& dir) const;
+    /// The token opens the members' pages, so a tenant never gets it.
+    [[nodiscard]] bool is_tenant(const std::string& dir) const {
+        return granted_in(dir) == LinkRole::kTenant;
+    }
+    /// Makes each `roles` give the role of a tenant to this name.
+    [[nodiscard]] Status grant_tenants(const std::string& name);
     /// Copies another secure-dir's token, or draws the first one.
     [[nodiscard]] Status give_token(const std::string& dir);
     [[nodiscard]] Status add_first(const std::string& dir);

@@ -99,7 +99,7 @@ std::vector<std::string> notes_on(
                 "The certificate in {} lacks the IP address {}, so browsers and Prometheus refuse its https",
                 state.dir, state.address));
         }
-        if (!state.has_token) {
+        if (!state.has_token && state.role != link_role_name(LinkRole::kTenant)) {
             notes.push_back(fmt::format("{}/token is missing, so https serves only the probes: {}", state.dir,
                 state.is_own ? renew_command(options) : "copy that of another driver"));
         }

@@ -51,6 +51,8 @@ class Deployment {
     [[nodiscard]] std::optional<layout::LinkMode> round() const;
     [[nodiscard]] Result<SiteOutcome> add_to_site(LinkRole role);
     [[nodiscard]] Result<SiteOutcome> add_secure_dir(LinkRole role);
+    /// Returns what the operator must know of the tenant that was added.
+    [[nodiscard]] std::string tenant_advice();
     /// errors: that driver is denied, so its folder is of no use.
     [[nodiscard]] Status check_not_denied(const std::string& driver);
     /// errors: denying those secure-dirs would leave nobody to ask, or no quorum to answer.
@@ -176,8 +178,10 @@ Result<SiteOutcome> Deployment::add_to_site(LinkRole role) {
                     host.name, id),
                 {deploy}};
         }
-    } else if (role == LinkRole::kGateway) {
-        FULMAR_TRY_VOID(site_->role_of(name) == role ? Done{} : site_->add_gateway(name));
+    } else if (role == LinkRole::kGateway || role == LinkRole::kTenant) {
+        if (site_->role_of(name) != role) {
+            FULMAR_TRY_VOID(role == LinkRole::kTenant ? site_->add_tenant(name) : site_->add_gateway(name));
+        }
         outcome = {fmt::format("'{}' has a login and a folder", name),
             {deploy, fmt::format("{} {} MACHINE", deploy, name)}};
     } else {
@@ -195,9 +199,22 @@ Result<SiteOutcome> Deployment::add_to_site(LinkRole role) {
     return outcome;
 }
 
+std::string Deployment::tenant_advice() {
+    const site::Keyring ring = keyring();
+    const auto dir = ring.dir_of(options_.name);
+    const auto facts = dir ? ring.certificate_in(*dir) : std::nullopt;
+    const std::string name = facts ? facts->subject.name : options_.name;
+    return fmt::format(
+        ". Its gateways' names must begin with '{}.'. Upgrade first: older drivers reject a file `roles` that names tenants, and the log needs `fulmar cluster upgrade`{}",
+        name.substr(0, name.find('.')),
+        site_ ? "" : ". Then give the members their changed `roles`, and set `secure` to require");
+}
+
 Result<SiteOutcome> Deployment::add() {
     const LinkRole role = find_link_role(options_.role).value_or(LinkRole::kReader);
-    return site_ ? add_to_site(role) : add_secure_dir(role);
+    FULMAR_TRY(outcome, site_ ? add_to_site(role) : add_secure_dir(role));
+    outcome.text += role == LinkRole::kTenant ? tenant_advice() : "";
+    return outcome;
 }
 
 Result<SiteOutcome> Deployment::renew() {
@@ -407,7 +424,7 @@ Run add_secure(CLI::App& app) {
     auto* adding = add("add", "add a driver's folder, with a key and a certificate", &Deployment::add);
     adding->add_option("ROLE", options->role, "what the driver may do")
         ->required()
-        ->check(CLI::IsMember({"member", "gateway", "operator", "reader"}));
+        ->check(CLI::IsMember({"member", "gateway", "operator", "reader", "tenant"}));
     adding
         ->add_option("NAME", options->name, "its name; for a member of `fulmar init`, its HOST or HOST:PORT")
         ->required();
@@ -416,7 +433,9 @@ Run add_secure(CLI::App& app) {
         ->allow_extra_args(false)
         ->check(
             [](const std::string& text) { return site::is_ip_address(text) ? "" : "it is no IP address"; });
-    adding->footer("In the folder of `fulmar init`, it adds the login and the settings too.");
+    adding->footer(
+        "In the folder of `fulmar init`, it adds the login and the settings too. Upgrade all drivers before\n"
+        "you add the first tenant, since older ones reject that role.");
 
     auto* renewing =
         add("renew", "replace keys and certificates, except those of another authority", &Deployment::renew);

@@ -222,6 +222,16 @@ Status Site::add_gateway(const std::string& gateway) {
     return Done{};
 }
 
+Status Site::add_tenant(const std::string& tenant) {
+    if (round() != layout::LinkMode::kRequire) {
+        return fail(ErrorCode::kGeneric,
+            "a tenant needs sealed links, and this deployment still takes plain packets: go on with `fulmar secure round` up to require");
+    }
+    FULMAR_TRY_VOID(add_gateway(tenant));
+    folder_->write(tenant + kTenantMark, "This folder's driver has the role of a tenant.\n");
+    return Done{};
+}
+
 Status Site::admit_application(const std::string& gateway) {
     folder_->write(
         gateway + kApplicationMark, "This gateway's login may run the application of the same name.\n");

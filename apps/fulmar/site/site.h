@@ -36,6 +36,8 @@ class Site {
     [[nodiscard]] Result<std::string> put_build(const Build& build);
     [[nodiscard]] std::vector<std::string> builds_of(const std::string& application) const;
     [[nodiscard]] Status add_gateway(const std::string& gateway);
+    /// A tenant's folder is like a gateway's. errors: also if the site does not require sealed links.
+    [[nodiscard]] Status add_tenant(const std::string& tenant);
     /// Lets a gateway's login run the application of the same name, on the gateway's machines.
     [[nodiscard]] Status admit_application(const std::string& gateway);
     /// A user is an operator or a reader, whose folder is handed out and not installed.
@@ -66,6 +68,7 @@ class Site {
     static constexpr std::size_t kKeyBytes = 32;
     /// A gateway's folder has this file after admit_application().
     static constexpr const char* kApplicationMark = "/application";
+    static constexpr const char* kTenantMark = "/tenant";
 
     [[nodiscard]] std::vector<std::string> hosts() const;
     /// Returns the path of a file that a machine gets in /etc/fulmar/NAME.

@@ -82,6 +82,9 @@ std::optional<LinkRole> Site::role_of(const std::string& machine) const {
     if (!folder_->has(machine + "/install")) {
         return std::nullopt;
     }
+    if (folder_->has(machine + kTenantMark)) {
+        return LinkRole::kTenant;
+    }
     return is_host_folder(machine) ? LinkRole::kMember
            : machine == "backup"   ? LinkRole::kReader
                                    : LinkRole::kGateway;
@@ -123,9 +126,10 @@ Status Site::seal_machine(const std::string& machine, LinkRole role) {
         }
         FULMAR_TRY_VOID(
             folder_->change(fmt::format("{}/etc/{}", machine, file), [&](const std::string& text) {
-                return role == LinkRole::kMember    ? sealed_member(text, round(), installed)
-                       : role == LinkRole::kGateway ? sealed_toml(text, round(), installed, true)
-                                                    : sealed_backup(text, round(), installed);
+                return role == LinkRole::kMember ? sealed_member(text, round(), installed)
+                       : role == LinkRole::kGateway || role == LinkRole::kTenant
+                           ? sealed_toml(text, round(), installed, true)
+                           : sealed_backup(text, round(), installed);
             }));
     }
     return Done{};

@@ -17,6 +17,7 @@
 #include "apps/fulmar/start/verbs.h"
 #include "base/printable.h"
 #include "base/text_encoding.h"
+#include "client/link_state.h"
 #include "fulmar/requester.h"
 
 namespace fulmar::cli {
@@ -84,6 +85,15 @@ class Sender {
     }
 
   private:
+    /// A tenant's names begin with the first part of its driver's name.
+    [[nodiscard]] std::string gateway_name() const {
+        const CountersReader counters = (*client_)->counters();
+        const std::string driver = client::own_link_name(counters);
+        return client::own_link_role(counters) == LinkRole::kTenant
+                   ? driver.substr(0, driver.find('.')) + ".send"
+                   : "send";
+    }
+
     Status connect() {
         FULMAR_TRY(client, ToolClient::open(options_.common, "send"));
         FULMAR_TRY(session, options_.login.session_options(*client, "send"));
@@ -93,7 +103,7 @@ class Sender {
                                       .channel = session.egress_channel,
                                       .connect_timeout = options_.login.timeout(),
                                       .credentials = session.credentials},
-                                  .name = "send",
+                                  .name = gateway_name(),
                                   .application = options_.application,
                                   .shares_name = true,
                                   .gives_up = stop_requested}));

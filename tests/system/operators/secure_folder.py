@@ -98,6 +98,20 @@ class SecureFolder(SystemTest):
             openssl('verify', '-x509_strict', '-purpose', purpose, '-attime', time, '-verify_ip', '10.0.0.11',
                     '-CAfile', host / 'authority.pem', host / 'certificate.pem')
 
+    def test_the_first_tenant_brings_its_role_and_never_gets_the_token(self):
+        self.init()
+        roles = self.dir_of('host0') / 'roles'
+        self.assertNotIn('tenant', roles.read_text(), 'older drivers would reject the file')
+        added = self.attempt('add', 'tenant', 'Acme')
+        self.assertIn("must begin with 'acme.'. Upgrade first", ' '.join(added.stdout.split()), added.output())
+        self.secure('add', 'tenant', 'other')
+        self.assertEqual(roles.read_text().count('tenant   *.tenant.my-orders\n'), 1)
+        self.secure('renew')
+        self.secure('renew', '--token')
+        self.assertEqual(self.drivers('role')['Acme'], 'tenant')
+        self.assertFalse((self.dir_of('Acme') / 'token').exists())
+        self.assertNotIn('token is missing', self.notes())
+
     def test_a_host_is_added_with_the_settings_of_the_others(self):
         self.init()
         file = self.top / 'host0/etc/fulmar-node-My_Orders.toml'
