@@ -318,8 +318,9 @@ int DriverCore::poll_active_streams(Instant now) {
     return work;
 }
 
+/// A packet counts once, because the conductor's work does not grow with its destinations.
 std::int64_t DriverCore::bytes_moved() const {
-    return system_[SystemCounter::kBytesSent].get_relaxed() +
+    return system_[SystemCounter::kBytesSent].get_relaxed() - sender_->copied_bytes() +
            system_[SystemCounter::kBytesReceived].get_relaxed();
 }
 

@@ -264,9 +264,14 @@ int Sender::transmit(Instant now, transport::NetworkPublication& publication) {
                endpoint.destinations == nullptr) {
         expected_ = &publication;
     }
-    const std::size_t taken = endpoint.destinations == nullptr
-                                  ? endpoint.transport.queue->send(now, batch_.packets())
-                                  : send_to_all(now, endpoint, batch_.packets());
+    std::size_t taken = 0;
+    if (endpoint.destinations == nullptr) {
+        taken = endpoint.transport.queue->send(now, batch_.packets());
+        context_.system[SystemCounter::kBytesSent].increment_relaxed(bytes_of(batch_.packets().first(taken)));
+    } else {
+        taken = send_to_all(now, endpoint, batch_.packets());
+        copied_bytes_ -= bytes_of(batch_.packets().first(taken));
+    }
     publication.on_transmitted(now, batch_, taken);
     if (endpoint.transport.binding->is_unreachable && !endpoint.has_group()) [[unlikely]] {
         publication.on_unreachable();
@@ -278,11 +283,6 @@ int Sender::transmit(Instant now, transport::NetworkPublication& publication) {
         was_send_short_ = true;
         context_.system[SystemCounter::kShortSends].increment_shared();
     }
-    std::int64_t bytes = 0;
-    for (std::size_t p = 0; p < taken; ++p) {
-        bytes += batch_.packets()[p].length;
-    }
-    context_.system[SystemCounter::kBytesSent].increment_relaxed(bytes);
     return static_cast<int>(taken);
 }
 

@@ -77,6 +77,8 @@ class Sender {
     bool send_expected(Instant now);
     /// When a status message last connected a publication.
     [[nodiscard]] Instant last_connection() const { return last_connection_; }
+    /// By how much the bytes sent exceed what they would be if each publication had one destination.
+    [[nodiscard]] std::int64_t copied_bytes() const { return copied_bytes_; }
 
     /// A datagram for one of our endpoints; also called by the receiver when both share a queue (and thread).
     void on_datagram(
@@ -106,6 +108,13 @@ class Sender {
     void answer_bell();
     void rest(Instant now, transport::NetworkPublication& publication, Instant until);
     int look_for_claims(Instant now, const Receiver* neighbour);
+    [[nodiscard]] static std::int64_t bytes_of(std::span<const port::TxPacket> packets) {
+        std::int64_t bytes = 0;
+        for (const port::TxPacket& packet : packets) {
+            bytes += packet.length;
+        }
+        return bytes;
+    }
     using Destinations = std::span<const transport::DestinationTracker::Destination>;
     std::size_t send_to_all(
         Instant now, SendChannelEndpoint& endpoint, std::span<const port::TxPacket> packets);
@@ -137,6 +146,7 @@ class Sender {
     std::int32_t cycles_sent_ = 0;  ///< since the queues were looked at
     Instant next_costly_look_;
     std::size_t destination_turn_ = 0;
+    std::int64_t copied_bytes_ = 0;
     Instant next_destination_check_;
     Instant next_refusal_report_;
     std::uint64_t seats_ = 0;

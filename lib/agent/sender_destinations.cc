@@ -108,6 +108,9 @@ std::size_t Sender::send_copies(
             packet += destination == first ? 1 : 0;
         }
         const std::size_t taken = transport.queue->send(now, copies_);
+        const std::int64_t bytes = bytes_of(std::span(copies_).first(taken));
+        context_.system[layout::SystemCounter::kBytesSent].increment_relaxed(bytes);
+        copied_bytes_ += bytes;
         sent += taken;
         if (taken < copies_.size()) {
             break;

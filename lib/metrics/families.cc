@@ -42,7 +42,8 @@ constexpr Family long_cycles(std::string_view agent) {
 
 /// By id.
 constexpr std::array<Family, static_cast<std::size_t>(layout::SystemCounter::kCount)> kSystem{{
-    counter("fulmar_sent_bytes_total", "Bytes that were sent in datagrams."),
+    counter("fulmar_sent_bytes_total",
+        "Bytes of streams that were sent in datagrams, once for each destination."),
     counter("fulmar_received_bytes_total", "Bytes that were received in datagrams."),
     full_queue("receiver"),
     full_queue("sender"),

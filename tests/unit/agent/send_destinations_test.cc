@@ -60,6 +60,32 @@ TEST_CASE("agent: a manual publication sends to the destinations it has") {
     CHECK(cast.third.client.count(layout::EventType::kUnavailableImage) == 1);
 }
 
+TEST_CASE("agent: the bytes sent count a packet once for each destination") {
+    Cast cast;
+    cast.second.subscribe(kSecondReceiver);
+    cast.third.subscribe(kThird);
+    cast.publish(kManual);
+    const auto sent = [&cast] { return system_counter(*cast.sending, layout::SystemCounter::kBytesSent); };
+    const auto received = [](const Listener& listener) {
+        return system_counter(*listener.driver, layout::SystemCounter::kBytesReceived);
+    };
+    cast.run(milliseconds(500));
+    CHECK(sent() == 0);
+
+    cast.add(kSecondReceiver);
+    cast.add(kThird);
+    cast.second.await_image(cast.all());
+    cast.third.await_image(cast.all());
+    cast.run();
+    const std::int64_t sent_before = sent();
+    const std::int64_t received_before = received(cast.second) + received(cast.third);
+    const std::int64_t length = cast.offer();
+    REQUIRE(length > 0);
+    cast.run();
+    CHECK(sent() - sent_before >= 2 * length);
+    CHECK(sent() - sent_before == received(cast.second) + received(cast.third) - received_before);
+}
+
 TEST_CASE(
     "agent: the slowest receiver, of all, of a tag or of a quorum, holds a publication back where it is "
     "asked for, and none a free one") {
