@@ -69,6 +69,7 @@ struct ReceiverCommand {
         kStopResponding,    ///< image: whoever asked has heard it
         kRequestSetup,      ///< endpoint, stream_id, session_id
         kMoveControl,       ///< transport, address: its control address's name means another one now
+        kTellNoSpace,       ///< endpoint, stream_id, session_id, reason, address: of the stream's sender
     };
     Kind kind = Kind::kAddEndpoint;
     bool has_session = false;
@@ -102,6 +103,8 @@ enum class SenderEvent : std::int32_t {
     kResponseNamed,      ///< ResponseNamed
     kResponseConnected,  ///< ResponseConnected
     kReceiverRefused,    ///< ReceiverRefused
+    /// ReceiverWithoutSpace
+    kReceiverWithoutSpace,
 };
 
 /// A receiver rejected a publication. The reason follows it in the record.
@@ -133,6 +136,11 @@ struct ResponseConnected {
 /// A publication with control-mode=dynamic has no room for a further receiver.
 struct ReceiverRefused {
     port::Endpoint control;
+};
+
+/// A receiver's driver has no space for a log buffer. Its words follow in the record.
+struct ReceiverWithoutSpace {
+    port::Endpoint source;
 };
 
 /// The sender and the receiver each report one refusal in this time.

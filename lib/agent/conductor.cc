@@ -145,6 +145,10 @@ int Conductor::poll_resource(Instant now) {
             services_.log_error(
                 ErrorCode::kStorageSpace, "space for logs is running low in " + services_.logs.root());
         }
+        if (task->kind == ResourceTask::Kind::kCreateLog && task->error &&
+            task->error->code == ErrorCode::kStorageSpace) {
+            services_.shortages.on_no_space(task->length);
+        }
         if (PendingAdd* add = pending_.find_by_task(task->id)) {
             on_add_result(*add, *task);
         } else if (!send_endpoints_.on_resolved(*task) && !receive_endpoints_.on_resolved(*task) &&
@@ -253,6 +257,9 @@ void Conductor::on_timer(Instant now) {
     subscriber_links_.check_untethered(now);
     subscriber_links_.add_waiting();
     check_for_blocked_command(now);
+    if (services_.shortages.on_timer(now)) {
+        images_.tell_senders_of_no_space();
+    }
     if (services_.commands.corruptions() != ring_corruptions_) {
         ring_corruptions_ = services_.commands.corruptions();
         services_.log_error(ErrorCode::kMalformedCommand, "invalid records in the command ring were skipped");
@@ -299,13 +306,21 @@ void Conductor::on_sender_event(std::int32_t type, std::span<const std::byte> re
             break;
         case SenderEvent::kResponseNamed: on_response_named(take(ResponseNamed{})); break;
         case SenderEvent::kResponseConnected: on_response_connected(take(ResponseConnected{})); break;
-        case SenderEvent::kReceiverRefused:
+        case SenderEvent::kReceiverWithoutSpace: {
+            const port::Endpoint source = take(ReceiverWithoutSpace{}).source;
+            services_.shortages.on_peer_without_space(
+                source, {reinterpret_cast<const char*>(record.data()), record.size()});
+            break;
+        }
+        case SenderEvent::kReceiverRefused: {
+            const port::Endpoint control = take(ReceiverRefused{}).control;
+            services_.shortages.on_receiver_refused(control);
             services_.log_refusal(ErrorCode::kGeneric,
-                "a receiver was refused, because the control address " +
-                    port::to_string(take(ReceiverRefused{}).control) + " has the limit of " +
-                    std::to_string(transport::DestinationTracker::kDestinationsMax) +
+                "a receiver was refused, because the control address " + port::to_string(control) +
+                    " has the limit of " + std::to_string(transport::DestinationTracker::kDestinationsMax) +
                     " receivers; use a further control address, or multicast");
             break;
+        }
     }
 }
 

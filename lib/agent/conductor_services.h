@@ -21,6 +21,7 @@
 #include "agent/port_counters.h"
 #include "agent/port_table.h"
 #include "agent/resource.h"
+#include "agent/shortages.h"
 #include "base/prng.h"
 #include "layout/link_counters.h"
 #include "observe/counters.h"
@@ -82,6 +83,7 @@ class ConductorServices {
           to_sender(context.to_sender, system[layout::SystemCounter::kSenderProxyFails]),
           to_receiver(context.to_receiver, system[layout::SystemCounter::kReceiverProxyFails]),
           logs(options, resources, system),
+          shortages(*context.counters, logs.root(), context.clock->epoch_ms()),
           final_losses(*context.loss_report, *context.errors, *context.clock),
           prng(context.seed, 1),
           clock_(context.clock),
@@ -121,9 +123,13 @@ class ConductorServices {
     void add_to_history(std::int32_t type, std::span<const std::byte> message) {
         history_->add(type, clock_->epoch_ns(), message);
     }
-    /// Once for a log that waits for pages.
+    /// Shows that a log waits for pages, and logs that once.
     void report_space(LogFile& log, bool lacks_space) {
-        if (lacks_space && !log.lacks_space) {
+        if (!lacks_space) {
+            return;
+        }
+        shortages.on_no_space(std::ssize(log.mapping->bytes()));
+        if (!log.lacks_space) {
             log_error(ErrorCode::kStorageSpace,
                 log.path + " gets no more pages, and its stream waits for them: free some space there");
             log.lacks_space = true;
@@ -156,6 +162,7 @@ class ConductorServices {
     Outbox<SenderQueue, SenderCommand> to_sender;
     Outbox<ReceiverQueue, ReceiverCommand> to_receiver;
     LogFiles logs;
+    Shortages shortages;
     FinalLosses final_losses;
     base::Prng prng;
 

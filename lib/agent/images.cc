@@ -49,6 +49,27 @@ void Images::tell_failed(ReceiveChannelEndpoint& endpoint, const wire::Setup& se
     services_.to_receiver.send(command);
 }
 
+void Images::tell_no_space(ReceiveChannelEndpoint& endpoint, std::int32_t stream_id, std::int32_t session_id,
+    const port::Endpoint& sender) {
+    ReceiverCommand command;
+    command.kind = ReceiverCommand::Kind::kTellNoSpace;
+    command.endpoint = &endpoint;
+    command.stream_id = stream_id;
+    command.session_id = session_id;
+    command.address = sender;
+    command.reason = services_.shortages.notice();
+    services_.to_receiver.send(command);
+}
+
+void Images::tell_senders_of_no_space() {
+    for (const auto& image : images_) {
+        if (image->phase == ImageState::Phase::kActive) {
+            tell_no_space(
+                *image->endpoint, image->stream_id, image->session_id, image->core->options().control);
+        }
+    }
+}
+
 bool Images::has_all_sessions(const ReceiveChannelEndpoint& endpoint, std::int32_t stream_id) const {
     std::int64_t room = services_.options.stream_session_limit;
     if (std::cmp_less(images_.size() + pending_.size(), room)) {
@@ -236,6 +257,9 @@ bool Images::on_log_created(Instant now, ResourceTask& task) {
     if (task.error || !wanted) {
         if (task.error) {
             services_.log_error(task.error->code, task.error->message);
+            if (task.error->code == ErrorCode::kStorageSpace) {
+                tell_no_space(endpoint, pending.setup.stream_id, pending.setup.session_id, pending.source);
+            }
         }
         services_.logs.remove(log);
         tell_failed(endpoint, pending.setup);
@@ -416,7 +440,7 @@ void Images::release(ImageState& image) {
 bool Images::advance(Instant now, ImageState& image) {
     switch (image.phase) {
         case ImageState::Phase::kActive:
-            services_.report_space(image.log, image.core->lacked_space());
+            services_.report_space(image.log, image.core->take_lack_of_space());
             show_hindrance(now, image);
             if (image.core->state() == Image::State::kLinger) {
                 if (const SubscriptionState* reader = links_.oldest_reader(SubscribedStream(image))) {

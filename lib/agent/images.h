@@ -53,6 +53,8 @@ class Images {
     void reject(ImageState& image, std::string_view reason);
 
     void report_losses();
+    /// Tells the sender of each image that this driver lacks space. It may be waiting for a stream back.
+    void tell_senders_of_no_space();
     /// Advances the life cycles of images, of many some in turn. Returns work done.
     int reap(Instant now);
 
@@ -80,6 +82,8 @@ class Images {
     [[nodiscard]] bool has_all_sessions(const ReceiveChannelEndpoint& endpoint, std::int32_t stream_id) const;
     [[nodiscard]] bool has_image(const ReceiveChannelEndpoint& endpoint, const wire::Setup& setup) const;
     void tell_failed(ReceiveChannelEndpoint& endpoint, const wire::Setup& setup);
+    void tell_no_space(ReceiveChannelEndpoint& endpoint, std::int32_t stream_id, std::int32_t session_id,
+        const port::Endpoint& sender);
     [[nodiscard]] transport::ReceiveWindow::Options window_rules(
         const PendingImage& pending, const config::ChannelParams& asked) const;
     void show_hindrance(Instant now, const ImageState& image);

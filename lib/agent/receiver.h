@@ -107,6 +107,7 @@ class Receiver {
         std::int32_t stream_id, const port::Endpoint& to);
     Instant request_setups(Instant now);
     void request_setup(Instant now, const ReceiverCommand& command);
+    void tell_no_space(Instant now, const ReceiverCommand& command);
     void add_transport(Instant now, ReceiveTransport& transport);
     void remove_transport(ReceiveTransport& transport);
     void remove_endpoint(ReceiveChannelEndpoint& endpoint);

@@ -1,6 +1,7 @@
 // What the conductor tells the receiver: endpoints and their transports, interest, images and their
 // subscribers.
 #include <algorithm>
+#include <array>
 #include <memory>
 
 #include "agent/call_relay.h"
@@ -54,12 +55,34 @@ void Receiver::execute(Instant now, const ReceiverCommand& command) {
         case Kind::kRespond: command.image->respond(command.session_id); break;
         case Kind::kStopResponding: command.image->stop_responding(); break;
         case Kind::kRequestSetup: request_setup(now, command); break;
+        case Kind::kTellNoSpace: tell_no_space(now, command); break;
         case Kind::kMoveControl:
             command.transport->control = command.address;
             command.transport->next_setup_request = now;
             command.transport->setup_backoff.reset();
             break;
     }
+}
+
+/// The ERR frame has a receiver id that the sender does not know. So no sender takes it for a rejection, and
+/// those of other versions ignore it. With several transports, the way back to the sender is not known.
+void Receiver::tell_no_space(Instant now, const ReceiverCommand& command) {
+    const ReceiveChannelEndpoint& endpoint = *command.endpoint;
+    if (endpoint.polled.size() != 1 || endpoint.polled.front()->is_multicast()) {
+        return;
+    }
+    ReceiveTransport& transport = *endpoint.polled.front();
+    std::array<std::byte, wire::kErrorHeaderLength + wire::kErrorTextMax> frame;
+    const std::int32_t length =
+        wire::write_error(frame.data(), {.session_id = command.session_id,
+                                            .stream_id = command.stream_id,
+                                            .receiver_id = ~endpoint.receiver_id,
+                                            .error_code = static_cast<std::int32_t>(ErrorCode::kStorageSpace),
+                                            .text = command.reason});
+    const port::TxPacket packet{
+        frame.data(), static_cast<std::uint32_t>(length), transport.binding.get(), command.address};
+    (void)transport.queue->send(now, {&packet, 1});
+    context_.system[SystemCounter::kErrorFramesSent].increment_relaxed();
 }
 
 void Receiver::add_transport(Instant now, ReceiveTransport& transport) {

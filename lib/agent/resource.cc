@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/plant.h"
+#include "layout/shortage_counters.h"
 
 namespace fulmar::agent {
 
@@ -28,9 +29,7 @@ bool take_first_pages(ResourceTask& task) {
 void make_file(port::MemoryMap& memory, ResourceTask& task) {
     const std::int64_t usable = memory.usable_space(task.path);
     if (task.check_space && usable < task.length) {
-        task.error = Error{ErrorCode::kStorageSpace,
-            "insufficient space for " + task.path + ": " + std::to_string(task.length) +
-                " bytes needed; free some space there, or lower the publication's term-length"};
+        task.error = Error{ErrorCode::kStorageSpace, "insufficient space for " + task.path};
         return;
     }
     task.space_is_low = usable - task.length < task.low_space;
@@ -75,6 +74,11 @@ void execute_file(port::MemoryMap& memory, ResourceTask& task) {
         make_file(memory, task);
         if (task.error) {
             drop_file_name(task.error->message, task.path);
+            if (task.error->code == ErrorCode::kStorageSpace) {
+                task.error->message += ": " + std::to_string(task.length) +
+                                       " bytes needed; lower the publication's term-length, " +
+                                       std::string(layout::kSpaceRemedy);
+            }
         }
     } else {
         delete_file(memory, task);

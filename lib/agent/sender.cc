@@ -432,6 +432,10 @@ void Sender::on_datagram(
             auto* publication = find(error.session_id, error.stream_id);
             if (publication != nullptr && publication->on_error(error)) {
                 report_rejection(endpoint, *publication, error, packet.source);
+            } else if (publication != nullptr && now >= next_space_report_ &&
+                       error.error_code == static_cast<std::int32_t>(ErrorCode::kStorageSpace)) {
+                next_space_report_ = now + kRefusalReportInterval;
+                report(SenderEvent::kReceiverWithoutSpace, ReceiverWithoutSpace{packet.source}, error.text);
             }
             break;
         }

@@ -149,6 +149,7 @@ class Sender {
     std::int64_t copied_bytes_ = 0;
     Instant next_destination_check_;
     Instant next_refusal_report_;
+    Instant next_space_report_;
     std::uint64_t seats_ = 0;
     std::uint64_t additions_ = 0;
     bool was_send_short_ = false;  ///< since the last sleep

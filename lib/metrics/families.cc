@@ -12,6 +12,7 @@
 #include "layout/path_counters.h"
 #include "layout/placement.h"
 #include "layout/port_counters.h"
+#include "layout/shortage_counters.h"
 #include "sequencer/client/gateway/gateway_trouble_counter.h"
 #include "sequencer/client/process_counters.h"
 
@@ -283,6 +284,14 @@ constexpr std::array kTyped{
     Typed{types::kSteadyLoss,
         gauge("fulmar_steady_loss_percent",
             "Share of its packets that a stream loses however small its window is, or 0.")},
+    Typed{
+        types::kSpaceLacking, gauge("fulmar_space_lacking_bytes",
+                                  "Length of a stream's buffer for which shared memory has no space, or 0.")},
+    Typed{types::kPeerLacksSpace, gauge("fulmar_peer_lacks_space",
+                                      "1 while a driver to which this one sends has no space for a buffer.")},
+    Typed{types::kFullControlPort,
+        gauge("fulmar_full_control_port",
+            "Port of a control address that refuses receivers because it has 256, or 0.")},
     Typed{layout::counter_type::kPlacement,
         gauge("fulmar_placement",
             "Of a party: 1 for DPDK through the kernel or 2 for bypass, plus 4 if it spins, plus 8 if it shares "

@@ -180,8 +180,12 @@ class Image {
                    consumed_position() < rebuild_position());
     }
     [[nodiscard]] bool is_end_of_stream() const { return end_of_stream_.load(std::memory_order_acquire); }
-    /// Packets were dropped since the log's file got no more pages. relaxed: it tells of nothing else.
-    [[nodiscard]] bool lacked_space() const { return lacked_space_.load(std::memory_order_relaxed); }
+    /// Whether packets were dropped since the last call, because the log's file got no more pages.
+    /// relaxed: it tells of nothing else.
+    [[nodiscard]] bool take_lack_of_space() {
+        return lacked_space_.load(std::memory_order_relaxed) &&
+               lacked_space_.exchange(false, std::memory_order_relaxed);
+    }
     /// relaxed: it tells of nothing else.
     [[nodiscard]] Hindrance hindrance() const { return hindrance_.load(std::memory_order_relaxed); }
     /// The share of its latest packets that was lost. relaxed: it tells of nothing else.

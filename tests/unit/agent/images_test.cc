@@ -235,6 +235,37 @@ TEST_CASE("agent: without space no image comes, and it is logged and tried again
     (void)pair.await_image();
 }
 
+TEST_CASE(
+    "agent: both drivers show that the receiver lacks space, and no client takes that for a rejection") {
+    Pair pair;
+    const auto counter = [](const DriverCore& driver, std::int32_t type) {
+        return find_counter(driver, type, 0).value();
+    };
+    using layout::counter_type::kPeerLacksSpace, layout::counter_type::kSpaceLacking;
+    pair.subscribe();
+    pair.publish();
+    SUBCASE("it cannot make the image") {
+        pair.world.memory.set_space_max(0);
+    }
+    SUBCASE("it has the image, and cannot make a stream back") {
+        (void)pair.await_image();
+        pair.world.memory.set_space_max(0);
+        pair.subscriber.add_publication("aeron:udp?endpoint=10.77.0.1:40124", kStream);
+    }
+    pair.run(seconds(2));
+    CHECK(counter(*pair.receiver, kSpaceLacking).value > 3 * kTermLength);
+    CHECK(layout::directory_in_label(counter(*pair.receiver, kSpaceLacking).label) == "/driver1");
+    CHECK(counter(*pair.sender, kSpaceLacking).value == 0);
+    CHECK(counter(*pair.sender, kPeerLacksSpace).value == 1);
+    CHECK(counter(*pair.sender, kPeerLacksSpace).label.starts_with("the driver at 10.77.0.2:40123 says"));
+    CHECK(pair.publisher.count(layout::EventType::kPublicationError) == 0);
+
+    pair.world.memory.set_space_max(INT64_MAX);
+    pair.run(Shortages::kShownFor + seconds(4));
+    CHECK(counter(*pair.receiver, kSpaceLacking).value == 0);
+    CHECK(counter(*pair.sender, kPeerLacksSpace).value == 0);
+}
+
 TEST_CASE("agent: a window larger than asked for is never advertised") {
     Pair pair;
     pair.publish("|term-length=64k");

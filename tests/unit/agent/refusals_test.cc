@@ -111,6 +111,12 @@ TEST_CASE("agent: a receiver is logged for which a control address has no room")
     }
     world.run({driver.get()}, milliseconds(2));
     CHECK(entries_with(*driver, "10.77.0.1:40123 has the limit of 256 receivers") == 1);
+    const auto full_port = [&driver] {
+        return find_counter(*driver, layout::counter_type::kFullControlPort, 0).value().value;
+    };
+    CHECK(full_port() == 40123);
+    world.run({driver.get()}, Shortages::kShownFor + seconds(3), milliseconds(100));
+    CHECK(full_port() == 0);
 }
 
 TEST_CASE("agent: the sender's driver logs why an image was rejected, in one line") {
