@@ -139,6 +139,9 @@ class MemberJudge {
         if (of_.has_differences) {
             add(Kind::kMembersDiffer);
         }
+        if (of_.no_space) {
+            found_.push_back(*of_.no_space);
+        }
         if (of_.has_lost_clients) {
             const auto other = std::ranges::find(of_.peers, Standing::kVoter, &PeerHealth::standing);
             add(Kind::kClientsLost).with("other", other == of_.peers.end() ? "" : std::to_string(other->id));
@@ -161,6 +164,12 @@ class MemberJudge {
         }
         if (peer.has(kSignDiskLow)) {
             add(Kind::kDiskLow, peer.id);
+        }
+        if (peer.has(kSignFeedFull)) {
+            add(Kind::kFeedFull, peer.id);
+        }
+        if (peer.has(kSignNoSpace)) {
+            found_.push_back({Kind::kNoSpace, std::to_string(peer.id)});
         }
     }
 

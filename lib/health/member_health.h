@@ -69,7 +69,9 @@ enum Sign : std::uint8_t {
     kSignRanInMemory = 4,
     kSignSought = 8,
     kSignStopped = 16,
-    kSignStalled = 32
+    kSignStalled = 32,
+    kSignFeedFull = 64,
+    kSignNoSpace = 128,
 };
 
 /// Why a leader that has work waiting commits none. The numbers are in counters.
@@ -151,6 +153,12 @@ struct MemberHealth {
     bool has_lost_clients = false;
     /// This member leads and has no live session, and its answers reach no client that asks for one.
     bool are_answers_lost = false;
+    /// The setting `max-sessions` while this member leads and has that many, or else 0.
+    std::int64_t sessions_full_at = 0;
+    /// This member's feed has lately refused a reader, because it has too many.
+    bool is_feed_full = false;
+    /// The trouble of this member's driver while that lacks space. Its counters are the driver's own.
+    std::optional<health::Trouble> no_space;
     /// The address at which clients reach this member is gone, or its interface has no link.
     bool lacks_ingress = false;
     bool is_sought = false;  ///< This member does not lead, and clients look for a leader here.
@@ -254,6 +262,9 @@ struct HealthFact {
 inline void add_free_space(health::Trouble& trouble, const MemberHealth& of) {
     trouble.with("free", of.disk_free < 0 ? "" : base::size_text(of.disk_free));
 }
+inline void add_session_limit(health::Trouble& trouble, const MemberHealth& of) {
+    trouble.with("limit", of.sessions_full_at);
+}
 inline void add_snapshot_failure(health::Trouble& trouble, const MemberHealth& of) {
     trouble.with("reason", of.snapshot_failure.substr(0, kSnapshotFailureMax));
 }
@@ -315,6 +326,11 @@ inline constexpr auto kHealthFacts = std::to_array<HealthFact>({
         {.states = kStallNames}},
     {&MemberHealth::are_answers_lost, 7562, "Cluster answers lost", "fulmar_cluster_answers_lost",
         "1 while a leader's answers reach none of the clients that ask for a session."},
+    {&MemberHealth::sessions_full_at, 7563, "Cluster sessions full", "fulmar_cluster_sessions_full",
+        "The setting `max-sessions` while a leader has that many, or else 0.",
+        {.trouble = health::Kind::kSessionsFull, .add_figures = add_session_limit}},
+    {&MemberHealth::is_feed_full, 7564, "Cluster feed full", "fulmar_cluster_feed_full",
+        "1 while a member's feed refuses readers because it has 256.", {.trouble = health::Kind::kFeedFull}},
 });
 
 /// Returns the type id of a field's counter. It does not compile for a field without a row.

@@ -1,5 +1,6 @@
 /// Makes a row of `fulmar top` for each trouble of a driver's network: a small socket buffer, a small MTU,
-/// steady loss or an address conflict. A failed reload of the configuration gets such a row too.
+/// steady loss or an address conflict. A failed reload of the configuration gets such a row too, and so does
+/// full shared memory.
 /// threads: pure functions.
 #pragma once
 
@@ -7,7 +8,9 @@
 #include <vector>
 
 #include "health/path_troubles.h"
+#include "health/space_trouble.h"
 #include "metrics/look.h"
+#include "metrics/member_reading.h"
 #include "metrics/severity.h"
 
 namespace fulmar::metrics {
@@ -30,6 +33,11 @@ struct PathRow {
                             : trouble->kind == health::Kind::kAddressConflict ? "address"
                                                                               : "configuration"});
             add_trouble(rows.back(), *trouble, look);
+        } else if (counter.type_id == layout::counter_type::kSpaceLacking && counter.value > 0) {
+            const std::vector<MemberReading> members = read_members(look);
+            const std::string member = members.size() == 1 ? std::to_string(members.front().health.id) : "";
+            rows.push_back({"shared memory"});
+            add_trouble(rows.back(), health::space_trouble(counter.value, counter.label, member), look);
         }
     }
     return rows;

@@ -73,7 +73,7 @@ constexpr std::array kListedFamilies{
     source_gauge(of_sequencer::kLastOfReplicas, "fulmar_sequencer_application_last_of_replicas",
         "The replicas that an application has had while only one of them is left, or else 0."),
     member_gauge(of_service::kPeerSigns, "fulmar_cluster_peer_signs",
-        "Sum of what another member reports: 1 low disk, 2 lost ingress, 4 durability memory, 8 sought by clients, 16 service stopped, 32 leader stalled."),
+        "Sum of what another member reports: 1 low disk, 2 lost ingress, 4 durability memory, 8 sought by clients, 16 service stopped, 32 leader stalled, 64 feed full, 128 shared memory full."),
     member_gauge(of_service::kCause, "fulmar_cluster_cause_age_seconds",
         "How long a member has seen the cause that `fulmar status` names. It is missing while there is none.",
         kNanoseconds),

@@ -1030,3 +1030,39 @@ tests:
             exp_annotations:
               summary: "a keeps refusing a known peer (denied)."
               description: Its output has the peer's name and address, and says what helps.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_space_lacking_bytes{instance="a"}', values: '0x30 790528x1 0x12'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarSharedMemoryFull}
+      - eval_time: 3m
+        alertname: FulmarSharedMemoryFull
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: The driver watched by a has no space for a stream's buffer.
+              description: Enlarge its `/dev/shm`, or free some space there. `fulmar errors` names the directory and the size.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_sessions_full{instance="a",cluster="0",member="1"}', values: '0x30 4096x1 0x12'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterSessionsFull}
+      - eval_time: 3m
+        alertname: FulmarClusterSessionsFull
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, cluster: "0", member: "1"}
+            exp_annotations:
+              summary: Member 1 has reached its limit of 4096 sessions, and refuses further clients.
+              description: End the clients that are not needed, or restart each member with a higher `max-sessions`.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_feed_full{instance="a",cluster="0",member="1"}', values: '0x30 1x1 0x12'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarFeedFull}
+      - eval_time: 3m
+        alertname: FulmarFeedFull
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, cluster: "0", member: "1"}
+            exp_annotations:
+              summary: The feed of member 1 has reached the limit of 256 readers.
+              description: Further ones depend on slower replays. Let gateways read only their inbox.

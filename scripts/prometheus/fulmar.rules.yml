@@ -51,6 +51,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has shown the trouble {{ $labels.trouble }} of {{ $labels.subject }} for a minute."
           description: "`fulmar top` describes it, and says what helps."
+      - alert: FulmarSharedMemoryFull
+        expr: max_over_time(fulmar_space_lacking_bytes[1m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: The driver watched by {{ $labels.instance }} has no space for a stream's buffer.
+          description: Enlarge its `/dev/shm`, or free some space there. `fulmar errors` names the directory and the size.
       - alert: FulmarAgentStalled
         expr: increase(fulmar_agent_long_cycles_total[5m]) > 5
         labels: {severity: warning}
@@ -288,6 +294,12 @@ groups:
         annotations:
           summary: The time of cluster {{ $labels.cluster }} is {{ $value | humanizeDuration }} ahead of its members' clocks.
           description: The clocks were set back. Timestamps are wrong until the clocks have caught up.
+      - alert: FulmarClusterSessionsFull
+        expr: max_over_time(fulmar_cluster_sessions_full[1m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: Member {{ $labels.member }} has reached its limit of {{ $value }} sessions, and refuses further clients.
+          description: End the clients that are not needed, or restart each member with a higher `max-sessions`.
       - alert: FulmarClusterDiskLow
         expr: fulmar_cluster_disk_low == 1
         for: 5s
@@ -489,6 +501,12 @@ groups:
         annotations:
           summary: Sequencer {{ $labels.cluster }} has used four fifths of its source ids.
           description: Ids are never reused. Let gateways open under names that they have had before.
+      - alert: FulmarFeedFull
+        expr: max_over_time(fulmar_cluster_feed_full[1m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: The feed of member {{ $labels.member }} has reached the limit of 256 readers.
+          description: Further ones depend on slower replays. Let gateways read only their inbox.
       - alert: FulmarSequencerWriterStuck
         expr: min_over_time(fulmar_sequencer_waiting_messages[1m]) > 0 and changes(fulmar_sequencer_last_index[1m]) == 0
         for: 30s

@@ -6,9 +6,11 @@
 #include <utility>
 
 #include "client/own_placement.h"
+#include "client/shortage_state.h"
 #include "cluster/state_machine.h"
 #include "cluster_member/membership/former_members.h"
 #include "cluster_member/snapshot_keeper.h"
+#include "health/space_trouble.h"
 #include "health/trouble_list.h"
 #include "port/endpoint.h"
 
@@ -35,6 +37,8 @@ std::optional<Duration> warning_delay(const health::Trouble& trouble, const Memb
         case Kind::kNeedsRecovery:
         case Kind::kClientsLost:
         case Kind::kMayFoundAlone: return Duration{};
+        case Kind::kSessionsFull:
+        case Kind::kFeedFull:
         case Kind::kDiskLow: return is_own ? std::optional(Duration{}) : std::nullopt;
         case Kind::kIngressLost: return is_own ? std::optional(kTroubleSettles) : std::nullopt;
         // A new leader takes over a stall, and usually ends it at once.
@@ -54,18 +58,20 @@ std::optional<Duration> warning_delay(const health::Trouble& trouble, const Memb
 }
 
 /// The manual's own steps pass through some troubles, and a device may get its link after the member's start.
+/// A limit that is reached is no fault of the member.
 bool counts_as_error(health::Kind kind) {
     using enum health::Kind;
     return kind != kNoLeader && kind != kMayFoundAlone && kind != kLostDisk && kind != kRestarted &&
-           kind != kIngressLost && kind != kNoCommits && kind != kAnswersLost;
+           kind != kIngressLost && kind != kNoCommits && kind != kAnswersLost && kind != kSessionsFull &&
+           kind != kFeedFull;
 }
 
 std::uint8_t signs_for_peers(const MemberHealth& own) {
-    return static_cast<std::uint8_t>((own.is_disk_low ? kSignDiskLow : 0) |
-                                     (own.lacks_ingress ? kSignLacksIngress : 0) |
-                                     (own.is_sought ? kSignSought : 0) | (own.is_stopped ? kSignStopped : 0) |
-                                     (own.stall != Stall::kNone ? kSignStalled : 0) |
-                                     (own.is_in_memory || own.ran_in_memory ? kSignRanInMemory : 0));
+    return static_cast<std::uint8_t>(
+        (own.is_disk_low ? kSignDiskLow : 0) | (own.lacks_ingress ? kSignLacksIngress : 0) |
+        (own.is_sought ? kSignSought : 0) | (own.is_stopped ? kSignStopped : 0) |
+        (own.stall != Stall::kNone ? kSignStalled : 0) | (own.is_feed_full ? kSignFeedFull : 0) |
+        (own.no_space ? kSignNoSpace : 0) | (own.is_in_memory || own.ran_in_memory ? kSignRanInMemory : 0));
 }
 
 }  // namespace
@@ -75,7 +81,10 @@ HealthWatch::HealthWatch(const Parts& parts)
       vitals_(parts.options, parts.links, parts.clock),
       disk_(parts.storage),
       counters_(parts.options, parts.client),
-      placement_(client::own_placement(parts.client)) {
+      placement_(client::own_placement(parts.client)),
+      space_lacking_(client::find_shortage(parts.client.counters(), layout::counter_type::kSpaceLacking)),
+      full_control_port_(
+          client::find_shortage(parts.client.counters(), layout::counter_type::kFullControlPort)) {
     health_.id = parts.options.id;
     on_members();
 }
@@ -153,6 +162,7 @@ void HealthWatch::look(Instant now) {
     look_at_member_records();
     look_at_clocks(now);
     look_at_disk(now);
+    look_at_limits();
     look_at_backups();
     look_at_links(now);
     health_.is_suspended = parts_.state.is_suspended();
@@ -279,6 +289,23 @@ void HealthWatch::look_at_disk(Instant now) {
     disk_.poll(now);
     health_.disk_free = disk_.free();
     health_.is_disk_low = health_.disk_free >= 0 && health_.disk_free < parts_.options.disk_reserve();
+}
+
+void HealthWatch::look_at_limits() {
+    const MemberOptions& options = parts_.options;
+    const bool has_all_sessions = health_.leads && parts_.state.sessions().size() >= options.sessions_max;
+    health_.sessions_full_at = has_all_sessions ? static_cast<std::int64_t>(options.sessions_max) : 0;
+
+    const CountersReader counters = parts_.client.counters();
+    const std::int64_t full_port = counters.value(full_control_port_);
+    const MemberAddress* own = full_port > 0 ? options.find(options.id) : nullptr;
+    health_.is_feed_full = own != nullptr && own->feed.ends_with(":" + std::to_string(full_port));
+
+    health_.no_space.reset();
+    if (const std::int64_t length = counters.value(space_lacking_); length > 0) {
+        health_.no_space =
+            health::space_trouble(length, counters.label(space_lacking_), std::to_string(options.id));
+    }
 }
 
 void HealthWatch::look_at_backups() {

@@ -87,6 +87,7 @@ class HealthWatch {
     void look_at_lags(Instant now);
     void look_at_member_records();
     void look_at_disk(Instant now);
+    void look_at_limits();
     void look_at_backups();
     void look_at_links(Instant now);
     void warn(std::string line) const;
@@ -100,6 +101,9 @@ class HealthWatch {
     MemberHealth health_;
     HealthCounters counters_;
     const std::int32_t placement_;
+    // The ids of two of the driver's counters.
+    const std::int32_t space_lacking_;
+    const std::int32_t full_control_port_;
     std::optional<layout::LinkMode> link_mode_;
     health::Troubles link_troubles_;
     Instant look_at_links_at_{};

@@ -19,6 +19,7 @@
 #include "health/trouble_list.h"
 #include "layout/path_counters.h"
 #include "layout/port_counters.h"
+#include "layout/shortage_counters.h"
 #include "sequencer/client/gateway/gateway_trouble_counter.h"
 #include "sequencer/client/process_counters.h"
 #include "sequencer/leader/status/counters.h"
@@ -115,6 +116,7 @@ Values symptoms_of(Kind kind) {
         case Kind::kPortRefusesGroups:
             return {{layout::counter_type::kPortLink, 1}, {layout::counter_type::kPortGroupsRefused, 1}};
         case Kind::kAddressConflict: return {{layout::counter_type::kPortAddressConflict, 2}};
+        case Kind::kNoSpace: return {{layout::counter_type::kSpaceLacking, 1 << 20}};
         case Kind::kWindowLimited: return {{layout::counter_type::kWindowLimit, 212'992}};
         case Kind::kPacketsTooLong: return {{layout::counter_type::kLongPacketsLost, 8192}};
         case Kind::kLossyPath: return {{layout::counter_type::kSteadyLoss, 20}};

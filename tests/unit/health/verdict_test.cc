@@ -46,6 +46,33 @@ TEST_CASE("verdict: what only endangers the service does not stop it") {
     CHECK(verdict.others.empty());
 }
 
+TEST_CASE("verdict: a limit that a member has reached puts the service at risk, whichever member it is") {
+    using cluster::Standing;
+    const cluster::MemberHealth sound{.id = 0,
+        .standing = Standing::kVoter,
+        .has_leader = true,
+        .peers = {{1, Standing::kVoter}, {2, Standing::kVoter}},
+        .voters = 3,
+        .failures_bearable = 1};
+    const auto line_after = [&sound](const auto& change) {
+        cluster::MemberHealth changed = sound;
+        change(changed);
+        return line_of(verdict_of(troubles_of(changed)), {});
+    };
+    CHECK(line_after([](auto&) {}) == "No problems");
+    CHECK(line_after([](auto& own) {
+        own.sessions_full_at = 7;
+    }).starts_with("At risk: member 0 leads and has reached its limit of 7 sessions"));
+    CHECK(
+        line_after([](auto& own) { own.is_feed_full = true; }).find("`Reads::kInbox`") != std::string::npos);
+    CHECK(line_after([](auto& own) {
+        own.peers[1].signs = cluster::kSignFeedFull;
+    }).starts_with("At risk: member 2's feed has reached the limit"));
+    CHECK(line_after([](auto& own) {
+        own.peers[0].signs = cluster::kSignNoSpace;
+    }).starts_with("At risk: member 1 has no space for a stream's buffer in its shared memory"));
+}
+
 TEST_CASE("verdict: a lasting hold is blamed on what explains it") {
     const Verdict verdict = verdict_of({{Kind::kInputsHeld}, {Kind::kHandingOver, "bank"}});
     CHECK(line_of(verdict, {}).starts_with("Stopped: 'bank' is handing over"));
