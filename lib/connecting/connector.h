@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "client/heartbeat.h"
+#include "client/shortage_state.h"
 #include "config/channel_uri.h"
 #include "connecting/endpoint_search.h"
 #include "connecting/links.h"
@@ -125,10 +126,13 @@ class Connector {
             }
         }
         if (now >= deadline_) {
-            Failure failure =
-                handshake_->timeout_error("connect: waited " + std::to_string(timeout_.ns / 1'000'000) +
-                                          " ms for " + std::string(step()));
-            failure.message += refusal_during(client_, timeout_);
+            const std::string waited = "connect: waited " + std::to_string(timeout_.ns / 1'000'000) +
+                                       " ms for " + std::string(step());
+            Failure failure = handshake_->timeout_error(waited);
+            // The handshake's advice is about the server, and would mislead.
+            const std::string lack = client::own_lack_of_space(client_.counters());
+            failure.message =
+                lack.empty() ? failure.message + refusal_during(client_, timeout_) : waited + ", but " + lack;
             return Unexpected{std::move(failure)};
         }
         return Opened();

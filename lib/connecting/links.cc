@@ -1,6 +1,7 @@
 #include "connecting/links.h"
 
 #include "client/link_state.h"
+#include "client/shortage_state.h"
 
 namespace fulmar::connecting {
 
@@ -17,8 +18,12 @@ std::string refusal_during(const Client& client, Duration wait) {
     // The client's heartbeat is the time of day by the clock that the driver uses.
     const auto heartbeat = counters.find(layout::counter_type::kClientHeartbeat, client.client_id());
     const std::int64_t began_ms = heartbeat ? counters.value(*heartbeat) - wait.ns / 1'000'000 : 0;
-    const std::string line = client::last_link_refusal(counters, began_ms);
-    return line.empty() ? "" : "; the media driver reports: " + line;
+    if (const std::string line = client::last_link_refusal(counters, began_ms); !line.empty()) {
+        return "; the media driver reports: " + line;
+    }
+    std::string lack = client::own_lack_of_space(counters);
+    lack = lack.empty() ? client::peers_lack_of_space(counters) : lack;
+    return lack.empty() ? "" : "; " + lack;
 }
 
 }  // namespace fulmar::connecting

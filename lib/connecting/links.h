@@ -1,4 +1,4 @@
-/// What clients of archives and clusters need to know about their driver's sealed links.
+/// What clients of archives and clusters need to know about their driver's sealed links and shortages.
 /// threads: the client's.
 #pragma once
 
@@ -18,7 +18,7 @@ namespace fulmar::connecting {
 inline constexpr Duration kRefusalAge = seconds(3);
 
 /// Returns the text to append to the error of a wait of this length. It is empty unless the driver has
-/// refused a peer in that time, or was refused.
+/// refused a peer in that time, or was refused, or either of them lacks space for a buffer.
 [[nodiscard]] std::string refusal_during(const Client& client, Duration wait);
 
 }  // namespace fulmar::connecting

@@ -181,6 +181,48 @@ TEST_CASE_FIXTURE(
     CHECK(handled() == "abcd");
 }
 
+TEST_CASE_FIXTURE(RequesterScene, "requester: a full driver of its own is named, and not the cluster") {
+    start_replica(0);
+    Teller& teller = start_teller();
+    REQUIRE(run_until(
+        [&] { return teller.gateway.why_closed().find("a member") != std::string::npos; }, seconds(1)));
+    leave_space(kClients, 0);
+    const auto said = [&] {
+        return teller.gateway.error() ? teller.gateway.error()->message : teller.gateway.why_closed();
+    };
+    REQUIRE(run_until([&] { return said().find("--shm-size") != std::string::npos; }, seconds(3)));
+    CHECK(said().find("cluster") == std::string::npos);
+}
+
+TEST_CASE_FIXTURE(RequesterScene, "requester: a request that times out on a full driver says so") {
+    start_replica(0);
+    Teller& teller = open_teller();
+    leave_space(kClients, 0);
+    silence(leader(), seconds(10));  // The next leader's stream needs a buffer.
+    run_for(milliseconds(10));
+    teller.ask("a", clock_of(kClients) + seconds(3));
+    settle(teller);
+    CHECK(teller.last.text().find("the media driver on this machine has no space") != std::string::npos);
+    CHECK(teller.last.text().find("fulmar status") == std::string::npos);
+}
+
+TEST_CASE_FIXTURE(
+    RequesterScene, "requester: a full driver of the leader is named, there and at the others") {
+    start_replica();
+    const int full = leader();
+    leave_space(full, 0);
+    Teller& teller = start_teller();
+    const std::string words = "the driver at " + listing_of(full).substr(2) + " says that it has no space";
+    CHECK(
+        run_until([&] { return teller.gateway.why_closed().find(words) != std::string::npos; }, seconds(3)));
+    const auto knows = [&](int id) {
+        return std::ranges::any_of(troubles_of(member(id).health()), [full](const health::Trouble& each) {
+            return each.kind == health::Kind::kNoSpace && each.subject == std::to_string(full);
+        });
+    };
+    CHECK(run_until([&] { return knows(0) && knows(1) && knows(2); }, seconds(2)));
+}
+
 TEST_CASE_FIXTURE(RequesterScene, "requester: it does not fence a successor, even one that has ended") {
     Teller& first = open_teller();
     pause_until_gone(first);

@@ -5,6 +5,8 @@
 #include "base/looks.h"
 #include "base/plant.h"
 #include "client/inherited.h"
+#include "client/shortage_state.h"
+#include "connecting/links.h"
 #include "fulmar/waiter.h"
 #include "sequencer/client/cluster_wait.h"
 #include "sequencer/client/ends.h"
@@ -83,6 +85,15 @@ std::string Gateway::Core::step() const {
                options_.sequencer.channel;
     }
     return start_ ? start_->step() : std::string(writer_.step());
+}
+
+std::string Gateway::Core::lack_of_space() const {
+    const std::string lack = client::own_lack_of_space(client_.counters());
+    if (lack.empty()) {
+        return {};
+    }
+    return "'" + options_.name + "' cannot open, because " + lack +
+           (feed_ && feed_->reads_feed() ? "; a gateway that reads only its inbox needs far less" : "");
 }
 
 SendResult Gateway::Core::send(std::span<const std::byte> message) {
@@ -209,9 +220,12 @@ Result<Done, Ending> Gateway::Core::await_opening() {
             return Unexpected{Ending(writer_.end_reason(), *error())};
         }
         if (client_.now() >= deadline) {
-            return Unexpected{Ending(EndReason::kTimedOut, "the gateway did not open within " +
-                                                               std::to_string(timeout.ns / 1'000'000) +
-                                                               " ms: it was waiting for " + step())};
+            std::string why = lack_of_space();
+            if (why.empty()) {
+                why = "the gateway did not open within " + std::to_string(timeout.ns / 1'000'000) +
+                      " ms: it was waiting for " + step() + connecting::refusal_during(client_, timeout);
+            }
+            return Unexpected{Ending(EndReason::kTimedOut, why)};
         }
         pause(waiter);
     }

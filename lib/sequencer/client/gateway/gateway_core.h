@@ -46,6 +46,8 @@ class Gateway::Core {
     [[nodiscard]] bool begin(Instant now);
     /// Describes what begin() is waiting for.
     [[nodiscard]] std::string step() const;
+    /// Explains why begin() waits, if the gateway's own driver lacks space. It is empty otherwise.
+    [[nodiscard]] std::string lack_of_space() const;
 
     SendResult send(std::span<const std::byte> message);
     /// Returns the number of batches sent.

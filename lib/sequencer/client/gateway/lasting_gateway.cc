@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/looks.h"
+#include "client/shortage_state.h"
 #include "connecting/links.h"
 #include "sequencer/client/ends.h"
 #include "sequencer/order/everybody.h"
@@ -80,7 +81,12 @@ int LastingGateway::expire(Instant now) {
         return 0;
     }
     caught_up_at_.reset();
-    return requests_.expire(now, [this] { return link_refusal(); });
+    if (now < requests_.next_due()) {
+        return 0;
+    }
+    const std::string lack = client_ != nullptr ? client::own_lack_of_space(client_->counters()) : "";
+    return requests_.expire(
+        now, [&] { return lack.empty() ? link_refusal() : ""; }, lack);
 }
 
 Instant LastingGateway::next_due(Instant now) const {
@@ -98,6 +104,9 @@ std::string LastingGateway::link_refusal() const {
 }
 
 std::string LastingGateway::why_closed() const {
+    if (std::string lack = gateway_ ? gateway_->lack_of_space() : ""; !lack.empty()) {
+        return lack;
+    }
     if (!last_failure_.empty() || !gateway_) {
         return last_failure_;
     }

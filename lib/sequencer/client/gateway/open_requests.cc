@@ -119,7 +119,7 @@ void OpenRequests::forget_sent(std::string_view why) {
     drop_ended();
 }
 
-int OpenRequests::expire(Instant now, const std::function<std::string()>& suspect) {
+int OpenRequests::expire(Instant now, const std::function<std::string()>& suspect, std::string_view cause) {
     if (now < expiry_due_) {
         return 0;
     }
@@ -132,7 +132,7 @@ int OpenRequests::expire(Instant now, const std::function<std::string()>& suspec
             if (expired++ == 0 && suspect) {
                 suspicion = suspect();
             }
-            give_up(number, {}, suspicion);
+            give_up(number, cause, suspicion);
         } else if (at(number).is_open) {
             expiry_due_ = earlier(expiry_due_, at(number).deadline);
         }

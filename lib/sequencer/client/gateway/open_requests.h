@@ -68,8 +68,8 @@ class OpenRequests {
     void forget_sent(std::string_view why);
 
     /// Ends the requests whose deadline has passed, and returns how many. The text that `suspect` returns is
-    /// appended to their reason.
-    int expire(Instant now, const std::function<std::string()>& suspect = {});
+    /// appended to their reason. A known `cause` replaces the usual advice.
+    int expire(Instant now, const std::function<std::string()>& suspect = {}, std::string_view cause = {});
     [[nodiscard]] Instant next_due() const { return open_ > 0 ? expiry_due_ : Instant::never(); }
     /// Ends all requests. With `is_order_lost`, none counts as being in the order any more.
     void abandon(std::string_view why, bool is_order_lost);

@@ -7,6 +7,7 @@
 #include "base/looks.h"
 #include "base/plant.h"
 #include "client/inherited.h"
+#include "client/shortage_state.h"
 #include "cluster/end_schema.h"
 #include "cluster/history_schema.h"
 #include "sequencer/client/ends.h"
@@ -373,6 +374,9 @@ const ReplicaWriter* Follower::Core::unopened() const {
 }
 
 std::string Follower::Core::describe_wait() const {
+    if (std::string lack = client::own_lack_of_space(shared_.client.counters()); !lack.empty()) {
+        return lack;
+    }
     if (!feed_) {
         return loading_ != hosted_.end() ? loading_->describe_wait() : shared_.describe_missing("answer");
     }
