@@ -99,6 +99,7 @@ void InboxRouter::keep(Receiver& receiver, std::span<const std::byte> head, std:
 }
 
 void InboxRouter::drop_backlog(Receiver& receiver) {
+    backlogs_dropped_ += receiver.backlog.size() > 0 ? 1 : 0;
     backlogs_ -= receiver.backlog.size();
     receiver.backlog.clear();
     receiver.is_started = false;

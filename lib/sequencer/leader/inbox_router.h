@@ -54,6 +54,9 @@ class InboxRouter {
     /// Sends what is due. Returns the number of deliveries.
     int poll(Instant now) { return gateways_ == 0 ? 0 : serve(now); }
     [[nodiscard]] Instant next_due(Instant now) const;
+    /// The gateways that get their inbox from this member.
+    [[nodiscard]] std::size_t gateways() const { return gateways_; }
+    [[nodiscard]] std::uint64_t backlogs_dropped() const { return backlogs_dropped_; }
 
   private:
     static constexpr std::size_t kHoldAbove = std::size_t{256} * 1024;
@@ -120,6 +123,7 @@ class InboxRouter {
     std::size_t backlogs_ = 0;           ///< the bytes of all backlogs
     raft::Term term_ = 0;                ///< in which the receivers have asked
     std::uint64_t term_index_ = 0;       ///< Later indexes are of that term.
+    std::uint64_t backlogs_dropped_ = 0;
     std::size_t swept_ = 0;
     Instant sweep_at_{};
     Instant now_{};

@@ -161,7 +161,8 @@ class SequencerLayer final : public OrderLayer {
             retention_handler_.canaries().forget_silent(now);
             monitor_.update(now, {leads(), member_.state.is_suspended(), log_extent(), &claims(),
                                      retention_handler_.canaries().all(),
-                                     has_rules() ? &retention_handler_.switches() : nullptr});
+                                     has_rules() ? &retention_handler_.switches() : nullptr,
+                                     inboxes_.gateways(), inboxes_.backlogs_dropped(), places_.gaps()});
         }
     }
 

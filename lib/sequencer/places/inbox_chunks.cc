@@ -25,9 +25,11 @@ constexpr Duration kInboxReaderIdleMax = seconds(2);
 /// Answers one gateway's requests, one at a time.
 class InboxChunks::Reader {
   public:
-    Reader(const cluster::LayerPorts& member, const OrderState& applied, const Request& first)
+    Reader(
+        const cluster::LayerPorts& member, const OrderState& applied, GapCounts& counts, const Request& first)
         : member_(member),
           applied_(applied),
+          counts_(counts),
           selection_(first.selection),
           log_(member.storage, member.log, first.start.position),
           index_(first.start.index) {}
@@ -83,6 +85,7 @@ class InboxChunks::Reader {
   private:
     void scan(std::span<const std::byte> entry) {
         scanned_ += entry.size();
+        counts_.bytes_scanned += entry.size();
         index_ = std::max(index_, last_index_of(entry));
         if (index_ > after_) {
             selection_.select(entry, applied_, selected_);
@@ -111,6 +114,7 @@ class InboxChunks::Reader {
         answer_.insert(answer_.end(), bytes.begin(), bytes.end());
         request_->reply.answer(answer_);
         if (is_complete && index_ >= request_->until) {
+            ++counts_.filled;
             retire();
         }
         request_.reset();
@@ -118,6 +122,7 @@ class InboxChunks::Reader {
 
     const cluster::LayerPorts& member_;
     const OrderState& applied_;
+    GapCounts& counts_;
     const InboxSelection selection_;
     cluster::LogReader log_;
     std::uint64_t index_;      // The log is read up to here.
@@ -163,7 +168,7 @@ InboxChunks::Reader* InboxChunks::new_reader(const Request& request) {
     if (alive >= kReadersMax) {
         quietest->retire();
     }
-    return readers_.emplace_back(std::make_unique<Reader>(member_, applied_, request)).get();
+    return readers_.emplace_back(std::make_unique<Reader>(member_, applied_, counts_, request)).get();
 }
 
 int InboxChunks::read(Instant now) {

@@ -18,6 +18,7 @@
 #include "cluster_member/requests/visit.h"
 #include "sequencer/order/inbox_selection.h"
 #include "sequencer/order/place.h"
+#include "sequencer/places/gap_counts.h"
 
 namespace fulmar::sequencer {
 
@@ -47,6 +48,7 @@ class InboxChunks {
     void serve(Request request);
     /// Returns the work done.
     int poll(Instant now) { return readers_.empty() && waiting_.empty() ? 0 : read(now); }
+    [[nodiscard]] const GapCounts& counts() const { return counts_; }
 
   private:
     class Reader;
@@ -59,6 +61,7 @@ class InboxChunks {
     const OrderState& applied_;
     std::vector<std::unique_ptr<Reader>> readers_;
     std::deque<Request> waiting_;
+    GapCounts counts_;
 };
 
 }  // namespace fulmar::sequencer

@@ -42,6 +42,8 @@ class Places::Core {
 
     int poll(Instant now) { return inboxes_.poll(now) + (now < poll_at_ ? 0 : poll_index(now)); }
 
+    [[nodiscard]] const GapCounts& gaps() const { return inboxes_.counts(); }
+
     int poll_index(Instant now) {
         if (!member_.snapshots.holds_state()) {
             (void)mark(member_.state.position());  // The log may have other entries than events, or none.
@@ -126,6 +128,9 @@ void Places::on_visit(cluster::Visit& visit) {
 }
 HistoryVerdict Places::judge(const ClaimedLog& claimed) {
     return core_->judge(claimed);
+}
+const GapCounts& Places::gaps() const {
+    return core_->gaps();
 }
 std::optional<Place> Places::at_or_before(std::int64_t position) const {
     return core_->find(LocateBy::kPosition, position);

@@ -16,6 +16,7 @@
 #include "fulmar/time.h"
 #include "sequencer/order/order_state.h"
 #include "sequencer/order/place.h"
+#include "sequencer/places/gap_counts.h"
 
 namespace fulmar::cluster {
 class Visit;
@@ -48,6 +49,7 @@ class Places {
     void on_visit(cluster::Visit& visit);
     /// Decides whether this member's log still contains what a reader has read.
     [[nodiscard]] HistoryVerdict judge(const ClaimedLog& claimed);
+    [[nodiscard]] const GapCounts& gaps() const;
 
     // The next three functions return only places whose table of sources is fully known. While checkpoints
     // are being rebuilt, they may return an earlier place than they will afterwards, or nothing.

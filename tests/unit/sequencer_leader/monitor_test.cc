@@ -240,6 +240,21 @@ TEST_CASE("monitor: a member that loses the leadership shows only what the log s
     CHECK(at.shows(kApplicationState, ApplicationState::kAway, "engine"));
 }
 
+TEST_CASE("monitor: the counts of inboxes outlast a leadership, but its gateways do not") {
+    Monitored at;
+    at.facts.inbox_gateways = 2'000;
+    at.facts.backlogs_dropped = 3;
+    at.facts.gaps = {.filled = 4, .bytes_scanned = 5'000};
+    at.watch();
+    CHECK(at.value(kInboxGateways) == 2'000);
+    at.facts.leads = false;
+    at.watch();
+    CHECK(at.value(kInboxGateways) == -1);
+    CHECK(at.value(kInboxBacklogsDropped) == 3);
+    CHECK(at.value(kInboxGapsFilled) == 4);
+    CHECK(at.value(kInboxBytesScanned) == 5'000);
+}
+
 TEST_CASE("monitor: the number of counters is bounded") {
     Monitored at;
     for (std::size_t i = 0; i < kApplicationsShownMax + 1; ++i) {

@@ -94,6 +94,12 @@ inline constexpr std::int32_t kSnapshotsLacking =
     7304;                                         ///< 1 if this member cannot get an application's snapshot
 inline constexpr std::int32_t kSourceIds = 7305;  ///< how many are taken
 
+// Every member has these counters about inboxes. All but the first never decrease.
+inline constexpr std::int32_t kInboxGateways = 7306;  ///< those that get their inbox from this leader, or -1
+inline constexpr std::int32_t kInboxBacklogsDropped = 7307;
+inline constexpr std::int32_t kInboxGapsFilled = 7308;
+inline constexpr std::int32_t kInboxBytesScanned = 7309;  ///< the log that was read for gaps
+
 // At level 2 the leader has these counters for each application that it keeps something for. Backups have
 // the counters of cluster_member/member_counters.h.
 inline constexpr std::int32_t kClaimBytes = 7310;

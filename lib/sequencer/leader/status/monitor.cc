@@ -77,6 +77,7 @@ void Monitor::update(Instant now, const Facts& facts) {
         troubles_.push_back(*old);
     }
     update_inputs(now, facts);
+    update_inboxes(facts);
     if (facts.log.retention != nullptr) {
         update_retention(*facts.log.retention);
     }
@@ -105,6 +106,17 @@ void Monitor::update_inputs(Instant now, const Facts& facts) {
         awaited.is_handing_over = claimed->rules.hand_over() != nullptr;
     }
     warnings_.check_inputs(now, inputs, stopped, awaited);
+}
+
+void Monitor::update_inboxes(const Facts& facts) {
+    const auto show = [this](std::int32_t type_id, std::string_view label, std::uint64_t value) {
+        set(totals_, type_id, label, static_cast<std::int64_t>(value));
+    };
+    set(totals_, counter_type::kInboxGateways, "inbox gateways",
+        leads_ ? static_cast<std::int64_t>(facts.inbox_gateways) : kNotKnownHere);
+    show(counter_type::kInboxBacklogsDropped, "inbox backlogs dropped", facts.backlogs_dropped);
+    show(counter_type::kInboxGapsFilled, "inbox gaps filled", facts.gaps.filled);
+    show(counter_type::kInboxBytesScanned, "inbox bytes scanned", facts.gaps.bytes_scanned);
 }
 
 void Monitor::update_canaries(std::span<const CanaryRoster::Entry> canaries) {

@@ -15,6 +15,7 @@
 #include "sequencer/leader/status/canary_roster.h"
 #include "sequencer/leader/status/service_warnings.h"
 #include "sequencer/order/claims.h"
+#include "sequencer/places/gap_counts.h"
 
 namespace fulmar::sequencer {
 
@@ -31,6 +32,9 @@ class Monitor {
         const Claims* claims = nullptr;  ///< It says which names are retired.
         std::span<const CanaryRoster::Entry> canaries{};
         const SwitchHandler* switches = nullptr;  ///< It is null below Level::kFast.
+        std::size_t inbox_gateways = 0;
+        std::uint64_t backlogs_dropped = 0;
+        GapCounts gaps{};
     };
 
     /// All four outlive it.
@@ -59,6 +63,7 @@ class Monitor {
     };
 
     void update_inputs(Instant now, const Facts& facts);
+    void update_inboxes(const Facts& facts);
     void update_retention(const RetentionView& view);
     void update_canaries(std::span<const CanaryRoster::Entry> canaries);
     void update_sources(Instant now, const LogExtent& log);
