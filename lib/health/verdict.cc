@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
+#include <iterator>
 #include <tuple>
 #include <utility>
 
@@ -161,12 +163,16 @@ Verdict verdict_of(Troubles troubles, const std::optional<Cause>& told) {
     }
     const bool are_inputs_stopped = std::ranges::any_of(troubles, is_about_inputs);
     const std::string missing = unreachable_in(troubles);
+    // Thousands of gateways may lack the feed at once. That explains nothing, so they are not compared.
+    std::vector<std::reference_wrapper<const Trouble>> suspects;
+    std::ranges::copy_if(troubles, std::back_inserter(suspects),
+        [](const Trouble& each) { return each.kind != Kind::kNoFeed; });
     std::vector<Cause> roots;
     for (const Trouble& each : troubles) {
         const bool is_told = told && &each == &troubles.front();
         const bool stops = is_told ? told->stops : does_stop(each, are_inputs_stopped);
         if ((stops || each.severity() >= Severity::kWarning) &&
-            std::ranges::none_of(troubles, [&each](const Trouble& other) { return explains(other, each); })) {
+            std::ranges::none_of(suspects, [&each](const Trouble& other) { return explains(other, each); })) {
             roots.push_back({each, stops, is_told ? told->age : std::nullopt});
             roots.back()
                 .trouble.when("root", true)

@@ -91,8 +91,11 @@ SourceRow gateway_row(
         return each.state<GatewayState>(of_source::kGatewayState);
     };
     if (state_of(values) == GatewayState::kNoFeed) {
-        const bool serves_any = std::ranges::any_of(
-            member.gateways, [&](const auto& each) { return state_of(each.second) == GatewayState::kOpen; });
+        // Gateways without counters may be served. If none is, the member's own cause says so.
+        const bool serves_any = member.own.is_set(of_source::kSourcesNotShown) ||
+                                std::ranges::any_of(member.gateways, [&](const auto& each) {
+                                    return state_of(each.second) == GatewayState::kOpen;
+                                });
         add_trouble(row, health::Trouble{health::Kind::kNoFeed, name}.when("mild", serves_any), look);
     }
     return row;
