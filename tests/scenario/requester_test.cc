@@ -184,9 +184,12 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(RequesterScene, "requester: a full driver of its own is named, and not the cluster") {
     start_replica(0);
     Teller& teller = start_teller();
-    REQUIRE(run_until(
-        [&] { return teller.gateway.why_closed().find("a member") != std::string::npos; }, seconds(1)));
-    leave_space(kClients, 0);
+    const auto has_subscribed = [&] {
+        const std::string why = teller.gateway.why_closed();
+        return !why.empty() && why.find("subscription") == std::string::npos;
+    };
+    REQUIRE(run_until(has_subscribed, seconds(1)));
+    fill_memory(kClients);
     const auto said = [&] {
         return teller.gateway.error() ? teller.gateway.error()->message : teller.gateway.why_closed();
     };
@@ -197,10 +200,10 @@ TEST_CASE_FIXTURE(RequesterScene, "requester: a full driver of its own is named,
 TEST_CASE_FIXTURE(RequesterScene, "requester: a request that times out on a full driver says so") {
     start_replica(0);
     Teller& teller = open_teller();
-    leave_space(kClients, 0);
-    silence(leader(), seconds(10));  // The next leader's stream needs a buffer.
-    run_for(milliseconds(10));
-    teller.ask("a", clock_of(kClients) + seconds(3));
+    const auto neighbour = connect(kClients);
+    fill_memory(kClients);
+    REQUIRE_FALSE(neighbour->add_exclusive_publication("aeron:ipc", 1));
+    teller.ask("a", clock_of(kClients) + microseconds(100));  // A sync takes longer.
     settle(teller);
     CHECK(teller.last.text().find("the media driver on this machine has no space") != std::string::npos);
     CHECK(teller.last.text().find("fulmar status") == std::string::npos);
@@ -210,7 +213,7 @@ TEST_CASE_FIXTURE(
     RequesterScene, "requester: a full driver of the leader is named, there and at the others") {
     start_replica();
     const int full = leader();
-    leave_space(full, 0);
+    fill_memory(full);
     Teller& teller = start_teller();
     const std::string words = "the driver at " + listing_of(full).substr(2) + " says that it has no space";
     CHECK(

@@ -119,12 +119,8 @@ class SequencerStage {
     [[nodiscard]] static std::string listing_of(int id) {
         return std::to_string(id) + "=" + endpoint(id, kPort);
     }
-    /// The machine's shared memory has so many bytes left from now on.
-    void leave_space(int machine, std::int64_t bytes) {
-        drivers::HeapMemoryMap& memory = node(machine).memory();
-        memory.set_space_max(INT64_MAX);
-        memory.set_space_max(INT64_MAX - memory.usable_space("/") + bytes);
-    }
+    /// The machine's shared memory gives no further page.
+    void fill_memory(int machine) { node(machine).memory().set_space_max(0); }
     void end_processes() { processes_.clear(); }
     void pause(const Started& started, Duration duration) {
         scheduler_.pause(started.id, time_.now + duration);

@@ -4,6 +4,8 @@ import os
 import re
 import shlex
 import signal
+import socket
+import struct
 import unittest
 
 from alert_rules import RULES
@@ -143,6 +145,21 @@ class Troubles(SequencerTest):
             self.assertRegex(await_that(lambda: status(self.leader.driver_dir).get(name), name, 30, peer)['text'], words)
             peer.stop()
             await_that(lambda: name not in status(self.leader.driver_dir), 'its end', 30)
+
+    def test_a_member_tells_when_its_sessions_and_its_feed_are_full(self):
+        self.members(1, **{'max-sessions': 1})
+        directory = self.leader.driver_dir
+        self.assertFalse({'sessions_full', 'feed_full'} & status(directory).keys())
+        replica = self.peer('count', '--replica', 'a')
+        self.assertIn('limit of 1 sessions', await_that(lambda: status(directory).get('sessions_full'), 'the limit', 30, replica)['text'])
+        host, port = self.cluster.ingress().partition('=')[2].rsplit(':', 1)
+        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as readers:
+            def ask_for_the_feed():
+                for reader in range(257):
+                    setup_request = struct.pack('<iBBHiiiiiq', 36, 0, 0x80, 3, 0, 0, 0, 0, 0, reader)
+                    readers.sendto(setup_request, (host, int(port) + 4))
+                return status(directory).get('feed_full')
+            self.assertIn('Reads::kInbox', await_that(ask_for_the_feed, 'a full feed', 30)['text'])
 
     def test_top_begins_with_the_cause_and_keeps_the_other_troubles(self):
         self.members(3)

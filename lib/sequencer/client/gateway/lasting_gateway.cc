@@ -81,12 +81,13 @@ int LastingGateway::expire(Instant now) {
         return 0;
     }
     caught_up_at_.reset();
-    if (now < requests_.next_due()) {
-        return 0;
-    }
-    const std::string lack = client_ != nullptr ? client::own_lack_of_space(client_->counters()) : "";
-    return requests_.expire(
-        now, [&] { return lack.empty() ? link_refusal() : ""; }, lack);
+    return requests_.expire(now, [this]() -> OpenRequests::Suspicion {
+        if (std::string lack = client_ != nullptr ? client::own_lack_of_space(client_->counters()) : "";
+            !lack.empty()) {
+            return {.cause = std::move(lack)};
+        }
+        return {.hint = link_refusal()};
+    });
 }
 
 Instant LastingGateway::next_due(Instant now) const {

@@ -119,20 +119,20 @@ void OpenRequests::forget_sent(std::string_view why) {
     drop_ended();
 }
 
-int OpenRequests::expire(Instant now, const std::function<std::string()>& suspect, std::string_view cause) {
+int OpenRequests::expire(Instant now, const std::function<Suspicion()>& suspect) {
     if (now < expiry_due_) {
         return 0;
     }
     const std::uint64_t end = bytes_.next();
     expiry_due_ = Instant::never();
     int expired = 0;
-    std::string suspicion;
+    Suspicion suspicion;
     for (std::uint64_t number = first_; number < end; ++number) {
         if (at(number).is_open && at(number).deadline <= now) {
             if (expired++ == 0 && suspect) {
                 suspicion = suspect();
             }
-            give_up(number, cause, suspicion);
+            give_up(number, suspicion.cause, suspicion.hint);
         } else if (at(number).is_open) {
             expiry_due_ = earlier(expiry_due_, at(number).deadline);
         }

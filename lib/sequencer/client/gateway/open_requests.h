@@ -67,9 +67,13 @@ class OpenRequests {
     /// their outcome.
     void forget_sent(std::string_view why);
 
-    /// Ends the requests whose deadline has passed, and returns how many. The text that `suspect` returns is
-    /// appended to their reason. A known `cause` replaces the usual advice.
-    int expire(Instant now, const std::function<std::string()>& suspect = {}, std::string_view cause = {});
+    /// What may explain a timeout.
+    struct Suspicion {
+        std::string cause{};  ///< It replaces the usual advice.
+        std::string hint{};   ///< It is appended to the reason.
+    };
+    /// Ends the requests whose deadline has passed, and returns how many.
+    int expire(Instant now, const std::function<Suspicion()>& suspect = {});
     [[nodiscard]] Instant next_due() const { return open_ > 0 ? expiry_due_ : Instant::never(); }
     /// Ends all requests. With `is_order_lost`, none counts as being in the order any more.
     void abandon(std::string_view why, bool is_order_lost);
