@@ -151,7 +151,8 @@ class Troubles(SequencerTest):
         directory = self.leader.driver_dir
         self.assertFalse({'sessions_full', 'feed_full'} & status(directory).keys())
         replica = self.peer('count', '--replica', 'a')
-        self.assertIn('limit of 1 sessions', await_that(lambda: status(directory).get('sessions_full'), 'the limit', 30, replica)['text'])
+        trouble = await_that(lambda: status(directory).get('sessions_full'), 'the limit', 30, replica)
+        self.assertIn('limit of 1 sessions', trouble['text'])
         host, port = self.cluster.ingress().partition('=')[2].rsplit(':', 1)
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as readers:
             def ask_for_the_feed():
