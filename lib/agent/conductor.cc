@@ -20,6 +20,8 @@ constexpr Duration kLifeCycleStep = microseconds(50);
 /// A sleeping conductor looks this often at life cycles, and for the first command of a client without a
 /// bell.
 constexpr Duration kQuietLook = milliseconds(10);
+/// The same in a driver that only serves a few gateways' sessions.
+constexpr Duration kIdleLook = milliseconds(100);
 /// With more streams it looks once in Turns::kPeriod, so that each still has a turn within 100 ms.
 constexpr std::size_t kQuietStreamsMax = 160;
 constexpr Duration kLivelyFor = milliseconds(10);
@@ -113,7 +115,10 @@ void Conductor::plan_sleep(bool has_silent_client, wake::Nap& nap) {
     const bool is_lively = last_poll_ < lively_until_ || streams > kQuietStreamsMax ||
                            services_.events.backlogged() || services_.to_sender.is_backlogged() ||
                            services_.to_receiver.is_backlogged();
-    nap.end_by(earlier(last_poll_ + (is_lively ? Turns::kPeriod : kQuietLook), next_timer_));
+    const bool is_idle = std::cmp_less_equal(streams, Turns::kFew) && ipc_publications_.size() == 0 &&
+                         network_publications_.are_mostly_idle();
+    const Duration look = is_lively ? Turns::kPeriod : is_idle ? kIdleLook : kQuietLook;
+    nap.end_by(earlier(last_poll_ + look, next_timer_));
 }
 
 /// This poll is the first, or the first after a stall.

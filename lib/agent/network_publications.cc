@@ -7,6 +7,7 @@
 #include "agent/publication_setup.h"
 #include "base/assert.h"
 #include "base/plant.h"
+#include "config/idle_alias.h"
 #include "layout/counter_keys.h"
 #include "layout/log_buffer.h"
 
@@ -217,6 +218,7 @@ transport::NetworkPublicationOptions NetworkPublications::options_of(
     options.spies_simulate_connection = spies_simulate_connection(defaults, add);
     options.setup_interval = defaults.setup_interval;
     options.heartbeat_interval = defaults.heartbeat_interval;
+    options.may_pause = add.params.alias == config::kIdleAlias;
     options.connection_timeout = defaults.publication_connection_timeout;
     options.unblock_timeout = defaults.publication_unblock_timeout;
     options.linger_timeout = add.params.linger.value_or(defaults.publication_linger_timeout);
@@ -252,6 +254,12 @@ void NetworkPublications::advance(NetworkPublicationState& publication, Instant 
         publication.is_end_told = true;
         tell_sender(publication, SenderCommand::Kind::kEndPublication);
     }
+}
+
+bool NetworkPublications::are_mostly_idle() const {
+    return !publications_.empty() && std::ranges::all_of(publications_, [](const auto& each) {
+        return each->core->options().may_pause && each->core->is_connected();
+    });
 }
 
 int NetworkPublications::reap(Instant now) {

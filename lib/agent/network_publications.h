@@ -53,6 +53,8 @@ class NetworkPublications {
     /// See PublisherLimits.
     void look_at_all_limits() { limits_.look_at_all(); }
     [[nodiscard]] bool owes_looks() const { return limits_.owes_looks(); }
+    /// Whether there are publications, and all are connected and marked with config::kIdleAlias.
+    [[nodiscard]] bool are_mostly_idle() const;
     /// Advances the life cycles of publications, of many some in turn. Returns work done.
     int reap(Instant now);
     void on_conductor_stall();

@@ -56,7 +56,8 @@ class PublisherLimits {
             if (bells != nullptr) {
                 wake_waiters(*bells, entry);
             }
-            entry.idle_cycles = moved > 0 || mark != entry.mark ? 0 : entry.idle_cycles + 1;
+            const bool has_moved = moved > 0 || mark != entry.mark;
+            entry.idle_cycles = has_moved ? std::exchange(entry.head_start, 0) : entry.idle_cycles + 1;
             entry.mark = mark;
             if (entry.idle_cycles >= kIdleCycles && entry.publication->core->is_settled()) {
                 schedule_.rest(entry, Instant::never());
@@ -70,6 +71,8 @@ class PublisherLimits {
     static constexpr std::size_t kLooksPerCycle = 16;
     /// A limit rests after so many in which it did not move.
     static constexpr int kIdleCycles = 100;
+    /// The same after the first message of a mostly idle stream, which is usually its only one.
+    static constexpr int kIdleCyclesAfterOne = 4;
     /// A producer that asks for its window before it offers may wait this far before the limit.
     static constexpr std::int64_t kNearMax = 256 * 1024;
 
@@ -82,6 +85,7 @@ class PublisherLimits {
         transport::Turn turn{};
         std::int64_t limit = 0;  ///< as of wake_waiters(), and so is spied
         std::int64_t spied = 0;
+        int head_start = 0;  ///< what idle_cycles begins with after the next move
     };
 
     /// Differs when a producer has claimed something, or somebody has come to hear it.
@@ -121,6 +125,10 @@ class PublisherLimits {
             Entry& entry = *all_[next_look_];
             if (entry.turn.is_resting && mark_of(entry.log) != entry.mark) {
                 schedule_.wake(entry);
+                if constexpr (requires { entry.publication->core->options().may_pause; }) {
+                    const bool may_pause = entry.publication->core->options().may_pause;
+                    entry.head_start = may_pause ? kIdleCycles - kIdleCyclesAfterOne : 0;
+                }
             }
         }
     }

@@ -201,6 +201,7 @@ class Image {
     void check_path(Instant now, const PacketOrigin& origin);
     void show_paths();
     void on_heartbeat(Instant now, const PacketOrigin& origin, std::int64_t position, std::uint8_t flags);
+    void on_proposed_pause(Instant now, std::int64_t position, Duration pause);
     void insert_frames(Instant now, std::int64_t position, const std::byte* packet, std::int32_t length);
     [[nodiscard]] bool packet_extent(
         const std::byte* packet, std::int32_t length, std::int64_t& extent) const;
@@ -258,6 +259,7 @@ class Image {
     std::int64_t consumed_position_;  ///< what every subscriber has consumed, clamped to what can be true
     Instant sm_deadline_;
     Duration sm_interval_;
+    Duration agreed_pause_;  ///< what the next status message agrees to, or zero
     Instant last_packet_;
     Instant last_data_;
     Instant drain_started_;

@@ -4,6 +4,7 @@
 #include "base/plant.h"
 #include "base/position.h"
 #include "term/rebuild.h"
+#include "transport/idle_pause.h"
 #include "transport/image.h"
 
 namespace fulmar::transport {
@@ -101,6 +102,8 @@ void Image::on_data(Instant now, const PacketOrigin& origin, const std::byte* pa
     if (base::load_le<std::int32_t>(packet, wire::field::kFrameLength) == 0) {
         if (length == wire::kDataHeaderLength) {
             on_heartbeat(now, origin, position, base::load_le<std::uint8_t>(packet, wire::field::kFlags));
+            on_proposed_pause(
+                now, position, nanoseconds(base::load_le<std::int64_t>(packet, wire::field::kReservedValue)));
         } else {
             system_[SystemCounter::kInvalidPackets].increment_shared();
         }
@@ -279,6 +282,14 @@ void Image::on_heartbeat(Instant now, const PacketOrigin& origin, std::int64_t p
             base::store_release<std::uint8_t>(log_.metadata(), layout::log_field::kIsPublicationRevoked, 1);
             system_[SystemCounter::kPublicationImagesRevoked].increment_relaxed();
         }
+    }
+}
+
+void Image::on_proposed_pause(Instant now, std::int64_t position, Duration pause) {
+    if (pause > Duration{} && pause <= longest_pause(options_.liveness_timeout) && paths_.size() == 1 &&
+        !is_rejected() && position == gaps_.contiguous() && position == min_subscriber_position()) {
+        agreed_pause_ = pause;
+        sm_deadline_ = now;
     }
 }
 

@@ -1,9 +1,11 @@
 // Receiver agent: what goes back to the sender, and the window behind it.
 #include <algorithm>
+#include <utility>
 
 #include "base/plant.h"
 #include "base/position.h"
 #include "term/gap.h"
+#include "transport/idle_pause.h"
 #include "transport/image.h"
 
 namespace fulmar::transport {
@@ -99,7 +101,8 @@ Image::Hindrance Image::find_hindrance(Instant now) const {
 void Image::send_status_message(Instant now, TransmitBatch& batch, std::uint8_t flags) {
     pages_.try_again();  // It invites data.
     wire::StatusMessage message;
-    message.flags = flags;
+    const Duration pause = flags == 0 ? std::exchange(agreed_pause_, {}) : Duration{};
+    message.flags = pause > Duration{} ? kSmAgreesToPause : flags;
     message.session_id = options_.session_id;
     message.stream_id = options_.stream_id;
     message.consumption_term_id =
@@ -130,7 +133,8 @@ void Image::send_status_message(Instant now, TransmitBatch& batch, std::uint8_t 
     const Duration soon = std::max(options_.status_message_probe_delay, round_trip_.recent() / 2);
     sm_interval_ = std::min(sm_due_ ? soon : sm_interval_ * 2, options_.status_message_timeout);
     sm_due_ = false;
-    sm_deadline_ = now + sm_interval_;
+    // The sender's next heartbeat ends a pause. This deadline serves if that does not come.
+    sm_deadline_ = now + (pause > Duration{} ? pause + options_.status_message_timeout : sm_interval_);
 }
 
 void Image::send_response_setup(TransmitBatch& batch) {

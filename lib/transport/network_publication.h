@@ -53,6 +53,7 @@ struct NetworkPublicationOptions {
     std::int64_t response_correlation_id = -1;
     const LinkPeer* requester = nullptr;     ///< of a response: the peer of that image
     bool spies_simulate_connection = false;  ///< spies do for receivers where there are none
+    bool may_pause = false;                  ///< It proposes pauses while it is idle (idle_pause.h).
     Duration setup_interval = milliseconds(100);
     Duration heartbeat_interval = milliseconds(100);
     /// First heartbeat after data stops, doubling up to heartbeat_interval: a lost last packet is noticed
@@ -225,6 +226,8 @@ class NetworkPublication {
     void add_data(Instant now, TransmitBatch& batch);
     void add_heartbeat(Instant now, TransmitBatch& batch);
     void expire_receivers(Instant now);
+    /// The pause that a heartbeat proposes now, or zero.
+    [[nodiscard]] Duration proposed_pause() const;
     void restart_heartbeats(Instant now);
     void set_probe_delay(Duration delay);
     void note_loss(Instant now);

@@ -3,6 +3,7 @@
 
 #include "base/plant.h"
 #include "base/position.h"
+#include "transport/idle_pause.h"
 #include "transport/moving_address.h"
 #include "transport/network_publication.h"
 
@@ -76,6 +77,11 @@ bool NetworkPublication::on_status_message(
     if (!has_initial_connection_) {
         has_initial_connection_ = true;
         restart_heartbeats(now);
+    }
+    if ((message.flags & kSmAgreesToPause) != 0 && position == sender_position_) {
+        if (const Duration pause = proposed_pause(); pause > Duration{}) {
+            next_heartbeat_ = next_expiry_check_ = now + pause;
+        }
     }
     if (receiver_saw_eos_.load(std::memory_order_relaxed)) {  // relaxed: only this agent writes it
         receiver_saw_eos_.store(false, std::memory_order_release);

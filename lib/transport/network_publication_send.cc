@@ -5,6 +5,7 @@
 #include "base/plant.h"
 #include "base/position.h"
 #include "term/scan.h"
+#include "transport/idle_pause.h"
 #include "transport/network_publication.h"
 #include "transport/timestamps.h"
 
@@ -278,11 +279,20 @@ void NetworkPublication::add_heartbeat(Instant now, TransmitBatch& batch) {
         flags |= revoked ? wire::flag::kRevoked : std::uint8_t{0};
         eos_announced_ = true;
     }
-    write_heartbeat(options_.binding, destination_, flags, batch);
     heartbeat_backoff_.lengthen();
+    write_heartbeat(options_.binding, destination_, flags, batch);
     next_heartbeat_ = now + heartbeat_backoff_.wait();
     // Receivers are checked in the same turn, which spares an idle publication a turn for that alone.
     next_expiry_check_ = now;
+}
+
+/// The tail probes come first. relaxed: add_heartbeat() acquires the end before it announces it.
+Duration NetworkPublication::proposed_pause() const {
+    const Duration pause = longest_pause(options_.connection_timeout);
+    const bool is_idle = options_.may_pause && !options_.group && pause > options_.heartbeat_interval &&
+                         heartbeat_backoff_.wait() >= options_.heartbeat_interval &&
+                         !end_of_stream_.load(std::memory_order_relaxed);
+    return is_idle ? pause : Duration{};
 }
 
 void NetworkPublication::write_heartbeat(
@@ -294,6 +304,7 @@ void NetworkPublication::write_heartbeat(
     header.stream_id = options_.stream_id;
     header.term_id = base::compute_term_id(sender_position_, log_.shift(), options_.initial_term_id);
     header.term_offset = base::compute_term_offset(sender_position_, log_.term_length());
+    header.reserved_value = proposed_pause().ns;
     wire::write_data_header(batch.add_control(wire::kDataHeaderLength, binding, to,
                                 {sender_position_, 0, TransmitBatch::Kind::kHeartbeat}),
         header);
