@@ -11,6 +11,7 @@
 #include "apps/watch/member_record.h"
 #include "apps/watch/status_pages.h"
 #include "config/advice_text.h"
+#include "drivers/driver_runtime/privileges.h"
 #include "drivers/driver_runtime/signals.h"
 #include "drivers/driver_runtime/version.h"
 #include "drivers/memory_map/system_clock.h"
@@ -154,6 +155,7 @@ void print_secure_variables() {
 int main_of(int argc, char** argv) {
     Reloader reloader(argc, argv);
     drivers::start_output();
+    drivers::raise_file_limit();
     Configuration configuration;
     auto& [options, http, has_timestamps, table, loader] = configuration;
     const auto invocation = configuration.read(argc, argv);

@@ -13,6 +13,7 @@
 #include "drivers/driver_runtime/driver_settings.h"
 #include "drivers/driver_runtime/idle.h"
 #include "drivers/driver_runtime/media_driver.h"
+#include "drivers/driver_runtime/privileges.h"
 #include "drivers/driver_runtime/signals.h"
 #include "drivers/driver_runtime/small_memory.h"
 #include "drivers/driver_runtime/version.h"
@@ -139,6 +140,7 @@ int run(drivers::DriverSettings settings, const watch::HttpOptions& http, const 
 int main_of(int argc, char** argv) {
     (void)std::signal(SIGHUP, SIG_IGN);  // It has nothing to reload.
     drivers::start_output();
+    drivers::raise_file_limit();
     drivers::DriverSettings settings;
     settings.dir = default_directory();
     config::SettingTable table = drivers::driver_setting_table(settings);

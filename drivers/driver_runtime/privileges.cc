@@ -6,6 +6,7 @@
 #include <optional>
 #include <pwd.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <system_error>
 #include <unistd.h>
@@ -107,6 +108,13 @@ Status become(const Identity& identity) {
         ::umask(S_IRWXO);
     }
     return Done{};
+}
+
+void raise_file_limit() {
+    if (rlimit limit{}; ::getrlimit(RLIMIT_NOFILE, &limit) == 0) {
+        limit.rlim_cur = limit.rlim_max;
+        (void)::setrlimit(RLIMIT_NOFILE, &limit);
+    }
 }
 
 }  // namespace fulmar::drivers

@@ -22,4 +22,8 @@ struct Identity {
 /// errors: kGeneric: nobody has that name, or this process may not become him.
 [[nodiscard]] Status become(const Identity& identity);
 
+/// Raises the soft limit of open files to the hard one. A driver takes a descriptor for each socket and each
+/// sparse log, and the usual limit of 1,024 only protects programs that call select().
+void raise_file_limit();
+
 }  // namespace fulmar::drivers

@@ -39,7 +39,8 @@ constexpr std::size_t kPageBytes = 4096;  // the smallest
 
 Unexpected<Error> fail_errno(const char* what, const std::string& path, int error) {
     const auto code = error == ENOSPC || error == EDQUOT ? ErrorCode::kStorageSpace : ErrorCode::kGeneric;
-    return fail(code, std::string(what) + " " + path + ": " + std::generic_category().message(error));
+    return fail(code, std::string(what) + " " + path + ": " + std::generic_category().message(error) +
+                          (error == EMFILE ? "; raise `ulimit -n`" : ""));
 }
 
 /// Takes space now; what is there stays. posix_fallocate would fall back to writing, which hugetlbfs cannot

@@ -325,6 +325,8 @@ Status RunningNode::open_driver() {
     options_.driver.has_resource_thread = true;
     // A new leader's log and its clients' streams are made while everybody waits: memory comes as it is used.
     options_.driver.settings.insert(options_.driver.settings.begin(), "term-buffer-sparse-file=true");
+    // A session and a visitor take 14 counters each. Only counters in use take memory.
+    options_.driver.settings.insert(options_.driver.settings.begin(), "counters-buffer-length=32m");
     FULMAR_TRY(driver, start_driver(options_.driver));
     driver_ = std::move(driver);
     for (const std::string& line : driver_->description()) {

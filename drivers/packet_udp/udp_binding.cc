@@ -29,6 +29,7 @@ Unexpected<Error> fail_errno(const char* what, const port::Endpoint& endpoint, i
         case EADDRNOTAVAIL:
             return fail(ErrorCode::kInvalidChannel,
                 text + "; it belongs to no interface of this machine (see ip addr)");
+        case EMFILE: return fail(ErrorCode::kGeneric, text + "; raise the driver's `ulimit -n`");
         case EACCES:
         case EPERM: return fail(ErrorCode::kGeneric, text + "; ports below 1024 need CAP_NET_BIND_SERVICE");
         case ENETUNREACH:

@@ -85,7 +85,7 @@ struct ReceiverCommand {
 
 /// A stream remembers so many sessions, with or without an image. Further ones are refused, so that a flood
 /// costs a bounded table.
-inline constexpr std::size_t kPendingSessionsMax = 1024;
+inline constexpr std::size_t kPendingSessionsMax = 8192;
 
 /// receiver -> conductor: a SETUP arrived for a stream somebody subscribes.
 struct ImageRequest {

@@ -24,7 +24,7 @@ namespace fulmar::agent {
 
 /// More are refused, with an error that names it.
 inline constexpr std::size_t kImagesMax = 16 * 1024;
-inline constexpr std::size_t kPendingImagesMax = 64;
+inline constexpr std::size_t kPendingImagesMax = 512;
 
 class Images {
   public:

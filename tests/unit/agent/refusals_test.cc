@@ -27,11 +27,11 @@ class BareHost {
         binding_ = world.network.port(1).open(request).value();
     }
 
-    void send(DriverCore& driver, std::span<const std::byte> frame) {
+    void send(DriverCore& driver, std::span<const std::byte> frame, Duration pause = microseconds(10)) {
         const port::TxPacket packet{frame.data(), static_cast<std::uint32_t>(frame.size()), binding_.get(),
             {world_.resolver.first, 40123}};
         REQUIRE(queue_.send(world_.clock.now(), {&packet, 1}) == 1);
-        world_.run({&driver}, microseconds(10), microseconds(10));
+        world_.run({&driver}, pause, pause);
     }
 
   private:
@@ -77,10 +77,10 @@ TEST_CASE("agent: a sender is logged for which its stream's table of sessions ha
     wire::DataHeader heartbeat;
     heartbeat.type = wire::FrameType::kData;
     heartbeat.stream_id = kStream;
-    for (; heartbeat.session_id < 1100; ++heartbeat.session_id) {
+    for (; heartbeat.session_id < 8300; ++heartbeat.session_id) {
         std::array<std::byte, wire::kDataHeaderLength> frame{};
         wire::write_data_header(frame.data(), heartbeat);
-        host.send(*driver, frame);
+        host.send(*driver, frame, microseconds(1));
     }
     wire::Setup setup;
     setup.session_id = -1;
@@ -91,7 +91,7 @@ TEST_CASE("agent: a sender is logged for which its stream's table of sessions ha
     wire::write_setup(frame.data(), setup);
     host.send(*driver, frame);
     world.run({driver.get()}, milliseconds(2));
-    CHECK(entries_with(*driver, "stream 1001 has the limit of 1024 sessions") == 1);
+    CHECK(entries_with(*driver, "stream 1001 has the limit of 8192 sessions") == 1);
 }
 
 TEST_CASE("agent: a receiver is logged for which a control address has no room") {
