@@ -15,6 +15,13 @@ inline constexpr std::string_view kCommandMax = "command-max=";
 inline constexpr std::string_view kTimeout = "TIMEOUT";
 /// It begins the detail of a CLOSED event. An explanation follows.
 inline constexpr std::string_view kTooLong = "TOO_LONG: ";
+/// It begins the detail of an ERROR event. The leader's `max-sessions` follows.
+inline constexpr std::string_view kSessionLimit = "concurrent session limit: ";
+
+/// Returns whether the member has refused a session that it may open later.
+[[nodiscard]] inline bool is_at_session_limit(std::string_view detail) {
+    return detail.starts_with(kSessionLimit);
+}
 
 /// Returns the decimal after kCommandMax, or an empty text.
 [[nodiscard]] inline std::string_view command_max_in(std::string_view detail) {

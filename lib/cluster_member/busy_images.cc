@@ -13,6 +13,8 @@ namespace {
 /// many. Its writer uses no fence, so a frame that has missed the mark needs the time between to become
 /// visible.
 constexpr std::uint32_t kQuietRounds = 500;
+/// The same for an image that has delivered only once since it rested. That is an idle client's keep-alive.
+constexpr std::uint32_t kQuietRoundsAfterOne = 16;
 constexpr int kQuietPassesMax = 4;
 constexpr Duration kSweepPause = microseconds(50);
 
@@ -56,7 +58,9 @@ Instant BusyImages::next_due(Instant now) const {
 void BusyImages::read_arrivals() {
     const bool is_complete = arrivals_.read([this](std::int64_t correlation_id) {
         if (const auto found = entries_.find(correlation_id); found != entries_.end()) {
-            make_busy(found->second);
+            Entry& entry = found->second;
+            entry.deliveries = entry.is_busy ? entry.deliveries : 0;
+            make_busy(entry);
         }
     });
     if (!is_complete) {
@@ -66,7 +70,9 @@ void BusyImages::read_arrivals() {
 
 void BusyImages::rest_quiet_ones() {
     for (Entry* entry : busy_) {
-        if (entry->quiet_rounds == 0 || entry->quiet_rounds % kQuietRounds != 0) {
+        const std::uint32_t quiet = entry->quiet_rounds;
+        if (quiet == 0 ||
+            (entry->deliveries < kOften ? quiet % kQuietRoundsAfterOne : quiet % kQuietRounds) != 0) {
             continue;
         }
         if (!entry->image->log().rings_bell()) {

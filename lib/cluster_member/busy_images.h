@@ -52,12 +52,15 @@ class BusyImages {
   private:
     static constexpr std::size_t kBusyMax = 64;
     static constexpr std::size_t kSweepStep = 64;
+    static constexpr std::uint32_t kOften = 2;
 
     struct Entry {
         Image* image = nullptr;
         std::size_t place = 0;  ///< the entry's index in all_
         std::uint32_t quiet_rounds = 0;
         bool is_busy = false;
+        /// In how many rounds it has delivered since it last rested, or kOften.
+        std::uint32_t deliveries = kOften;
     };
 
     template <class Handler>
@@ -75,6 +78,9 @@ class BusyImages {
             Entry& entry = *entries[i];
             const int fragments = poll_one(*entry.image, handler, limit - total);
             entry.quiet_rounds = fragments > 0 ? 0 : entry.quiet_rounds + 1;
+            if (fragments > 0 && entry.deliveries < kOften) {
+                ++entry.deliveries;
+            }
             total += fragments;
             i = i + 1 < entries.size() ? i + 1 : 0;
         }

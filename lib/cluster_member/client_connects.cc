@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/plant.h"
+#include "cluster/session_details.h"
 #include "cluster_member/peers.h"
 #include "cluster_member/tenants.h"
 
@@ -16,6 +17,9 @@ constexpr Duration kConnectPatience = seconds(5);
 constexpr Duration kTurnAwayAfter = milliseconds(100);
 /// A client that goes on asking has another request run out within this time.
 constexpr Duration kUnreachedFor = kConnectPatience * 3;
+/// By then the client has asked again, and would get two sessions.
+constexpr Duration kQueuedFor = seconds(1);
+constexpr std::size_t kQueuedCredentialsMax = 4096;
 constexpr std::int32_t kMajorShift = 16;
 constexpr std::size_t kPrincipalMax = 4096;
 constexpr std::size_t kChannelMax = 4096;
@@ -38,7 +42,10 @@ std::string ingress_endpoints(const MemberOptions& options) {
 
 void ClientConnects::on_request(
     const sbe::Decoder<SessionConnectRequest>& request, const LinkPeer* peer, Instant now) {
-    if (pending_.size() >= kPendingMax) {
+    take_queued(now);
+    if (pending_.size() >= kPendingMax &&
+        (queued_.size() >= kQueuedMax ||
+            request.data<"encodedCredentials">().size() > kQueuedCredentialsMax)) {
         return;
     }
     // One tenant must not take all places.
@@ -69,9 +76,23 @@ void ClientConnects::on_request(
     }
     pending->credentials = copy(request.data<"encodedCredentials">());
     pending->deadline = now + kConnectPatience;
-    pending->egress = std::make_unique<Egress>(
-        client_, session_way(options_, *channel).channel, pending->response_stream_id);
-    pending_.push_back(std::move(pending));
+    queued_.push_back(std::move(pending));
+    take_queued(now);
+}
+
+void ClientConnects::take_queued(Instant now) {
+    for (; !queued_.empty(); queued_.pop_front()) {
+        Pending& next = *queued_.front();
+        if (now > next.deadline - kConnectPatience + kQueuedFor) {
+            continue;
+        }
+        if (pending_.size() >= kPendingMax) {
+            return;
+        }
+        next.egress = std::make_unique<Egress>(
+            client_, session_way(options_, next.response_channel).channel, next.response_stream_id);
+        pending_.push_back(std::move(queued_.front()));
+    }
 }
 
 void ClientConnects::on_challenge_response(
@@ -214,7 +235,8 @@ int ClientConnects::advance(Pending& pending, Instant now, const Leadership& lea
                 pending, leadership, EventCode::kError, "invalid client version: the major part must be 0");
         } else if (sessions_ >= options_.sessions_max) {
             answer(pending, leadership, EventCode::kError,
-                "concurrent session limit: " + std::to_string(options_.sessions_max));
+                std::string(session_detail::kSessionLimit) + std::to_string(options_.sessions_max) +
+                    "; close other clients, or raise `max-sessions` on the members");
         } else if (const std::string refusal = tenant_refusal(pending); !refusal.empty()) {
             answer(pending, leadership, EventCode::kError, refusal);
         } else {
@@ -227,6 +249,7 @@ int ClientConnects::advance(Pending& pending, Instant now, const Leadership& lea
 
 int ClientConnects::poll(
     Instant now, const Leadership& leadership, std::size_t open_sessions, SessionId next_id) {
+    take_queued(now);
     if (pending_.empty()) {
         return 0;
     }

@@ -2,12 +2,15 @@
 /// does; while nobody does, they wait.
 ///
 /// A session is there when the log says so: its client hears OK after a quorum has it.
-/// threads: the member's.  Bound: kPendingMax at a time; who comes then is not answered, and tries again.
+/// threads: the member's.
+/// bounds: kPendingMax requests have a stream at a time, and kQueuedMax more wait for one. A further client is
+/// not answered, and tries again.
 /// source: Aeron 1.53, connecting to a cluster.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -36,6 +39,7 @@ struct Leadership {
 class ClientConnects {
   public:
     static constexpr std::size_t kPendingMax = 256;
+    static constexpr std::size_t kQueuedMax = 4096;
 
     ClientConnects(const MemberOptions& options, Client& client, LogAppender& log)
         : options_(options), client_(client), log_(log) {}
@@ -87,6 +91,8 @@ class ClientConnects {
         Instant deadline;
     };
 
+    /// Opens streams for the oldest queued requests, as far as there is room.
+    void take_queued(Instant now);
     [[nodiscard]] int advance(Pending& pending, Instant now, const Leadership& leadership);
     [[nodiscard]] std::string tenant_refusal(const Pending& pending) const;
     void authenticate(Pending& pending, Instant now);
@@ -97,6 +103,7 @@ class ClientConnects {
     Client& client_;
     LogAppender& log_;
     std::vector<std::unique_ptr<Pending>> pending_;
+    std::deque<std::unique_ptr<Pending>> queued_;
     std::string_view refusal_;
     TenantCheck check_tenant_;
     Instant reached_at_{};  // when a stream to a client was last seen connected

@@ -17,6 +17,9 @@ constexpr Duration kStandstill = milliseconds(200);
 constexpr Duration kAssureHeldInterval = milliseconds(100);
 /// Each spare stream takes a buffer here and one at its client, and most silences end without an election.
 constexpr std::size_t kSpareStreamsMax = 64;
+/// A new leader asks its driver for so many streams at a time. A client that asks for the leader therefore
+/// waits behind these, and not behind thousands of idle clients.
+constexpr std::size_t kOpeningStreamsMax = 64;
 
 std::string_view to_text(CloseReason why) {
     switch (why) {
@@ -41,6 +44,7 @@ ClientSessions::Session& ClientSessions::add(
         checked_.push_back(opening.id);
         due_.reserve(checked_.capacity());
     }
+    unopened_.erase(opening.id);
     Session& session = place->second;
     session.id = opening.id;
     session.egress = egress != nullptr ? std::move(egress) : stream_to(opening);
@@ -81,9 +85,37 @@ void ClientSessions::open_spare_streams(const SessionTable& open) {
 void ClientSessions::prepare(const SessionTable& open, Instant now) {
     for (const SessionTable::Session* session = open.find_from(0); session != nullptr;
          session = open.find_from(session->opening.id + 1)) {
-        if (!sessions_.contains(session->opening.id)) {
-            add(session->opening, nullptr, now);
+        const SessionTable::Opening& opening = session->opening;
+        if (sessions_.contains(opening.id)) {
+            continue;
         }
+        if (spare_.contains(opening.id)) {
+            add(opening, nullptr, now);
+        } else {
+            add(opening, std::make_unique<Egress>(), now);
+            unopened_[opening.id] = {
+                session_way(options_, opening.response_channel).channel, opening.response_stream_id};
+        }
+    }
+    open_next_streams();
+}
+
+void ClientSessions::open_stream(SessionId id) {
+    const auto unopened = unopened_.extract(id);
+    if (Session* session = unopened ? find(id) : nullptr) {
+        session->egress->open(client_, unopened.mapped().channel, unopened.mapped().stream_id);
+        opening_.push_back(id);
+        make_due(*session);
+    }
+}
+
+void ClientSessions::open_next_streams() {
+    std::erase_if(opening_, [this](SessionId id) {
+        const Session* session = find(id);
+        return session == nullptr || !session->egress->is_opening();
+    });
+    while (!unopened_.empty() && opening_.size() < kOpeningStreamsMax) {
+        open_stream(unopened_.begin()->first);
     }
 }
 
@@ -213,7 +245,8 @@ bool ClientSessions::attend(SessionId id, Session& session) {
             event.template set<"clusterSessionId">(id).template set<"closeReason">(session.reason);
         });
     }
-    return session.is_told && session.egress->is_clear() && session.is_ending == session.is_logged;
+    const bool is_served = (session.is_told && session.egress->is_clear()) || unopened_.contains(id);
+    return is_served && session.is_ending == session.is_logged;
 }
 
 bool ClientSessions::are_most_silent(Instant since) const {
@@ -294,6 +327,9 @@ int ClientSessions::poll(Instant now) {
     FULMAR_SIM_ASSERT(term_ == log_.term(), "clients are told the term in which the leader appends");
     if (now >= next_check_) {
         check(now);
+    }
+    if (!unopened_.empty()) [[unlikely]] {
+        open_next_streams();
     }
     if (due_.empty()) {
         return 0;

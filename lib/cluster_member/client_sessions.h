@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -62,11 +63,15 @@ class ClientSessions {
     void drop_spare_streams() { spare_.clear(); }
     /// This member is elected: the ways to these are made while its log makes ready.
     void prepare(const SessionTable& open, Instant now);
+    /// Among many sessions, a new leader opens only a few streams at a time. This one does not wait its turn.
+    void open_stream(SessionId id);
     /// It leads from now on: each open session hears of it.
     void lead(raft::Term term, const SessionTable& open, Instant now);
     /// It does not any more.
     void clear() {
         sessions_.clear();
+        unopened_.clear();
+        opening_.clear();
         due_.clear();
         checked_.clear();
         unchecked_ = 0;
@@ -102,6 +107,7 @@ class ClientSessions {
     /// It has missed who leads.
     void tell_again(Session& session) {
         session.is_told = false;
+        open_stream(session.id);
         make_due(session);
     }
     /// A message of type M to one client, with the application's bytes behind it. Nothing where the session
@@ -131,6 +137,12 @@ class ClientSessions {
     [[nodiscard]] const MemberOptions& options() const { return options_; }
 
   private:
+    struct Unopened {
+        std::string channel;
+        std::int32_t stream_id = 0;
+    };
+
+    void open_next_streams();
     /// Makes a way to the client if `egress` is null.
     Session& add(const SessionTable::Opening& opening, std::unique_ptr<Egress> egress, Instant now);
     /// Returns the spare stream to the client if that is sound, or else a new one.
@@ -158,6 +170,8 @@ class ClientSessions {
     raft::Term term_ = 0;
     std::unordered_map<SessionId, Session> sessions_;
     std::unordered_map<SessionId, std::unique_ptr<Egress>> spare_;
+    std::map<SessionId, Unopened> unopened_;  ///< the sessions whose streams wait their turn
+    std::vector<SessionId> opening_;          ///< those whose streams the driver is making
     /// Of sessions that have closed: until what was said is on its way.
     std::vector<std::unique_ptr<Egress>> leaving_;
     /// Only these sessions have something to send or to log, so a round looks at no others. Here and in

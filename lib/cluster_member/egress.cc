@@ -11,8 +11,9 @@
 
 namespace fulmar::cluster {
 
-Egress::Egress(Client& client, const std::string& channel, std::int32_t stream_id)
-    : is_broken_(!publication_.ask(client, channel, stream_id)) {}
+void Egress::open(Client& client, const std::string& channel, std::int32_t stream_id) {
+    is_broken_ = !publication_.ask(client, channel, stream_id) || is_broken_;
+}
 
 int Egress::poll() {
     is_broken_ = !publication_.look() || is_broken_;

@@ -26,7 +26,14 @@ class Egress {
     /// up.
     static constexpr std::size_t kHeldMax = 16 * 1024 * 1024;
 
-    Egress(Client& client, const std::string& channel, std::int32_t stream_id);
+    /// It keeps what is posted until open() was called and the stream is connected.
+    Egress() = default;
+    Egress(Client& client, const std::string& channel, std::int32_t stream_id) {
+        open(client, channel, stream_id);
+    }
+    void open(Client& client, const std::string& channel, std::int32_t stream_id);
+    /// The driver has not answered open() yet.
+    [[nodiscard]] bool is_opening() const { return publication_ == nullptr && publication_.is_asked(); }
 
     int poll();
     /// Somebody listens.

@@ -30,7 +30,7 @@ namespace fulmar::cluster {
 
 class VisitServer {
   public:
-    static constexpr std::size_t kClientsMax = 1024;
+    static constexpr std::size_t kClientsMax = 4096;
     static constexpr std::size_t kBulkClientsMax = 64;
 
     using Handler = std::function<void(Visit&)>;

@@ -64,6 +64,9 @@ class Crowd {
         }
         return heard;
     }
+    [[nodiscard]] bool is_resting(int client) const {
+        return made_[static_cast<std::size_t>(client)].log.is_resting();
+    }
     [[nodiscard]] bool is_sweeping() const { return images_.is_sweeping(); }
     [[nodiscard]] Instant next_due() const { return images_.next_due(Instant{}); }
 
@@ -149,6 +152,18 @@ TEST_CASE("busy images: a posted message is heard in the next round, without a s
         CHECK(crowd.poll(1) == std::vector{client});
         CHECK_FALSE(crowd.is_sweeping());
     }
+}
+
+TEST_CASE("busy images: an image rests soon after a single message, and later after several") {
+    Crowd crowd(Writers::kPosting);
+    REQUIRE(crowd.poll(kRoundsToRest).empty());
+    crowd.send(5);
+    crowd.send(6);
+    REQUIRE(crowd.poll(1).size() == 2);
+    crowd.send(6);
+    REQUIRE(crowd.poll(40).size() == 1);
+    CHECK(crowd.is_resting(5));
+    CHECK_FALSE(crowd.is_resting(6));
 }
 
 TEST_CASE("busy images: a sweep finds the messages whose posts were overwritten") {

@@ -48,6 +48,28 @@ TEST_CASE("client sessions: each of many is told who leads, and times out once")
     }
 }
 
+TEST_CASE("client sessions: a new leader opens streams in turn, but at once for a client that asks") {
+    constexpr SessionId kSessions = 100;
+    SessionScene scene;
+    SessionTable table({});
+    for (SessionId id = 1; id <= kSessions; ++id) {
+        REQUIRE(table.open({.id = id,
+                               .response_stream_id = static_cast<std::int32_t>(1000 + id),
+                               .response_channel = "aeron:ipc?term-length=64k"},
+            0));
+    }
+    ClientSessions& sessions = scene.sessions();
+    sessions.prepare(table, scene.now());
+    CHECK(sessions.find(1)->egress->is_opening());
+    CHECK_FALSE(sessions.find(kSessions)->egress->is_opening());
+    sessions.tell_again(*sessions.find(kSessions));
+    CHECK(sessions.find(kSessions)->egress->is_opening());
+    scene.run(milliseconds(200));
+    for (SessionId id = 1; id <= kSessions; ++id) {
+        CHECK(sessions.find(id)->egress->frame_length() > 0);
+    }
+}
+
 TEST_CASE("client sessions: a client whose command waits hears that the leader lives, until it dies") {
     SessionScene at(with_short_timeouts());
     const SessionId ours = at.connect();
