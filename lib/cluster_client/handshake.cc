@@ -9,6 +9,7 @@
 #include "cluster/session_details.h"
 #include "cluster_client/endpoints.h"
 #include "config/call_tag.h"
+#include "config/idle_alias.h"
 #include "config/text.h"
 #include "connecting/connector.h"
 #include "connecting/links.h"
@@ -66,6 +67,11 @@ ClusterResult<std::unique_ptr<Handshake>> Handshake::create(Client& client, Clus
     FULMAR_TRY(egress_channel, connecting::session_channel("egress_channel", options.egress_channel));
     if (!egress_channel.find("term-length")) {
         egress_channel.set("term-length", std::to_string(options.term_length));
+    }
+    // A session that is mostly idle is so in both directions.
+    if (const auto there = config::ChannelUri::parse(options.ingress_channel);
+        there && there->find("alias") == config::kIdleAlias && !egress_channel.find("alias")) {
+        egress_channel.set("alias", std::string(config::kIdleAlias));
     }
     FULMAR_TRY(ingress, Ingress::create(client, options));
     return std::make_unique<Handshake>(
@@ -310,8 +316,13 @@ void Handshake::on_event(const sbe::Decoder<cluster::SessionEvent>& event, std::
                     config::quoted(event.data<"detail">())});
         case EventCode::kError: break;
     }
-    give_up({ClusterErrorCode::kRefused, "connect: the cluster opens no session: " +
-                                             base::printable(event.data<"detail">().substr(0, kReasonMax))});
+    const std::string_view detail = event.data<"detail">().substr(0, kReasonMax);
+    ClusterError refusal{
+        ClusterErrorCode::kRefused, "connect: the cluster opens no session: " + base::printable(detail)};
+    if (cluster::session_detail::is_at_session_limit(detail)) {
+        refusal.code = ErrorCode::kResourceTemporarilyUnavailable;
+    }
+    give_up(std::move(refusal));
 }
 
 void Handshake::on_redirect(const sbe::Decoder<cluster::SessionEvent>& event) {

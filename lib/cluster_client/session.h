@@ -77,6 +77,8 @@ class Session {
 
     int poll(Instant now, int fragments_max = kFragmentsPerPoll);
     [[nodiscard]] Instant next_due(Instant now) const;
+    /// The leader is known and can be reached, and nothing waits for it.
+    [[nodiscard]] bool is_idle() const { return is_idle_; }
     SendResult send(std::span<const std::byte> command) { return say(commands_, command); }
     SendResult read(std::span<const std::byte> question) { return say(questions_, question); }
     ClusterResult<ClusterAnswer> call(std::span<const std::byte> command) {
@@ -193,6 +195,7 @@ class Session {
     Instant ask_at_{};      ///< when to ask around again
     base::Backoff ask_backoff_{kSilence, seconds(1)};
     bool is_asking_ = false;  ///< all members are told what is open
+    bool is_idle_ = false;    ///< at the last watch
     bool has_heard_ = false;  ///< since the last watch
     bool has_said_ = false;   ///< the same
 

@@ -44,7 +44,8 @@ void Session::watch(Instant now) {
         to_leader_ != nullptr && to_leader_->is_connected() && init_.egress->is_connected();
     const bool is_waiting = !commands_.is_empty() || !questions_.is_empty() ||
                             (companion_ != nullptr && companion_->is_waiting());
-    if (std::exchange(has_heard_, false) || (is_reachable && !is_waiting)) {
+    is_idle_ = is_reachable && !is_waiting;
+    if (std::exchange(has_heard_, false) || is_idle_) {
         well_at_ = now;
     }
     const Duration silence = now - well_at_;

@@ -7,6 +7,7 @@
 #include "base/prng.h"
 #include "client/link_state.h"
 #include "client/own_placement.h"
+#include "config/idle_alias.h"
 #include "fulmar/sbe/dispatch.h"
 #include "sequencer/client/ends.h"
 #include "sequencer/order/eager_schema.h"
@@ -19,6 +20,7 @@ namespace {
 
 /// The open request is repeated, because a dying leader may lose it. The log records every copy that arrives.
 constexpr Duration kOpenResendInterval = milliseconds(250);
+constexpr Duration kSessionLimitPause = milliseconds(500);
 constexpr std::size_t kNameMax = 255;
 constexpr std::size_t kEagerPrefix = sbe::encoded_length<EagerBatch>;
 /// The time that a replica gets to catch up before it sends to a new leader.
@@ -110,7 +112,7 @@ int SourceWriter::poll(Instant now, int fragments_max) {
         return 0;
     }
     if (session_ == nullptr) {
-        return connect();
+        return now >= connect_at_ ? connect() : 0;
     }
     const int work = session_->poll(now, fragments_max);
     if (error_) {
@@ -164,6 +166,7 @@ ClusterClientOptions SourceWriter::session_options() const {
     session.client_name.resize(std::min(session.client_name.size(), std::size_t{100}));
     if (options_.wants_inbox || client::own_link_role(client_.counters()) == LinkRole::kTenant) {
         session.term_length = kInboxTermLength;
+        session.ingress_channel = "aeron:udp?alias=" + std::string(config::kIdleAlias);
         // Gateways may share a port. With one stream id they would read, and hold up, each other's inboxes.
         session.egress_stream_id =
             kInboxStreamsFrom + static_cast<std::int32_t>(client_.next_correlation_id() % kInboxStreamsFrom);
@@ -219,6 +222,12 @@ void SourceWriter::on_connect_failure(const ClusterError& why) {
         return end(without_driver(client_));
     }
     const EndReason reason = reason_of(why);
+    // After an outage, the writers' earlier sessions count towards the limit until they time out.
+    if (reason == EndReason::kRefused && why.code == ErrorCode::kResourceTemporarilyUnavailable &&
+        (opening_ || options_.terms.after)) {
+        connect_at_ = now_ + kSessionLimitPause;
+        return report(why);
+    }
     // A replica reconnects for as long as the cluster is away.
     const bool retries = (opening_ && options_.kind == SourceKind::kGroup) ||
                          (options_.waits_for_cluster && reason == EndReason::kTimedOut);

@@ -116,6 +116,8 @@ class SourceWriter final : private cluster_client::Companion {
     [[nodiscard]] std::uint64_t open_id() const { return open_id_; }
     /// The id of Options::application, once the source has been opened.
     [[nodiscard]] SourceId recipient() const { return recipient_; }
+    /// It is open, its leader can be reached, and nothing waits for that leader.
+    [[nodiscard]] bool is_idle() const { return is_open() && session_->is_idle() && !is_waiting(); }
     /// The id of the cluster session. Valid only while is_open().
     [[nodiscard]] std::int64_t session_id() const { return session_->id(); }
     /// The term of the leader that the writer sends to. Valid only while is_open().
@@ -188,6 +190,7 @@ class SourceWriter final : private cluster_client::Companion {
     SourceId recipient_ = options_.terms.after ? options_.terms.after->recipient : kEverybody;
     bool may_reopen_ = options_.terms.after.has_value();
     Instant resend_at_{};
+    Instant connect_at_{};
     /// The number of open requests, not counting confirmations, that this leader has not answered. The count
     /// tells which answer belongs to the confirmation, because all answers look alike.
     std::uint64_t unanswered_ = 0;

@@ -88,10 +88,7 @@ void AdmissionControl::update_verdict(Instant now) {
     by_pressure_ = refuses ? Verdict::kRefuse : before_refusal;
     gates_.resize(applied_.sources().size() + 1);
     const SourceState* awaited = nullptr;
-    for (const SourceState& source : applied_.sources()) {
-        if (source.kind != SourceKind::kGroup) {
-            continue;
-        }
+    for (const SourceState& source : applied_.applications()) {
         const Verdict verdict = evaluate(source, now);
         update_gate(source, verdict);
         if (verdict > verdict_ && is_required(source)) {
@@ -164,15 +161,9 @@ void AdmissionControl::begin_term(raft::Term term) {
 
 void AdmissionControl::update_progress(Instant now) {
     progress_due_ = now + kAdmissionInterval;
-    std::size_t gateways = 0;
     std::size_t applications = 0;
-    for (const SourceState& source : applied_.sources()) {
-        if (source.is_halted || source.writers.empty()) {
-            continue;
-        }
-        if (source.kind == SourceKind::kGateway) {
-            gateways += source.is_connected() ? 1 : 0;
-        } else if (is_required(source)) {
+    for (const SourceState& source : applied_.applications()) {
+        if (!source.writers.empty() && is_required(source)) {
             if (applications == progress_.size() || progress_[applications].id != source.id) {
                 progress_.insert(progress_.begin() + static_cast<std::ptrdiff_t>(applications), {source.id});
             }
@@ -187,7 +178,7 @@ void AdmissionControl::update_progress(Instant now) {
     progress_.resize(applications);
     FULMAR_SIM_ASSERT(std::ranges::is_sorted(progress_, {}, &ApplicationProgress::id),
         "the applications are in the order of the sources");
-    has_shares_ = applications > 0 && gateways > 1;
+    has_shares_ = applications > 0 && applied_.gateways_connected() > 1;
     handled_by_all_ = slowest_progress();
 }
 

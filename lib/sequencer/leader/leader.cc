@@ -415,6 +415,12 @@ void Leader::begin_leading(Instant now) {
     stalls_.on_elected();
     loops_.clear();
     feeds_ = {};
+    // All gateways wait for the replicas, so their streams come first.
+    for (const SourceState& application : applied_.applications()) {
+        for (const Writer& replica : application.writers) {
+            sessions_.open_stream(replica.session);
+        }
+    }
     // Writers resend from the point that the applied order has reached.
     for (const SourceState& source : applied_.sources()) {
         broadcast_progress(source);
@@ -451,14 +457,10 @@ std::optional<Status> Leader::halt(std::string_view name) {
 }
 
 void Leader::remove_disconnected() {
-    for (const SourceState& source : applied_.sources()) {
-        FULMAR_SIM_ASSERT(order_->next(source.id) > source.sequence, "only appended messages are applied");
-        const bool is_abandoned = !source.is_connected() && !source.is_gone && order_->is_open(source.id) &&
-                                  !order_->is_opening(source.id);
-        if (!is_abandoned) {
-            continue;
-        }
-        if (!append_gone(source, GoneReason::kSilent)) {
+    for (const SourceId id : applied_.disconnected()) {
+        const SourceState& source = *applied_.find(id);
+        FULMAR_SIM_ASSERT(order_->next(id) > source.sequence, "only appended messages are applied");
+        if (order_->is_open(id) && !order_->is_opening(id) && !append_gone(source, GoneReason::kSilent)) {
             return;
         }
     }

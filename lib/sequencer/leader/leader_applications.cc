@@ -51,7 +51,7 @@ Result<SourceId> Leader::find_recipient(std::string_view name) const {
     std::vector<SourceId> all;
     std::vector<SourceId> required;
     std::string names;
-    for (const SourceState& each : applied_.sources()) {
+    for (const SourceState& each : applied_.applications()) {
         if (is_application(each)) {
             all.push_back(each.id);
             names += (names.empty() ? "" : ", ") + each.name;
@@ -138,9 +138,9 @@ std::string_view Leader::awaited_text(SourceId to, RefusalReason reason) {
 }
 
 health::Troubles Leader::troubles() const {
-    const bool serves_any = feeds_.serves_any(applied_);
+    const bool serves_any = feeds_.has_complaints() && feeds_.serves_any(applied_);
     health::Troubles found;
-    for (const SourceState& source : is_leading() ? applied_.sources() : std::span<const SourceState>()) {
+    const auto examine = [&](const SourceState& source) {
         if (feeds_.lacks_feed(source)) {
             found.push_back(health::Trouble{health::Kind::kNoFeed, source.name}.when("mild", serves_any));
         }
@@ -153,6 +153,13 @@ health::Troubles Leader::troubles() const {
         }
         if (is_only_eager(source)) {
             found.push_back({health::Kind::kOnlyEager, source.name});
+        }
+    };
+    if (is_leading() && feeds_.has_complaints()) {
+        std::ranges::for_each(applied_.sources(), examine);
+    } else if (is_leading()) {
+        for (const SourceState& application : applied_.applications()) {
+            examine(application);
         }
     }
     return found;

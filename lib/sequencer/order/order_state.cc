@@ -43,6 +43,35 @@ const SourceState* OrderState::find(std::string_view name) const {
     return found == names_.end() ? nullptr : find(found->second);
 }
 
+void OrderState::add(SourceState source) {
+    if (source.kind == SourceKind::kGroup) {
+        applications_.push_back(source.id);
+    }
+    list(sources_.emplace_back(std::move(source)));
+}
+
+void OrderState::unlist(const SourceState& source) {
+    for (const Writer& writer : source.writers) {
+        sessions_.erase({writer.session, source.id});
+    }
+    disconnected_.erase(source.id);
+    gateways_connected_ -= source.kind == SourceKind::kGateway && source.is_connected() ? 1U : 0U;
+}
+
+void OrderState::list(SourceState& source) {
+    source.changed_at = index_;
+    for (const Writer& writer : source.writers) {
+        if (writer.session != Writer::kNoSession) {
+            sessions_.emplace(writer.session, source.id);
+        }
+    }
+    if (source.is_connected()) {
+        gateways_connected_ += source.kind == SourceKind::kGateway ? 1U : 0U;
+    } else if (!source.is_gone) {
+        disconnected_.insert(source.id);
+    }
+}
+
 Status OrderState::advance_index(std::uint64_t index, std::int64_t time_ns, std::uint64_t count) {
     if (index != index_ + 1) {
         return invalid_event(index, "the index before it is " + std::to_string(index_));
@@ -133,7 +162,7 @@ Status OrderState::apply(
         source.kind = event.get<"kind">();
         source.name = name;
         source.index = source.previous_index = index_;
-        sources_.push_back(std::move(source));
+        add(std::move(source));
         found = names_.emplace(name, sources_.back().id).first;
     }
     FULMAR_ASSERT(names_.size() == sources_.size(), "each source has exactly one name");
@@ -149,6 +178,7 @@ Status OrderState::apply(
     if (source.is_fenced(writer.open_id)) {
         return Done{};
     }
+    unlist(source);
     if (same != source.writers.end()) {
         same->session = writer.session;  // a repeated request, perhaps over a new connection
         if (step == gateway_step::kConfirm && source.is_on_trial()) {
@@ -167,6 +197,7 @@ Status OrderState::apply(
         source.principal.assign(principal.begin(), principal.end());
     }
     source.is_gone = source.is_halted = false;
+    list(source);
     FULMAR_ASSERT(source.has_writer(event.get<"openId">()), "an opening that is not fenced has a writer");
     assert_consistent(source, index_);
     return Done{};
@@ -177,6 +208,7 @@ Status OrderState::apply(const sbe::Decoder<Gone>& event) {
     if (const SourceState* source = find(event.get<"source">());
         source != nullptr && source->epoch == event.get<"epoch">()) {
         SourceState& gone = sources_[source->id - 1U];
+        unlist(gone);
         if (event.get<"reason">() == GoneReason::kHalted) {
             gone.fence();
         }
@@ -186,6 +218,7 @@ Status OrderState::apply(const sbe::Decoder<Gone>& event) {
         if (gone.is_halted) {
             gone.dispute.on_halt();
         }
+        list(gone);
         assert_consistent(gone, index_);
     }
     return Done{};
@@ -236,9 +269,9 @@ Status OrderState::apply(const sbe::Decoder<Instruction>& event) {
 
 std::int64_t OrderState::needed_from() const {
     std::int64_t from = INT64_MAX;
-    for (const SourceState& source : sources_) {
+    for (const SourceState& source : applications()) {
         // A halted application counts too: operators halt one in order to restart it.
-        if (source.kind == SourceKind::kGroup && source.snapshots.empty()) {
+        if (source.snapshots.empty()) {
             return 0;
         }
         for (const ReplicaSnapshot& snapshot : source.snapshots) {
@@ -249,10 +282,12 @@ std::int64_t OrderState::needed_from() const {
 }
 
 void OrderState::on_session_end(std::int64_t session) {
-    for (SourceState& source : sources_) {
+    const auto next = [this, session] { return sessions_.lower_bound({session, SourceId{0}}); };
+    for (auto found = next(); found != sessions_.end() && found->first == session; found = next()) {
+        SourceState& source = sources_[found->second - 1U];
+        unlist(source);
         if (source.kind == SourceKind::kGroup) {
             std::erase_if(source.writers, [session](const Writer& each) { return each.session == session; });
-            continue;
         }
         // A gateway may repeat its open request over a new connection. It then remains the same writer, for
         // members as for readers of the log.
@@ -261,12 +296,20 @@ void OrderState::on_session_end(std::int64_t session) {
                 writer.session = Writer::kNoSession;
             }
         }
+        list(source);
     }
 }
 
 SourceState& OrderState::last_restored() {
     FULMAR_ASSERT(!sources_.empty(), "the loader has checked that a source precedes its details");
     return sources_.back();
+}
+
+void OrderState::restore(Writer writer) {
+    SourceState& source = last_restored();
+    unlist(source);
+    source.writers.push_back(std::move(writer));
+    list(source);
 }
 
 void OrderState::restore_fenced(std::span<const std::byte> ids) {
@@ -279,7 +322,7 @@ bool OrderState::restore(SourceState source) {
     if (source.id != sources_.size() + 1 || !names_.emplace(source.name, source.id).second) {
         return false;
     }
-    sources_.push_back(std::move(source));
+    add(std::move(source));
     return true;
 }
 

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -54,6 +55,8 @@ struct SourceState {
     std::uint32_t epoch = 0;
     std::uint64_t sequence = 0;  ///< the last sequence number of this epoch
     std::uint64_t index = 0;  ///< the index of this epoch's last message; without one, where the epoch began
+    /// The order's index when anything but a message last changed the epoch or the writers. It is not stored.
+    std::uint64_t changed_at = 0;
     std::uint64_t previous = 0;  ///< the previous epoch's last sequence number; trial epochs do not count
     std::uint64_t previous_index = 0;
     std::vector<Writer> writers;
@@ -97,6 +100,28 @@ struct SourceState {
     }
 };
 
+/// Some of an order's sources, sorted by id, for a range-based loop. It is valid until the order changes.
+class SourceSelection {
+  public:
+    struct Iterator {
+        const SourceState* sources;
+        const SourceId* id;
+
+        const SourceState& operator*() const { return sources[*id - 1U]; }
+        void operator++() { ++id; }
+        bool operator==(const Iterator&) const = default;
+    };
+
+    SourceSelection(std::span<const SourceState> sources, std::span<const SourceId> ids)
+        : sources_(sources.data()), ids_(ids) {}
+    [[nodiscard]] Iterator begin() const { return {sources_, ids_.data()}; }
+    [[nodiscard]] Iterator end() const { return {sources_, ids_.data() + ids_.size()}; }
+
+  private:
+    const SourceState* sources_;
+    std::span<const SourceId> ids_;
+};
+
 class OrderState {
   public:
     static constexpr std::size_t kSourcesMax = 65'535;
@@ -106,6 +131,12 @@ class OrderState {
     [[nodiscard]] std::int64_t time_ns() const { return time_ns_; }
     /// Sorted by id. The ids are 1, 2, 3 ...
     [[nodiscard]] std::span<const SourceState> sources() const { return sources_; }
+    /// An order may have thousands of gateways, so periodic work uses the next three instead of sources().
+    [[nodiscard]] SourceSelection applications() const { return {sources_, applications_}; }
+    /// Members only: the sources that are not gone, although none of their writers has a connection.
+    [[nodiscard]] const std::set<SourceId>& disconnected() const { return disconnected_; }
+    /// Members only.
+    [[nodiscard]] std::size_t gateways_connected() const { return gateways_connected_; }
     /// Returns null if there is no such source.
     [[nodiscard]] const SourceState* find(SourceId id) const {
         return id == 0 || id > sources_.size() ? nullptr : &sources_[id - 1U];
@@ -146,7 +177,7 @@ class OrderState {
     /// This function and the following ones add to the source that was restored last. `ids` holds the bytes
     /// of that source's `fenced`.
     void restore_fenced(std::span<const std::byte> ids);
-    void restore(Writer writer) { last_restored().writers.push_back(std::move(writer)); }
+    void restore(Writer writer);
     void restore(ReplicaSnapshot snapshot) {
         snapshot.time_ns = time_ns_;
         last_restored().snapshots.push_back(std::move(snapshot));
@@ -155,6 +186,10 @@ class OrderState {
 
   private:
     [[nodiscard]] SourceState& last_restored();
+    void add(SourceState source);
+    /// Call these before and after each change of a source's writers or of `is_gone`.
+    void unlist(const SourceState& source);
+    void list(SourceState& source);
     void begin_epoch(SourceState& source, bool is_trial) const;
     [[nodiscard]] Status advance_index(std::uint64_t index, std::int64_t time_ns, std::uint64_t count);
     [[nodiscard]] Status advance_source(
@@ -164,6 +199,10 @@ class OrderState {
     std::int64_t time_ns_ = 0;
     std::vector<SourceState> sources_;
     std::map<std::string, SourceId, std::less<>> names_;
+    std::vector<SourceId> applications_;
+    std::set<std::pair<std::int64_t, SourceId>> sessions_;  ///< of all writers that have one
+    std::set<SourceId> disconnected_;
+    std::size_t gateways_connected_ = 0;
 };
 
 }  // namespace fulmar::sequencer

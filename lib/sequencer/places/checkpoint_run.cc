@@ -55,8 +55,12 @@ void CheckpointRun::add(const OrderState& order, std::int64_t position, std::int
     const std::size_t sources = has_details_ ? order.sources().size() : 0;
     rows_.resize(std::max(rows_.size(), sources));
     std::size_t changed = 0;
+    const Checkpoint last = checkpoints_.empty() ? Checkpoint{} : checkpoints_.back();
     for (std::size_t i = 0; i < sources; ++i) {
-        changed += add_row(rows_[i], order.sources()[i], position) && !checkpoints_.empty() ? 1U : 0U;
+        const SourceState& source = order.sources()[i];
+        const bool is_idle =
+            i < last.sources && source.index <= last.place.index && source.changed_at < last.place.index;
+        changed += !is_idle && add_row(rows_[i], source, position) && !checkpoints_.empty() ? 1U : 0U;
     }
     checkpoints_.push_back({{position, order.index(), order.time_ns()}, term, sources});
     const std::size_t spacings = 1 + std::max(changed / kRowsPerSpacing, sources / kSourcesPerSpacing);

@@ -22,8 +22,8 @@ class ClaimFinder {
         for (const ClaimedApplication& application : inputs_.claims.applications()) {
             add_application(application);
         }
-        for (const SourceState& source : inputs_.order.sources()) {
-            if (source.kind == SourceKind::kGroup && !inputs_.claims.is_retired(source.name)) {
+        for (const SourceState& source : inputs_.order.applications()) {
+            if (!inputs_.claims.is_retired(source.name)) {
                 add_old_replicas(source);
             }
         }
@@ -239,10 +239,7 @@ class ClaimFinder {
 }  // namespace
 
 void OldReplicas::observe(const OrderState& order) {
-    for (const SourceState& source : order.sources()) {
-        if (source.kind != SourceKind::kGroup) {
-            continue;
-        }
+    for (const SourceState& source : order.applications()) {
         auto& replicas = seen_[source.id];
         if (replicas.empty() || !source.writers.empty()) {
             replicas[""] = order.time_ns();

@@ -70,6 +70,45 @@ TEST_CASE("order: an opening that stayed on trial does not hide the gateway befo
     CHECK(gate.previous_index == 9);
 }
 
+TEST_CASE("order: its lists follow openings, ends of sessions and departures") {
+    OrderLog log;
+    OrderState order;
+    const auto open = [&](std::string_view name, SourceKind kind, std::uint64_t open_id,
+                          std::int64_t session) {
+        REQUIRE(fault_of<Opened>(order, log.open(name, kind, open_id, "", session)).empty());
+    };
+    open("first", SourceKind::kGateway, 1, 11);
+    open("engine", SourceKind::kGroup, 2, 12);
+    open("second", SourceKind::kGateway, 3, 13);
+    std::string applications;
+    for (const SourceState& application : order.applications()) {
+        applications += application.name;
+    }
+    CHECK(applications == "engine");
+    CHECK(order.gateways_connected() == 2);
+
+    open("first", SourceKind::kGateway, 1, 14);
+    order.on_session_end(11);
+    CHECK(order.disconnected().empty());
+    order.on_session_end(12);
+    order.on_session_end(13);
+    CHECK((order.disconnected() == std::set<SourceId>{2, 3}));
+    CHECK(order.gateways_connected() == 1);
+
+    REQUIRE(fault_of<Gone>(order, log.gone(3, 1)).empty());
+    open("engine", SourceKind::kGroup, 4, 15);
+    CHECK(order.disconnected().empty());
+
+    OrderState loaded;
+    SourceState gateway = *order.find("first");
+    gateway.writers.clear();
+    REQUIRE(loaded.restore(gateway));
+    loaded.restore(order.find("first")->writers.front());
+    CHECK(loaded.gateways_connected() == 1);
+    loaded.on_session_end(14);
+    CHECK((loaded.disconnected() == std::set<SourceId>{1}));
+}
+
 TEST_CASE("order: an application without a snapshot needs the whole log") {
     OrderLog log;
     OrderState order;

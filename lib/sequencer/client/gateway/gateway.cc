@@ -158,14 +158,26 @@ void Gateway::Core::tell_leader(Instant now) {
         (void)writer_.send_control<sequencer::RecipientAndState>([&](auto& message) {
             name_recipient(message).template set<"lacksFrom">(feed_->inbox().handled() + 1);
         });
-    } else if (has_complained_ || (open_messages() == 0 && writer_.recipient() != kEverybody)) {
-        has_complained_ &= !writer_.send_control<sequencer::Recipient>(name_recipient);
+    } else if ((has_complained_ || owes_recipient(now)) &&
+               writer_.send_control<sequencer::Recipient>(name_recipient)) {
+        has_complained_ = false;
+        told_at_ = now;
+        told_term_ = writer_.leader_term();
     }
+}
+
+bool Gateway::Core::owes_recipient(Instant now) const {
+    return writer_.is_open() && open_messages() == 0 && writer_.recipient() != kEverybody &&
+           (feed_->reads_feed() || writer_.leader_term() != told_term_ ||
+               now - told_at_ >= kRecipientInterval);
 }
 
 Instant Gateway::Core::next_due(Instant now) const {
     if (outbox_.next() != first_unflushed_ || feed_->is_full()) {
         return now;
+    }
+    if (!feed_->reads_feed() && feed_->is_live() && writer_.is_idle()) {
+        return now + kIdleLook;
     }
     return earlier(writer_.next_due(now), base::next_look(now, feed_->is_live()));
 }

@@ -76,12 +76,17 @@ class Gateway::Core {
     /// reports the silence to the leader. That must happen within the 5 s for which a publication without
     /// status messages still accepts data. A pause of this process counts as one interval.
     static constexpr std::int64_t kSilentIntervalsMax = seconds(3).ns / kShowInterval.ns;
+    /// A gateway without a feed repeats its recipient to the same leader only this often.
+    static constexpr Duration kRecipientInterval = seconds(5);
+    /// An idle gateway without a feed only has to keep its session alive.
+    static constexpr Duration kIdleLook = milliseconds(100);
     static constexpr Duration kDeliveryTimeout = seconds(5);
 
     /// Idles for one round of a blocking wait.
     void pause(Waiter& waiter);
     /// Updates the counter that shows held or refused messages, and calls tell_leader().
     [[gnu::noinline]] void show(Instant now);
+    [[nodiscard]] bool owes_recipient(Instant now) const;
     /// Reports to the leader which application the gateway writes to, and whether its feed is silent.
     void tell_leader(Instant now);
 
@@ -99,6 +104,8 @@ class Gateway::Core {
     Previous previous_;
     sequencer::GatewayTroubleCounter trouble_counter_{client_, options_.name};
     Instant show_at_{};
+    Instant told_at_{};  ///< when a leader was last told the recipient
+    std::int64_t told_term_ = -1;
     std::int64_t silent_intervals_ = 0;
     bool has_complained_ = false;
     Owner owner_;

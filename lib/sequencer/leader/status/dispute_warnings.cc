@@ -56,7 +56,7 @@ std::string describe_dispute(const SourceState& application, bool is_held) {
 }
 
 void DisputeWarnings::check(const OrderState& applied, const AdmissionControl& admission) {
-    for (const SourceState& source : applied.sources()) {
+    for (const SourceState& source : applied.applications()) {
         const auto witnesses = source.dispute.witnesses();
         if (witnesses.empty() || witnesses.back().at_index <= source.dispute.settled()) [[likely]] {
             continue;

@@ -22,8 +22,9 @@ class FeedWatch {
             sample_at_ = now + kSampleInterval;
             settled_ = std::exchange(sampled_, applied.index());
         }
-        if (!marks_.empty() && serves_any(applied)) {
-            std::erase_if(marks_, [now](const auto& each) { return now >= each.second.until; });
+        const auto has_expired = [now](const auto& each) { return now >= each.second.until; };
+        if (std::ranges::any_of(marks_, has_expired) && serves_any(applied)) {
+            std::erase_if(marks_, has_expired);
         }
     }
     /// The gateway has long read nothing after this index. That counts only if there was more to read.
@@ -34,6 +35,7 @@ class FeedWatch {
     }
     void on_content(const SourceState& gateway) { marks_.erase(gateway.id); }
 
+    [[nodiscard]] bool has_complaints() const { return !marks_.empty(); }
     [[nodiscard]] bool lacks_feed(const SourceState& gateway) const {
         const auto mark = marks_.find(gateway.id);
         return mark != marks_.end() && mark->second.epoch == gateway.epoch && !gateway.is_halted;

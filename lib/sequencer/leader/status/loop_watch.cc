@@ -41,7 +41,11 @@ void LoopWatch::check(Instant now) {
     }
     clear();
     began_at_ = answered_at_ = returned_at_ = now;
-    if (std::ranges::count_if(applied_.sources(), &SourceState::answers) > 1) {
+    int answering = 0;
+    for (const SourceState& application : applied_.applications()) {
+        answering += application.answers() ? 1 : 0;
+    }
+    if (answering > 1) {
         followed_until_ = roots_.last = applied_.index();
     }
 }

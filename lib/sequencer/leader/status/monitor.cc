@@ -63,7 +63,7 @@ void Monitor::update(Instant now, const Facts& facts) {
     claims_ = facts.claims;
     switches_ = facts.switches;
     std::int64_t from = facts.log.end;
-    for (const SourceState& source : applied_.sources()) {
+    for (const SourceState& source : applied_.applications()) {
         from = std::min(from, needed_from(source, facts.log).value_or(from));
     }
     set(totals_, counter_type::kSequencerIndex, "index", static_cast<std::int64_t>(applied_.index()));

@@ -16,11 +16,13 @@ constexpr Duration kHoldStopsAfter = seconds(1);
 health::Troubles service_troubles(const OrderState& applied, const Claims& claims, const Leader& leader,
     const LogExtent& log, Instant now) {
     const AdmissionControl& admission = leader.admission();
-    const bool are_all_halted = std::ranges::all_of(applied.sources(),
-        [](const SourceState& each) { return each.kind != SourceKind::kGroup || each.is_halted; });
+    bool are_all_halted = true;
+    for (const SourceState& application : applied.applications()) {
+        are_all_halted = are_all_halted && application.is_halted;
+    }
     health::Troubles found;
-    for (const SourceState& source : applied.sources()) {
-        if (source.kind != SourceKind::kGroup || (source.is_halted && claims.is_retired(source.name))) {
+    for (const SourceState& source : applied.applications()) {
+        if (source.is_halted && claims.is_retired(source.name)) {
             continue;
         }
         const ClaimedApplication* claimed = claims.find(source.name);

@@ -23,10 +23,7 @@ class StallWatch {
 
     void check(Instant now, const OrderState& applied, const ReplicaReports& reports) {
         progress_.resize(applied.sources().size() + 1);
-        for (const SourceState& source : applied.sources()) {
-            if (source.kind != SourceKind::kGroup) {
-                continue;
-            }
+        for (const SourceState& source : applied.applications()) {
             Progress& progress = progress_[source.id];
             const std::uint64_t handled = handled_by(source, reports);
             if (handled != progress.handled || handled == 0 || handled >= applied.index()) {
