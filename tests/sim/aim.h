@@ -35,6 +35,10 @@ namespace fulmar::sim {
 [[nodiscard]] constexpr bool aims_at_history(std::uint64_t seed) {
     return seed % 4 == 1;
 }
+/// A sequencer plays one of the scenes that try an inbox (inbox_world.h).
+[[nodiscard]] constexpr bool aims_at_inboxes(std::uint64_t seed) {
+    return seed % 8 == 4;
+}
 /// An application's replicas are eager, and run beside the members.
 [[nodiscard]] constexpr bool aims_at_eager_replicas(std::uint64_t seed) {
     return (seed + 2) % 11 < 3;

@@ -27,7 +27,7 @@ sim_profiles = static_library('sim_profiles',
     'closed_port.cc', 'cluster_app.cc', 'cluster_host.cc', 'cluster_oracle.cc', 'cluster_world.cc', 'cluster_world_members.cc',
     'cluster_world_trouble.cc', '../lab/kv_client.cc', 'sequencer/careless_writer.cc', 'sequencer/sequencer_lives.cc',
     'sequencer/sequencer_operator.cc', 'sequencer/sequencer_oracle.cc', 'sequencer/sequencer_votes.cc', 'sequencer/sequencer_world.cc',
-    'sim_process.cc',
+    'inbox_ledger.cc', 'sim_process.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: sim_deps)
 sim_history = static_library('sim_history',
@@ -41,6 +41,11 @@ sim_pauses = static_library('sim_pauses', 'pauses/pauses_world.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: sim_deps,
     override_options: lightly_optimized)
+sim_inboxes = static_library('sim_inboxes',
+    'inboxes/gateways_world.cc', 'inboxes/inbox_lives.cc', 'inboxes/inbox_stage.cc', 'inboxes/inbox_world.cc',
+    include_directories: [lib_inc, root_inc],
+    dependencies: sim_deps,
+    override_options: lightly_optimized)
 # The simulated operator reads the status with the tool's own code.
 sim_status = static_library('sim_status',
     'bugs/bugs_status.cc', '../../apps/fulmar/sequencer/order_troubles.cc', '../../apps/fulmar/sequencer/view.cc',
@@ -50,7 +55,7 @@ sim_status = static_library('sim_status',
 simulate = executable('simulate', 'main.cc', 'plants.cc', 'profiles.cc', 'runner.cc', 'version.cc',
     cpp_args: '-DFULMAR_PLANT',
     link_whole: sim_planted,
-    link_with: [sim_history, sim_pauses, sim_profiles, sim_status],
+    link_with: [sim_history, sim_inboxes, sim_pauses, sim_profiles, sim_status],
     dependencies: [sim_world_dep, cluster_services_dep, flags_dep, json_dep],
     override_options: lightly_optimized)
 test('sim planted objects', find_program('python3'),
@@ -70,6 +75,9 @@ test('sim pauses_plants', simulate, args: ['--profile', 'pauses', '--check-plant
 test('sim raft_plants', simulate, args: ['--profile', 'raft', '--check-plants'], suite: 'sim', timeout: 300)
 test('sim sequencer', simulate, args: ['--profile', 'sequencer', '--seed', '100', '--count', '8'], suite: 'sim', timeout: 300)
 test('sim together', simulate, args: ['--profile', 'together', '--seed', '98', '--count', '8'], suite: 'sim', timeout: 300)
+test('sim inboxes', simulate, args: ['--profile', 'inboxes', '--seed', '1', '--count', '9'], suite: 'sim', timeout: 300)
+test('sim tenants', simulate, args: ['--profile', 'sequencer-sealed', '--seed', '4'], suite: 'sim', timeout: 300)
+test('sim gateways_small', simulate, args: ['--profile', 'gateways-small'], suite: 'sim', timeout: 300)
 test('sim bugs', simulate, args: ['--profile', 'bugs', '--seed', '1', '--count', '16'], suite: 'sim', timeout: 300)
 foreach profile, seeds : {'transport': '12', 'cluster': '2', 'sequencer': '2'}
     test('sim ' + profile + '_sealed', simulate, args: ['--profile', profile + '-sealed', '--seed', '1', '--count', seeds], suite: 'sim', timeout: 300)
@@ -77,7 +85,7 @@ endforeach
 test('sim sealed_plants', simulate, args: ['--profile', 'transport-sealed', '--check-plants'], suite: 'sim', timeout: 300)
 # The same simulator without the planted libraries. It runs the shipped objects, so --plant has no effect on it.
 simulate_shipped = executable('simulate_shipped', objects: simulate.extract_all_objects(recursive: false),
-    link_with: [sim_history, sim_pauses, sim_profiles, sim_status],
+    link_with: [sim_history, sim_inboxes, sim_pauses, sim_profiles, sim_status],
     dependencies: [sim_world_dep, cluster_services_dep, flags_dep, quick_link_dep])
 foreach profile : ['transport', 'archive', 'raft', 'log', 'cluster', 'sequencer', 'history', 'together', 'bugs']
     test('sim shipped ' + profile, simulate_shipped, args: ['--profile', profile, '--seed', '1', '--count', '3'],
@@ -151,6 +159,9 @@ test('sim plants', simulate, args: ['--check-plants'], suite: 'long', timeout: 3
 test('sim cluster_plants', simulate, args: ['--profile', 'cluster', '--check-plants'], suite: 'long', timeout: 900)
 test('sim together_plants', simulate, args: ['--profile', 'together', '--check-plants'], suite: 'long', timeout: 900)
 test('sim bugs_plants', simulate, args: ['--profile', 'bugs', '--check-plants'], suite: 'long', timeout: 900)
+test('sim inboxes_plants', simulate, args: ['--profile', 'inboxes', '--check-plants'], suite: 'long', timeout: 900)
+test('sim tenants_plants', simulate, args: ['--profile', 'sequencer-sealed', '--seed', '4', '--check-plants'], suite: 'long', timeout: 900)
+test('sim gateways', simulate, args: ['--profile', 'gateways'], suite: 'long', timeout: 900)
 test('sim archive_plants', simulate, args: ['--profile', 'archive', '--check-plants'], suite: 'sim', timeout: 300)
 test('conformance packet_sim',
     executable('conformance_packet_sim', '../conformance/packet_sim_test.cc', dependencies: [sim_world_dep, unit_dep]),

@@ -237,9 +237,32 @@ constexpr std::array kBugs{
     PlantRow{Plant::kEarlierTrusted, "earlier-trusted",
         "a snapshot is trusted because its replica has diverged only later"},
 };
+constexpr std::array kInboxes{
+    PlantRow{Plant::kDropUncounted, "drop-uncounted",
+        "what a leader drops from an inbox does not count for `previous`"},
+    PlantRow{Plant::kAddressedForgotten, "addressed-forgotten",
+        "the last addressed indexes are 0 after a snapshot was loaded"},
+    PlantRow{Plant::kFetchOverlaps, "fetch-overlaps", "a fetch repeats the last event that was pushed"},
+    PlantRow{Plant::kFetchEndsEarly, "fetch-ends-early", "a gap counts as filled one event before its end"},
+    PlantRow{Plant::kRunCutLate, "run-cut-late", "a run for an inbox has the next recipient's first message"},
+    PlantRow{Plant::kRunKeepsIndex, "run-keeps-index", "a run for an inbox keeps its batch's index"},
+    PlantRow{
+        Plant::kDeliveredAtAppend, "delivered-at-append", "an inbox gets a batch when the leader appends it"},
+    PlantRow{Plant::kInboxTermUnchecked, "inbox-term-unchecked",
+        "a new leader serves an inbox without checking its history"},
+    PlantRow{Plant::kFencedStaysRouted, "fenced-stays-routed", "a fenced gateway gets its successor's inbox"},
+    PlantRow{Plant::kFullEgressLives, "full-egress-lives", "a gateway that reads nothing counts as alive"},
+    PlantRow{Plant::kPicksAgain, "picks-again", "a repeated opening gets a second free name"},
+    PlantRow{
+        Plant::kBookmarkAhead, "bookmark-ahead", "a bookmark covers events that the handler has not got"},
+};
+constexpr std::array kTenants{
+    PlantRow{Plant::kTenantReplays, "tenant-replays", "a tenant gets a replay of the log"},
+    PlantRow{Plant::kTenantTakesName, "tenant-takes-name", "a tenant may use another's name"},
+};
 static_assert(kTransport.size() + kSealed.size() + kArchive.size() + kRaft.size() + kCluster.size() -
                       kClusterShared + kLog.size() + kSequencer.size() + kTogether.size() - kTogetherShared +
-                      kBugs.size() + kPauses.size() ==
+                      kBugs.size() + kPauses.size() + kInboxes.size() + kTenants.size() ==
                   static_cast<std::size_t>(Plant::kCount) - 1,
     "one row per plant");
 
@@ -266,6 +289,12 @@ std::span<const PlantRow> plants(std::string_view profile) {
     }
     if (profile == "sequencer") {
         return kSequencer;
+    }
+    if (profile == "sequencer-sealed") {
+        return kTenants;
+    }
+    if (profile == "inboxes") {
+        return kInboxes;
     }
     if (profile == "together") {
         return kTogether;

@@ -10,6 +10,8 @@
 #include "tests/sim/bugs/bugs_counts.h"
 #include "tests/sim/cluster_world.h"
 #include "tests/sim/history/history_world.h"
+#include "tests/sim/inboxes/gateways_world.h"
+#include "tests/sim/inboxes/inbox_world.h"
 #include "tests/sim/log/log_world.h"
 #include "tests/sim/pauses/pauses_world.h"
 #include "tests/sim/raft_world.h"
@@ -98,11 +100,14 @@ RunResult run_cluster(std::uint64_t seed, bool verbose, SealedCounts* sealed) {
 constexpr auto kSharedCounts = static_cast<std::size_t>(ClusterCount::kMembersChanged);
 static_assert(kSharedCounts + 2 == kClusterCounts);
 
+constexpr std::size_t kFirstInboxCount = kSharedCounts + kSequencerCounts + kHistoryCounts;
+
 constexpr auto kSequencerNames = [] {
-    std::array<std::string_view, kSharedCounts + kSequencerCounts + kHistoryCounts> names{};
+    std::array<std::string_view, kFirstInboxCount + kInboxCountNames.size()> names{};
     std::copy_n(kClusterCountNames.begin(), kSharedCounts, names.begin());
     std::copy(kSequencerCountNames.begin(), kSequencerCountNames.end(), names.begin() + kSharedCounts);
-    std::copy_n(kHistoryCountNames.begin(), kHistoryCounts, names.end() - kHistoryCounts);
+    std::copy_n(kHistoryCountNames.begin(), kHistoryCounts, names.begin() + kSharedCounts + kSequencerCounts);
+    std::ranges::copy(kInboxCountNames, names.begin() + kFirstInboxCount);
     return names;
 }();
 static_assert(kSequencerNames.size() <= kCountKinds);
@@ -129,6 +134,12 @@ RunResult run_together(std::uint64_t seed, bool verbose) {
 RunResult run_sequencer(std::uint64_t seed, bool verbose, SealedCounts* sealed) {
     if (aims_at_history(seed)) {
         return run_history_at(kSharedCounts + kSequencerCounts, seed, verbose, sealed);
+    }
+    if (aims_at_inboxes(seed)) {
+        RunResult result = run_inbox_world(seed, verbose, sealed);
+        auto& counts = result.counts.values;
+        std::rotate(counts.begin(), counts.end() - kFirstInboxCount, counts.end());
+        return result;
     }
     const SequencerWorldResult world = run_sequencer_world(seed, verbose, sealed);
     const ClusterWorldResult& cluster = world.cluster;
@@ -160,6 +171,12 @@ constexpr std::array kProfiles{
         kBugCountNames, run_bugs_world},
     Profile{"pauses", "a saturated sequencer whose parties stall, or whose new member is slow",
         kPausesCountNames, run_pauses_world},
+    Profile{"inboxes", "only those worlds of the sequencer whose gateways lag, stop, resume and are fenced",
+        kInboxCountNames, run_plain<run_inbox_world>},
+    Profile{"gateways", "a sequencer with 2,000 gateways, an election and a restart of all members",
+        kGatewaysCountNames, run_gateways_world},
+    Profile{"gateways-small", "the same with 130 gateways, and more of them than a lowered limit allows",
+        kGatewaysCountNames, run_small_gateways_world},
 };
 
 }  // namespace

@@ -58,6 +58,7 @@ class RequesterLife final : public SimProcess::Life {
     /// It goes on with one request at a time, until one is answered.
     void stop() override { is_stopping_ = true; }
 
+    [[nodiscard]] bool has_opened() const { return gateway_.has_opened(); }
     /// Says what it still waits for, or is empty.
     [[nodiscard]] std::string missing() const {
         return !gateway_.has_opened() ? "it is not open: " + gateway_.why_closed()

@@ -101,7 +101,7 @@ Status TallyLife::load_snapshot(std::span<const std::byte> record, std::uint32_t
 
 int BookmarkLife::poll(Instant now) {
     if (!is_begun_) {
-        is_begun_ = core_.begin(now);
+        is_begun_ = witness_.begin(now);
         if (core_.error() && (core_.writer().end_reason() == EndReason::kLogPurged ||
                                  (options_.bookmark && oracle_.is_undone(*options_.bookmark)))) {
             options_.bookmark.reset();
@@ -120,7 +120,7 @@ int BookmarkLife::poll(Instant now) {
                 static_cast<std::byte>(draws_.next())));
         }
     }
-    const int work = core_.poll(now, [](const Sequenced&) {});
+    const int work = witness_.poll(now, [](const Sequenced&) {});
     options_.bookmark = core_.bookmark();
     return work;
 }

@@ -101,6 +101,7 @@ class BookmarkLife final : public SimProcess::Life {
     HistoryOracle& oracle_;
     base::Prng draws_;
     Gateway::Core core_;
+    InboxWitness witness_{oracle_.inboxes(), core_, options_};
     bool is_begun_ = false;
     bool is_stopping_ = false;
     Instant next_send_;

@@ -68,6 +68,14 @@ void HistoryOracle::follow() {
     }
 }
 
+std::int64_t HistoryOracle::committed() const {
+    std::int64_t most = 0;
+    for (const auto& host : hosts_) {
+        most = std::max(most, host->committed());
+    }
+    return most;
+}
+
 void HistoryOracle::add(MemberDirectory::Message message) {
     const std::span<const std::byte> bytes = message.bytes;
     const std::int64_t released = claims().released().position;
@@ -91,6 +99,7 @@ void HistoryOracle::add(MemberDirectory::Message message) {
     } else if (model_ != nullptr && index() != index_before) {
         model_->on_index(index(), log_.state->order().time_ns());
     }
+    inboxes_.on_entry(bytes, message.end);
     log_.digest = base::digest(base::digest(bytes), log_.digest);
     log_.entries.push_back({std::move(message), index()});
     if (claims().changes() != changes) {
@@ -169,6 +178,7 @@ void HistoryOracle::rewind(std::int64_t position) {
     Log former = std::exchange(log_, {});
     is_rewinding_ = true;
     requests_.on_cut();
+    inboxes_.on_cut(hosts_.front()->node().clock().epoch_ns());
     if (model_ != nullptr) {
         model_->on_rewind();
     }

@@ -27,6 +27,7 @@
 #include "tests/sim/cluster_host.h"
 #include "tests/sim/history/history_world.h"
 #include "tests/sim/history_disk.h"
+#include "tests/sim/inbox_ledger.h"
 #include "tests/sim/request_ledger.h"
 #include "tests/sim/sequencer/sequencer_versions.h"
 #include "tests/sim/verdict.h"
@@ -119,6 +120,7 @@ class HistoryOracle {
     [[nodiscard]] bool is_undone(const Bookmark& bookmark) const;
     [[nodiscard]] Moment now() const { return {cuts_, end(), index()}; }
     [[nodiscard]] RequestLedger& requests() { return requests_; }
+    [[nodiscard]] InboxLedger& inboxes() { return inboxes_; }
     [[nodiscard]] SequencerVersions& versions() { return log_.versions; }
     [[nodiscard]] std::int64_t end() const {
         return log_.entries.empty() ? 0 : log_.entries.back().message.end;
@@ -155,6 +157,8 @@ class HistoryOracle {
         std::map<std::uint64_t, std::uint64_t> weights;  ///< of the original, up to the index
     };
 
+    /// Returns the highest position that any member has called committed, in any history.
+    [[nodiscard]] std::int64_t committed() const;
     void add(MemberDirectory::Message message);
     void add_message(const Sequenced& message);
     void add_change(const sequencer::RuleChange& change);
@@ -182,6 +186,7 @@ class HistoryOracle {
     HistoryWorldResult& result_;
     Model* model_ = nullptr;
     RequestLedger requests_{verdict_};
+    InboxLedger inboxes_{verdict_, [this] { return committed(); }};
     Log log_;
     bool is_rewinding_ = false;
     bool is_branching_ = false;         // from a recovery or a restore until its history has begun

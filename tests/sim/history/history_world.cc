@@ -45,6 +45,7 @@ WorldPlan slow_plan(std::uint64_t seed, int machines, int thinning) {
 HistoryWorld::HistoryWorld(std::uint64_t seed, bool verbose, const Shape& shape)
     : shape_(shape),
       draws_(seed, 73),
+      reads_(seed),
       verdict_(time_, verbose),
       plan_(slow_plan(seed, shape.hosts + 1, shape.thinning)),
       net_(shape.sealed != nullptr ? Sealing::widened(plan_.net) : plan_.net, seed, time_, trace_,
@@ -177,6 +178,7 @@ void HistoryWorld::add_processes() {
     gateway_options_.sequencer = options_of("gateway");
     gateway_options_.name = "gateway";
     gateway_ = &add("gateway", *nodes_.back(), [this](Client& client) {
+        gateway_options_.reads = reads_.next();
         auto life =
             std::make_unique<BookmarkLife>(client, gateway_options_, shape_.thinning, draws_.next(), oracle_);
         if (is_stopping_) {

@@ -91,6 +91,7 @@ class HistoryWorld {
 
     const Shape shape_;
     base::Prng draws_;
+    ReadsDraws reads_;
     WorldTime time_;
     Trace trace_;
     Counts transport_counts_;

@@ -80,6 +80,9 @@ Sealing::Sealing(Options options, const WorldTime& time, Scheduler& scheduler, S
         hosts_.push_back(
             {"m" + std::to_string(host) + (host < options_.members ? ".member.test" : ".gateway.test")});
     }
+    if (options_.tenant != kNobody) {
+        at(options_.tenant).name = "acme.tenant.test";
+    }
     hosts_.push_back({"intruder.gateway.test"});
     hosts_.push_back({flaw_ == Flaw::kNoRole ? "stranger.test" : "stranger.member.test"});
     const Duration turn = options_.setup_interval / 3;
@@ -133,6 +136,9 @@ stand_in::Identity Sealing::identity_of(int host) {
 /// Whoever is denied does not know it.
 std::string Sealing::roles_at(int host) {
     std::string roles(stand_in::kRoles);
+    if (options_.tenant != kNobody) {
+        roles += "tenant *.tenant.test\n";
+    }
     if (flaw_ == Flaw::kDenied && host != stranger()) {
         roles += "deny " + at(stranger()).name + "\n";
     }

@@ -33,7 +33,8 @@ class Sealing final : public PacketObserver, public Actor {
 
     struct Options {
         std::uint64_t seed = 0;
-        int members = 0;  ///< The machines behind them are gateways.
+        int members = 0;       ///< The machines behind them are gateways.
+        int tenant = kNobody;  ///< This one of them is the tenant `acme` instead.
         /// Of the world's drivers. All times of the links are shortened as this one is.
         Duration setup_interval{};
         bool spoils_handshakes = true;

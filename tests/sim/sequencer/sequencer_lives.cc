@@ -15,7 +15,7 @@ std::string GatewayLife::end() const {
 
 int GatewayLife::poll(Instant now) {
     if (!is_begun_) {
-        is_begun_ = core_.begin(now);
+        is_begun_ = witness_.begin(now);
         return is_begun_ ? 1 : 0;
     }
     if (!is_stopping_ && now >= next_send_) {
@@ -25,7 +25,7 @@ int GatewayLife::poll(Instant now) {
             send();
         }
     }
-    const int work = core_.poll(now, [this](const Sequenced& message) { on_message(message); });
+    const int work = witness_.poll(now, [this](const Sequenced& message) { on_message(message); });
     if (const auto& opening = core_.writer().opening()) {
         oracle_.on_forgotten(
             options_.gateway.name, opening->id, opening->epoch, sent_ - core_.open_messages());

@@ -47,6 +47,7 @@ class GatewayLife final : public SimProcess::Life {
     SequencerOracle& oracle_;
     base::Prng draws_;
     Gateway::Core core_;
+    InboxWitness witness_{oracle_.inboxes(), core_, options_.gateway};
     bool is_begun_ = false;
     bool is_stopping_ = false;
     Instant next_send_;

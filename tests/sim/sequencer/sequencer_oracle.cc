@@ -50,7 +50,8 @@ void SequencerOracle::on_log(
         judge_forgotten(position);
         judge_commands(position);
         log_.push_back(told);
-        return judge(message);
+        judge(message);
+        return inboxes_.on_entry(message, position);
     }
     const Entry& known = log_[entry];
     if (known.position != told.position || known.digest != told.digest) {
@@ -444,6 +445,7 @@ void SequencerOracle::check_end() {
     judge_forgotten(INT64_MAX);
     judge_commands(INT64_MAX);
     requests_.check_end();
+    inboxes_.check_end();
     if (const std::uint64_t open = unanswered(); open != 0) {
         verdict_.fail("nobody has answered index " + std::to_string(open) + " of " + std::to_string(index_) +
                       " although nothing is wrong");

@@ -21,6 +21,7 @@
 #include "fulmar/sbe/decoder.h"
 #include "sequencer/leader/control/operator_types.h"
 #include "sequencer/order/schema.h"
+#include "tests/sim/inbox_ledger.h"
 #include "tests/sim/request_ledger.h"
 #include "tests/sim/sequencer/sequencer_versions.h"
 #include "tests/sim/sequencer/sequencer_votes.h"
@@ -114,6 +115,7 @@ class SequencerOracle {
     void check_end();
 
     [[nodiscard]] RequestLedger& requests() { return requests_; }
+    [[nodiscard]] InboxLedger& inboxes() { return inboxes_; }
     [[nodiscard]] const Counts& counts() const { return counts_; }
     [[nodiscard]] const SequencerVotes& votes() const { return votes_; }
     [[nodiscard]] SequencerVersions& versions() { return versions_; }
@@ -182,6 +184,7 @@ class SequencerOracle {
     const Options options_;
     const std::function<std::int64_t()> committed_;
     RequestLedger requests_{verdict_};
+    InboxLedger inboxes_{verdict_, committed_};
     SequencerVotes votes_;
     SequencerVersions versions_;
     std::size_t answer_length_ = 0;                  // behind the first difference; 0: there is none

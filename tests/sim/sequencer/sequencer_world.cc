@@ -52,6 +52,7 @@ class SequencerWorkload final : public ClusterWorkload {
           gone_draws_(seed, 61),
           level_draws_(seed, 79),
           request_draws_(seed, 89),
+          reads_(seed),
           has_requesters_(aims_at_requesters(seed)),
           has_canary_(seed % 5 == 2),
           switches_(seed % 5 == 3),
@@ -117,6 +118,7 @@ class SequencerWorkload final : public ClusterWorkload {
     base::Prng gone_draws_;
     base::Prng level_draws_;
     base::Prng request_draws_;
+    ReadsDraws reads_;
     const bool has_requesters_;
     const bool has_canary_;
     const bool switches_;
@@ -261,7 +263,9 @@ void SequencerWorkload::add_gateway(const std::string& name) {
     life.length_max = 300;
     (void)add(name, node, [this, life](Participant&) {
         return [this, life](Client& client) {
-            return std::make_unique<GatewayLife>(client, life, draws_.next(), *oracle_);
+            GatewayLife::Options drawn = life;
+            drawn.gateway.reads = reads_.next();
+            return std::make_unique<GatewayLife>(client, drawn, draws_.next(), *oracle_);
         };
     });
 }
@@ -276,7 +280,8 @@ void SequencerWorkload::add_requesters() {
         const RequesterLife::Options life{.requester = {.sequencer = options(node, name),
                                               .name = share_name ? "requester" : name,
                                               .application = "engine",
-                                              .shares_name = share_name},
+                                              .shares_name = share_name,
+                                              .reads = reads_.next()},
             .interval = milliseconds(request_draws_.between(1, 4)),
             .is_paused = [&time = stage_->time, pauses, pause_at] {
                 return pauses && time.now >= pause_at && time.now < pause_at + milliseconds(1'250);

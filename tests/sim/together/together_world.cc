@@ -46,7 +46,8 @@ TogetherWorld::TogetherWorld(std::uint64_t seed, bool verbose)
 void TogetherWorld::add_requester() {
     const RequesterLife::Options life{.requester = {.sequencer = options_of("requester"),
                                           .name = "requester",
-                                          .application = std::string(HistoryOracle::kRequired)},
+                                          .application = std::string(HistoryOracle::kRequired),
+                                          .reads = reads_.next()},
         .interval = milliseconds(40),
         .is_paused = [this] { return !is_stopping_ && time_.now.ns % seconds(5).ns >= seconds(3).ns; }};
     requester_ = &add("requester", *nodes_.back(), [this, life](Client& client) {
