@@ -17,6 +17,16 @@ constexpr Duration kInboxTickInterval = seconds(1);
 constexpr Duration kSweepInterval = milliseconds(10);
 constexpr std::size_t kSweepsInRound = 16;
 
+/// Only a planted bug uses this.
+MessageRun with_next_message(MessageRun run, std::span<const std::byte> batch) {
+    const std::byte* const end = run.messages.data() + run.messages.size();
+    if (end != batch.data() + batch.size()) {
+        ++run.count;
+        run.messages = {run.messages.data(), end + length_in_batch(base::load_le<std::uint32_t>(end, 0))};
+    }
+    return run;
+}
+
 }  // namespace
 
 // ---- from the log into the backlogs
@@ -38,7 +48,10 @@ void InboxRouter::on_batch(const sbe::Decoder<Batch>& batch, std::span<const std
             return;
         }
         to->last = before + run.first + run.count;
-        if (to->receiver != nullptr) {
+        if (FULMAR_PLANTED(kRunCutLate) && to->receiver != nullptr) {
+            const MessageRun late = with_next_message(run, entry);
+            keep(*to->receiver, head_of(entry, late), late.messages);
+        } else if (to->receiver != nullptr) {
             keep(*to->receiver, head_of(entry, run), run.messages);
         } else if (run.to == kEverybody && !subscribers_.empty()) {
             publish(entry, run);
@@ -65,7 +78,8 @@ void InboxRouter::on_entry(std::span<const std::byte> entry) {
 void InboxRouter::before_opened(const sbe::Decoder<Opened>& event, std::span<const std::byte> entry) {
     const SourceState* source = applied_.find(event.data<"name">());
     const std::uint64_t open_id = event.get<"openId">();
-    if (source != nullptr && !source->has_writer(open_id) && !source->is_fenced(open_id)) {
+    if (source != nullptr && !source->has_writer(open_id) && !source->is_fenced(open_id) &&
+        !FULMAR_PLANTED(kFencedStaysRouted)) {
         address(source->id, event.get<"index">(), entry);
         dismiss(source->id);
     }
@@ -126,7 +140,7 @@ bool InboxRouter::on_request(std::span<const std::byte> message, Instant now) {
     if (verdict == HistoryVerdict::kBehind || verdict == HistoryVerdict::kUnscanned) {
         return true;  // The gateway asks again.
     }
-    if (verdict != HistoryVerdict::kSame) {
+    if (verdict != HistoryVerdict::kSame && !FULMAR_PLANTED(kInboxTermUnchecked)) {
         deny(session->id, request->get<"openId">());
         return true;
     }
@@ -266,8 +280,11 @@ void InboxRouter::tick(Receiver& receiver) {
 void InboxRouter::start(Receiver& receiver, cluster::Egress& egress) {
     const InboxSelection& selection = receiver.selection;
     receiver.number = 0;
-    receiver.previous = std::max({slots_[selection.gateway].last,
-        selection.wants_published ? slots_[kEverybody].last : 0, unknown_until_});
+    if (!FULMAR_PLANTED(kDropUncounted) || receiver.moved_at == Instant{}) {
+        receiver.previous =
+            std::max({slots_[selection.gateway].last, selection.wants_published ? slots_[kEverybody].last : 0,
+                FULMAR_PLANTED(kAddressedForgotten) ? 0 : unknown_until_});
+    }
     receiver.is_started = send(receiver, egress, {});
 }
 
@@ -312,6 +329,9 @@ bool InboxRouter::send(Receiver& receiver, cluster::Egress& egress, std::span<co
         .set<"request">(receiver.request);
     const bool is_sent = egress.try_post(head, bytes);
     receiver.number += is_sent ? 1 : 0;
+    if (FULMAR_PLANTED(kFullEgressLives) && !is_sent) {
+        member_.sessions.find(receiver.session)->heard = now_;
+    }
     return is_sent;
 }
 

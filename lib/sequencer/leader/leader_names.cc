@@ -1,6 +1,7 @@
 // How a sequencer's leader picks a free name for gateways that share one.
 #include <string>
 
+#include "base/plant.h"
 #include "sequencer/leader/leader.h"
 #include "sequencer/order/encoded.h"
 
@@ -45,8 +46,10 @@ std::string Leader::pick_name(
         std::string name = std::string(stem) + std::to_string(number);
         const SourceState* source = applied_.find(name);
         const std::optional<std::uint64_t> opener = order_->opener_of(name);
-        if (opener == open_id ||
-            (source != nullptr && (source->has_writer(open_id) || source->is_fenced(open_id)))) {
+        const bool is_repeated =
+            opener == open_id ||
+            (source != nullptr && (source->has_writer(open_id) || source->is_fenced(open_id)));
+        if (is_repeated && !FULMAR_PLANTED(kPicksAgain)) {
             return name;
         }
         if (opener) {

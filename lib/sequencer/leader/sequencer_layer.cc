@@ -4,6 +4,7 @@
 #include <memory>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -113,6 +114,9 @@ class SequencerLayer final : public OrderLayer {
         }
         switch (kind) {
             case BatchRequest::kId:
+                if (FULMAR_PLANTED(kDeliveredAtAppend)) {
+                    return append_and_deliver(message, now);
+                }
                 return inboxes_.holds(message)
                            ? ControlledAction::kAbort
                            : leader_.on_batch(message, member_.state.is_suspended() && leads(), now);
@@ -226,6 +230,23 @@ class SequencerLayer final : public OrderLayer {
     void on_opened(
         const sbe::Decoder<Opened>& entry, const SourceState* source, std::int64_t position) override {
         leader_.on_opened(entry.get<"clusterSessionId">(), entry.get<"openId">(), source, position);
+    }
+
+    /// Only a planted bug uses this.
+    ControlledAction append_and_deliver(std::span<const std::byte> message, Instant now) {
+        const std::uint64_t index = leader_.last_index() + 1;
+        const ControlledAction action =
+            leader_.on_batch(message, member_.state.is_suspended() && leads(), now);
+        if (leader_.last_index() >= index) {
+            constexpr std::size_t kBlock = sbe::header_length<Batch>;
+            std::vector<std::byte> entry(message.begin(), message.end());
+            base::store_le(
+                entry.data(), kBlock + sbe::offset_of<Batch, "leadershipTerm">, member_.leadership.term);
+            base::store_le(entry.data(), kBlock + sbe::offset_of<Batch, "index">, index);
+            base::store_le(entry.data(), kBlock + sbe::offset_of<Batch, "time">, member_.appender.time_ns());
+            inboxes_.on_batch(*sbe::Decoder<Batch>::decode(entry), entry);
+        }
+        return action;
     }
 
     /// Every member replays its log, whoever leads.

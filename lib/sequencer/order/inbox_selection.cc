@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/plant.h"
 #include "sequencer/order/long_answer.h"
 
 namespace fulmar::sequencer {
@@ -20,6 +21,9 @@ std::array<std::byte, kBatchHeader> head_of(std::span<const std::byte> batch, co
     std::copy_n(batch.begin(), head.size(), head.begin());
     for (const std::size_t field :
         {sbe::offset_of<Batch, "index">, sbe::offset_of<Batch, "time">, sbe::offset_of<Batch, "sequence">}) {
+        if (FULMAR_PLANTED(kRunKeepsIndex) && field == sbe::offset_of<Batch, "index">) {
+            continue;
+        }
         base::store_le(head.data(), kBlock + field,
             base::load_le<std::uint64_t>(batch.data(), kBlock + field) + run.first);
     }

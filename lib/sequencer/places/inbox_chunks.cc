@@ -87,7 +87,7 @@ class InboxChunks::Reader {
         scanned_ += entry.size();
         counts_.bytes_scanned += entry.size();
         index_ = std::max(index_, last_index_of(entry));
-        if (index_ > after_) {
+        if (index_ > after_ && !(FULMAR_PLANTED(kFetchEndsEarly) && index_ >= request_->until)) {
             selection_.select(entry, applied_, selected_);
             drop_known();
         }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/plant.h"
+
 namespace fulmar::sequencer {
 namespace {
 
@@ -142,7 +144,9 @@ Bookmark GatewayFeed::bookmark() const {
         trace.position > opening_.position && trace.history.is_set() ? trace.history : opening_.history;
     return {.history_high = history.high,
         .history_low = history.low,
-        .index = inbox_.handled(),
+        .index = FULMAR_PLANTED(kBookmarkAhead) && selected_
+                     ? std::max(inbox_.handled(), selected_->previous())
+                     : inbox_.handled(),
         .epoch = opening_.epoch,
         .term = guard_.term()};
 }

@@ -84,6 +84,9 @@ void InboxReader::on_delivery(const sbe::Decoder<Delivery>& delivery, std::span<
         // The new start's gap covers the events that were not taken.
         pushed_.clear();
         previous_ = std::max(previous_, delivery.get<"previous">());
+        if (FULMAR_PLANTED(kFetchOverlaps) && has_begun_ && has_gap() && index_ > 0) {
+            --index_;
+        }
         started_ = seen_;
         is_attached_ = has_begun_ = true;
     }

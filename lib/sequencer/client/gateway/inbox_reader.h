@@ -43,6 +43,8 @@ class InboxReader {
     [[nodiscard]] bool is_live() const { return is_attached_ && !has_gap(); }
     /// Everything up to this index was taken.
     [[nodiscard]] std::uint64_t index() const { return index_; }
+    /// The leader pushes what follows this index.
+    [[nodiscard]] std::uint64_t previous() const { return previous_; }
     /// How far a leader had applied the log when it sent the last event, or 0 while there is a gap.
     [[nodiscard]] std::int64_t live_position() const { return has_gap() ? 0 : seen_.position; }
     [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
