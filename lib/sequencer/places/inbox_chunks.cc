@@ -141,6 +141,11 @@ InboxChunks::InboxChunks(const cluster::LayerPorts& member, const OrderState& ap
 InboxChunks::~InboxChunks() = default;
 
 void InboxChunks::serve(Request request) {
+    // A reader keeps all that it selects before the offset. No event is longer than an eighth of a term.
+    if (request.offset > static_cast<std::size_t>(member_.options.log_term_length) / 4) {
+        return request.reply.refuse(
+            cluster::VisitFault::kRefused, "the request's offset is beyond any event");
+    }
     const auto reader =
         std::ranges::find_if(readers_, [&](const auto& each) { return each->continues_with(request); });
     if (reader != readers_.end()) {
