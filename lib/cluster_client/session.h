@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <utility>
 
 #include "base/backoff.h"
@@ -89,6 +90,10 @@ class Session {
     }
     OfferResult offer(std::span<const std::byte> message);
     void close();
+    /// Ends without a word to the cluster, so that a new session can take over what this one holds there.
+    void give_up(std::string why) {
+        end(EndReason::kTimedOut, {ClusterErrorCode::kNotConnected, std::move(why)});
+    }
 
     /// companion: outlives the session, or is taken away by a null before it ends.
     void set_companion(Companion* companion) { companion_ = companion; }

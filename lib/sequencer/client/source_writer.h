@@ -135,6 +135,8 @@ class SourceWriter final : private cluster_client::Companion {
     [[nodiscard]] std::string_view step() const;
     /// Ends the writer for a reason that its owner has found.
     void end(const Ending& ending);
+    /// Connects again, and thereby learns whether the source is still its own. Valid only while is_open().
+    void replace_session(std::string why) { session_->give_up(std::move(why)); }
     /// From now on the writer connects to the members in `known` instead of the configured ones, once `known`
     /// lists any.
     void follow_members(std::shared_ptr<cluster_client::KnownMembers> known) { known_ = std::move(known); }

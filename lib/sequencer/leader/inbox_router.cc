@@ -164,6 +164,8 @@ bool InboxRouter::on_request(std::span<const std::byte> message, Instant now) {
         receiver = std::make_unique<Receiver>(std::move(asked));
         ++gateways_;
         start(*receiver, *session->egress);
+    } else if (receiver->is_started) {
+        (void)send(*receiver, *session->egress, {});
     }
     return true;
 }

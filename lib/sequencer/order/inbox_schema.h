@@ -23,7 +23,8 @@ struct InboxOffer : sbe::Message<SequencerSchema, "InboxOffer", 46, SessionField
 /// A gateway asks the leader to push its inbox from now on. The answer is Delivery 0, or a Denial
 /// if the log no longer has what the gateway has seen of it.
 /// historyHigh, historyLow, leadershipTerm, position: how far the gateway has seen the log.
-/// request: a number that changes whenever the gateway needs a new start. Repeats have the same number.
+/// request: a number that changes whenever the gateway needs a new start. Repeats have the same number,
+/// and get an empty Delivery as a sign of life.
 struct WantInbox
     : sbe::Message<SequencerSchema, "WantInbox", 30, SessionField, OpenIdField,
           sbe::Field<"historyHigh", 8, std::uint64_t>, sbe::Field<"historyLow", 9, std::uint64_t>, TermField,

@@ -12,6 +12,12 @@ namespace {
 constexpr Duration kInboxWatchInterval = milliseconds(250);
 /// The leader sends a Tick about every second. A pause of this process counts as one interval.
 constexpr int kSilentWatchesMax = 12;
+/// During a pause of this length the leader may have ended the session. It cannot say so if the gateway's
+/// driver has paused too, and the session would notice the silence only after ten seconds.
+constexpr Duration kInboxPause = seconds(1);
+/// The first probes may still be followed by deliveries from before the pause.
+constexpr int kProbesAfterPause = 4;
+constexpr int kUnansweredProbesMax = 2;
 
 }  // namespace
 
@@ -40,7 +46,7 @@ void InboxReader::seek(std::uint64_t index) {
 void InboxReader::detach() {
     is_attached_ = false;
     ++request_;
-    silent_watches_ = 0;
+    silent_watches_ = probes_left_ = 0;
     watch_at_ = {};
 }
 
@@ -54,6 +60,13 @@ void InboxReader::watch(Instant now) {
         session_ = writer_.session_id();
         term_ = writer_.leader_term();
         detach();
+    } else if (is_attached_ && now - watch_at_ > kInboxPause) {
+        silent_watches_ = 0;
+        probes_left_ = kProbesAfterPause;
+    } else if (probes_left_ > 0 && --probes_left_ > 0 && silent_watches_ >= kUnansweredProbesMax) {
+        writer_.replace_session(
+            "the leader does not answer after a pause of this program, which connects again");
+        return detach();
     }
     const auto fill = [this](sbe::Encoder<WantInbox>& request) {
         request.set<"openId">(selection_.open_id)
@@ -64,7 +77,8 @@ void InboxReader::watch(Instant now) {
             .set<"request">(request_)
             .set<"wantsPublished">(static_cast<std::uint8_t>(selection_.wants_published));
     };
-    if (is_attached_ || writer_.send_control<WantInbox>(fill)) {
+    const bool is_sent = (!is_attached_ || probes_left_ > 0) && writer_.send_control<WantInbox>(fill);
+    if (is_attached_ || is_sent) {
         watch_at_ = now + kInboxWatchInterval;
     }
 }

@@ -84,6 +84,7 @@ class InboxReader {
     bool has_heard_ = false;  ///< since the last watch()
     Instant watch_at_{};
     int silent_watches_ = 0;
+    int probes_left_ = 0;  ///< After a pause, so many watches ask the leader for a sign of life.
 
     // What fills the gap. It begins after index_.
     Question question_;
