@@ -100,8 +100,16 @@ class RequesterScene : public SequencerStage {
     explicit RequesterScene(const agent::DriverOptions& driver = sim::base_plan(1).driver)
         : SequencerStage(milliseconds(1), kSessionTimeout, kPace, driver) {}
 
+    /// The test case runs twice: with the feed, as all others do, and with an inbox.
+    void read_both_ways() {
+        SUBCASE("feed") {}
+        SUBCASE("inbox") {
+            reads_ = Reads::kInbox;
+        }
+    }
     Teller& start_teller(bool shares_name = false) {
-        const RequesterOptions options{.sequencer = listed, .name = "teller", .shares_name = shares_name};
+        const RequesterOptions options{
+            .sequencer = listed, .name = "teller", .shares_name = shares_name, .reads = reads_};
         const Started started =
             start(kClients, [options](Client& client) { return std::make_unique<Teller>(client, options); });
         REQUIRE(run_until([&] { return started.process.life() != nullptr; }, seconds(5)));
@@ -153,10 +161,12 @@ class RequesterScene : public SequencerStage {
   private:
     static constexpr Duration kSessionTimeout = milliseconds(1500);
 
+    Reads reads_ = Reads::kFeed;
     RemindingReplica* replica_ = nullptr;
 };
 
 TEST_CASE_FIXTURE(RequesterScene, "requester: a timer that is due at a request's index is not its answer") {
+    read_both_ways();
     Teller& teller = open_teller();
     teller.ask("abcde");
     REQUIRE(run_until([&] { return teller.reminders == 5; }, seconds(1)));
@@ -173,6 +183,7 @@ TEST_CASE_FIXTURE(RequesterScene, "requester: it waits for the cluster's first a
 
 TEST_CASE_FIXTURE(
     RequesterScene, "requester: after it was declared gone, it gets its answers and sends the rest") {
+    read_both_ways();
     Teller& teller = open_teller();
     pause_until_gone(teller);
     teller.is_paused = false;
@@ -248,6 +259,7 @@ TEST_CASE_FIXTURE(RequesterScene, "requester: it does not fence a successor, eve
 }
 
 TEST_CASE_FIXTURE(RequesterScene, "requester: answers that came during a pause go before their timeouts") {
+    read_both_ways();
     Teller& teller = open_teller();
     teller.ask("abc", teller.polled_at + milliseconds(100));
     run_for(microseconds(200));
@@ -281,6 +293,7 @@ TEST_CASE_FIXTURE(RequesterScene, "requester: one that shares a name takes anoth
 }
 
 TEST_CASE_FIXTURE(RequesterScene, "requester: an answer that is too long ends its request at once") {
+    read_both_ways();
     Teller& teller = open_teller();
     for (const auto& [request, length] : {std::pair("L", kTooLong), std::pair("H", kTooLongForStream)}) {
         teller.ask(request);

@@ -23,8 +23,10 @@ class SequencerStage {
     static constexpr int kClients = kMembers;  ///< the number of their machine
     static constexpr sim::Scheduler::Pace kPace{microseconds(2), microseconds(50)};
 
+    /// `adjust` changes the options of all members.
     explicit SequencerStage(Duration sync, Duration session_timeout = seconds(10),
-        sim::Scheduler::Pace pace = kPace, const agent::DriverOptions& driver = sim::base_plan(1).driver)
+        sim::Scheduler::Pace pace = kPace, const agent::DriverOptions& driver = sim::base_plan(1).driver,
+        const std::function<void(cluster::MemberOptions&)>& adjust = {})
         : pace_(pace) {
         for (int i = 0; i <= kMembers; ++i) {
             sim::NodeOptions node{.driver = driver,
@@ -52,6 +54,10 @@ class SequencerStage {
                 .feed = endpoint(i, kPort + sequencer::kFeedPortOffset)});
             members_ += (i == 0 ? "" : ",") + std::to_string(i) + "=" + endpoint(i, kPort);
         }
+        if (adjust) {
+            adjust(options.member);
+        }
+        member_options_ = options.member;
         for (int i = 0; i < kMembers; ++i) {
             options.member.id = i;
             hosts_.push_back(std::make_unique<sim::ClusterHost>(node(i), options, i + 1, verdict_));
@@ -82,8 +88,11 @@ class SequencerStage {
     [[nodiscard]] cluster::Member& member(int id) const {
         return *hosts_[static_cast<std::size_t>(id)]->member();
     }
-    [[nodiscard]] SequencerOptions options_at(int machine) const {
-        return {.members = members_, .channel = "aeron:udp?endpoint=" + endpoint(machine, 0)};
+    [[nodiscard]] sim::ClusterHost& host(int id) const { return *hosts_[static_cast<std::size_t>(id)]; }
+    [[nodiscard]] sim::Node& node(int machine) { return *nodes_[static_cast<std::size_t>(machine)]; }
+    [[nodiscard]] const cluster::MemberOptions& member_options() const { return member_options_; }
+    [[nodiscard]] SequencerOptions options_at(int machine, int port = 0) const {
+        return {.members = members_, .channel = "aeron:udp?endpoint=" + endpoint(machine, port)};
     }
     [[nodiscard]] Instant now() const { return time_.now; }
     [[nodiscard]] Instant clock_of(int machine) { return node(machine).clock().now(); }
@@ -155,7 +164,6 @@ class SequencerStage {
     [[nodiscard]] static std::string endpoint(int machine, int port) {
         return port::to_string(sim::SimNet::address_of(machine)) + ":" + std::to_string(port);
     }
-    [[nodiscard]] sim::Node& node(int machine) { return *nodes_[static_cast<std::size_t>(machine)]; }
 
     const sim::Scheduler::Pace pace_;
     sim::WorldTime time_;
@@ -172,6 +180,7 @@ class SequencerStage {
     std::vector<std::unique_ptr<sim::ClusterHost>> hosts_;
     std::vector<std::unique_ptr<sim::SimProcess>> processes_;
     std::string members_;
+    cluster::MemberOptions member_options_;
 };
 
 }  // namespace fulmar::scenario
