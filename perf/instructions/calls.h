@@ -5,6 +5,8 @@
 
 #include <cstdint>
 
+#include "fulmar/sequencer.h"
+
 namespace fulmar::instructions {
 
 /// Offers, the sender's turns, the receiver's turns and polls of one stream.
@@ -16,13 +18,15 @@ namespace fulmar::instructions {
 /// Messages of a gateway into a sequencer's order, and an application's answers, which count as well. The
 /// first of the followers runs the application, and the others only follow.
 [[nodiscard]] std::int64_t sequence(int followers, bool has_backup, std::int32_t mtu = 1408);
+/// The same for a gateway that gets its inbox, while so many other gateways are open and idle.
+[[nodiscard]] std::int64_t sequence_to_inbox(int idle_gateways);
 /// One request at a time from a requester, with every turn of everybody until its answer, also the empty
 /// ones. is_eager: the application is an eager replica on the leader's driver.
-[[nodiscard]] std::int64_t request_alone(bool is_eager);
+[[nodiscard]] std::int64_t request_alone(bool is_eager, Reads reads);
 /// The same as sequence(), until a backup has written all of them.
 [[nodiscard]] std::int64_t back_up();
 /// Single messages from a gateway to an application and back, in a cluster of this level. It prints the hops
-/// of each, and callgrind dumps each turn (series.py).
+/// of each, and callgrind dumps each turn (series.py). At the level of inboxes, the gateway gets its inbox.
 void pass_in_series(int level);
 /// Records through the rings between threads.
 std::int64_t pass_rings();

@@ -26,11 +26,13 @@ FULMAR_MEASURED void measured_beside(Instant now, Reader& application) {
 
 class LoneRequests {
   public:
-    explicit LoneRequests(bool is_eager)
+    LoneRequests(bool is_eager, Reads reads)
         : is_eager_(is_eager),
           members_(machine_, true, {.flush = [this](int id) { machine_.driver(id).flush_inline(); }}),
           client_(machine_.connect(kRequester)),
-          requester_({.sequencer = options_at(kRequester), .name = "gateway", .application = "echo"}, 1) {
+          requester_(
+              {.sequencer = options_at(kRequester), .name = "gateway", .application = "echo", .reads = reads},
+              1) {
         int leader = 0;
         while (!members_.at(leader).leads()) {
             leader = (leader + 1) % kMembers;
@@ -111,11 +113,11 @@ class LoneRequests {
 
 }  // namespace
 
-std::int64_t request_alone(bool is_eager) {
+std::int64_t request_alone(bool is_eager, Reads reads) {
     constexpr int kWarmUp = 200;
     constexpr int kRequests = 1'000;
     CALLGRIND_STOP_INSTRUMENTATION;
-    LoneRequests requests(is_eager);
+    LoneRequests requests(is_eager, reads);
     for (int i = 0; i < kWarmUp + kRequests; ++i) {
         if (i == kWarmUp) {
             CALLGRIND_START_INSTRUMENTATION;

@@ -29,16 +29,21 @@ int main(int argc, char** argv) {
     } else if (what == "sequencer-jumbo") {
         messages = sequence(1, false, 8192);
     } else if (what == "lone" || what == "lone-eager") {
-        messages = request_alone(what == "lone-eager");
+        messages = request_alone(what == "lone-eager", fulmar::Reads::kFeed);
+    } else if (what == "lone-inbox") {
+        messages = request_alone(false, fulmar::Reads::kInbox);
+    } else if (what == "inbox-0" || what == "inbox-1" || what == "inbox-1000") {
+        messages = sequence_to_inbox(std::stoi(argv[1] + std::string_view("inbox-").size()));
     } else if (what == "backup") {
         messages = back_up();
-    } else if (what == "series-2" || what == "series-3") {
+    } else if (what == "series-2" || what == "series-3" || what == "series-5") {
         pass_in_series(what.back() - '0');
         return 0;
     } else {
         std::fputs(
             "usage: hot_paths build|exclusive|shared|idle-0|idle-100|idle-1000|rings|cluster|sequencer|sequencer-16|"
-            "sequencer-backup|sequencer-jumbo|lone|lone-eager|backup|series-2|series-3\n",
+            "sequencer-backup|sequencer-jumbo|lone|lone-eager|lone-inbox|inbox-0|inbox-1|inbox-1000|backup|"
+            "series-2|series-3|series-5\n",
             stderr);
         return 2;
     }

@@ -34,6 +34,17 @@ std::int64_t sequence(int followers, bool has_backup, std::int32_t mtu) {
     return static_cast<std::int64_t>(2 * inputs);
 }
 
+std::int64_t sequence_to_inbox(int idle_gateways) {
+    CALLGRIND_STOP_INSTRUMENTATION;
+    SequencerRig rig(1, false, {}, {.reads = Reads::kInbox, .idle = idle_gateways});
+    if (idle_gateways > 0) {
+        flood(rig, 5 * kInputs);  // Among several gateways, a share of the application starts small.
+    }
+    CALLGRIND_START_INSTRUMENTATION;
+    flood(rig, kInputs);
+    return static_cast<std::int64_t>(2 * kInputs);
+}
+
 std::int64_t back_up() {
     constexpr std::uint64_t kMessages = 6 * kInputs;
     constexpr int kTurnsMax = 100'000;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "backup/backup_run.h"
+#include "perf/instructions/idle_gateways.h"
 #include "perf/instructions/members.h"
 #include "sequencer/client/replica/follower_core.h"
 
@@ -113,12 +114,19 @@ FULMAR_MEASURED inline void measured_observer(agent::DriverCore& driver, Instant
     return answered;
 }
 
+struct GatewaySetup {
+    Reads reads = Reads::kFeed;
+    int idle = 0;  ///< further gateways, which get their inboxes on one more driver
+};
+
 /// Members, a gateway, an application and those who only follow, each on a driver of its own.
 class SequencerRig {
   public:
-    SequencerRig(int followers, bool has_backup, const MemberSetup& setup)
+    SequencerRig(int followers, bool has_backup, const MemberSetup& setup, const GatewaySetup& gateways = {})
         : backup_driver_(kFirstReader + followers),
-          machine_(backup_driver_ + (has_backup ? 1 : 0), kCounterBytes, setup.mtu),
+          idle_driver_(backup_driver_ + (has_backup ? 1 : 0)),
+          machine_(idle_driver_ + (gateways.idle > 0 ? 1 : 0), kCounterBytes * (gateways.idle > 0 ? 16 : 1),
+              setup.mtu),
           members_(machine_, true, setup) {
         for (int i = 0; i < followers; ++i) {
             const int driver = kFirstReader + i;
@@ -139,7 +147,8 @@ class SequencerRig {
         own.own_thread = false;
         own.on_wait = [this] { poll(); };
         client_ = value_of(Client::connect(std::move(own), {&machine_.memory, &machine_.clock}));
-        gateway_ = value_of(Gateway::open(*client_, {.sequencer = options_at(kGateway), .name = "gateway"}));
+        gateway_ = value_of(Gateway::open(
+            *client_, {.sequencer = options_at(kGateway), .name = "gateway", .reads = gateways.reads}));
         while (!std::ranges::all_of(readers_, [](const auto& each) { return each->follower.is_live(); })) {
             poll();
         }
@@ -149,6 +158,9 @@ class SequencerRig {
             while (!backup_->run.status(machine_.clock.now()).is_following) {
                 poll();
             }
+        }
+        if (gateways.idle > 0) {
+            open_idle(gateways.idle);
         }
         if (followers > 1) {
             // Until the leader has forgotten those who follow other members now.
@@ -171,6 +183,9 @@ class SequencerRig {
         if (backup_ != nullptr) {
             measured_backup(machine_.driver(backup_driver_), now, *backup_);
         }
+        if (idle_ != nullptr) {
+            machine_.driver(idle_driver_).poll_inline(now);
+        }
         return measured_gateway(machine_.driver(kGateway), now, *client_, *gateway_, messages);
     }
 
@@ -191,6 +206,35 @@ class SequencerRig {
     /// A member has streams, and so counters, for each follower.
     static constexpr std::int32_t kCounterBytes = 256 * 1024;
 
+    void open_idle(int count) {
+        int leader = 0;
+        while (!members_.at(leader).leads()) {
+            ++leader;
+        }
+        const auto endpoint_of = [](int driver) {
+            return "10.77.0." + std::to_string(driver + 1) + ":20000";
+        };
+        idle_ = std::make_unique<IdleGateways>(
+            machine_.connect(idle_driver_), endpoint_of(idle_driver_), endpoint_of(leader), count);
+        const auto poll_all = [this] {
+            poll();
+            idle_->poll(machine_.clock.now());
+            client_->poll(machine_.clock.now());
+            gateway_->poll(machine_.clock.now(), [](const Sequenced&) {});
+        };
+        for (const Instant end = machine_.clock.now() + seconds(5); !idle_->are_open();) {
+            if (machine_.clock.now() > end) {
+                throw std::runtime_error("the idle gateways do not open");
+            }
+            poll_all();
+        }
+        // New streams are busy for a while with their first status messages.
+        for (const Instant end = machine_.clock.now() + milliseconds(400); machine_.clock.now() < end;) {
+            machine_.clock.advance(microseconds(200));
+            poll_all();
+        }
+    }
+
     void poll() {
         // There is much to wait for at the beginning.
         machine_.clock.advance(microseconds(50));
@@ -205,11 +249,13 @@ class SequencerRig {
     }
 
     const int backup_driver_;
+    const int idle_driver_;
     Machine machine_;
     Echo echo_;
     Members members_;
     std::vector<std::unique_ptr<Reader>> readers_;
     std::unique_ptr<Backup> backup_;
+    std::unique_ptr<IdleGateways> idle_;
     std::unique_ptr<Client> client_;
     std::unique_ptr<Gateway> gateway_;
 };

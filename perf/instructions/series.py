@@ -3,6 +3,7 @@
 
 Three members in `memory` without a key, the gateway and the application each have a driver on a virtual network. They
 move in steps, so that a packet takes one step (series_calls.cc). The hops are the steps until the gateway has its answer.
+At level 5 the gateway gets its inbox from the leader. At the other levels it reads the feed.
 
 In each step one process carries the message on. Its turn counts from the poll of its driver until its first packets have
 left, or until the gateway's handler has the answer. Of two followers, the slower one counts. The virtual network's own
@@ -27,6 +28,7 @@ from count import BASELINE, build_of
 
 # By the cluster's level: who carries the message in each step, and the most instructions.
 BOUNDS: dict[int, tuple[list[str], int | None]] = {
+    5: (['gateway', 'leader', 'follower', 'application', 'leader', 'follower', 'leader', 'gateway'], None),
     3: (['gateway', 'leader', 'follower', 'application', 'leader', 'follower', 'gateway'], 35_000),
     2: (['gateway', 'leader', 'follower', 'leader', 'application', 'leader', 'follower', 'leader', 'gateway'], None),
 }

@@ -12,7 +12,8 @@ namespace {
 class Steps {
   public:
     explicit Steps(cluster::Level level)
-        : rig_(1, false, {.level = level, .flush = [this](int id) { flush(id); }}) {
+        : rig_(1, false, {.level = level, .flush = [this](int id) { flush(id); }},
+              {.reads = level >= cluster::Level::kInbox ? Reads::kInbox : Reads::kFeed}) {
         is_open_ = true;
     }
 
