@@ -92,7 +92,7 @@ TEST_CASE_FIXTURE(InboxScene, "inbox: a gateway fetches what the leader has drop
     SUBCASE("its stream moves, but the backlog gets too long") {
         desk.is_paused = false;
         desk.poll_interval = milliseconds(200);
-        publisher.ask(2 * sequencer::InboxQueue::kBacklogMax / 20'000, 20'000, true);
+        publisher.ask(2 * sequencer::InboxQueue::backlog_max(0) / 20'000, 20'000, true);
     }
     settle(publisher);
     desk.is_paused = false;

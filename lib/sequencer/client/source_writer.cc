@@ -7,6 +7,7 @@
 #include "base/prng.h"
 #include "client/link_state.h"
 #include "client/own_placement.h"
+#include "config/channel_uri.h"
 #include "config/idle_alias.h"
 #include "fulmar/sbe/dispatch.h"
 #include "sequencer/client/ends.h"
@@ -167,6 +168,10 @@ ClusterClientOptions SourceWriter::session_options() const {
     if (options_.wants_inbox || client::own_link_role(client_.counters()) == LinkRole::kTenant) {
         session.term_length = kInboxTermLength;
         session.ingress_channel = "aeron:udp?alias=" + std::string(config::kIdleAlias);
+        if (const auto own = config::ChannelUri::parse(session.egress_channel);
+            own && own->find("term-length")) {
+            session.ingress_channel += "|term-length=" + std::string(*own->find("term-length"));
+        }
         // Gateways may share a port. With one stream id they would read, and hold up, each other's inboxes.
         session.egress_stream_id =
             kInboxStreamsFrom + static_cast<std::int32_t>(client_.next_correlation_id() % kInboxStreamsFrom);

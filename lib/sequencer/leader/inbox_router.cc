@@ -97,7 +97,7 @@ void InboxRouter::address(SourceId to, std::uint64_t index, std::span<const std:
 void InboxRouter::keep(Receiver& receiver, std::span<const std::byte> head, std::span<const std::byte> rest) {
     const std::size_t before = receiver.backlog.size();
     const std::size_t length = head.size() + rest.size();
-    if (before > InboxQueue::kBacklogMax || (backlogs_ > kBacklogsMax && before + length > kBacklogAssured))
+    if (before > backlog_max_ || (backlogs_ > kBacklogsMax && before + length > kBacklogAssured))
         [[unlikely]] {
         drop_backlog(receiver);
     }

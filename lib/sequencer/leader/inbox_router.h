@@ -6,7 +6,7 @@
 /// (places/inbox_chunks.h). The router can therefore drop what a gateway does not take, and never delays the
 /// order.
 /// threads: the member's thread. It allocates only when a gateway's backlog is longer than it lately was.
-/// bounds: a gateway's backlog has InboxQueue::kBacklogMax plus the longest event. All backlogs together have
+/// bounds: a gateway's backlog has InboxQueue::backlog_max() plus the longest event. All backlogs together have
 /// kBacklogsMax, plus kBacklogAssured for each gateway.
 #pragma once
 
@@ -114,6 +114,7 @@ class InboxRouter {
     const cluster::LayerPorts& member_;
     const OrderState& applied_;
     Places& places_;
+    const std::size_t backlog_max_ = InboxQueue::backlog_max(member_.options.log_term_length);
     std::vector<Slot> slots_;  ///< by source; that of kEverybody is for published messages
     std::uint64_t unknown_until_ = 0;
 

@@ -25,7 +25,8 @@ InboxReader::InboxReader(
     SourceWriter& writer, cluster_client::Visitor& visitor, bool wants_published, std::uint64_t index)
     : writer_(writer),
       selection_{writer.opening()->id, writer.open_id(), wants_published},
-      held_max_(InboxQueue::kBacklogMax + 2 * max_length_in_log(writer.opening()->log_term_length)),
+      held_max_(InboxQueue::backlog_max(writer.opening()->log_term_length) +
+                2 * max_length_in_log(writer.opening()->log_term_length)),
       index_(index),
       // Any position inside the opening's entry stands for that entry.
       seen_{writer.opening()->history, writer.opening()->term, writer.opening()->position + 1},
