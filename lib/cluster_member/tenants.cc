@@ -15,8 +15,8 @@ namespace fulmar::cluster {
 namespace {
 
 /// Other parameters could bind the member's ports, or join its other streams.
-constexpr std::array<std::string_view, 6> kTenantChannelKeys{
-    "endpoint", "gtag", "session-id", "term-length", "mtu", "sparse"};
+constexpr std::array<std::string_view, 7> kTenantChannelKeys{
+    "alias", "endpoint", "gtag", "session-id", "term-length", "mtu", "sparse"};
 
 std::string_view first_label(std::string_view name) {
     return name.substr(0, name.find('.'));

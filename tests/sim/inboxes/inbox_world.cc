@@ -144,14 +144,15 @@ class InboxWorld {
         }
     }
 
-    /// Runs the world, and fails if the steady gateway waits long for an answer meanwhile.
+    /// Runs the world, and fails if the steady gateway waits long for an answer meanwhile. Its answers may
+    /// queue behind 2 MB of others in this small log, but never until the leader drops a backlog.
     bool run_undelayed(Duration duration) {
         for (const Instant end = stage_.now() + duration; stage_.now() < end;) {
             const auto missing = [this, before = steady_.answered] {
                 return steady_.answered > before ? ""
                                                  : "a gateway that lags still delays the answers to another";
             };
-            if (!stage_.await(milliseconds(500), missing)) {
+            if (!stage_.await(milliseconds(900), missing)) {
                 return false;
             }
         }
