@@ -4,6 +4,11 @@
 
 namespace fulmar::sequencer {
 
+/// The leader cannot hold back what is in the log but not committed, nor the answers to that.
+std::size_t InboxQueue::backlog_max(std::int32_t log_term_length) {
+    return std::max(std::size_t{4} << 20, 2 * static_cast<std::size_t>(log_term_length));
+}
+
 std::byte* InboxQueue::extend(std::size_t length) {
     if (begin_ == end_) {
         begin_ = end_ = 0;

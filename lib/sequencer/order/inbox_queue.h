@@ -6,7 +6,6 @@
 /// threads: single-threaded. The queue allocates only when it holds more bytes than ever before.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -19,11 +18,8 @@ namespace fulmar::sequencer {
 
 class InboxQueue {
   public:
-    /// Neither the leader nor the gateway keeps more than this, plus the longest event. It covers what can be
-    /// in the log but not committed, since the leader cannot hold that back any more.  units: bytes
-    [[nodiscard]] static constexpr std::size_t backlog_max(std::int32_t log_term_length) {
-        return std::max(std::size_t{4} << 20, static_cast<std::size_t>(log_term_length));
-    }
+    /// Neither the leader nor the gateway keeps more than this, plus the longest event.  units: bytes
+    [[nodiscard]] static std::size_t backlog_max(std::int32_t log_term_length);
 
     /// Adds a record whose event consists of both parts.
     void add_event(std::span<const std::byte> head, std::span<const std::byte> rest = {});
