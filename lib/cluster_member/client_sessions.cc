@@ -20,6 +20,8 @@ constexpr std::size_t kSpareStreamsMax = 64;
 /// A new leader asks its driver for so many streams at a time. A client that asks for the leader therefore
 /// waits behind these, and not behind thousands of idle clients.
 constexpr std::size_t kOpeningStreamsMax = 64;
+/// So many more may skip their turn. All clients may ask at once, and each one repeats its question.
+constexpr std::size_t kHurriedStreamsMax = 64;
 
 std::string_view to_text(CloseReason why) {
     switch (why) {
@@ -101,6 +103,9 @@ void ClientSessions::prepare(const SessionTable& open, Instant now) {
 }
 
 void ClientSessions::open_stream(SessionId id) {
+    if (opening_.size() >= kOpeningStreamsMax + kHurriedStreamsMax) {
+        return;
+    }
     const auto unopened = unopened_.extract(id);
     if (Session* session = unopened ? find(id) : nullptr) {
         session->egress->open(client_, unopened.mapped().channel, unopened.mapped().stream_id);

@@ -63,7 +63,7 @@ class ClientSessions {
     void drop_spare_streams() { spare_.clear(); }
     /// This member is elected: the ways to these are made while its log makes ready.
     void prepare(const SessionTable& open, Instant now);
-    /// Among many sessions, a new leader opens only a few streams at a time. This one does not wait its turn.
+    /// Among many sessions, a new leader opens only a few streams at a time. A few more may skip their turn.
     void open_stream(SessionId id);
     /// It leads from now on: each open session hears of it.
     void lead(raft::Term term, const SessionTable& open, Instant now);

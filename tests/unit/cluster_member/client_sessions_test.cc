@@ -49,7 +49,7 @@ TEST_CASE("client sessions: each of many is told who leads, and times out once")
 }
 
 TEST_CASE("client sessions: a new leader opens streams in turn, but at once for a client that asks") {
-    constexpr SessionId kSessions = 100;
+    constexpr SessionId kSessions = 140;
     SessionScene scene;
     SessionTable table({});
     for (SessionId id = 1; id <= kSessions; ++id) {
@@ -64,7 +64,11 @@ TEST_CASE("client sessions: a new leader opens streams in turn, but at once for 
     CHECK_FALSE(sessions.find(kSessions)->egress->is_opening());
     sessions.tell_again(*sessions.find(kSessions));
     CHECK(sessions.find(kSessions)->egress->is_opening());
-    scene.run(milliseconds(200));
+    for (SessionId id = 1; id < kSessions; ++id) {
+        sessions.tell_again(*sessions.find(id));
+    }
+    CHECK_FALSE(sessions.find(kSessions - 1)->egress->is_opening());  // Only a few skip their turn.
+    scene.run(milliseconds(400));
     for (SessionId id = 1; id <= kSessions; ++id) {
         CHECK(sessions.find(id)->egress->frame_length() > 0);
     }
