@@ -13,6 +13,10 @@ namespace {
 
 /// Commands are cheap to leave in the ring for the next cycle; limits and images are not to wait long.
 constexpr int kClientCommandsPerPoll = 8;
+/// A thread with thousands of active streams has long cycles. It takes another round of commands for each
+/// such part of a cycle, so that a command does not wait for seconds behind those of other clients.
+constexpr Duration kCyclePerCommandRound = milliseconds(2);
+constexpr std::int64_t kCommandRoundsMax = 8;
 constexpr int kAgentEventsPerPoll = 16;
 constexpr std::int32_t kUnknownKeysCounterType = layout::counter_type::kFulmarFirst + 2;
 /// Many streams are checked in short steps, because packets may wait for the same thread.
@@ -57,13 +61,19 @@ int Conductor::poll(Instant now) {
     if (!started_ || now - last_poll_ > options_.stall_threshold) [[unlikely]] {
         on_late_poll(now);
     }
-    last_poll_ = now;
+    const Duration cycle = now - std::exchange(last_poll_, now);
     int work = services_.events.flush(now);
     work += poll_resource(now);
     work += services_.to_sender.flush() + services_.to_receiver.flush();
     if (!services_.events.backlogged() || shutting_down_) {
         work += poll_agent_events();
-        work += poll_commands(now);
+        int commands = 0;
+        std::int64_t rounds = 0;
+        do {
+            commands = poll_commands(now);
+            work += commands;
+        } while (commands == kClientCommandsPerPoll &&
+                 ++rounds < std::min(cycle.ns / kCyclePerCommandRound.ns, kCommandRoundsMax));
     }
     work += network_publications_.update_limits();
     ipc_limits_moved_ = ipc_publications_.update_limits();

@@ -13,6 +13,23 @@ std::int64_t errors(const DriverCore& driver) {
 
 }  // namespace
 
+TEST_CASE("agent: a conductor with long cycles takes more commands in each") {
+    World world;
+    auto driver = world.make_driver();
+    RawClient client(world, *driver);
+    (void)driver->poll_conductor(world.clock.now());
+    for (int i = 0; i < 100; ++i) {
+        (void)client.remove_publication(-5);
+    }
+    const auto answered_after = [&](Duration cycle) {
+        world.clock.advance(cycle);
+        (void)driver->poll_conductor(world.clock.now());
+        return client.count(layout::EventType::kError);
+    };
+    CHECK(answered_after(milliseconds(1)) == 8);
+    CHECK(answered_after(milliseconds(50)) == 8 + 64);
+}
+
 TEST_CASE("agent: a channel that cannot be is refused by its correlation id") {
     World world;
     auto driver = world.make_driver();
