@@ -128,7 +128,7 @@ bool InboxRouter::on_request(std::span<const std::byte> message, Instant now) {
         return false;
     }
     cluster::ClientSessions::Session* session = member_.sessions.find(request->get<"clusterSessionId">());
-    if (session == nullptr) {
+    if (session == nullptr || request->get<"position">() < 0 || request->get<"leadershipTerm">() < 0) {
         return false;
     }
     session->heard = now_ = now;
