@@ -392,7 +392,11 @@ ClusterError Handshake::timeout_error(std::string text) const {
             " A member named a leader that opened no session: check that the leader can be reached and has a "
             "quorum, and that each address has its member's id";
     }
-    return {ClusterErrorCode::kTimeout, std::move(text)};
+    ClusterError timeout{ClusterErrorCode::kTimeout, std::move(text)};
+    if (step_ == Step::kSubscription) {
+        timeout.code = ErrorCode::kResourceTemporarilyUnavailable;  // The client's own driver is slow.
+    }
+    return timeout;
 }
 
 std::unique_ptr<Session> Handshake::finish() {

@@ -208,6 +208,15 @@ TEST_CASE_FIXTURE(RequesterScene, "requester: a full driver of its own is named,
     CHECK(said().find("cluster") == std::string::npos);
 }
 
+TEST_CASE_FIXTURE(RequesterScene, "requester: it pauses before it asks a slow driver again") {
+    listed.connect_timeout = microseconds(1);
+    Teller& teller = start_teller();
+    const auto pauses = [&] { return teller.gateway.why_closed().find("next attempt") != std::string::npos; };
+    REQUIRE(run_until(pauses, milliseconds(100)));
+    CHECK_FALSE(run_until([&] { return !pauses(); }, milliseconds(400)));
+    CHECK_FALSE(teller.gateway.error());
+}
+
 TEST_CASE_FIXTURE(RequesterScene, "requester: a request that times out on a full driver says so") {
     start_replica(0);
     Teller& teller = open_teller();

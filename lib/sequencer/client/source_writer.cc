@@ -21,7 +21,8 @@ namespace {
 
 /// The open request is repeated, because a dying leader may lose it. The log records every copy that arrives.
 constexpr Duration kOpenResendInterval = milliseconds(250);
-constexpr Duration kSessionLimitPause = milliseconds(500);
+constexpr Duration kReconnectPause = milliseconds(500);
+constexpr Duration kReconnectSpreadMax = seconds(60);
 constexpr std::size_t kNameMax = 255;
 constexpr std::size_t kEagerPrefix = sbe::encoded_length<EagerBatch>;
 /// The time that a replica gets to catch up before it sends to a new leader.
@@ -193,6 +194,7 @@ int SourceWriter::connect() {
             return 0;
         }
         connector_ = std::move(*connector);
+        connect_at_ = now_;
     }
     auto session = connector_->poll();
     if (!session) {
@@ -205,6 +207,7 @@ int SourceWriter::connect() {
     }
     FULMAR_ASSERT(!sender_, "a sender ends with its session");
     connector_.reset();
+    connect_spread_ = {};
     session_ = std::move(*session);
     session_->set_companion(this);
     if (known_ != nullptr && !session_->survey().shunned().empty()) {
@@ -227,10 +230,24 @@ void SourceWriter::on_connect_failure(const ClusterError& why) {
         return end(without_driver(client_));
     }
     const EndReason reason = reason_of(why);
+    const bool was_open = opening_ || options_.terms.after;
+    const bool is_temporary = why.code == ErrorCode::kResourceTemporarilyUnavailable;
     // After an outage, the writers' earlier sessions count towards the limit until they time out.
-    if (reason == EndReason::kRefused && why.code == ErrorCode::kResourceTemporarilyUnavailable &&
-        (opening_ || options_.terms.after)) {
-        connect_at_ = now_ + kSessionLimitPause;
+    if (reason == EndReason::kRefused && is_temporary && was_open) {
+        connect_at_ = now_ + kReconnectPause;
+        return report(why);
+    }
+    const Duration took = std::min(now_ - connect_at_, options_.sequencer.connect_timeout);
+    const bool is_driver_slow = reason == EndReason::kTimedOut
+                                    ? is_temporary
+                                    : reason == EndReason::kOther && why.code == ErrorCode::kGeneric &&
+                                          (was_open || took == options_.sequencer.connect_timeout);
+    if (is_driver_slow && options_.waits_for_cluster && options_.kind == SourceKind::kGateway) {
+        // The driver still executes what has timed out. If its gateways all asked again at once, it would
+        // never catch up.
+        connect_spread_ = std::min(connect_spread_ + took, kReconnectSpreadMax);
+        base::Prng random(static_cast<std::uint64_t>(client_.next_correlation_id()), open_id_);
+        connect_at_ = now_ + kReconnectPause + nanoseconds(random.between(0, connect_spread_.ns));
         return report(why);
     }
     // A replica reconnects for as long as the cluster is away.
@@ -487,6 +504,9 @@ OfferResult SourceWriter::offer_long(std::span<const std::byte> head, std::span<
 std::string_view SourceWriter::step() const {
     if (connector_ != nullptr) {
         return connector_->step();
+    }
+    if (now_ < connect_at_) {
+        return "its next attempt to connect";
     }
     return sender_ ? "nothing" : "the answer to its open request; is the cluster a sequencer?";
 }

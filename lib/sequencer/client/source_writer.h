@@ -192,7 +192,8 @@ class SourceWriter final : private cluster_client::Companion {
     SourceId recipient_ = options_.terms.after ? options_.terms.after->recipient : kEverybody;
     bool may_reopen_ = options_.terms.after.has_value();
     Instant resend_at_{};
-    Instant connect_at_{};
+    Instant connect_at_{};       ///< when the present attempt has begun, or the next one may
+    Duration connect_spread_{};  ///< the longest random pause after the driver was slow
     /// The number of open requests, not counting confirmations, that this leader has not answered. The count
     /// tells which answer belongs to the confirmation, because all answers look alike.
     std::uint64_t unanswered_ = 0;
