@@ -16,6 +16,8 @@ constexpr Duration kStalledFor = seconds(1);
 constexpr Duration kInboxTickInterval = seconds(1);
 constexpr Duration kSweepInterval = milliseconds(10);
 constexpr std::size_t kSweepsInRound = 16;
+/// A stream with the shortest terms takes messages of this length.
+constexpr std::size_t kPieceMax = std::size_t{8} * 1024;
 
 /// Only a planted bug uses this.
 MessageRun with_next_message(MessageRun run, std::span<const std::byte> batch) {
@@ -299,7 +301,9 @@ int InboxRouter::send_backlog(Receiver& receiver) {
     InboxQueue& backlog = receiver.backlog;
     const bool is_held = backlog.size() > kHoldAbove;
     const std::size_t frame = session->egress->frame_length();
-    const std::size_t room = frame - std::min(frame, sbe::encoded_length<Delivery>);
+    // A long backlog goes in pieces of several frames, which saves headers.
+    const std::size_t piece = is_held && frame > 0 ? std::max(frame, kPieceMax / frame * frame) : frame;
+    const std::size_t room = piece - std::min(piece, sbe::encoded_length<Delivery>);
     int deliveries = 0;
     for (std::size_t length = 0; (length = std::min(backlog.size(), room)) > 0; ++deliveries) {
         if (!send(receiver, *session->egress, backlog.bytes().first(length))) {
