@@ -52,9 +52,12 @@ void DeskLife::begin(Instant now) {
 void DeskLife::send_orders(Instant now) {
     const Desk::Conduct& conduct = desk_.conduct;
     for (; !is_replaced_ && now >= send_at_ && sent_ < ended_ + conduct.open_max; ++sent_) {
-        const bool is_longest = conduct.wants_longest || draws_.chance(0.005);
+        const std::uint32_t length = conduct.wants_long ? 32'000
+                                     : draws_.chance(0.005)
+                                         ? UINT32_MAX
+                                         : static_cast<std::uint32_t>(draws_.between(8, 300));
         const Order order{.mark = desk_.mark,
-            .answer_length = is_longest ? UINT32_MAX : static_cast<std::uint32_t>(draws_.between(8, 300)),
+            .answer_length = length,
             .informs = desk_.informs != nullptr && draws_.chance(0.5) ? desk_.informs->id : kEverybody,
             .publishes = static_cast<Order::Publishes>(draws_.below(3))};
         if (!core_.send(bytes_of(order))) {

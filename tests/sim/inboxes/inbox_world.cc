@@ -22,7 +22,10 @@ class InboxWorld {
           is_sealed_(sealed != nullptr),
           draws_(seed, 107),
           reads_(seed),
-          stage_({.seed = seed, .verbose = verbose, .member = member_options(), .sealed = sealed}) {}
+          stage_({.seed = seed,
+              .verbose = verbose,
+              .member = member_options(sealed == nullptr && lags(seed)),
+              .sealed = sealed}) {}
 
     RunResult run() {
         constexpr std::array kScenes{&InboxWorld::lose_tail, &InboxWorld::pause_reading, &InboxWorld::fence,
@@ -43,13 +46,18 @@ class InboxWorld {
     static constexpr Duration kPatience = seconds(20);
     static constexpr Desk::Conduct kUsual{.open_max = 16};
     /// These answers are several times what a gateway's stream holds, and make the leader hold its batches.
-    static constexpr Desk::Conduct kDeaf{.open_max = 48, .wants_longest = true, .reads = false};
+    static constexpr Desk::Conduct kDeaf{.open_max = 48, .wants_long = true, .reads = false};
 
-    [[nodiscard]] static cluster::MemberOptions member_options() {
+    /// Whether the seed's scene is pause_reading(), stop_reading() or read_slowly().
+    [[nodiscard]] static bool lags(std::uint64_t seed) {
+        return seed % 9 == 1 || seed % 9 == 5 || seed % 9 == 7;
+    }
+    /// A burst of long answers would overrun the feeds of a short log, and so delay every gateway.
+    [[nodiscard]] static cluster::MemberOptions member_options(bool has_bursts) {
         cluster::MemberOptions member;
         member.session_timeout = kSessionTimeout;
-        member.log_term_length = 256 * 1024;
-        member.segment_length = 1024 * 1024;
+        member.log_term_length = has_bursts ? 4 * 1024 * 1024 : 256 * 1024;
+        member.segment_length = std::max(member.log_term_length, 1024 * 1024);
         return member;
     }
     [[nodiscard]] std::array<Desk*, 3> desks() { return {&steady_, &subject_, &listener_}; }
@@ -144,15 +152,14 @@ class InboxWorld {
         }
     }
 
-    /// Runs the world, and fails if the steady gateway waits long for an answer meanwhile. Its answers may
-    /// queue behind 2 MB of others in this small log, but never until the leader drops a backlog.
+    /// Runs the world, and fails if the steady gateway waits long for an answer meanwhile.
     bool run_undelayed(Duration duration) {
         for (const Instant end = stage_.now() + duration; stage_.now() < end;) {
             const auto missing = [this, before = steady_.answered] {
                 return steady_.answered > before ? ""
                                                  : "a gateway that lags still delays the answers to another";
             };
-            if (!stage_.await(milliseconds(900), missing)) {
+            if (!stage_.await(milliseconds(500), missing)) {
                 return false;
             }
         }
@@ -225,7 +232,7 @@ class InboxWorld {
     /// The leader holds its batches, and the keep-alives behind them, for longer than a session lasts.
     void read_slowly() {
         subject_.conduct = {
-            .open_max = 64, .pause = {}, .wants_longest = true, .poll_interval = milliseconds(200)};
+            .open_max = 64, .pause = {}, .wants_long = true, .poll_interval = milliseconds(200)};
         if (run_undelayed(kSessionTimeout + seconds(1)) && await_quiet(subject_)) {
             expect_nobody_gone("it has kept reading");
         }
