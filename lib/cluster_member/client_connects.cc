@@ -50,8 +50,9 @@ void ClientConnects::on_request(
     }
     // One tenant must not take all places.
     const auto is_same_peers = [peer](const auto& each) { return each->owner == peer->name; };
-    if (is_tenant(peer) &&
-        std::cmp_greater_equal(std::ranges::count_if(pending_, is_same_peers), kTenantSessionsMax)) {
+    if (is_tenant(peer) && std::cmp_greater_equal(std::ranges::count_if(pending_, is_same_peers) +
+                                                      std::ranges::count_if(queued_, is_same_peers),
+                               kTenantSessionsMax)) {
         return;
     }
     const auto channel = logged_channel(request.data<"responseChannel">(), peer);

@@ -91,6 +91,15 @@ std::optional<std::string> logged_channel(std::string_view asked, const LinkPeer
     return channel->text();
 }
 
+std::string logged_tenant(std::string_view channel) {
+    const auto uri = config::ChannelUri::parse(channel);
+    if (!uri || uri->find(kPeerRoleKey) != link_role_name(LinkRole::kTenant)) {
+        return {};
+    }
+    const std::string_view named = uri->find("peer").value_or("");
+    return std::string(port::is_peer_name(named) ? named : "");
+}
+
 SessionWay session_way(const MemberOptions& options, const std::string& logged) {
     const bool is_plain = options.link_mode == layout::LinkMode::kOff;
     if (is_plain && logged.find("peer=") == std::string::npos) {
@@ -103,15 +112,13 @@ SessionWay session_way(const MemberOptions& options, const std::string& logged) 
     // A leader of an older version logs whatever the client has written.
     const std::string_view named = channel->find("peer").value_or("");
     const std::string owner(port::is_peer_name(named) ? named : "");
-    const bool is_tenants =
-        !owner.empty() && channel->find(kPeerRoleKey) == link_role_name(LinkRole::kTenant);
     channel->erase(kPeerRoleKey);
     if (is_plain || channel->find("ats") == "false") {
         channel->erase("peer");
     } else {
         channel->set("peer", rule_for_owner(options, owner));
     }
-    return {owner, channel->text(), is_tenants};
+    return {owner, channel->text(), !logged_tenant(logged).empty()};
 }
 
 }  // namespace fulmar::cluster

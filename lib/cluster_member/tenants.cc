@@ -27,6 +27,13 @@ std::optional<std::int32_t> term_length_in(std::string_view channel) {
     return params ? params->term_length : std::nullopt;
 }
 
+/// The tenant's name follows it. No login's principal has a colon.
+constexpr std::string_view kTenantMarkStart = ":tenant:";
+
+std::string_view holder_text(std::span<const std::byte> holder) {
+    return {reinterpret_cast<const char*>(holder.data()), holder.size()};
+}
+
 }  // namespace
 
 bool is_tenants_name(std::string_view tenant, std::string_view name) {
@@ -38,6 +45,25 @@ std::string explain_tenant_names(std::string_view tenant) {
     return std::string(tenant) +
            " is a tenant, and may use only its own gateways: choose a name that begins with '" +
            std::string(first_label(tenant)) + ".'";
+}
+
+std::vector<std::byte> name_holder(std::string_view tenant, std::span<const std::byte> principal) {
+    const std::string mark = std::string(kTenantMarkStart).append(tenant);
+    const std::span<const std::byte> holder = tenant.empty() ? principal : std::as_bytes(std::span(mark));
+    return {holder.begin(), holder.end()};
+}
+
+bool is_tenant_mark(std::span<const std::byte> holder) {
+    return holder_text(holder).starts_with(kTenantMarkStart);
+}
+
+bool is_mark_of(std::string_view tenant, std::span<const std::byte> holder) {
+    return is_tenant_mark(holder) && holder_text(holder).substr(kTenantMarkStart.size()) == tenant;
+}
+
+bool marks_allow_opening(
+    std::span<const std::byte> holder, bool is_halted, std::span<const std::byte> opener) {
+    return is_tenant_mark(opener) ? std::ranges::equal(holder, opener) : is_halted || !is_tenant_mark(holder);
 }
 
 std::int32_t tenant_ingress_term_max(const MemberOptions& options) {

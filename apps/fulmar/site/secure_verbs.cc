@@ -315,9 +315,12 @@ Result<SiteOutcome> Deployment::deny() {
             "No driver of this folder has the name or certificate {}. It has a `deny` line all the same, which --undo removes if it is misspelt",
             peer));
     }
-    return to_deliver(fmt::format(
-        "{} is denied{}. It knows the pages' token until you run `fulmar secure renew {} --token`", peer,
-        has_changed ? "" : " already", options_.word()));
+    const bool is_tenant = std::ranges::all_of(
+        named, [&](const std::string& dir) { return ring.granted_in(dir) == LinkRole::kTenant; });
+    return to_deliver(fmt::format("{} is denied{}{}", peer, has_changed ? "" : " already",
+        is_tenant ? ""
+                  : fmt::format(". It knows the pages' token until you run `fulmar secure renew {} --token`",
+                        options_.word())));
 }
 
 Result<SiteOutcome> Deployment::rotate_authority() {

@@ -9,6 +9,7 @@
 #include "apps/fulmar/cluster_option.h"
 #include "apps/fulmar/sequencer/order_troubles.h"
 #include "apps/watch/monitor.h"
+#include "client/link_state.h"
 #include "fulmar/client.h"
 #include "health/path_troubles.h"
 #include "health/trouble_list.h"
@@ -54,12 +55,19 @@ CallResult<std::optional<OrderStatus>> order_if_any(MemberLine& line) {
     return std::optional(std::move(order));
 }
 
+/// No member runs on such a driver, and another driver would not be told why the members refuse it.
+bool has_tenants_driver(const std::string& dir) {
+    const auto driver = watch::DriverView::open(dir);
+    return driver && client::own_link_role(driver->counters()) == LinkRole::kTenant;
+}
+
 /// A cluster file's driver may be that of a member which has just ended. The tool then starts its own.
 CallResult<std::unique_ptr<MemberLine>> open_by_any_driver(StatusOptions options, std::string_view verb) {
     const auto* const file = cluster_in_use();
     if (file != nullptr && options.common.dir == file->driver_dir) {
         if (is_driver_running(file->driver_dir)) {
-            if (auto line = open_line(options, verb); line || has_failed_by(line, CallCause::kSilence)) {
+            if (auto line = open_line(options, verb);
+                line || has_failed_by(line, CallCause::kSilence) || has_tenants_driver(file->driver_dir)) {
                 return line;
             }
         }

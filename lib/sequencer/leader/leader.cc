@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/plant.h"
+#include "cluster_member/tenants.h"
 #include "sequencer/order/inbox_schema.h"
 
 namespace fulmar::sequencer {
@@ -208,7 +209,8 @@ ControlledAction Leader::on_opening(std::span<const std::byte> message) {
             return *action;
         }
     }
-    auto denial = openings_.judge(*opening, source, session->principal);
+    auto denial = openings_.judge(
+        *opening, source, cluster::name_holder(session->is_tenant ? session->owner : "", session->principal));
     if (const auto terms = sbe::Decoder<OpenFor>::decode(tail); terms && !denial) {
         denial = Openings::judge_terms(*terms, opening->get<"openId">(), source,
             history_ != nullptr ? history_->id() : cluster::HistoryId{});

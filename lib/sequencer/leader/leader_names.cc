@@ -2,6 +2,7 @@
 #include <string>
 
 #include "base/plant.h"
+#include "cluster_member/tenants.h"
 #include "sequencer/leader/leader.h"
 #include "sequencer/order/encoded.h"
 
@@ -25,8 +26,9 @@ std::span<const std::byte> Leader::with_picked_name(std::span<const std::byte> o
     if (session == nullptr || !picks_name(tail) || given.size() > kNameMax || step.size() > kNameMax) {
         return opening;
     }
-    const std::string name = pick_name(given.substr(0, given.find_last_not_of("0123456789") + 1),
-        asked->get<"openId">(), session->principal);
+    const std::string name =
+        pick_name(given.substr(0, given.find_last_not_of("0123456789") + 1), asked->get<"openId">(),
+            cluster::name_holder(session->is_tenant ? session->owner : "", session->principal));
     picked_ = encoded<Opened>(name.size() + step.size(), [&](sbe::Encoder<Opened>& event) {
         event.set<"clusterSessionId">(session->id)
             .set<"openId">(asked->get<"openId">())
@@ -59,6 +61,7 @@ std::string Leader::pick_name(
             return lowest_free.empty() ? name : lowest_free;
         }
         if (lowest_free.empty() && source->is_gone && source->kind == SourceKind::kGateway &&
+            cluster::marks_allow_opening(source->principal, source->is_halted, principal) &&
             (!has_owners || source->may_open(principal))) {
             lowest_free = std::move(name);
         }

@@ -68,8 +68,7 @@ bool Leader::admit_tenant(std::span<const std::byte> message, const LinkPeer& te
 
 bool Leader::admit_tenants_source(Session& session, SourceId id) {
     const SourceState* source = applied_.find(id);
-    if (source != nullptr && source->kind == SourceKind::kGateway &&
-        cluster::is_tenants_name(session.owner, source->name)) {
+    if (source != nullptr && cluster::is_mark_of(session.owner, source->principal)) {
         return true;
     }
     sessions_.end(
@@ -90,7 +89,7 @@ bool Leader::admit_tenants_opening(const sbe::Decoder<Opened>& opening, const Li
 
 std::optional<ControlledAction> Leader::limit_tenants_names(const Session& session, std::uint64_t open_id) {
     const auto names = static_cast<std::size_t>(std::ranges::count_if(applied_.sources(),
-        [&session](const SourceState& each) { return cluster::is_tenants_name(session.owner, each.name); }));
+        [&session](const SourceState& each) { return cluster::is_mark_of(session.owner, each.principal); }));
     if (names + order_->names_opening() < cluster::kTenantNamesMax) {
         return std::nullopt;
     }
@@ -99,7 +98,7 @@ std::optional<ControlledAction> Leader::limit_tenants_names(const Session& sessi
     }
     refuse_opening(session.id, open_id,
         session.owner + " has used " + std::to_string(cluster::kTenantNamesMax) +
-            " names, which is a tenant's limit: open one of those again");
+            " names, which is a tenant's limit, and closed ones still count: open one of those again, or ask the cluster's operator to add another tenant");
     return refuse();
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "cluster_member/tenants.h"
 #include "sequencer/retention/application_logins.h"
 
 namespace fulmar::sequencer {
@@ -28,6 +29,12 @@ std::optional<WriterDenial> Openings::judge(const sbe::Decoder<Opened>& opening,
     }
     if (source == nullptr) {
         return std::nullopt;
+    }
+    if (!cluster::marks_allow_opening(source->principal, source->is_halted, principal)) {
+        return WriterDenial{DenialCause::kNameTaken,
+            cluster::is_tenant_mark(principal)
+                ? "another driver has used the name, so a tenant can never have it: choose another one"
+                : "the name belongs to a tenant: choose another one"};
     }
     // Without authentication all clients are alike.
     return judge_known(

@@ -2,10 +2,12 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "cluster/state_machine.h"
 #include "cluster_member/client_connects.h"
 #include "cluster_member/member_counters.h"
+#include "cluster_member/tenants.h"
 #include "sequencer/leader/inbox_router.h"
 #include "sequencer/leader/options.h"
 #include "sequencer/leader/status/counters.h"
@@ -110,8 +112,11 @@ Status OrderLayer::apply_rare(
     const cluster::SessionTable::Session* session = sessions.find(opened->get<"clusterSessionId">());
     const SourceState* source = nullptr;
     before_opened(*opened, position);
-    FULMAR_TRY_VOID(state_.apply(*opened, source,
-        session == nullptr ? std::span<const std::byte>() : std::span(session->opening.principal)));
+    const std::vector<std::byte> holder =
+        session == nullptr ? std::vector<std::byte>()
+                           : cluster::name_holder(cluster::logged_tenant(session->opening.response_channel),
+                                 session->opening.principal);
+    FULMAR_TRY_VOID(state_.apply(*opened, source, holder));
     on_opened(*opened, source, position);
     return Done{};
 }

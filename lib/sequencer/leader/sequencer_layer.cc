@@ -39,10 +39,12 @@ namespace {
 /// A writer's frames are full batches, so one turn takes fewer of them than of a plain cluster's commands.
 constexpr int kBatchesInTurnMax = 64;
 
-/// Leader::admit() judges a tenant's messages of these kinds. All others are refused.
+/// Leader::admit() judges a tenant's messages of these kinds, and execute() tells it that it may give no
+/// command. All others are dropped.
 bool is_for_tenants(std::uint16_t kind) {
     return kind == BatchRequest::kId || kind == Opened::kId || kind == WantInbox::kId ||
-           kind == Recipient::kId || (kind == ReplayRequest::kId && FULMAR_PLANTED(kTenantReplays));
+           kind == Recipient::kId || kind == ControlRequest::kId ||
+           (kind == ReplayRequest::kId && FULMAR_PLANTED(kTenantReplays));
 }
 
 class SequencerLayer final : public OrderLayer {

@@ -260,7 +260,7 @@ HistoryVerdict PlaceHandler::Parts::judge(const ClaimedLog& claimed) const {
 
 bool PlaceHandler::admit_owner(const SourceState* source) {
     if (!visit_.is_tenants() ||
-        (source != nullptr && cluster::is_tenants_name(visit_.peer(), source->name))) {
+        (source != nullptr && cluster::is_mark_of(visit_.peer(), source->principal))) {
         return true;
     }
     visit_.refuse(VisitFault::kRefused, cluster::explain_tenant_names(visit_.peer()));

@@ -111,6 +111,9 @@ class SecureFolder(SystemTest):
         self.assertEqual(self.drivers('role')['Acme'], 'tenant')
         self.assertFalse((self.dir_of('Acme') / 'token').exists())
         self.assertNotIn('token is missing', self.notes())
+        denied = self.attempt('deny', 'other')
+        self.assertIn('is denied', denied.stdout, denied.output())
+        self.assertNotIn('knows', denied.stdout)
 
     def test_a_host_is_added_with_the_settings_of_the_others(self):
         self.init()

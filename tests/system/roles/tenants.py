@@ -36,11 +36,19 @@ class Tenants(RolesTest):
             self.tool(acme, 'send', '1')
             self.assert_refused(self.gateway(acme, 'send-0'), 1, NOT_ITS_OWN)
 
-        for words in (['cluster', 'status'], ['cluster', 'get', 'key']):
+        for words in (['cluster', 'status'], ['cluster', 'get', 'key'], ['sequencer', 'snapshot'], ['sequencer', 'halt', 'acme.desk']):
             with self.subTest(words):
                 tool = self.client(acme, FULMAR, *words)
                 self.assertNotEqual(tool.wait(60), 0)
                 self.assertIn(NOT_ALLOWED, tool.output())
+
+        with self.subTest('the status, with a cluster file that names only the driver'):
+            path = f'{self.scratch}/acme.toml'
+            with open(path, 'w') as file:
+                file.write(f'driver-dir = "{acme.dir}"\n[members]\n0 = "{self.cluster.ingress().partition("=")[2]}"\n')
+            tool = self.start([FULMAR, 'status', '--cluster', path, '--credentials-file', self.login])
+            self.assertNotEqual(tool.wait(60), 0)
+            self.assertIn(NOT_ALLOWED, ' '.join(tool.output().split()))
 
         with self.subTest('visits'):
             visitor = RawClient(self, acme.dir, member, VISIT_REQUESTS, VISIT_ANSWERS)

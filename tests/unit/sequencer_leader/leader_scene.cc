@@ -1,5 +1,6 @@
 #include "tests/unit/sequencer_leader/leader_scene.h"
 
+#include "cluster_member/tenants.h"
 #include "fulmar/sbe/dispatch.h"
 #include "sequencer/leader/control/control_requests.h"
 #include "sequencer/order/refusal.h"
@@ -22,7 +23,9 @@ void LeaderScene::on_logged(std::span<const std::byte> entry, std::int64_t posit
             const SessionId id = event.template get<"clusterSessionId">();
             const cluster::ClientSessions::Session* session = sessions().find(id);
             done = applied.apply(event, source,
-                session == nullptr ? std::span<const std::byte>() : std::span(session->principal));
+                session == nullptr
+                    ? std::vector<std::byte>()
+                    : cluster::name_holder(session->is_tenant ? session->owner : "", session->principal));
             leader.on_opened(id, event.template get<"openId">(), source, position);
         } else {
             done = applied.apply(event);

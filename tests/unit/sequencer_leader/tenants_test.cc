@@ -36,15 +36,26 @@ class TenantScene : public LeaderScene {
     }
     /// Returns the refusal, or an empty text if the name is open.
     std::string try_open(SessionId session, std::string_view name, SourceKind kind = SourceKind::kGateway) {
-        say_as_tenant(encode<Opened>([&](auto& opened) {
+        const Bytes opening = encode<Opened>([&](auto& opened) {
             opened.template set<"clusterSessionId">(session)
                 .template set<"openId">(++open_id_)
                 .template set<"kind">(kind);
             opened.template data<"name">(name);
             opened.template data<"replica">("");
-        }));
+        });
+        if (sessions().find(session)->is_tenant) {
+            say_as_tenant(opening);
+        } else {
+            REQUIRE(say(opening) == ControlledAction::kContinue);
+            run(milliseconds(2));
+        }
         return heard<OpenAnswer>(session) == 1 ? ""
                                                : std::string(last<OpenRefusal>(session).data<"reason">());
+    }
+    void halt_name(std::string_view name) {
+        REQUIRE(leader.halt(name).has_value());
+        run(milliseconds(2));
+        REQUIRE(applied.find(name)->is_halted);
     }
     TestWriter open_own(std::string_view name) {
         const SessionId session = connect_tenant();
@@ -87,6 +98,30 @@ TEST_CASE("sequencer_leader: a tenant opens only gateways, and only under its ow
     CHECK(tenant_reads(scene.try_open(session, "acme.app", SourceKind::kGroup), "may not run a replica"));
     CHECK(scene.applied.sources().size() == 2);
     CHECK(scene.try_open(session, "acme.desk") == "");
+}
+
+TEST_CASE("sequencer_leader: a tenant never gets a name that another driver has used") {
+    TenantScene scene;
+    const auto check_closed = [&scene](const std::string& name) {
+        const std::string refusal = scene.try_open(scene.connect_tenant(), name);
+        CHECK(tenant_reads(refusal, "another driver has used the name"));
+        CHECK_FALSE(tenant_reads(refusal, "halt"));
+        CHECK_FALSE(scene.say_as_tenant(
+            TenantScene::about<WantInbox>(scene.connect_tenant(), scene.applied.find(name)->id)));
+    };
+    scene.open("acme.old");
+    check_closed("acme.old");
+    scene.halt_name("acme.old");
+    check_closed("acme.old");
+
+    scene.open_own("acme.desk");
+    CHECK(tenant_reads(scene.try_open(scene.connect(), "acme.desk"), "belongs to a tenant"));
+    scene.halt_name("acme.desk");
+    scene.open_own("acme.desk");
+    scene.halt_name("acme.desk");
+    CHECK(scene.try_open(scene.connect(), "acme.desk") == "");
+    scene.halt_name("acme.desk");
+    check_closed("acme.desk");
 }
 
 TEST_CASE("sequencer_leader: a tenant is told the only application, and never a list of them") {
@@ -145,7 +180,9 @@ TEST_CASE("sequencer_leader: a tenant that has used all its names can open those
         REQUIRE(scene.try_open(session, "acme." + std::to_string(number)) == "");
     }
     const SessionId late = scene.connect_tenant();
-    CHECK(tenant_reads(scene.try_open(late, "acme.more"), "256 names, which is a tenant's limit"));
+    const std::string refusal = scene.try_open(late, "acme.more");
+    CHECK(tenant_reads(refusal, "256 names, which is a tenant's limit"));
+    CHECK(tenant_reads(refusal, "add another tenant"));
     CHECK(scene.try_open(late, "acme.7") == "");
 }
 

@@ -50,6 +50,9 @@ ControlledAction execute(std::span<const std::byte> message, const ControlContex
         !context.sessions.admit(*session, context.peer, cluster::Right::kSession)) {
         return ControlledAction::kContinue;  // The operator's tool asks the current leader again.
     }
+    if (session->is_tenant && !session->egress->has_room()) {
+        return ControlledAction::kContinue;  // Refusals must not pile up for a tenant that reads none.
+    }
     session->heard = context.now;
     const auto answer = [&sessions = context.sessions, id, correlation_id = request->get<"correlationId">()](
                             const ControlOutcome& outcome) {
