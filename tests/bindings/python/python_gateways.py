@@ -282,6 +282,15 @@ class Gateways(MemberTest):
         self.assertLess(len(gateway._session.received), 50000)
         self.assertEqual([int(gateway.receive(30).data) for _ in range(50000)], list(range(50000)))
 
+    def test_a_few_long_messages_fill_the_backlog_too(self):
+        gateway, large = self.open(receives=True), b'mute ' + b'x' * 100_000
+        gateway._session._backlog = 256
+        for _ in range(3):
+            gateway.send(large).result(30)
+        await_that(lambda: gateway._session.is_paused, 'it stops polling')
+        self.assertEqual([gateway.receive(30).data for _ in range(3)], [large] * 3)
+        await_that(lambda: not gateway._session.is_paused, 'it polls again')
+
     def test_back_pressure_waits(self):
         gateway, large = self.open(), b'count ' + b'x' * 500_000
         self.member.send_signal(signal.SIGSTOP)

@@ -84,7 +84,8 @@ class BaseGateway(abc.ABC):
         members           such as "0=host:port,1=host:port", in place of a cluster file
         name              A newer gateway of this name ends the older one.
         application       who gets the messages, or "*" for everybody; default: the cluster's only application
-        shares_name       Take the first free name of NAME-0, NAME-1 ..., and end nobody.
+        shares_name       Take the first free name of NAME-0, NAME-1 ..., and end nobody. Such a gateway gets only
+                          answers: it cannot have receives, bookmark or from_index.
         receives          Keep for receive() what is sent to this gateway or to everybody, and what send() has written.
         bookmark          Receive all that follows this bookmark of an earlier run.
         from_index        Receive from this index on.

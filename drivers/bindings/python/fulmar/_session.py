@@ -29,6 +29,8 @@ PATIENCE = 10.0
 SHORT_PATIENCE = 0.5
 #: So many backlogs may wait for receive() while messages are open.
 _FLOOD = 64
+#: A backlog is also full with so many bytes for each message that it may have.
+_BYTES_PER_MESSAGE = 1024
 
 
 class _Polling(threading.local):
@@ -68,6 +70,12 @@ class Session(Connection):
             weakref.finalize(self, os.close, descriptor).atexit = False
         self.receives = receives
         self.received: collections.deque[Message] = collections.deque()
+        # The lengths of the received messages, and their sum. Only pump() drops those that receive() has taken.
+        self._lengths: collections.deque[int] = collections.deque()
+        self._bytes = 0
+        # So many of the received messages made a backlog, and a flood, at the last pump().
+        self._pause_count = backlog
+        self._flood_count = _FLOOD * backlog
         #: The open messages, by number.
         self.futures: dict[int, Future] = {}
         #: Each is called after any change that somebody may wait for.
@@ -91,8 +99,13 @@ class Session(Connection):
     def pump(self) -> bool:
         """Polls once. Returns true if the next poll can wait for the descriptor, or for wake()."""
         self.is_due = False
-        self.is_paused = len(self.received) >= self._backlog and not self.futures and not self._undelivered
-        self.is_flooded = len(self.received) >= _FLOOD * self._backlog
+        count = len(self.received)
+        while len(self._lengths) > count:
+            self._bytes -= self._lengths.popleft()
+        self._pause_count = self._limit(self._backlog, count)
+        self._flood_count = self._limit(_FLOOD * self._backlog, count)
+        self.is_paused = len(self.received) >= self._pause_count and not self.futures and not self._undelivered
+        self.is_flooded = len(self.received) >= self._flood_count
         if self.is_paused:
             return True
         try:
@@ -109,6 +122,15 @@ class Session(Connection):
                 self._fail_open(str(error))
             return True
 
+    def _limit(self, messages_max: int, count: int) -> int:
+        """Lowers a limit of messages to the present count if these have too many bytes."""
+        return min(count, messages_max) if self._bytes >= messages_max * _BYTES_PER_MESSAGE else messages_max
+
+    def _keep(self, message: Message) -> None:
+        self._lengths.append(length := len(message.data))
+        self._bytes += length
+        self.received.append(message)
+
     def _deliver(self) -> None:
         take, undelivered, due_callbacks = self.futures.pop, self._undelivered, self.due_callbacks
         while undelivered:
@@ -119,7 +141,7 @@ class Session(Connection):
                 is_awaited = future is not None and not future.cancelled()
                 # A program that resumes must see its own messages in their place, or it would send them again.
                 if self.receives and (kind == _SEQUENCED or not is_awaited):
-                    self.received.append(message)
+                    self._keep(message)
                 elif self.received:
                     message._has_bookmark = False
                 if future is not None and is_awaited:
@@ -131,7 +153,7 @@ class Session(Connection):
             elif kind == _NOTICE:
                 log.warning('%s', message.data.decode(errors='replace'))
             elif self.receives:
-                self.received.append(message)
+                self._keep(message)
             if due_callbacks:
                 self._call_back()
 
@@ -148,7 +170,7 @@ class Session(Connection):
         """Gives receive() an answer whose call was cancelled after it had come."""
         if self.receives:
             answer._has_bookmark = False  # It is out of its place.
-            self.received.append(answer)
+            self._keep(answer)
             self._notify()
 
     def _fail(self, number: int, error: Exception) -> None:
@@ -213,7 +235,7 @@ class Session(Connection):
     def check_taking(self) -> None:
         if self.is_closing:
             raise self.closed_error()
-        if (count := len(self.received)) >= _FLOOD * self._backlog:
+        if (count := len(self.received)) >= self._flood_count:
             raise RefusedError(f'{count} messages are waiting in this {self.what}: call receive() before you send more')
 
     def end_error(self) -> Exception:
@@ -268,7 +290,7 @@ class Session(Connection):
             return None
 
     def must_resume(self) -> bool:
-        return self.is_paused and not self.is_due and len(self.received) <= self._backlog // 2
+        return self.is_paused and not self.is_due and len(self.received) <= self._pause_count // 2
 
     # ---- closing
 
