@@ -399,7 +399,8 @@ constexpr auto kTable = std::to_array<KindRow>({
         "check the cable and the switch of the link that the driver's output names"},
     {Kind::kNoSpace, "no_space", kCritical, kProcess, "fulmar_space_lacking_bytes", "FulmarSharedMemoryFull",
         "[[member {subject}|the driver]] has no space for a stream's buffer[[ of {size}]] in "
-        "[[{directory}|its shared memory]], so streams cannot start or go on",
+        "[[{directory}|its shared memory]], so streams cannot start or go on"
+        "[[{?leads}; it leads, so open gateways still work, but new ones cannot open]]",
         "enlarge that file system (a container's --shm-size), or free some space in it"},
     {Kind::kWindowLimited, "window_limited", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
         "a socket buffer of {size} bytes holds a stream's rate back, because `net.core.rmem_max` allows no more",

@@ -44,7 +44,14 @@ CallResult<std::unique_ptr<cluster_client::Session>> open_session(
     DriverCheck driver;
     for (;;) {
         FULMAR_TRY_VOID(driver.poll(client));
-        FULMAR_TRY(opened, connector->poll());
+        auto polled = connector->poll();
+        if (!polled && polled.error().cluster_code == ClusterErrorCode::kRefused &&
+            polled.error().code == ErrorCode::kResourceTemporarilyUnavailable) {
+            return fail(polled.error().code,
+                polled.error().message +
+                    "; this command needs no session on a member's machine, with --dir and that member's `driver-dir` in place of --members");
+        }
+        FULMAR_TRY(opened, std::move(polled));
         if (opened != nullptr) {
             return opened;
         }

@@ -32,6 +32,19 @@ bool is_out_of_room(const health::Trouble& trouble) {
     return trouble.kind == health::Kind::kLogFull || trouble.figures.contains("holds");
 }
 
+/// A leader without space cannot answer the tool, but serves the streams that it has. Returns whether a
+/// follower's verdict has that trouble, which then says so.
+bool blame_leaders_space(health::Verdict& verdict, const std::string& leader) {
+    const auto mark = [&leader](health::Trouble& trouble) {
+        const bool is_it = trouble.kind == health::Kind::kNoSpace && trouble.subject == leader;
+        if (is_it) {
+            trouble.when("leads", true);
+        }
+        return is_it;
+    };
+    return (verdict.cause && mark(verdict.cause->trouble)) || std::ranges::any_of(verdict.others, mark);
+}
+
 /// The leader does not know of it.
 std::optional<health::Trouble> address_conflict_in(const std::string& dir) {
     if (const auto driver = watch::DriverView::open(dir)) {
@@ -131,9 +144,12 @@ CallResult<ServiceView> ServiceWatch::ask() {
     }
     if (options_.is_remote() && is_led_by_another(member)) {
         const std::string refusal = line_->link_refusal();
-        view.verdict = {silence_as_cause("member " + std::to_string(member->get<"leaderId">()) +
-                                         " leads, but does not answer here" +
-                                         (refusal.empty() ? ": check the network to its address" : refusal))};
+        const std::string leader = std::to_string(member->get<"leaderId">());
+        if (!refusal.empty() || !blame_leaders_space(view.verdict, leader)) {
+            view.verdict = {
+                silence_as_cause("member " + leader + " leads, but does not answer here" +
+                                 (refusal.empty() ? ": check the network to its address" : refusal))};
+        }
     }
     return view;
 }

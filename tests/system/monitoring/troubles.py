@@ -153,6 +153,8 @@ class Troubles(SequencerTest):
         replica = self.peer('count', '--replica', 'a')
         trouble = await_that(lambda: status(directory).get('sessions_full'), 'the limit', 30, replica)
         self.assertIn('limit of 1 sessions', trouble['text'])
+        refused = run([FULMAR, 'sequencer', 'halt', 'counter', '--members', self.cluster.ingress()])
+        self.assertIn('with --dir', refused.stderr)
         host, port = self.cluster.ingress().partition('=')[2].rsplit(':', 1)
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as readers:
             def ask_for_the_feed():

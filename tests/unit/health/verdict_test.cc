@@ -109,6 +109,12 @@ TEST_CASE("verdict: a member's cause reaches the status and the counters, and ol
     CHECK_FALSE(cause_in_label("\tstops\t"));
 }
 
+TEST_CASE("verdict: a leader without space endangers the service, and the text says who is affected") {
+    const Verdict verdict = verdict_of({Trouble{Kind::kNoSpace, "1"}.when("leads", true)});
+    CHECK(headline_of(verdict).starts_with("At risk"));
+    CHECK(line_of(verdict, {}).find("open gateways still work") != std::string::npos);
+}
+
 TEST_CASE("verdict: a remedy goes the reader's way to the cluster, if its verb can") {
     using Commands = std::vector<std::string>;
     Reader reader{.dir = "/shm", .options = Commands{"--cluster", "my prod"}};
