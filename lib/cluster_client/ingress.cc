@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "client/offer_again.h"
+#include "client/shortage_state.h"
 #include "cluster_client/endpoints.h"
 #include "connecting/links.h"
 
@@ -15,6 +16,8 @@ namespace {
 
 constexpr Duration kRetryAfter = seconds(1);
 constexpr Duration kRenewAfter = seconds(2);
+/// A peer's lack of space may concern another stream, so a new one gets this long to connect.
+constexpr Duration kConnectPatience = milliseconds(250);
 
 void set_default(ChannelUri& channel, std::string_view key, const std::string& value) {
     if (!channel.find(key)) {
@@ -144,16 +147,36 @@ void Ingress::renew(IngressMember& member, Instant now) {
     }
 }
 
-void Ingress::widen(std::size_t message_length) {
+Result<bool> Ingress::widen(IngressMember& member, std::size_t message_length, Instant now) {
     constexpr std::size_t kMessagesPerTerm = 8;
-    const std::string term_length = std::to_string(std::bit_ceil(message_length * kMessagesPerTerm));
-    common_.set("term-length", term_length);
-    for (const auto& member : members_) {
-        ChannelUri channel = ChannelUri::parse(member->channel).value();
-        channel.set("term-length", term_length);
-        member->channel = channel.text();
-        member->publication = {};
+    ChannelUri channel = ChannelUri::parse(member.channel).value();
+    channel.set("term-length", std::to_string(std::bit_ceil(message_length * kMessagesPerTerm)));
+    if (wider_.channel != channel.text() || is_closed(wider_)) {
+        wider_.channel = channel.text();
+        wider_.publication = {};
     }
+    if (wider_.publication == nullptr) {
+        wider_.connected_at = now;
+    }
+    const Result<bool> exists = wider_.publication.await(client_, wider_.channel, stream_id_);
+    if (!exists) {
+        const std::string lack = client::own_lack_of_space(client_.counters());
+        return lack.empty() ? exists : Result<bool>(fail(ErrorCode::kStorageSpace, lack));
+    }
+    if (wider_.is_connected()) {
+        member.channel = wider_.channel;
+        member.publication = std::move(wider_.publication);
+        member.connected_at = now;
+        return true;
+    }
+    const Duration waited = now - wider_.connected_at;
+    const std::string lack =
+        waited >= kConnectPatience ? client::peers_lack_of_space(client_.counters()) : "";
+    if (!lack.empty() || waited >= kRenewAfter) {
+        wider_.publication->revoke();
+        wider_.publication = {};
+    }
+    return lack.empty() ? Result<bool>(false) : Result<bool>(fail(ErrorCode::kStorageSpace, lack));
 }
 
 void Ingress::open(IngressMember& member, Instant now) {

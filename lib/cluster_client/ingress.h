@@ -68,8 +68,10 @@ class Ingress {
     /// Begins a stream anew that has not been connected for long though its member is there. A member may
     /// have given up the old one for good.
     void renew(IngressMember& member, Instant now);
-    /// Replaces all streams by ones that take a message of this length.  units: bytes
-    void widen(std::size_t message_length);
+    /// Replaces the member's stream by one that takes a message of this length. Call it until it returns
+    /// true. The old stream stays until the new one is connected.  units: bytes
+    /// errors: the driver's. It is kStorageSpace if either end has no space for the new stream.
+    [[nodiscard]] Result<bool> widen(IngressMember& member, std::size_t message_length, Instant now);
     /// Adds the members that are not known. Those of the options keep their endpoint: it may be another one
     /// from here than the cluster says. Nothing to learn where all members share a channel.
     /// errors: a text that is none.
@@ -95,6 +97,7 @@ class Ingress {
     bool learns_;
     std::size_t configured_ = 0;  // So many of members_ are from the options.
     std::vector<std::unique_ptr<IngressMember>> members_;
+    IngressMember wider_;  ///< the stream that widen() waits for
 };
 
 }  // namespace fulmar::cluster_client

@@ -99,8 +99,11 @@ class Session {
     void set_companion(Companion* companion) { companion_ = companion; }
     /// A companion's message, as it is.
     OfferResult offer_as_is(term::Buffers pieces);
-    /// Makes room for a companion's message of this length. Offers are not connected until that is done.
-    void widen(std::size_t message_length) { init_.ingress->widen(message_length); }
+    /// Makes room for a companion's message of this length. Call it only after an offer has found the
+    /// message too long. See Ingress::widen().
+    [[nodiscard]] Result<bool> widen(std::size_t message_length, Instant now) {
+        return init_.ingress->widen(*to_leader_, message_length, now);
+    }
     /// Somebody who leads in this term spoke to this session.
     void heard_of(std::int64_t leadership_term_id);
     /// What fits into one frame to the leader, and the longest message to it.  units: bytes

@@ -100,6 +100,13 @@ TEST_CASE_FIXTURE(
     CHECK(order().find("web-0")->is_gone);
 }
 
+TEST_CASE_FIXTURE(SharingScene, "shared names: one that cannot open does not name another gateway") {
+    deafen_clients();
+    const Sharer& sharer = start_sharer();
+    REQUIRE(run_until([&] { return !sharer.gateway->why_closed().empty(); }, seconds(1)));
+    CHECK(sharer.gateway->why_closed().find("'web' is waiting") != std::string::npos);
+}
+
 TEST_CASE("shared names: below level 5 each one tries names until it finds a free one") {
     SharingScene scene(InboxSetup{.level = cluster::Level::kRepair});
     const std::int64_t before = scene.newest_session();

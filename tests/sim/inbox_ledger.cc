@@ -161,7 +161,7 @@ void InboxLedger::judge_message(Reader& reader, const Message& got) {
     }
     judge_answers(run, *owed, got.fields.answers);
     ++reader.next;
-    from_inboxes_ += run.reads != Reads::kFeed ? 1 : 0;
+    from_inboxes_ += run.has_inbox ? 1 : 0;
 }
 
 void InboxLedger::judge_answers(const Run& run, const Message& logged, std::uint64_t answers) {
@@ -240,7 +240,7 @@ bool InboxWitness::begin(Instant now) {
                                     ? std::min(options_.bookmark->index, gateway_.survived()->index)
                                     : opening->index;
     const bool wants_feed = options_.reads == Reads::kDefault || options_.reads == Reads::kFeed;
-    const bool reads_feed = opening->log_term_length == 0 || (wants_feed && !opening->is_tenant);
+    const bool reads_feed = wants_feed && (opening->log_term_length == 0 || !opening->is_tenant);
     run_ = ledger_.add({.who = options_.name,
         .source = opening->id,
         .reads = reads_feed   ? Reads::kFeed
@@ -249,7 +249,8 @@ bool InboxWitness::begin(Instant now) {
         .opened_at = opening->index,
         .after = std::min(after, opening->index),
         .replays = has_bookmark || options_.from != 0,
-        .cuts = *cuts_});
+        .cuts = *cuts_,
+        .has_inbox = !reads_feed && opening->log_term_length != 0});
     report_bookmark();
     return true;
 }

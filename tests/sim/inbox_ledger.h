@@ -39,6 +39,7 @@ class InboxLedger {
         std::uint64_t after = 0;  ///< The handler gets the messages after this index.
         bool replays = false;     ///< It has a bookmark, or `from`.
         int cuts = 0;             ///< what cuts() returned when it opened
+        bool has_inbox = false;   ///< Otherwise it selects from the feed.
     };
 
     /// committed: returns the highest position that any member has called committed.

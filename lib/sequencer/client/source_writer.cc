@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/bytes.h"
 #include "base/plant.h"
 #include "base/prng.h"
 #include "client/link_state.h"
@@ -86,7 +87,7 @@ struct SourceWriter::Receiver {
         if (refusal.get<"clusterSessionId">() == writer->session_->id() &&
             refusal.get<"openId">() == writer->open_id_) {
             writer->end({writer->refusal_reason_,
-                "'" + writer->options_.name + "' cannot write: " + std::string(refusal.data<"reason">())});
+                "'" + writer->shown_name() + "' cannot write: " + std::string(refusal.data<"reason">())});
         }
     }
     void operator()(const sbe::Decoder<Denial>& denial) const {
@@ -256,7 +257,7 @@ void SourceWriter::on_connect_failure(const ClusterError& why) {
     if (retries && reason != EndReason::kAuthenticationRejected) {
         return report(why);
     }
-    end({reason, Error{why.code, "'" + options_.name + "' cannot write: " + why.message}});
+    end({reason, Error{why.code, "'" + shown_name() + "' cannot write: " + why.message}});
 }
 
 void SourceWriter::confirm() {
@@ -353,7 +354,7 @@ void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
     }
     if (recipient_ == kEverybody && needs_recipient() && options_.application != kEveryApplication) {
         return end({EndReason::kRefused,
-            "'" + options_.name +
+            "'" + shown_name() +
                 "' cannot write to one application alone, because the leader is of an older version: upgrade the members" +
                 (options_.terms.needs_recipient ? "" : ", or name no application")});
     }
@@ -434,6 +435,7 @@ void SourceWriter::on_new_leader() {
 }
 
 int SourceWriter::send(bool is_last_call, Uncommitted read) {
+    is_widening_ = false;
     if (!is_open() || must_catch_up()) {
         return 0;
     }
@@ -493,12 +495,34 @@ bool SourceWriter::is_last_answer(std::uint64_t number) const {
 
 /// Streams start with short terms to save memory. Few writers ever need longer ones.
 OfferResult SourceWriter::offer_long(std::span<const std::byte> head, std::span<const std::byte> message) {
-    if (message.size() <= length_in_batch(max_length_)) {
-        session_->widen(head.size() + message.size());
+    if (message.size() > length_in_batch(max_length_)) {
+        const std::array<std::span<const std::byte>, 2> announcement{head, message.first(kMessageHeader)};
+        return session_->offer_as_is(announcement);
+    }
+    is_widening_ = true;
+    const Result<bool> is_wide =
+        now_ < widen_at_ ? Result<bool>(false) : session_->widen(head.size() + message.size(), now_);
+    if (is_wide) {
         return OfferResult(OfferResult::kNotConnected);
     }
-    const std::array<std::span<const std::byte>, 2> announcement{head, message.first(kMessageHeader)};
+    // All replicas must write the same, so a replica waits for space.
+    if (options_.kind != SourceKind::kGateway || is_wide.error().code != ErrorCode::kStorageSpace) {
+        widen_at_ = now_ + kReconnectPause;
+        report(is_wide.error());
+        return OfferResult(OfferResult::kNotConnected);
+    }
+    // The message has its number, so later ones can follow only its refusal. No log takes this length.
+    why_unsent_ = "it needs a stream with longer terms, but " + is_wide.error().message;
+    std::array<std::byte, kMessageHeader> overlong;
+    base::store_le(overlong.data(), 0,
+        base::load_le<std::uint64_t>(message.data(), 0) | std::uint64_t{kMessageLengthMax});
+    const std::array<std::span<const std::byte>, 2> announcement{head, overlong};
     return session_->offer_as_is(announcement);
+}
+
+std::string SourceWriter::shown_name() const {
+    const bool is_undecided = options_.terms.needs_free_name && !opening_;
+    return is_undecided ? options_.name.substr(0, options_.name.rfind('-')) : options_.name;
 }
 
 std::string_view SourceWriter::step() const {

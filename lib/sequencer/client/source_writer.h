@@ -89,7 +89,7 @@ class SourceWriter final : private cluster_client::Companion {
     /// Sets the function that poll() calls for each Delivery.
     void on_delivery(OnDelivery handler) { on_delivery_ = std::move(handler); }
     [[nodiscard]] Instant next_due(Instant now) const {
-        return is_open() ? session_->next_due(now) : now + base::kUnsteadyLook;
+        return is_open() && !is_widening_ ? session_->next_due(now) : now + base::kUnsteadyLook;
     }
     /// Sends all full batches. With is_last_call it also sends a partial one. Returns the number sent.
     int send(bool is_last_call, Uncommitted read = {});
@@ -113,11 +113,17 @@ class SourceWriter final : private cluster_client::Companion {
     [[nodiscard]] const std::optional<Opening>& opening() const { return opening_; }
     /// It differs from Options::name once the leader has picked a free one.
     [[nodiscard]] const std::string& name() const { return options_.name; }
+    /// The name for errors. It is the shared name until the gateway has a number of its own.
+    [[nodiscard]] std::string shown_name() const;
+    /// Why the writer has last had a message refused that the log would take, or empty.
+    [[nodiscard]] const std::string& why_unsent() const { return why_unsent_; }
     [[nodiscard]] std::uint64_t open_id() const { return open_id_; }
     /// The id of Options::application, once the source has been opened.
     [[nodiscard]] SourceId recipient() const { return recipient_; }
     /// It is open, its leader can be reached, and nothing waits for that leader.
-    [[nodiscard]] bool is_idle() const { return is_open() && session_->is_idle() && !is_waiting(); }
+    [[nodiscard]] bool is_idle() const {
+        return is_open() && session_->is_idle() && !is_waiting() && !is_widening_;
+    }
     /// The id of the cluster session. Valid only while is_open().
     [[nodiscard]] std::int64_t session_id() const { return session_->id(); }
     /// The term of the leader that the writer sends to. Valid only while is_open().
@@ -214,6 +220,9 @@ class SourceWriter final : private cluster_client::Companion {
     bool owes_placement_ = false;               ///< The present leader has not been sent placement_ yet.
     std::uint64_t sequenced_ = 0;
     std::size_t max_length_ = 0;
+    bool is_widening_ = false;  ///< The next message waits for a stream with longer terms.
+    Instant widen_at_{};        ///< when the driver may be asked for that stream again
+    std::string why_unsent_;
     std::optional<Error> error_;
     EndReason end_reason_ = EndReason::kNone;
 };

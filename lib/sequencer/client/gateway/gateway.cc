@@ -92,7 +92,7 @@ std::string Gateway::Core::lack_of_space() const {
     if (lack.empty()) {
         return {};
     }
-    return "'" + options_.name + "' cannot open, because " + lack +
+    return "'" + writer_.shown_name() + "' cannot open, because " + lack +
            (feed_ && feed_->reads_feed() ? "; a gateway that reads only its inbox needs far less" : "");
 }
 

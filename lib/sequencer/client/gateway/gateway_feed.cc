@@ -12,6 +12,11 @@ namespace {
 /// An application that starts from the oldest index thus cannot make every gateway read the log again.
 constexpr std::int64_t kCauseDistanceMax = std::int64_t{256} << 20;
 
+/// Below the level of inboxes, a gateway selects from the feed what the members would send to it.
+Reads own_selection(Reads wanted, const SourceWriter::Opening& opening) {
+    return opening.log_term_length > 0 || wanted == Reads::kDefault ? Reads::kFeed : wanted;
+}
+
 }  // namespace
 
 GatewayFeed::GatewayFeed(Client& client, cluster_client::Visitor& visitor, const GatewayOptions& options,
@@ -24,7 +29,7 @@ GatewayFeed::GatewayFeed(Client& client, cluster_client::Visitor& visitor, const
       first_position_(start.trace().position),
       guard_(writer.open_id(), opening_.index, opening_.term),
       inbox_({options.name, opening_.id, opening_.epoch, writer.open_id(), opening_.index,
-                 std::move(on_long_answer)},
+                 std::move(on_long_answer), own_selection(options.reads, opening_), &writer.why_unsent()},
           start.from()) {
     const bool reads_feed = options.reads == Reads::kDefault || options.reads == Reads::kFeed;
     if (opening_.log_term_length <= 0 || (reads_feed && !opening_.is_tenant)) {

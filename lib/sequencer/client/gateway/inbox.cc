@@ -111,7 +111,9 @@ int Inbox::on(
         }
         return 0;
     }
-    const std::string why = explain(reason, event.data<"awaited">());
+    const bool is_unsent = reason == RefusalReason::kTooLong && event.get<"epoch">() == owner_.epoch &&
+                           owner_.why_unsent != nullptr && !owner_.why_unsent->empty();
+    const std::string why = is_unsent ? *owner_.why_unsent : explain(reason, event.data<"awaited">());
     if (event.get<"epoch">() == owner_.epoch &&
         (reason == RefusalReason::kAway || reason == RefusalReason::kLogFull)) {
         refused_ = event.get<"sequence">() + event.get<"count">() - 1;

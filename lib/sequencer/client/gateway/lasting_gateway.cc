@@ -111,8 +111,8 @@ std::string LastingGateway::why_closed() const {
     if (!last_failure_.empty() || !gateway_) {
         return last_failure_;
     }
-    return "the cluster at " + members() + " does not answer, see `fulmar status`: '" + name_ +
-           "' is waiting for " + gateway_->step() + link_refusal();
+    return "the cluster at " + members() + " does not answer, see `fulmar status`: '" +
+           gateway_->writer().shown_name() + "' is waiting for " + gateway_->step() + link_refusal();
 }
 
 void LastingGateway::open() {
