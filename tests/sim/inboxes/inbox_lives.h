@@ -21,7 +21,7 @@ struct Desk {
     struct Conduct {
         std::uint64_t open_max = 0;        ///< It keeps up to so many orders open.
         Duration pause = milliseconds(3);  ///< between two orders
-        bool wants_long = false;           ///< Every answer is the longest message. Otherwise few are.
+        bool wants_long = false;           ///< Every answer has 32 kB. Otherwise a few are the longest.
         Duration poll_interval{};
         bool reads = true;  ///< Otherwise it only sends, and never polls.
     };
