@@ -13,8 +13,9 @@ constexpr int kBatch = 200;
 
 // What callgrind looks at. Not inlined, so that each has a name there.
 
+/// It is flattened, so that its count does not depend on how much else the compiler inlines in this program.
 template <class Sender>
-[[gnu::noinline]] int measured_offer(Sender& publication, std::span<const std::byte> message) {
+[[gnu::noinline, gnu::flatten]] int measured_offer(Sender& publication, std::span<const std::byte> message) {
     int taken = 0;
     for (int i = 0; i < kBatch; ++i) {
         // At a term's end the first try is an admin action.

@@ -202,7 +202,8 @@ TEST_CASE_FIXTURE(
     }
     CHECK_FALSE(is_taken(request_of(session + 100, desk.id()), leader()));
     CHECK_FALSE(is_taken(whole, beside));
-    for (const std::int64_t position : {INT64_MIN, std::int64_t{0}, INT64_MAX}) {
+    CHECK_FALSE(is_taken(request_of(session, desk.id(), INT64_MIN), leader()));
+    for (const std::int64_t position : {std::int64_t{0}, INT64_MAX}) {
         CHECK(is_taken(request_of(session, desk.id(), position), leader()));
     }
     desk.ask(10);

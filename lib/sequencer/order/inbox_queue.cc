@@ -29,11 +29,12 @@ void InboxQueue::add_event(std::span<const std::byte> head, std::span<const std:
     std::byte* const record = extend(record_length(length));
     base::store_le(record, record_length(length) - kRecordHeader, std::uint64_t{0});  // zeroes the padding
     base::store_le(record, 0, std::uint64_t{length});
-    std::ranges::copy(rest, std::ranges::copy(head, record + kRecordHeader).out);
+    // GCC 12's ranges::copy would copy one byte at a time.
+    std::copy(rest.begin(), rest.end(), std::copy(head.begin(), head.end(), record + kRecordHeader));
 }
 
 void InboxQueue::add_bytes(std::span<const std::byte> bytes) {
-    std::ranges::copy(bytes, extend(bytes.size()));
+    std::copy(bytes.begin(), bytes.end(), extend(bytes.size()));
 }
 
 void InboxQueue::shrink() {
