@@ -13,15 +13,22 @@ constexpr int kBatch = 200;
 
 // What callgrind looks at. Not inlined, so that each has a name there.
 
-/// It is flattened, so that its count does not depend on how much else the compiler inlines in this program.
 template <class Sender>
-[[gnu::noinline, gnu::flatten]] int measured_offer(Sender& publication, std::span<const std::byte> message) {
+[[gnu::always_inline]] inline int offer_batch(Sender& publication, std::span<const std::byte> message) {
     int taken = 0;
     for (int i = 0; i < kBatch; ++i) {
         // At a term's end the first try is an admin action.
         taken += publication.offer(message).is_ok() || publication.offer(message).is_ok() ? 1 : 0;
     }
     return taken;
+}
+[[gnu::noinline]] int measured_offer(Publication& publication, std::span<const std::byte> message) {
+    return offer_batch(publication, message);
+}
+/// A small program has all of this offer inline. This program is so large that it has to ask for that.
+[[gnu::noinline, gnu::flatten]] int measured_offer(
+    ExclusivePublication& publication, std::span<const std::byte> message) {
+    return offer_batch(publication, message);
 }
 [[gnu::noinline]] int measured_poll(Subscription& subscription, std::int64_t& bytes) {
     return subscription.poll(
