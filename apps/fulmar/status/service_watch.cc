@@ -145,7 +145,7 @@ CallResult<ServiceView> ServiceWatch::ask() {
     if (options_.is_remote() && is_led_by_another(member)) {
         const std::string refusal = line_->link_refusal();
         const std::string leader = std::to_string(member->get<"leaderId">());
-        if (!refusal.empty() || !blame_leaders_space(view.verdict, leader)) {
+        if (!blame_leaders_space(view.verdict, leader)) {
             view.verdict = {
                 silence_as_cause("member " + leader + " leads, but does not answer here" +
                                  (refusal.empty() ? ": check the network to its address" : refusal))};
