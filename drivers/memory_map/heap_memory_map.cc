@@ -35,6 +35,15 @@ class HeapSpace {
     std::atomic<std::int64_t> used_{0};
 };
 
+namespace {
+
+/// A region whose untaken pages are protected needs several of the 65,530 mappings that Linux allows a
+/// process. Further regions go without that check, so that a large simulation does not run out of mappings.
+constexpr int kGuardedRegionsMax = 2'048;
+std::atomic<int> guarded_regions{0};
+
+}  // namespace
+
 /// Zeroed memory, of which untouched pages cost nothing. Nobody can touch a page that was not taken: what
 /// would end a process now and then, where the pages are of a full file system, does so always here.
 class HeapRegion {
@@ -45,9 +54,13 @@ class HeapRegion {
         : space_(std::move(space)),
           length_(static_cast<std::size_t>(length)),
           taken_(pages == Pages::kTaken ? length : 0),
-          memory_(::mmap(nullptr, length_, pages == Pages::kTaken ? kOpen : PROT_NONE,
-              MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0)) {}
+          is_guarded_(pages == Pages::kTakenInParts && guarded_regions < kGuardedRegionsMax),
+          memory_(::mmap(nullptr, length_, is_guarded_ ? PROT_NONE : kOpen,
+              MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0)) {
+        guarded_regions += is_guarded_ ? 1 : 0;
+    }
     ~HeapRegion() {
+        guarded_regions -= is_guarded_ ? 1 : 0;
         if (allocated()) {
             (void)::munmap(memory_, length_);
         }
@@ -66,7 +79,7 @@ class HeapRegion {
         taken_.fetch_add(length, std::memory_order_relaxed);  // relaxed: a sum alone
         const auto page = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
         const std::size_t skipped = reinterpret_cast<std::uintptr_t>(part.data()) % page;
-        return ::mprotect(part.data() - skipped, part.size() + skipped, kOpen) == 0;
+        return !is_guarded_ || ::mprotect(part.data() - skipped, part.size() + skipped, kOpen) == 0;
     }
 
   private:
@@ -75,6 +88,7 @@ class HeapRegion {
     std::shared_ptr<HeapSpace> space_;
     std::size_t length_;
     std::atomic<std::int64_t> taken_;
+    bool is_guarded_;
     void* memory_;
 };
 
