@@ -162,7 +162,10 @@ class BackupLife final : public SimProcess::Life {
   public:
     BackupLife(Client& client, cluster_client::Visitor::Options options, drivers::MemoryDisk& disk,
         port::Clock& clock, std::uint64_t seed)
-        : clock_(clock), visitor_(client, std::move(options)), disk_(disk, seed), load_(disk_.hub) {}
+        : clock_(clock),
+          visitor_(client, std::move(options)),
+          disk_(disk, seed),
+          load_(disk_.hub, {.reads_rules = false}) {}
 
     int poll(Instant now) override;
     [[nodiscard]] std::string end() const override;
@@ -170,6 +173,7 @@ class BackupLife final : public SimProcess::Life {
     [[nodiscard]] std::uint64_t index() const {
         return run_ ? run_->catalog().end().value_or(sequencer::Place{}).index : 0;
     }
+    /// Like a real one, a running backup knows no application's rules. Only a fresh listing is exact.
     [[nodiscard]] bool is_restorable() const { return run_ && ends_restorable(run_->catalog()); }
 
   private:
