@@ -33,6 +33,13 @@ void PathTrace::on_turn(const InsideMembers::Turn& turn) {
     if (stage_ == Stage::kClientsTurn) {
         pass(turn.begin - clients_turn_, Stage::kAppend);
     }
+    if (is_leader) {
+        leaders_turn_ = turn.end - turn.begin;
+    } else if (stage_ == Stage::kAppend && turn.log_end > log_end_) {
+        // The leader has sent the message, and records it only in its next turn.
+        log_end_ = turn.log_end;
+        pass(leaders_turn_, Stage::kFollower);
+    }
     if (stage_ == Stage::kAppend && is_leader && turn.log_end > log_end_) {
         pass(turn.end - turn.begin, Stage::kFollower);
     } else if (stage_ == Stage::kFollower && !is_leader && turn.log_end >= log_end_) {

@@ -33,6 +33,7 @@ class PathTrace {
     Stage stage_ = Stage::kReader;
     Instant clients_turn_;      // when it began
     std::int64_t log_end_ = 0;  // of the leader, which includes the message after Stage::kAppend
+    Duration leaders_turn_;     // how long the last one took
     int hops_ = 0;
     Duration time_;
     base::Histogram all_hops_;
