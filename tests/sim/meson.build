@@ -131,15 +131,15 @@ pinned_seeds = [
     # A client drops its stream to a silent member during the handshake.
     ['sequencer', 'stream_dropped_while_connecting', '354', 'replica_killed,stall,parted'],
     # A member joins at a snapshot that ends a leadership term.
-    ['sequencer', 'joins_at_term', '9', 'member_replaced,log_purged'],
+    ['sequencer', 'joins_at_term', '21', 'member_replaced,log_purged'],
     # A restore cuts the history while a gateway opens.
-    ['sequencer', 'cut_while_opening', '985', 'restored,bookmark_cut'],
+    ['sequencer', 'cut_while_opening', '13', 'restored,bookmark_cut'],
     # A reader needs purged log while removed members keep running.
     ['together', 'purged_beside_removed', '94', 'read_beside_removed,log_purged'],
     # A replica reports an index from before a restore, and a lower index is then skipped.
     ['bugs', 'skip_after_restore', '54', 'restored,timer_skipped'],
     # A replica starts from a hand-over's snapshot, and diverges in its replay.
-    ['bugs', 'diverged_heir', '148', 'handed_over,answered_otherwise,divergence_accepted'],
+    ['bugs', 'diverged_heir', '42', 'handed_over,answered_otherwise,divergence_accepted'],
     # A lone replica diverges and then throws in each replay.
     ['bugs', 'diverged_then_threw', '1024', 'answered_otherwise,threw,build_corrected'],
 ]

@@ -45,7 +45,8 @@ class Tenants(RolesTest):
         with self.subTest('the status, with a cluster file that names only the driver'):
             path = f'{self.scratch}/acme.toml'
             with open(path, 'w') as file:
-                file.write(f'driver-dir = "{acme.dir}"\n[members]\n0 = "{self.cluster.ingress().partition("=")[2]}"\n')
+                file.write(f'name = "test"\ndriver-dir = "{acme.dir}"\n')
+                file.write(f'[members]\n0 = "{self.cluster.ingress().partition("=")[2]}"\n')
             tool = self.start([FULMAR, 'status', '--cluster', path, '--credentials-file', self.login])
             self.assertNotEqual(tool.wait(60), 0)
             self.assertIn(NOT_ALLOWED, ' '.join(tool.output().split()))
