@@ -137,7 +137,7 @@ pinned_seeds = [
     # A reader needs purged log while removed members keep running.
     ['together', 'purged_beside_removed', '94', 'read_beside_removed,log_purged'],
     # A replica reports an index from before a restore, and a lower index is then skipped.
-    ['bugs', 'skip_after_restore', '54', 'restored,timer_skipped'],
+    ['bugs', 'skip_after_restore', '62', 'restored,timer_skipped'],
     # A replica starts from a hand-over's snapshot, and diverges in its replay.
     ['bugs', 'diverged_heir', '42', 'handed_over,answered_otherwise,divergence_accepted'],
     # A lone replica diverges and then throws in each replay.
