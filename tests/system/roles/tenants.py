@@ -36,7 +36,8 @@ class Tenants(RolesTest):
             self.tool(acme, 'send', '1')
             self.assert_refused(self.gateway(acme, 'send-0'), 1, NOT_ITS_OWN)
 
-        for words in (['cluster', 'status'], ['cluster', 'get', 'key'], ['sequencer', 'snapshot'], ['sequencer', 'halt', 'acme.desk']):
+        for words in (['cluster', 'status'], ['cluster', 'get', 'key'], ['sequencer', 'snapshot'],
+                      ['sequencer', 'halt', 'acme.desk']):
             with self.subTest(words):
                 tool = self.client(acme, FULMAR, *words)
                 self.assertNotEqual(tool.wait(60), 0)
