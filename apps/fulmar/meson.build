@@ -6,8 +6,9 @@ foreach folder, names : {
     '../examples/bank-python': ['bank.py', 'teller.py', 'test_bank.py', '.gitignore'],
     '../examples/stream': ['quote.h', 'publisher.cc', 'subscriber.cc', 'stream_test.cc', 'Makefile', '.gitignore'],
     '../examples/stream-python': ['quote.xml', 'publisher.py', 'subscriber.py', 'test_stream.py', 'Makefile', '.gitignore'],
-    'site/files': ['backup.env', 'deploy', 'gateway-ports.txt', 'gateway.toml', 'install', 'member-ports.txt', 'member.toml', 'replica.service', 'roles'],
-    '../../scripts/packaging': ['fulmar-backup@.service', 'fulmar-node@.service', 'fulmard@.service'],
+    'site/files': ['deploy', 'driver.conf', 'gateway-ports.txt', 'install', 'member.conf', 'member-ports.txt', 'member.toml', 'replica.conf',
+        'replica.service', 'roles', 'site.toml'],
+    '../../scripts/packaging': ['fulmar-backup@.service', 'fulmar-node@.service', 'fulmard@.service', 'without-iommu.conf'],
 }
     foreach name : names
         embedded_files += folder / name
@@ -16,9 +17,9 @@ endforeach
 embedded_source = custom_target('embedded', input: embedded_files, output: 'embedded.cc',
     command: [find_program('python3'), files('embed.py'), '@OUTPUT@', '@INPUT@'])
 embedded_lib = static_library('fulmar_embedded', embedded_source, include_directories: root_inc, override_options: ['unity=off'])
+subdir('stored')
 subdir('site')
 subdir('status')
-subdir('stored')
 subdir('start')
 fulmar_exe = executable('fulmar',
     'archive.cc', 'archive_cut.cc', 'archive_du.cc', 'archive_dump.cc', 'archive_list.cc', 'archive_ls.cc', 'archive_record.cc',

@@ -4,6 +4,7 @@
 #include <sstream>
 #include <unistd.h>
 
+#include "apps/fulmar/site/description.h"
 #include "drivers/sequencer_runtime/tool_process.h"
 
 namespace fulmar::site {
@@ -22,9 +23,9 @@ std::string_view advice_for(const std::string& path) {
         return "it must call Fulmar.follow() in its Main-Class, and contain all the classes that it needs";
     }
     if (path.ends_with(".py") || path.ends_with(".pyz")) {
-        return "it must call fulmar.follow(), and if it imports files beside it, pack them with `python3 -m zipapp`";
+        return "it must call fulmar.follow(), and if it reads or imports files beside it, add them by --with, or pack them with `python3 -m zipapp`";
     }
-    return "give a program that runs on this machine, and calls follow_checked()";
+    return "give a program that runs on this machine, calls follow_checked(), and gets its data files by --with";
 }
 
 bool identify(std::vector<std::string> command, Executable& executable) {
@@ -49,30 +50,57 @@ bool identify(std::vector<std::string> command, Executable& executable) {
 
 }  // namespace
 
-Result<Executable> read_executable(const std::string& path, const Folder& site) {
+Result<Files> read_data_files(const std::vector<std::string>& paths) {
+    Files all;
+    for (const std::string& given : paths) {
+        std::error_code unknown;
+        const auto whole = std::filesystem::absolute(given, unknown).lexically_normal();
+        const auto path = whole.has_filename() ? whole : whole.parent_path();
+        const std::string name = path.filename();
+        FULMAR_TRY(files, Folder(path.parent_path()).tree(name));
+        if (files.empty()) {
+            return fail(ErrorCode::kGeneric,
+                given + " is missing or empty: give --with a file, or a folder with files");
+        }
+        for (auto& [below, content] : files) {
+            if (!all.emplace(below.empty() ? name : name + "/" + below, std::move(content)).second) {
+                return fail(ErrorCode::kGeneric,
+                    "two data files are called " + name + ": give their folders to --with instead");
+            }
+        }
+    }
+    return all;
+}
+
+Result<Executable> read_executable(
+    const std::string& path, const Files& data, const Folder& site, bool is_quiet) {
     FULMAR_TRY(bytes, read_regular_file(path));
-    Executable executable{(bytes.starts_with("#!") ? "" : std::string(launcher_of(path))) + bytes};
-    const auto ask = [&](std::vector<std::string> command) -> Status {
-        if (identify(std::move(command), executable)) {
+    const Blob program =
+        Blob::of((bytes.starts_with("#!") ? "" : std::string(launcher_of(path))) + bytes, true);
+    const bool is_binary = !program.bytes->starts_with("#!");
+    if (is_binary && path.ends_with(".py")) {
+        return fail(ErrorCode::kGeneric,
+            path + " does not name its interpreter: make `#!/usr/bin/env python3` its first line");
+    }
+    if (is_binary && ::access(path.c_str(), X_OK) != 0) {
+        return fail(
+            ErrorCode::kGeneric, path + " is not executable: give the application's program, script or jar");
+    }
+    Executable executable{data};
+    Files trial = data;
+    trial[".build"] = program;
+    std::error_code unknown;
+    const std::string command = is_binary ? std::filesystem::absolute(path, unknown).string() : "./.build";
+    FULMAR_TRY_VOID(site.with_files(trial, [&](const std::filesystem::path& folder) -> Status {
+        if (identify({"sh", "-c", std::string(R"(cd "$0" && exec "$@")") + (is_quiet ? " 2>/dev/null" : ""),
+                         folder, command},
+                executable)) {
             return Done{};
         }
         return fail(
             ErrorCode::kGeneric, path + " does not answer --identify: " + std::string(advice_for(path)));
-    };
-    if (executable.bytes.starts_with("#!")) {
-        FULMAR_TRY_VOID(site.with_program("build", executable.bytes, [&](const std::filesystem::path& copy) {
-            return ask({"env", "-C", copy.parent_path(), "./build"});
-        }));
-    } else if (path.ends_with(".py")) {
-        return fail(ErrorCode::kGeneric,
-            path + " does not name its interpreter: make `#!/usr/bin/env python3` its first line");
-    } else if (::access(path.c_str(), X_OK) != 0) {
-        return fail(
-            ErrorCode::kGeneric, path + " is not executable: give the application's program, script or jar");
-    } else {
-        std::error_code unknown;
-        FULMAR_TRY_VOID(ask({std::filesystem::absolute(path, unknown)}));
-    }
+    }));
+    executable.files[data.empty() ? "" : Build{executable.application, executable.version}.name()] = program;
     return executable;
 }
 

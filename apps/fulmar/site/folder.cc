@@ -1,17 +1,19 @@
 #include "apps/fulmar/site/folder.h"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
 #include <fcntl.h>
-#include <set>
 #include <system_error>
 #include <unistd.h>
 #include <utility>
 
 #include "apps/fulmar/site/keyring.h"
 #include "apps/fulmar/site/steps.h"
+#include "backup/sha256.h"
+#include "base/hex.h"
 #include "drivers/files/whole_file.h"
 
 namespace fulmar::site {
@@ -25,38 +27,58 @@ Unexpected<Error> cannot(const std::string& verb, const fs::path& path, int erro
 }
 
 Status write_synced(const fs::path& path, std::string_view bytes, mode_t mode) {
-    const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-    if (file < 0) {
-        return cannot("write", path);
-    }
-    for (ssize_t taken = 0; !bytes.empty() && taken >= 0;) {
-        taken = ::write(file, bytes.data(), bytes.size());
+    const drivers::Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode));
+    for (ssize_t taken = 0; file.is_open() && !bytes.empty() && taken >= 0;) {
+        taken = ::write(file.get(), bytes.data(), bytes.size());
         bytes.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(taken, 0)));
     }
-    Status done = bytes.empty() && ::fsync(file) == 0 ? Status(Done{}) : cannot("write", path);
-    (void)::close(file);
-    return done;
+    return file.is_open() && bytes.empty() && ::fsync(file.get()) == 0 ? Status(Done{})
+                                                                       : cannot("write", path);
 }
 
-/// Gives `use` an empty folder in `parent` that only this user can enter, and removes what is left of it.
-Status with_scratch(const fs::path& parent, const auto& use) {
+/// Writes the files into a new folder in `parent` that only this user can enter, and removes what `use`
+/// leaves.
+Status with_scratch(const fs::path& parent, const std::map<std::string, Blob>& files, const auto& use) {
     std::string path = parent / ".fulmar-site.XXXXXX";
     if (::mkdtemp(path.data()) == nullptr) {
         return cannot("write into", parent);
     }
-    Status done = use(fs::path(path));
-    std::error_code ignored;
-    fs::remove_all(path, ignored);
+    const fs::path top(path);
+    std::error_code ignored;  // The write then fails.
+    Status done = Done{};
+    for (const auto& [name, file] : files) {
+        fs::create_directories((top / name).parent_path(), ignored);
+        done = done ? write_synced(top / name, *file.bytes, file.is_program ? 0700 : 0600) : done;
+    }
+    done = done ? use(top) : done;
+    fs::remove_all(top, ignored);
     return done;
 }
 
-/// The authority's files say which step is done. So an interrupted step must be deployed, and is then taken
-/// again.
+/// An interrupted commit leaves a description from which the next verb renders the rest. The authority's
+/// files say which step is done, so an interrupted step must be deployed, and is then taken again.
 int turn_of(const std::string& name) {
-    return name == kUndeployed ? 0 : *fs::path(name).begin() == kAuthorityFolder ? 2 : 1;
+    constexpr std::array<std::string_view, 8> kTurns{kUndeployed, "secrets", "builds", "generations",
+        kDescriptionFile, "", kAuthorityFolder, kRenderedFile};
+    const std::string_view top = std::string_view(name).substr(0, name.find('/'));
+    return static_cast<int>(
+        std::ranges::find(kTurns, std::ranges::count(kTurns, top) > 0 ? top : "") - kTurns.begin());
+}
+
+bool lies_in(const std::string& path, const std::string& folder) {
+    return path.starts_with(folder) && (path.size() == folder.size() || path[folder.size()] == '/');
 }
 
 }  // namespace
+
+std::string hash_of(std::string_view bytes) {
+    return base::to_hex(backup::sha256(std::as_bytes(std::span(bytes))));
+}
+
+Blob Blob::of(std::string content, bool is_executable) {
+    std::string sum = hash_of(content);
+    return {std::make_shared<const std::string>(std::move(content)), std::move(sum), is_executable};
+}
 
 Result<std::string> read_regular_file(const fs::path& path) {
     std::error_code failed;
@@ -68,112 +90,163 @@ Result<std::string> read_regular_file(const fs::path& path) {
 }
 
 bool Folder::is_removed(const std::string& path) const {
-    return std::ranges::count(removed_, path) > 0;
+    return std::ranges::any_of(removed_, [&](const std::string& each) { return lies_in(path, each); });
 }
 
 bool Folder::exists() const {
     std::error_code unknown;
-    return fs::exists(root_, unknown);
+    return is_in_memory_ || fs::exists(root_, unknown);
 }
 
 bool Folder::has(const std::string& path) const {
+    const auto is_among = [&](const std::map<std::string, Blob>& files) {
+        const auto below = files.lower_bound(path + "/");
+        return files.contains(path) || (below != files.end() && lies_in(below->first, path));
+    };
     std::error_code unknown;
-    const auto below = written_.lower_bound(path + "/");
-    const bool is_new_folder = below != written_.end() && below->first.starts_with(path + "/");
-    return !is_removed(path) &&
-           (written_.contains(path) || is_new_folder || fs::exists(root_ / path, unknown));
+    return is_among(written_) ||
+           (!is_removed(path) && (is_in_memory_ ? is_among(known_) : fs::exists(root_ / path, unknown)));
+}
+
+Result<Blob> Folder::blob(const std::string& path) const {
+    if (const auto found = written_.find(path); found != written_.end()) {
+        return found->second;
+    }
+    if (is_removed(path) || (is_in_memory_ && !known_.contains(path))) {
+        return cannot("read", root_ / path, ENOENT);
+    }
+    if (!known_.contains(path)) {
+        FULMAR_TRY(bytes, read_regular_file(root_ / path));
+        known_[path] = Blob::of(std::move(bytes), ::access((root_ / path).c_str(), X_OK) == 0);
+    }
+    return known_[path];
 }
 
 Result<std::string> Folder::read(const std::string& path) const {
-    const auto found = written_.find(path);
-    return found != written_.end() ? Result<std::string>(found->second.bytes)
-                                   : read_regular_file(root_ / path);
+    FULMAR_TRY(content, blob(path));
+    return *content.bytes;
 }
 
 std::vector<std::string> Folder::names_in(const std::string& path) const {
     const std::string prefix = path.empty() ? "" : path + "/";
     std::set<std::string> names;
-    std::error_code failed;
-    for (fs::directory_iterator entry(root_ / path, failed), end; !failed && entry != end;
-         entry.increment(failed)) {
-        names.insert(entry->path().filename());
-    }
-    for (const auto& [name, file] : written_) {
-        if (name.starts_with(prefix)) {
-            names.insert(name.substr(prefix.size(), name.find('/', prefix.size()) - prefix.size()));
+    const auto add_from = [&](const std::map<std::string, Blob>& files) {
+        for (auto each = files.lower_bound(prefix); each != files.end() && each->first.starts_with(prefix);
+             ++each) {
+            names.insert(
+                each->first.substr(prefix.size(), each->first.find('/', prefix.size()) - prefix.size()));
+        }
+    };
+    if (is_in_memory_) {
+        add_from(known_);
+    } else {
+        std::error_code failed;
+        for (fs::directory_iterator entry(root_ / path, failed), end; !failed && entry != end;
+             entry.increment(failed)) {
+            names.insert(entry->path().filename());
         }
     }
     std::erase_if(names, [&](const std::string& name) { return is_removed(prefix + name); });
+    add_from(written_);
     return {names.begin(), names.end()};
 }
 
-void Folder::write(const std::string& path, std::string bytes, bool is_program) {
-    written_[path] = {std::move(bytes), is_program};
+Result<std::map<std::string, Blob>> Folder::tree(const std::string& path) const {
+    std::map<std::string, Blob> files;
+    std::vector<std::string> pending{""};
+    while (!pending.empty()) {
+        const std::string below = std::move(pending.back());
+        pending.pop_back();
+        const std::string whole = below.empty() ? path : path + "/" + below;
+        const std::vector<std::string> names = names_in(whole);
+        for (const std::string& name : names) {
+            pending.push_back(fs::path(below) / name);
+        }
+        std::error_code unknown;
+        if (names.empty() && has(whole) &&
+            (is_in_memory_ ? known_.contains(whole) || written_.contains(whole)
+                           : !fs::is_directory(root_ / whole, unknown) || written_.contains(whole))) {
+            FULMAR_TRY(content, blob(whole));
+            files[below] = std::move(content);
+        }
+    }
+    return files;
 }
 
-Status Folder::change(
-    const std::string& path, const std::function<Result<std::string>(const std::string&)>& edit) {
-    FULMAR_TRY(before, read(path));
-    auto after = edit(before);
-    if (!after) {
-        return fail(ErrorCode::kGeneric, (root_ / path).string() + ": " + after.error().message);
+void Folder::write(const std::string& path, Blob content) {
+    if (const auto had = blob(path);
+        !had || had->hash != content.hash || (content.is_program && !had->is_program)) {
+        written_[path] = std::move(content);
     }
-    if (*after != before) {
-        write(path, *std::move(after));
-    }
-    return Done{};
 }
 
-Status Folder::write_below(const fs::path& top) const {
+void Folder::remove(const std::string& path) {
+    std::erase_if(written_, [&](const auto& each) { return lies_in(each.first, path); });
+    if (has(path)) {
+        removed_.insert(path);
+    }
+}
+
+Status Folder::move_in(const fs::path& scratch) const {
+    std::set<std::pair<int, std::string>> in_turn;
     for (const auto& [name, file] : written_) {
-        std::error_code ignored;  // The write then fails.
-        fs::create_directories((top / name).parent_path(), ignored);
-        FULMAR_TRY_VOID(write_synced(top / name, file.bytes, file.is_program ? 0700 : 0600));
+        in_turn.emplace(turn_of(name), name);
     }
-    return Done{};
-}
-
-Status Folder::commit() const {
-    return with_scratch(root_, [this](const fs::path& scratch) -> Status {
-        FULMAR_TRY_VOID(write_below(scratch));
-        std::set<std::pair<int, std::string>> in_turn;
-        for (const auto& [name, file] : written_) {
-            in_turn.emplace(turn_of(name), name);
-        }
-        std::error_code failed;
-        for (const auto& [turn, name] : in_turn) {
-            fs::create_directories((root_ / name).parent_path(), failed);
-            if (::rename((scratch / name).c_str(), (root_ / name).c_str()) != 0) {
-                return cannot("replace", root_ / name);
-            }
-        }
-        for (const std::string& name : removed_) {
-            if (fs::remove_all(root_ / name, failed); failed) {
+    std::set<std::string> to_remove = removed_;
+    const auto remove_those = [&](const auto& is_due) -> Status {
+        for (const std::string& name : std::set(to_remove)) {
+            std::error_code failed;
+            if (is_due(name) && to_remove.erase(name) > 0 && (fs::remove_all(root_ / name, failed), failed)) {
                 return cannot("remove", root_ / name, failed.value());
             }
         }
         return Done{};
-    });
+    };
+    for (const auto& entry : in_turn) {
+        const std::string& name = entry.second;
+        // What is removed goes last, unless a new file takes its place.
+        FULMAR_TRY_VOID(remove_those([&](const std::string& each) {
+            return lies_in(name, each) || lies_in(each, name) || name == kRenderedFile;
+        }));
+        std::error_code ignored;  // The rename then fails.
+        fs::create_directories((root_ / name).parent_path(), ignored);
+        if (::rename((scratch / name).c_str(), (root_ / name).c_str()) != 0) {
+            return cannot("replace", root_ / name);
+        }
+    }
+    return remove_those([](const std::string&) { return true; });
 }
 
-Status Folder::with_program(const std::string& name, std::string_view bytes,
-    const std::function<Status(const fs::path&)>& use) const {
+Status Folder::commit() {
+    if (!is_in_memory_ && !exists()) {
+        // A rename replaces no file, and no folder that has anything in it.
+        FULMAR_TRY_VOID(with_scratch(
+            root_.has_parent_path() ? root_.parent_path() : ".", written_, [this](const fs::path& scratch) {
+                return ::rename(scratch.c_str(), root_.c_str()) == 0 ? Status(Done{}) : cannot("make", root_);
+            }));
+    } else if (!is_in_memory_ && (!written_.empty() || !removed_.empty())) {
+        FULMAR_TRY_VOID(
+            with_scratch(root_, written_, [this](const fs::path& scratch) { return move_in(scratch); }));
+        const drivers::Descriptor top(::open(root_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+        (void)::fsync(top.get());  // The files are whole either way.
+    }
+    std::erase_if(known_, [this](const auto& each) { return is_removed(each.first); });
+    written_.merge(known_);
+    known_ = std::move(written_);
+    discard();
+    return Done{};
+}
+
+void Folder::discard() {
+    written_.clear();
+    removed_.clear();
+}
+
+Status Folder::with_files(
+    const std::map<std::string, Blob>& files, const std::function<Status(const fs::path&)>& use) const {
     std::error_code unknown;
     const fs::path root = fs::absolute(root_, unknown);
-    return with_scratch(
-        fs::exists(root, unknown) ? root : root.parent_path(), [&](const fs::path& scratch) -> Status {
-            FULMAR_TRY_VOID(write_synced(scratch / name, bytes, 0700));
-            return use(scratch / name);
-        });
-}
-
-Status Folder::create() const {
-    return with_scratch(
-        root_.has_parent_path() ? root_.parent_path() : ".", [this](const fs::path& scratch) -> Status {
-            FULMAR_TRY_VOID(write_below(scratch));
-            // A rename replaces no file, and no folder that has anything in it.
-            return ::rename(scratch.c_str(), root_.c_str()) == 0 ? Status(Done{}) : cannot("make", root_);
-        });
+    return with_scratch(fs::exists(root, unknown) ? root : root.parent_path(), files, use);
 }
 
 }  // namespace fulmar::site

@@ -11,16 +11,25 @@
 
 namespace fulmar::site {
 
+/// A file of settings begins with one of these. The `install` of a released folder compares the first line,
+/// and so refuses a machine that today's deploy has taken over.
+inline constexpr std::string_view kRenderedHead = "# Rendered from site.toml";
+inline constexpr std::string_view kReleasedHead = "# Written by `fulmar init`";
+
+[[nodiscard]] inline std::string replaced(std::string text, std::string_view former, std::string_view next) {
+    for (std::size_t at = text.find(former); at != std::string::npos;
+         at = text.find(former, at + next.size())) {
+        text.replace(at, former.size(), next);
+    }
+    return text;
+}
+
 /// Returns the file of that name, with each value in place of its `@KEY@`.
 [[nodiscard]] inline std::string filled(
     std::string_view name, std::initializer_list<std::pair<std::string_view, std::string>> values) {
     std::string text(cli::embedded(name));
     for (const auto& [key, value] : values) {
-        const std::string mark = "@" + std::string(key) + "@";
-        for (std::size_t at = text.find(mark); at != std::string::npos;
-             at = text.find(mark, at + value.size())) {
-            text.replace(at, mark.size(), value);
-        }
+        text = replaced(std::move(text), "@" + std::string(key) + "@", value);
     }
     return text;
 }

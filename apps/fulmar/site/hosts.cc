@@ -15,6 +15,10 @@ constexpr int kHostPortMin = 1024;
 constexpr int kHostPortMax = 65'536 - Host::kGatewayPorts - Host::kPortsInRange;
 
 bool is_host_name(const std::string& name) {
+    if (name.find(':') != std::string::npos) {
+        in6_addr address{};
+        return ::inet_pton(AF_INET6, name.c_str(), &address) == 1 && !IN6_IS_ADDR_UNSPECIFIED(&address);
+    }
     if (name.find_first_not_of("0123456789.") == std::string::npos) {
         in_addr address{};
         return ::inet_pton(AF_INET, name.c_str(), &address) == 1 && address.s_addr != INADDR_ANY;
@@ -28,21 +32,37 @@ bool is_host_name(const std::string& name) {
 
 }  // namespace
 
+std::string endpoint(const std::string& host, int port) {
+    return host.find(':') == std::string::npos ? fmt::format("{}:{}", host, port)
+                                               : fmt::format("[{}]:{}", host, port);
+}
+
+std::string host_in(const std::string& endpoint) {
+    return endpoint.starts_with('[') ? endpoint.substr(1, endpoint.find(']') - 1)
+                                     : endpoint.substr(0, endpoint.rfind(':'));
+}
+
+std::string host_folder(int id) {
+    return fmt::format("host{}", id);
+}
+
 bool is_host_folder(std::string_view name) {
     return name.starts_with("host") && name.size() > 4 &&
            std::isdigit(static_cast<unsigned char>(name[4])) != 0;
 }
 
 Result<Host> parse_host(const std::string& word) {
-    const std::size_t colon = word.rfind(':');
-    Host host{word.substr(0, colon)};
-    if (!is_host_name(host.name)) {
+    const bool is_bare = !word.starts_with('[') && std::ranges::count(word, ':') != 1;
+    Host host{config::to_lower(is_bare ? word : host_in(word))};
+    const std::string rest =
+        word.substr(std::min(word.size(), host.name.size() + (word.starts_with('[') ? 2 : 0)));
+    if (!is_host_name(host.name) || (word.starts_with('[') && word.find(']') == std::string::npos)) {
         return fail(ErrorCode::kGeneric,
             config::quoted(word) +
-                " is no host: give the IPv4 address or the name at which the others reach it");
+                " is no host: give the IP address or the name at which the others reach it");
     }
-    if (colon != std::string::npos) {
-        host.port = config::parse_int32(word.substr(colon + 1)).value_or(0);
+    if (!rest.empty()) {
+        host.port = rest.starts_with(':') ? config::parse_int32(rest.substr(1)).value_or(0) : 0;
     }
     if (host.port < kHostPortMin || host.port > kHostPortMax) {
         return fail(ErrorCode::kGeneric, fmt::format("{} has no usable port: give one from {} to {}",
@@ -59,7 +79,6 @@ Result<std::vector<Host>> parse_hosts(const std::vector<std::string>& words) {
     std::vector<Host> hosts;
     for (const std::string& word : words) {
         FULMAR_TRY(host, parse_host(word));
-        host.name = config::to_lower(host.name);
         if (std::ranges::count(hosts, host.name, &Host::name) > 0) {
             return fail(ErrorCode::kGeneric,
                 host.name +
@@ -68,6 +87,24 @@ Result<std::vector<Host>> parse_hosts(const std::vector<std::string>& words) {
         hosts.push_back(std::move(host));
     }
     return hosts;
+}
+
+Status check_machine(const std::string& machine) {
+    const auto is_plain = [](unsigned char each) {
+        return std::isalnum(each) != 0 ||
+               std::string_view(".@_-:").find(static_cast<char>(each)) != std::string_view::npos;
+    };
+    if (machine.starts_with('-') || host_of_machine(machine).empty() ||
+        !std::ranges::all_of(machine, is_plain)) {
+        return fail(ErrorCode::kGeneric,
+            config::quoted(machine) +
+                " is no machine: a machine is a host's name or address, which USER@ may precede");
+    }
+    return Done{};
+}
+
+std::string host_of_machine(const std::string& machine) {
+    return config::to_lower(machine.substr(machine.rfind('@') + 1));
 }
 
 }  // namespace fulmar::site

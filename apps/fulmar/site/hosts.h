@@ -10,6 +10,11 @@
 
 namespace fulmar::site {
 
+/// Returns `HOST:PORT`, with brackets around an IPv6 address.
+[[nodiscard]] std::string endpoint(const std::string& host, int port);
+/// Returns the host of `HOST:PORT`, without brackets.
+[[nodiscard]] std::string host_in(const std::string& endpoint);
+
 struct Host {
     static constexpr int kUsualPort = 20000;
     static constexpr int kUsualHttpPort = 9464;
@@ -21,7 +26,7 @@ struct Host {
     std::string name;
     int port = kUsualPort;
 
-    [[nodiscard]] std::string address() const { return name + ":" + std::to_string(port); }
+    [[nodiscard]] std::string address() const { return endpoint(name, port); }
     /// Returns `FIRST-LAST`.
     [[nodiscard]] std::string ports(int after, int count = kPortsInRange) const {
         return std::to_string(port + after) + "-" + std::to_string(port + after + count - 1);
@@ -31,10 +36,15 @@ struct Host {
 };
 
 [[nodiscard]] bool is_host_folder(std::string_view name);
+[[nodiscard]] std::string host_folder(int id);
 
-/// Takes `HOST` or `HOST:PORT`.  errors: kGeneric, one line.
+/// Takes `HOST`, `HOST:PORT` or `[IPV6]:PORT`.  errors: kGeneric, one line.
 [[nodiscard]] Result<Host> parse_host(const std::string& word);
 /// Takes one, three or five different hosts.  errors: kGeneric, one line.
 [[nodiscard]] Result<std::vector<Host>> parse_hosts(const std::vector<std::string>& words);
+
+/// A machine is what `ssh` is given: `HOST` or `USER@HOST`.  errors: kGeneric, one line.
+[[nodiscard]] Status check_machine(const std::string& machine);
+[[nodiscard]] std::string host_of_machine(const std::string& machine);
 
 }  // namespace fulmar::site

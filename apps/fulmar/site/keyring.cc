@@ -5,10 +5,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <set>
-#include <sstream>
 
 #include "apps/fulmar/site/forms.h"
-#include "apps/fulmar/site/settings_text.h"
+#include "apps/fulmar/site/roles_text.h"
 #include "config/text.h"
 #include "drivers/secure_dir/openssl.h"
 #include "secure/roles.h"
@@ -35,40 +34,8 @@ std::string stem_of(const std::string& dir) {
     return std::filesystem::path(dir).stem();
 }
 
-std::vector<std::string> words_in(const std::string& line) {
-    std::istringstream stream(config::to_lower(line.substr(0, line.find('#'))));
-    return {std::istream_iterator<std::string>(stream), {}};
-}
-
 std::string with_line_end(const std::string& text) {
     return text.empty() || text.ends_with('\n') ? text : text + "\n";
-}
-
-std::string with_denial(const std::string& roles, const std::string& peer, bool is_denied) {
-    std::string text;
-    for (const std::string& line : lines_of(roles)) {
-        std::vector<std::string> words = words_in(line);
-        if (words.empty() || words[0] != "deny" || std::erase(words, peer) == 0) {
-            text += line + "\n";
-        } else if (is_denied) {
-            return roles;
-        } else if (words.size() > 1) {
-            text += fmt::format("{}\n", fmt::join(words, " "));
-        }
-    }
-    return is_denied ? text + "deny " + peer + "\n" : text;
-}
-
-/// The line comes before all other grants, since a wider pattern would give a tenant its role.
-std::string with_tenants(const std::string& roles, const std::string& pattern) {
-    const std::vector<std::string> grant{"tenant", pattern};
-    std::vector<std::string> lines = lines_of(roles);
-    if (std::ranges::find(lines, grant, words_in) != lines.end()) {
-        return roles;
-    }
-    lines.insert(std::ranges::find_if(lines, [](const std::string& line) { return !words_in(line).empty(); }),
-        "tenant   " + pattern);
-    return fmt::format("{}\n", fmt::join(lines, "\n"));
 }
 
 }  // namespace
@@ -114,14 +81,22 @@ Result<LinkRole, layout::LinkRefusal> Keyring::role_in(const std::string& dir) c
     return roles->judge(*certificate);
 }
 
-std::optional<LinkRole> Keyring::granted_in(const std::string& dir) const {
-    std::string grants;
-    for (const std::string& line : lines_of(folder_->text_of(dir + "/roles"))) {
-        const std::vector<std::string> words = words_in(line);
-        grants += words.empty() || words[0] == "deny" ? "" : line + "\n";
+Result<LinkRole> Keyring::usable_role_in(const std::string& dir) const {
+    FULMAR_TRY(credentials,
+        drivers::make_credentials({folder_->text_of(dir + "/key.pem"),
+            folder_->text_of(dir + "/certificate.pem"), folder_->text_of(dir + "/authority.pem")}));
+    FULMAR_TRY(roles, secure::Roles::parse(folder_->text_of(dir + "/roles")));
+    const auto role = roles.judge(credentials->own());
+    if (!role) {
+        return fail(ErrorCode::kGeneric,
+            "its own file `roles` gives " + credentials->own().name + " no role: add a line for it");
     }
+    return *role;
+}
+
+std::optional<LinkRole> Keyring::granted_in(const std::string& dir) const {
     const auto facts = certificate_in(dir);
-    const auto roles = secure::Roles::parse(grants);
+    const auto roles = secure::Roles::parse(without_denials(folder_->text_of(dir + "/roles")));
     if (!facts || !roles) {
         return std::nullopt;
     }
@@ -225,15 +200,18 @@ Status Keyring::replace_token() {
     return Done{};
 }
 
+std::string Keyring::changing_files(const std::string& dir) const {
+    return folder_->text_of(dir + "/authority.pem") + folder_->text_of(dir + "/certificate.pem") +
+           folder_->text_of(dir + "/roles") + folder_->text_of(dir + "/token");
+}
+
 std::vector<std::string> Keyring::undeployed() const {
     std::vector<std::string> behind;
     for (const std::string& dir : dirs()) {
         const std::string machine = stem_of(dir);
-        const std::string files = folder_->text_of(dir + "/authority.pem") +
-                                  folder_->text_of(dir + "/certificate.pem") +
-                                  folder_->text_of(dir + "/roles") + folder_->text_of(dir + "/token");
         if (!folder_->text_of(machine + "/machines").empty() && !is_denied(dir) &&
-            config::trimmed(folder_->text_of(machine + "/deployed")) != config::trimmed(files)) {
+            config::trimmed(folder_->text_of(machine + "/deployed")) !=
+                config::trimmed(changing_files(dir))) {
             behind.push_back(machine);
         }
     }
@@ -268,6 +246,14 @@ Status Keyring::issue_into(const std::string& dir, const Subject& subject, int d
     FULMAR_TRY(authority, identity_in(kAuthorityFolder));
     FULMAR_TRY(identity, issue(authority, subject, days));
     write_identity(dir, identity);
+    return Done{};
+}
+
+Status Keyring::check_may_sign(const std::string& /*host*/) const {
+    return Done{};
+}
+
+Status Keyring::keep_page_certificate(const std::string& /*dir*/, const std::vector<std::string>& /*hosts*/) {
     return Done{};
 }
 

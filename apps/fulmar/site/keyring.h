@@ -23,8 +23,10 @@ inline constexpr const char* kAuthorityFolder = "authority";
 
 class Keyring {
   public:
-    /// The folder outlives it. `cluster` ends the names of a new deployment.
-    Keyring(Folder& folder, std::string cluster) : folder_(&folder), cluster_(std::move(cluster)) {}
+    /// The folder outlives it. `cluster` ends the names of a new deployment. A new authority may sign only
+    /// for those, and for the domains and networks of `hosts`, which are names and IP addresses.
+    Keyring(Folder& folder, std::string cluster, std::vector<std::string> hosts = {})
+        : folder_(&folder), cluster_(std::move(cluster)), hosts_(std::move(hosts)) {}
 
     /// Returns the secure-dirs' paths.
     [[nodiscard]] std::vector<std::string> dirs() const;
@@ -35,6 +37,8 @@ class Keyring {
     [[nodiscard]] std::optional<CertificateFacts> certificate_in(const std::string& dir) const;
     /// Returns the role that a secure-dir's own file `roles` gives it.
     [[nodiscard]] Result<LinkRole, layout::LinkRefusal> role_in(const std::string& dir) const;
+    /// errors: a driver could not start with these files.
+    [[nodiscard]] Result<LinkRole> usable_role_in(const std::string& dir) const;
     /// Returns the role that it has, or would have without the `deny` lines.
     [[nodiscard]] std::optional<LinkRole> granted_in(const std::string& dir) const;
     [[nodiscard]] bool is_denied(const std::string& dir) const;
@@ -48,6 +52,10 @@ class Keyring {
     /// Returns the subfolders whose machines have other roles, certificates or tokens, as far as `deploy`
     /// knows.
     [[nodiscard]] std::vector<std::string> undeployed() const;
+    /// Returns what `deploy` puts into a subfolder's file `deployed` for that.
+    [[nodiscard]] std::string changing_files(const std::string& dir) const;
+    /// errors: the folder's authority is limited to other domains or networks.
+    [[nodiscard]] Status check_may_sign(const std::string& host) const;
     /// Returns the last step of an unfinished change of the authority.
     [[nodiscard]] std::optional<Rotation> rotation() const;
 
@@ -55,6 +63,9 @@ class Keyring {
     /// certificate. The first tenant brings its role's line to each `roles`, since older drivers reject it.
     [[nodiscard]] Status add(
         const std::string& dir, LinkRole role, const std::vector<std::string>& addresses);
+    /// Gives one of its own secure-dirs a certificate for a page at these hosts, unless it has just that. It
+    /// leaves out those for which the authority may not sign.
+    [[nodiscard]] Status keep_page_certificate(const std::string& dir, const std::vector<std::string>& hosts);
     /// Gives one of its own secure-dirs a new key and certificate, and the token if it has lost that.
     [[nodiscard]] Status renew(const std::string& dir, int days);
     /// `peer` is a word of a `deny` line. Returns whether a file has changed.
@@ -87,6 +98,7 @@ class Keyring {
 
     Folder* folder_;
     std::string cluster_;
+    std::vector<std::string> hosts_;
 };
 
 }  // namespace fulmar::site

@@ -1,10 +1,17 @@
 #include "apps/fulmar/site/outcome.h"
 
+#include <algorithm>
+#include <array>
+#include <climits>
+#include <ctime>
 #include <fcntl.h>
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
+#include <pwd.h>
 #include <sys/file.h>
+#include <unistd.h>
 
 #include "apps/fulmar/command.h"
 #include "base/printable.h"
@@ -44,9 +51,19 @@ Result<site::Site> open_site(const FolderOptions& options, site::Folder& folder)
             options.dir +
                 " is no site that this user can read: give the folder that `fulmar init` has written");
     }
-    FULMAR_TRY(cluster, drivers::read_cluster_file(options.dir));
-    FULMAR_TRY_VOID(drivers::check_name("the name in cluster.toml", cluster.name));
-    return site::Site(folder, std::move(cluster));
+    return site::Site::open(folder);
+}
+
+site::Author present_author() {
+    std::array<char, HOST_NAME_MAX + 1> machine{};
+    (void)::gethostname(machine.data(), machine.size() - 1);
+    const passwd* const user =
+        ::getpwuid(::getuid());  // NOLINT(concurrency-mt-unsafe): the tool has one thread here
+    std::string name =
+        fmt::format("{}@{}", user != nullptr ? user->pw_name : std::to_string(::getuid()), machine.data());
+    std::ranges::replace_if(
+        name, [](unsigned char each) { return each <= ' '; }, '_');
+    return {std::move(name), fmt::format("{:%FT%TZ}", fmt::gmtime(std::time(nullptr)))};
 }
 
 std::string missing_certificates(const site::Keyring& keyring) {

@@ -28,6 +28,8 @@ int tell(std::string_view verb, const FolderOptions& options, const Result<SiteO
 
 /// Waits until no other command changes the folder. The lock ends with the process.
 void lock_folder(const FolderOptions& options);
+/// Returns this user on this machine, and the present time.
+[[nodiscard]] site::Author present_author();
 /// errors: `fulmar init` has not written the folder.
 [[nodiscard]] Result<site::Site> open_site(const FolderOptions& options, site::Folder& folder);
 

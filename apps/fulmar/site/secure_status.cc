@@ -11,6 +11,7 @@
 #include "apps/fulmar/site/hosts.h"
 #include "base/printable.h"
 #include "config/text.h"
+#include "drivers/client_runtime/sealing.h"
 #include "drivers/secure_dir/secure_folder.h"
 
 namespace fulmar::cli {

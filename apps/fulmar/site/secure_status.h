@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "apps/fulmar/site/outcome.h"
+#include "drivers/cluster_file/cluster_file.h"
 
 namespace fulmar::cli {
 

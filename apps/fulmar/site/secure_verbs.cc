@@ -7,7 +7,9 @@
 #include "apps/fulmar/site/outcome.h"
 #include "apps/fulmar/site/secure_status.h"
 #include "apps/fulmar/site/verbs.h"
+#include "config/advice.h"
 #include "config/text.h"
+#include "drivers/client_runtime/sealing.h"
 #include "drivers/secret_file/secret_file.h"
 
 namespace fulmar::cli {
@@ -23,6 +25,8 @@ struct SecureOptions : FolderOptions {
     std::vector<std::string> names;
     std::vector<std::string> addresses;
     std::string round;
+    site::Member host;  // what a new member has beside its address
+    std::vector<std::string> further_hosts;
     int days = site::kCertificateDays;
     bool undoes = false;
     bool is_confirmed = false;
@@ -37,7 +41,10 @@ class Deployment {
 
     /// Only the first secure-dir, or the first round of a site, needs none to be there.
     [[nodiscard]] Status open(bool may_be_new);
-    [[nodiscard]] Status save() const { return folder_.exists() ? folder_.commit() : folder_.create(); }
+    [[nodiscard]] Status save() {
+        FULMAR_TRY_VOID(render());
+        return folder_.commit();
+    }
     [[nodiscard]] int show();
 
     [[nodiscard]] Result<SiteOutcome> add();
@@ -47,8 +54,11 @@ class Deployment {
     [[nodiscard]] Result<SiteOutcome> set_round();
 
   private:
+    [[nodiscard]] Status render() { return site_ ? site_->save(present_author()) : Done{}; }
     [[nodiscard]] site::Keyring keyring();
     [[nodiscard]] std::optional<layout::LinkMode> round() const;
+    /// Sets `driver` to the host's subfolder.
+    [[nodiscard]] Result<SiteOutcome> add_host(std::string& driver);
     [[nodiscard]] Result<SiteOutcome> add_to_site(LinkRole role);
     [[nodiscard]] Result<SiteOutcome> add_secure_dir(LinkRole role);
     /// Returns what the operator must know of the tenant that was added.
@@ -89,20 +99,21 @@ int Deployment::show() {
 
 site::Keyring Deployment::keyring() {
     std::error_code unknown;
-    return site_
-               ? site_->keyring()
-               : site::Keyring(folder_, std::filesystem::weakly_canonical(options_.dir, unknown).filename());
+    return site_ ? site_->keyring(options_.further_hosts)
+                 : site::Keyring(folder_, std::filesystem::weakly_canonical(options_.dir, unknown).filename(),
+                       options_.further_hosts.empty() ? options_.addresses : options_.further_hosts);
 }
 
 std::optional<layout::LinkMode> Deployment::round() const {
-    return site_ ? site_->round() : drivers::find_link_mode(config::trimmed(folder_.text_of(kRoundFile)));
+    return site_ ? site_->description().round
+                 : drivers::find_link_mode(config::trimmed(folder_.text_of(kRoundFile)));
 }
 
 SiteOutcome Deployment::to_deliver(const std::string& text) const {
     if (!site_) {
         return {text + ". Copy the changed folders to their drivers, which need no restart"};
     }
-    std::vector<std::string> users = site_->users();
+    std::vector<std::string> users = site_->description().users();
     std::erase_if(users, [ring = site_->keyring()](const std::string& user) {
         return !ring.role_in(fmt::format("{0}/{0}{1}", user, site::kSecureSuffix));
     });
@@ -153,6 +164,29 @@ Result<SiteOutcome> Deployment::add_secure_dir(LinkRole role) {
                       options_.word() + " accept`")};
 }
 
+Result<SiteOutcome> Deployment::add_host(std::string& driver) {
+    FULMAR_TRY(host, site::parse_host(options_.name));
+    site::Member member = options_.host;
+    member.host = host;
+    FULMAR_TRY(id, site_->add_host(member));
+    driver = site::host_folder(id);
+    const std::string deploy = options_.word("deploy");
+    if (folder_.has(driver + site::kDeployedFile)) {
+        return SiteOutcome{
+            fmt::format(
+                "{} is known as member {}. If that has left the cluster, add and promote it afterwards",
+                host.name, id),
+            {deploy}};
+    }
+    const std::string& port = site_->description().member_of(driver)->port;
+    return SiteOutcome{
+        fmt::format("{} is to be member {}{}", host.name, id, port.empty() ? "" : ", on the port " + port),
+        {fmt::format("{} {}", deploy, driver),
+            fmt::format("fulmar cluster add {} {} --cluster {}", id, config::shell_word(host.address()),
+                options_.word()),
+            fmt::format("fulmar cluster promote {} --cluster {}", id, options_.word()), deploy}};
+}
+
 Result<SiteOutcome> Deployment::add_to_site(LinkRole role) {
     if (!options_.addresses.empty()) {
         return fail(
@@ -163,24 +197,11 @@ Result<SiteOutcome> Deployment::add_to_site(LinkRole role) {
     std::string driver = name;
     SiteOutcome outcome;
     if (role == LinkRole::kMember) {
-        FULMAR_TRY(host, site::parse_host(config::to_lower(name)));
-        FULMAR_TRY(id, site_->add_host(host));
-        driver = fmt::format("host{}", id);
-        const bool was_installed = folder_.has(driver + "/deployed");
-        outcome = {fmt::format("{} is to be member {}", host.name, id),
-            {fmt::format("{} host{}", deploy, id),
-                fmt::format("fulmar cluster add {} {} --cluster {}", id, host.address(), options_.word()),
-                fmt::format("fulmar cluster promote {} --cluster {}", id, options_.word()), deploy}};
-        if (was_installed) {
-            outcome = {
-                fmt::format(
-                    "{} is known as member {}. If that has left the cluster, add and promote it afterwards",
-                    host.name, id),
-                {deploy}};
-        }
+        FULMAR_TRY(added, add_host(driver));
+        outcome = std::move(added);
     } else if (role == LinkRole::kGateway || role == LinkRole::kTenant) {
         if (site_->role_of(name) != role) {
-            FULMAR_TRY_VOID(role == LinkRole::kTenant ? site_->add_tenant(name) : site_->add_gateway(name));
+            FULMAR_TRY_VOID(site_->add_gateway(name, role == LinkRole::kTenant));
         }
         outcome = {fmt::format("'{}' has a login and a folder", name),
             {deploy, fmt::format("{} {} MACHINE", deploy, name)}};
@@ -191,11 +212,10 @@ Result<SiteOutcome> Deployment::add_to_site(LinkRole role) {
                        options_.word(name)),
             {deploy}};
     }
-    FULMAR_TRY_VOID(site_->seal());
+    FULMAR_TRY_VOID(render());
     FULMAR_TRY_VOID(check_not_denied(driver));
-    outcome.text += site_->round() == layout::LinkMode::kOff
-                        ? ". The deployment is plain, so it has no certificate"
-                        : missing_certificates(keyring());
+    outcome.text += !site_->description().is_sealed() ? ". The deployment is plain, so it has no certificate"
+                                                      : missing_certificates(keyring());
     return outcome;
 }
 
@@ -212,6 +232,12 @@ std::string Deployment::tenant_advice() {
 
 Result<SiteOutcome> Deployment::add() {
     const LinkRole role = find_link_role(options_.role).value_or(LinkRole::kReader);
+    const site::Member& host = options_.host;
+    if ((!site_ || role != LinkRole::kMember) &&
+        (!host.ssh.empty() || !host.port.empty() || !host.cpus.empty())) {
+        return fail(ErrorCode::kGeneric,
+            "--ssh, --port and --cpus are for a member of a folder of `fulmar init`: leave them out");
+    }
     FULMAR_TRY(outcome, site_ ? add_to_site(role) : add_secure_dir(role));
     outcome.text += role == LinkRole::kTenant ? tenant_advice() : "";
     return outcome;
@@ -294,7 +320,8 @@ Result<SiteOutcome> Deployment::deny() {
     }
     const std::vector<std::string> named = ring.dirs_named_by(peer);
     FULMAR_TRY_VOID(options_.undoes ? Done{} : check_denial(peer, named));
-    FULMAR_TRY(has_changed, ring.set_denied(peer, !options_.undoes));
+    FULMAR_TRY(has_changed,
+        site_ ? site_->set_denied(peer, !options_.undoes) : ring.set_denied(peer, !options_.undoes));
     if (options_.undoes) {
         const auto denied = std::find_if(
             named.begin(), named.end(), [&](const std::string& dir) { return ring.is_denied(dir); });
@@ -367,11 +394,12 @@ Result<SiteOutcome> Deployment::set_round() {
                                                : "Round 3 of 3: the drivers are to refuse plain packets";
     SiteOutcome outcome;
     if (site_) {
-        FULMAR_TRY_VOID(site_->set_round(next));
+        site_->set_round(next);
+        FULMAR_TRY_VOID(render());
         outcome =
             to_deliver(text + ". `deploy` restarts them one at a time" + missing_certificates(keyring()));
         outcome.text += next == kSend ? ". Let Prometheus and probes use https before the next round" : "";
-        if (next != kRequire && !folder_.has("host0/etc/" + site_->name() + "/members.key")) {
+        if (next != kRequire && !folder_.has(site::kMembersKeyFile)) {
             outcome.text +=
                 ". The members have no members.key, unlike those of `fulmar init --plain`, so anybody on the network can pose as one until the round is require again";
         }
@@ -436,8 +464,14 @@ Run add_secure(CLI::App& app) {
         ->allow_extra_args(false)
         ->check(
             [](const std::string& text) { return site::is_ip_address(text) ? "" : "it is no IP address"; });
+    add_host_options(*adding, options->host);
+    adding
+        ->add_option(
+            "--ssh", options->host.ssh, "where ssh and browsers reach a member's host, if not at its address")
+        ->type_name("[USER@]HOST");
     adding->footer(
-        "In the folder of `fulmar init`, it adds the login and the settings too. Upgrade all drivers before\n"
+        "In the folder of `fulmar init`, it adds the login and the settings too. A member gets the others' port and\n"
+        "processors, unless it has its own. Upgrade all drivers before "
         "you add the first tenant, since older ones reject that role.");
 
     auto* renewing =
@@ -461,7 +495,14 @@ Run add_secure(CLI::App& app) {
 
     add("rotate-authority", "take the next step in changing the authority", &Deployment::rotate_authority)
         ->footer(
-            "It takes three steps: trust the new one, use it, and drop the former one. Deploy after each.");
+            "It takes three steps: trust the new one, use it, and drop the former one. Deploy after each.")
+        ->add_option("--for", options->further_hosts,
+            "in the first step: a name or an address that no host has yet, and for whose domain or network it may sign too")
+        ->type_name("HOST")
+        ->allow_extra_args(false)
+        ->check([](const std::string& text) {
+            return site::parse_host(text) ? "" : "it is no name or IP address";
+        });
 
     add("round", "take a running deployment one round towards sealed links, or one back",
         &Deployment::set_round)

@@ -1,320 +1,242 @@
 #include "apps/fulmar/site/site.h"
 
 #include <algorithm>
-#include <cctype>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
-#include "apps/fulmar/site/executable.h"
 #include "apps/fulmar/site/forms.h"
-#include "apps/fulmar/site/settings_text.h"
-#include "config/text.h"
+#include "apps/fulmar/site/released_folder.h"
+#include "config/advice.h"
 
 namespace fulmar::site {
 namespace {
 
-/// Returns the options as the end of a unit's command line, where some characters would mean something else.
-Result<std::string> unit_words(const std::vector<std::string>& options) {
-    const auto is_plain = [](unsigned char each) {
-        return std::isalnum(each) != 0 ||
-               std::string_view("_-+.,:/=").find(static_cast<char>(each)) != std::string_view::npos;
-    };
-    std::string words;
-    for (const std::string& option : options) {
-        if (option.empty() || !std::ranges::all_of(option, is_plain)) {
-            return fail(ErrorCode::kGeneric,
-                config::quoted(option) +
-                    " cannot go into a unit: a replica's options have only letters, digits and _-+.,:/=");
-        }
-        words += " " + option;
+constexpr std::size_t kGenerationBytes = 4;
+constexpr std::size_t kDigestDigits = 16;
+
+Result<Description> read_description(const Folder& folder) {
+    const std::string file = folder.shown(kDescriptionFile);
+    FULMAR_TRY(text, folder.read(kDescriptionFile));
+    FULMAR_TRY(keys, read_settings(Format::kToml, text, file));
+    auto site = described_by(keys);
+    if (const Status sound = site ? check(*site) : Unexpected{site.error()}; !sound) {
+        return fail(ErrorCode::kGeneric, file + ": " + sound.error().message);
     }
-    return words;
+    return site;
 }
 
-/// Returns what follows the replica's name in a unit's command line.
-std::string options_in(const std::string& unit) {
-    constexpr std::string_view kName = " --replica ";
-    const std::size_t name = unit.find(kName);
-    const std::size_t begin =
-        name == std::string::npos ? name : unit.find_first_of(" \n", name + kName.size());
-    return begin == std::string::npos ? "" : unit.substr(begin, unit.find('\n', begin) - begin);
+/// Returns a hash of all that the machines are to have.
+Result<std::string> digest_of(const Description& site, const Folder& folder) {
+    std::string all =
+        site.restore ? fmt::format("{} {}\n", site.restore->history, site.restore->is_placed) : "";
+    for (const std::string& part : site.parts()) {
+        for (const char* entry : {"/etc", "/machines", "/programs", "/units"}) {
+            FULMAR_TRY(files, folder.tree(part + entry));
+            for (const auto& [path, content] : files) {
+                all += fmt::format("{}{}/{} {}\n", part, entry, path, content.hash);
+            }
+        }
+    }
+    return hash_of(all).substr(0, kDigestDigits);
 }
 
 }  // namespace
 
-Result<Site> Site::plan(
-    Folder& folder, const std::string& name, const std::vector<Host>& hosts, bool is_plain) {
-    FULMAR_TRY_VOID(drivers::check_name("a cluster's name", name));
-    drivers::ClusterFile cluster{.name = name,
-        .credentials_file = "admin.login",
-        .secure_dir = is_plain ? "" : "admin" + std::string(kSecureSuffix)};
-    for (std::size_t id = 0; id < hosts.size(); ++id) {
-        cluster.members += fmt::format("{}{}={}", id == 0 ? "" : ",", id, hosts[id].address());
-    }
-    folder.write(std::string(drivers::kClusterFileName), drivers::to_text(cluster));
-    folder.write("deploy", filled("deploy", {{"CLUSTER", name}}), true);
+Site::Site(Folder& folder, Description description)
+    : folder_(&folder),
+      site_(std::move(description)),
+      generations_(Generations::parse(folder.text_of(kGenerationsFile))) {}
 
-    Site site(folder, cluster);
-    FULMAR_TRY(mark, draw(4));
-    for (std::size_t id = 0; id < hosts.size(); ++id) {
-        site.add_member(static_cast<int>(id), hosts, mark, is_plain);
-    }
-    if (is_plain) {
-        FULMAR_TRY(key, draw(kKeyBytes));
-        site.write_for_members("members.key", key + "\n");
-    }
-    site.write_for_members("logins", "");
-    FULMAR_TRY(admin, site.add_login("admin"));
-    folder.write(cluster.credentials_file, admin);
-
-    site.add_machine("backup", "fulmar-backup@.service");
-    FULMAR_TRY(backup, site.add_login("backup"));
-    folder.write(site.in_etc("backup", "backup.login"), backup);
-    folder.write("backup/etc/fulmar-backup-" + name + ".env",
-        filled("backup.env", {{"CLUSTER", name}, {"MEMBERS", cluster.members}}));
+Result<Site> Site::create(Folder& folder, Description description) {
+    FULMAR_TRY_VOID(check(description));
+    Site site(folder, std::move(description));
+    folder.write(kLoginsFile, "");
+    FULMAR_TRY_VOID(site.site_.is_sealed() ? Done{} : site.draw_members_key());
     return site;
 }
 
-std::vector<std::string> Site::hosts() const {
-    std::vector<std::string> names = folder_->names_in("");
-    std::erase_if(names, [](const std::string& each) { return !is_host_folder(each); });
-    return names;
-}
-
-void Site::write_install(const std::string& machine) {
-    const std::string role = is_host_folder(machine) ? "member" : machine == "backup" ? "backup" : "gateway";
-    folder_->write(machine + "/install", filled("install", {{"CLUSTER", name()}, {"ROLE", role}}), true);
-}
-
-void Site::add_machine(const std::string& machine, const std::string& unit) {
-    write_install(machine);
-    folder_->write(machine + "/units/" + unit, filled(unit, {}));
-}
-
-void Site::add_client(const std::string& machine, const std::string& client, const std::string& login_line,
-    const std::string& driver) {
-    folder_->write(in_etc(machine, client + ".login"), login_line);
-    folder_->write(in_etc(machine, client + ".toml"), drivers::to_text({.name = name(),
-                                                          .members = cluster_.members,
-                                                          .credentials_file = client + ".login",
-                                                          .driver_dir = "/dev/shm/" + driver}));
-}
-
-std::vector<std::string> Site::applications() const {
-    std::vector<std::string> names;
-    for (const std::string& file : folder_->names_in("host0/etc/" + name())) {
-        if (file.ends_with(".toml")) {
-            names.push_back(file.substr(0, file.rfind('.')));
-        }
+Result<Site> Site::open(Folder& folder) {
+    const bool is_described = folder.has(kDescriptionFile);
+    FULMAR_TRY(described, is_described ? read_description(folder) : describe_released(folder));
+    Site site(folder, described);
+    if (is_described) {
+        FULMAR_TRY(last, LastRendering::read(folder));
+        site.last_ = std::move(last);
+        site.written_ = keys_of(described);
+    } else {
+        FULMAR_TRY(rendering, render(described, folder));
+        site.last_ = LastRendering::of(rendering);
     }
-    // An empty list admits every application, and a gateway's must not shut the others out.
-    for (const std::string& machine : names.empty() ? names : folder_->names_in("")) {
-        if (role_of(machine) == LinkRole::kGateway && folder_->has(machine + kApplicationMark)) {
-            names.push_back(machine);
-        }
-    }
-    return names;
-}
-
-Status Site::list_applications() {
-    std::vector<std::string> names = applications();
-    std::ranges::transform(names, names.begin(), drivers::toml_string);
-    for (const std::string& host : hosts()) {
-        const std::string path = settings_of(host);
-        FULMAR_TRY(text, folder_->read(path));
-        // Without the line, all applications may write.
-        if (const std::size_t at = text.find("\napplications = ["); at != std::string::npos) {
-            text.replace(
-                at, text.find(']', at) - at, fmt::format("\napplications = [{}", fmt::join(names, ", ")));
-            folder_->write(path, text);
-        }
-    }
-    return Done{};
-}
-
-Status Site::name_logins(const std::string& removed) {
-    constexpr std::string_view kSetting = "sequencer.logins";
-    for (const std::string& host : hosts()) {
-        FULMAR_TRY_VOID(
-            folder_->change(settings_of(host), [&](const std::string& text) -> Result<std::string> {
-                SettingsText settings(text);
-                if (!settings.has(kSetting)) {
-                    return text;
-                }
-                FULMAR_TRY(logins, settings.table(kSetting));
-                logins.erase(removed);
-                for (const auto& [application, login] : logins) {
-                    if (login == removed) {
-                        return fail(ErrorCode::kGeneric,
-                            fmt::format(
-                                "the application {} runs as {}: first change {} in each host's settings",
-                                config::quoted(application), config::quoted(login), kSetting));
-                    }
-                }
-                for (const std::string& application : applications()) {
-                    logins.try_emplace(application, application);
-                }
-                settings.set_table(kSetting, logins);
-                return settings.text();
-            }));
-    }
-    return Done{};
-}
-
-Result<std::string> Site::put_build(const Build& build) {
-    FULMAR_TRY(options, unit_words(build.options));
-    FULMAR_TRY(executable, read_executable(build.program, *folder_));
-    const auto& [program, application, version] = executable;
-    FULMAR_TRY_VOID(drivers::check_name("an application's name", application));
-    const std::string label = fmt::format(".v{}", version);
-    const std::string own = application + label;
-    const std::vector<std::string> others = builds_of(application);
-    const bool is_replaced = std::ranges::count(others, own) > 0;
-    if (others.empty()) {
-        FULMAR_TRY(login, add_login(application));
-        for (const std::string& host : hosts()) {
-            add_client(host, application, login, "fulmar-node-" + name());
-        }
-        FULMAR_TRY_VOID(list_applications());
-    } else if (options.empty()) {
-        FULMAR_TRY(unit, folder_->read(unit_of("host0", others.back())));
-        options = options_in(unit);
-    }
-    FULMAR_TRY_VOID(name_logins());
-    for (const std::string& host : hosts()) {
-        folder_->write(fmt::format("{}/programs/{}", host, own), program, true);
-        if (!build.options.empty() || !is_replaced) {
-            folder_->write(unit_of(host, own),
-                filled("replica.service", {{"CLUSTER", name()}, {"BUILD", own}, {"APPLICATION", application},
-                                              {"REPLICA", host + label}, {"OPTIONS", options}}));
-        }
-    }
-    return own;
-}
-
-std::vector<std::string> Site::builds_of(const std::string& application) const {
-    std::vector<std::string> builds = folder_->names_in("host0/programs");
-    std::erase_if(builds, [&](const std::string& build) { return !build.starts_with(application + "."); });
-    return builds;
-}
-
-Result<std::string> Site::add_folder_login(std::string_view what, const std::string& machine) {
-    FULMAR_TRY_VOID(drivers::check_name(what, machine));
-    FULMAR_TRY(login, add_login(machine));
-    if (is_host_folder(machine) || machine == kUndeployed || machine == kAuthorityFolder ||
-        folder_->has(machine)) {
+    if (const auto tool = site.last_.settings.find("cluster.toml");
+        tool != site.last_.settings.end() && tool->second.text("name") != described.name) {
         return fail(ErrorCode::kGeneric,
-            fmt::format("'{}' names something else in the site's folder: choose another name", machine));
+            fmt::format(
+                "{}: a site cannot be renamed, since its services and data are named after it: write name = \"{}\"",
+                folder.shown(kDescriptionFile), tool->second.text("name")));
     }
-    return login;
+    FULMAR_TRY(edited, with_hand_edits(described, site.last_, folder));
+    site.site_ = std::move(edited);
+    for (const auto& [path, settings] : site.last_.settings) {
+        const std::string part = path.substr(0, path.find('/'));
+        if (path == part + "/machines" && (!is_described || folder.has(part + kDeployedFile))) {
+            std::ranges::copy(is_described ? settings.list("machines") : site.site_.machines_of(part),
+                std::back_inserter(site.deployed_to_));
+        }
+    }
+    return site;
 }
 
-Status Site::add_gateway(const std::string& gateway) {
-    FULMAR_TRY(login, add_folder_login("a gateway's name", gateway));
-    const std::string ports = host_of("host0").value_or(Host{}).ports(Host::kGatewayPorts);
-    // Gateways on one machine have different certificates, so each has its own driver.
-    const std::string driver = "fulmard-" + name() + "." + gateway;
-    add_machine(gateway, "fulmard@.service");
-    add_client(gateway, gateway, login, driver);
-    folder_->write(gateway + "/ports.txt", filled("gateway-ports.txt", {{"GATEWAY_PORTS", ports}}));
-    folder_->write(gateway + "/etc/" + driver + ".toml",
-        filled("gateway.toml", {{"CLUSTER", name()}, {"GATEWAY", gateway}, {"GATEWAY_PORTS", ports}}));
-    return Done{};
+Keyring Site::keyring(const Words& more_hosts) const {
+    Words hosts = more_hosts;
+    for (const Member* member : site_.hosts()) {
+        hosts.insert(hosts.end(), {member->host.name, member->page_host()});
+    }
+    return {*folder_, name(), std::move(hosts)};
 }
 
-Status Site::add_tenant(const std::string& tenant) {
-    if (round() != layout::LinkMode::kRequire) {
+std::optional<LinkRole> Site::role_of(const std::string& part) const {
+    if (const auto gateway = std::ranges::find(site_.gateways, part, &Gateway::name);
+        gateway != site_.gateways.end()) {
+        return gateway->is_tenant ? LinkRole::kTenant : LinkRole::kGateway;
+    }
+    if (contains(site_.operators, part)) {
+        return LinkRole::kOperator;
+    }
+    if (part == "backup" || contains(site_.readers, part)) {
+        return LinkRole::kReader;
+    }
+    return contains(site_.parts(), part) ? std::optional(LinkRole::kMember) : std::nullopt;
+}
+
+Denials Site::denials() const {
+    Denials all;
+    for (const std::string& dir : keyring().dirs()) {
+        all.merge(denials_in(folder_->text_of(dir + "/roles")));
+    }
+    return all;
+}
+
+/// A slip in site.toml must not take a driver's certificate or an application's login away.
+Status Site::check_nothing_vanished() const {
+    const auto refuse = [&](const std::string& what) {
         return fail(ErrorCode::kGeneric,
-            "a tenant needs sealed links, and this deployment still takes plain packets: go on with `fulmar secure round` up to require");
+            fmt::format("{} no longer has {}: put it back, or run `fulmar site remove {} {}`",
+                folder_->shown(kDescriptionFile), what, config::shell_word(folder_->root().string()), what));
+    };
+    for (const auto& [path, settings] : last_.settings) {
+        const std::string part = path.substr(0, path.find('/'));
+        if (part != path && !role_of(part) && folder_->has(path)) {
+            return is_host_folder(part)
+                       ? fail(ErrorCode::kGeneric,
+                             fmt::format(
+                                 "{} no longer has [member.{}]: put it back, and let `fulmar site remove` take a host out",
+                                 folder_->shown(kDescriptionFile), part.substr(4)))
+                       : refuse(part);
+        }
     }
-    FULMAR_TRY_VOID(add_gateway(tenant));
-    folder_->write(tenant + kTenantMark, "This folder's driver has the role of a tenant.\n");
-    return Done{};
-}
-
-Status Site::admit_application(const std::string& gateway) {
-    folder_->write(
-        gateway + kApplicationMark, "This gateway's login may run the application of the same name.\n");
-    FULMAR_TRY_VOID(name_logins());
-    return list_applications();
-}
-
-Result<std::vector<std::string>> Site::admins(const std::string& host) const {
-    FULMAR_TRY(text, folder_->read(settings_of(host)));
-    return SettingsText(text).list("admins");
-}
-
-Status Site::set_admin(const std::string& login, bool is_admin) {
-    for (const std::string& host : hosts()) {
-        FULMAR_TRY_VOID(
-            folder_->change(settings_of(host), [&](const std::string& text) -> Result<std::string> {
-                SettingsText settings(text);
-                FULMAR_TRY(names, settings.list("admins"));
-                std::erase(names, login);
-                names.insert(names.end(), is_admin ? 1 : 0, login);
-                settings.set_list("admins", names);
-                return settings.text();
-            }));
+    for (const std::string& build : folder_->names_in("builds")) {
+        if (std::ranges::count(site_.builds, build, &Build::name) == 0 &&
+            std::ranges::any_of(last_.hashes,
+                [&](const auto& each) { return each.first.ends_with("." + build + ".service"); })) {
+            return refuse(build);
+        }
+    }
+    for (const Build& build : site_.builds) {
+        if (!folder_->has("builds/" + build.name())) {
+            return fail(ErrorCode::kGeneric,
+                fmt::format("{} is missing: add the program by `fulmar site application`",
+                    folder_->shown("builds/" + build.name())));
+        }
     }
     return Done{};
 }
 
-Status Site::add_user(const std::string& user, LinkRole role) {
-    FULMAR_TRY(login,
-        add_folder_login(role == LinkRole::kOperator ? "an operator's name" : "a reader's name", user));
-    folder_->write(fmt::format("{0}/{0}.login", user), login);
-    folder_->write(fmt::format("{}/{}", user, drivers::kClusterFileName),
-        drivers::to_text({.name = name(), .members = cluster_.members, .credentials_file = user + ".login"}));
-    return role == LinkRole::kOperator ? set_admin(user, true) : Done{};
-}
-
-Status Site::remove_driver(const std::string& machine) {
-    if (folder_->has(machine + kApplicationMark)) {
-        folder_->remove(machine + kApplicationMark);
-        FULMAR_TRY_VOID(list_applications());
-    }
-    FULMAR_TRY_VOID(name_logins(machine));
-    // Its certificate would let it read the feed until it expires.
+Status Site::complete_secure_dirs() {
     Keyring ring = keyring();
-    const auto dir = ring.dir_of(machine);
-    if (const auto facts = dir ? ring.certificate_in(*dir) : std::nullopt) {
-        FULMAR_TRY_VOID(ring.set_denied(facts->subject.name, true));
+    // The folder's own login writes and gives commands, and only a member's role may do both.
+    if (const std::string own = secure_dir_of(site_, "admin"); !folder_->has(own)) {
+        FULMAR_TRY_VOID(ring.add(own, LinkRole::kMember, {}));
     }
-    FULMAR_TRY_VOID(is_user(machine) ? set_admin(machine, false) : Done{});
-    folder_->remove(machine);
-    return set_login_lines(machine, {});
+    Words owners = site_.parts();
+    std::ranges::copy(site_.users(), std::back_inserter(owners));
+    for (const std::string& owner : owners) {
+        const std::string dir = secure_dir_of(site_, owner);
+        const Member* const member = site_.member_of(owner);
+        const Words hosts = member != nullptr ? Words{member->host.name, member->page_host()} : Words();
+        if (!folder_->has(dir)) {
+            for (const std::string& host : hosts) {
+                FULMAR_TRY_VOID(ring.check_may_sign(host));
+            }
+            const bool has_address = member != nullptr && is_ip_address(member->host.name);
+            FULMAR_TRY_VOID(ring.add(
+                dir, role_of(owner).value_or(LinkRole::kReader), has_address ? Words{hosts[0]} : Words()));
+        }
+        // A released folder's members do not know such a certificate.
+        if (member != nullptr && !has_released_scripts(*folder_)) {
+            FULMAR_TRY_VOID(ring.keep_page_certificate(dir, hosts));
+        }
+    }
+    return Done{};
 }
 
-Status Site::remove(const std::string& what) {
-    if (role_of(what) && !is_host_folder(what) && what != "backup") {
-        return remove_driver(what);
+void Site::note_former_machines() {
+    for (const std::string& machine : std::exchange(deployed_to_, {})) {
+        site_.former_machines.insert(
+            site_.former_machines.end(), contains(site_.former_machines, machine) ? 0 : 1, machine);
     }
-    const std::string application = what.substr(0, what.find('.'));
-    std::vector<std::string> removed = builds_of(application);
-    const std::size_t others = std::erase_if(
-        removed, [&](const std::string& build) { return what != application && what != build; });
-    if (removed.empty()) {
-        const std::vector<std::string> builds = folder_->names_in("host0/programs");
-        return fail(ErrorCode::kGeneric,
-            fmt::format("{} is neither a gateway, an operator, a reader nor a build; the builds are: {}",
-                config::quoted(what), builds.empty() ? "none" : fmt::format("{}", fmt::join(builds, ", "))));
-    }
-    const bool is_last = others == 0;
-    for (const std::string& host : hosts()) {
-        for (const std::string& build : removed) {
-            folder_->remove(fmt::format("{}/programs/{}", host, build));
-            folder_->remove(unit_of(host, build));
-        }
-        if (is_last) {
-            folder_->remove(in_etc(host, application + ".toml"));
-            folder_->remove(in_etc(host, application + ".login"));
+    for (const std::string& part : site_.parts()) {
+        for (const std::string& machine : site_.machines_of(part)) {
+            std::erase(site_.former_machines, machine);
         }
     }
-    if (is_last) {
-        FULMAR_TRY_VOID(set_login_lines(application, {}));
-        FULMAR_TRY_VOID(name_logins(application));
+}
+
+/// Only the keys whose meaning has changed are touched.
+Status Site::write_description() {
+    const std::string text = folder_->has(kDescriptionFile) ? folder_->text_of(kDescriptionFile)
+                                                            : filled("site.toml", {{"CLUSTER", name()}});
+    FULMAR_TRY(wanted, read_settings(Format::kToml, text, folder_->shown(kDescriptionFile)));
+    const Settings next = keys_of(site_);
+    for (const auto& [key, values] : written_) {
+        if (!next.has(key)) {
+            wanted.erase(key);
+        }
     }
-    return list_applications();
+    for (const auto& [key, values] : next) {
+        if (!written_.has(key) || written_.list(key) != values) {
+            wanted.at(key) = values;
+        }
+    }
+    folder_->write(kDescriptionFile, with_settings(Format::kToml, text, wanted));
+    written_ = next;
+    return Done{};
+}
+
+Status Site::write_generations(const Author& author) {
+    FULMAR_TRY(digest, digest_of(site_, *folder_));
+    if (std::exchange(needs_generation_, false) || generations_.empty() ||
+        generations_.last().digest != digest) {
+        FULMAR_TRY(id, draw(kGenerationBytes));
+        generations_.append({id, digest, author.time, author.name, std::exchange(denial_notes_, {})});
+    }
+    const Blob list = Blob::of(generations_.text());
+    folder_->write(kGenerationsFile, list);
+    for (const std::string& part : site_.parts()) {
+        folder_->write(part + "/" + kGenerationsFile, list);
+    }
+    return Done{};
+}
+
+Status Site::save(const Author& author) {
+    FULMAR_TRY_VOID(check(site_));
+    FULMAR_TRY_VOID(check_nothing_vanished());
+    FULMAR_TRY_VOID(complete_logins());
+    FULMAR_TRY_VOID(site_.is_sealed() ? complete_secure_dirs() : Done{});
+    note_former_machines();
+    FULMAR_TRY(rendering, render(site_, *folder_));
+    FULMAR_TRY_VOID(write_rendering(rendering, last_, *folder_));
+    last_ = LastRendering::of(rendering);
+    FULMAR_TRY_VOID(write_description());
+    return write_generations(author);
 }
 
 }  // namespace fulmar::site

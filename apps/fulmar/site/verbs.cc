@@ -1,8 +1,10 @@
 #include "apps/fulmar/site/verbs.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <memory>
 
+#include "apps/fulmar/site/executable.h"
 #include "apps/fulmar/site/outcome.h"
 #include "config/advice.h"
 #include "drivers/secret_file/secret_file.h"
@@ -12,64 +14,14 @@ namespace {
 
 struct SiteOptions : FolderOptions {
     std::string name;
-    site::Build build;
-    bool has_application = false;  // of a gateway
-    // Only `init` has these.
-    std::vector<std::string> hosts;
-    std::vector<std::string> programs;
-    std::vector<std::string> gateways;
-    std::vector<std::string> operators;
-    std::vector<std::string> readers;
-    bool is_plain = false;
+    std::string program;
+    std::vector<std::string> program_options;
+    std::vector<std::string> data_files;
+    // Only a gateway has these.
+    bool has_application = false;
+    std::string port;
+    std::string cpu;
 };
-
-std::string deploy_command(const SiteOptions& options) {
-    return options.word("deploy");
-}
-
-Result<SiteOutcome> init_site(SiteOptions& options) {
-    FULMAR_TRY_VOID(drivers::check_name("a cluster's name", options.name));
-    FULMAR_TRY(hosts, site::parse_hosts(options.hosts));
-    const std::filesystem::path given = options.dir.empty() ? options.name : options.dir;
-    options.dir = given.has_filename() ? given : given.parent_path();
-    std::error_code unknown;
-    if (std::filesystem::exists(std::filesystem::symlink_status(options.dir, unknown))) {
-        return fail(ErrorCode::kGeneric,
-            options.dir +
-                " exists, and is not overwritten: name a new folder with --out, or change a site with `fulmar site`");
-    }
-    drivers::keep_keys_out_of_core_files();
-    site::Folder folder(options.dir);
-    FULMAR_TRY(planned, site::Site::plan(folder, options.name, hosts, options.is_plain));
-    const std::string deploy = deploy_command(options);
-    SiteOutcome outcome{
-        fmt::format("{} is written. It has all the cluster's secrets, so keep it safe", options.dir), {}};
-    if (options.programs.empty()) {
-        outcome.next.push_back("fulmar site application " + config::shell_word(options.dir) + " PROGRAM");
-    }
-    outcome.next.insert(outcome.next.end(),
-        {deploy,
-            "export FULMAR_CLUSTER=" +
-                config::shell_word(std::filesystem::absolute(options.dir, unknown).string()),
-            "fulmar status --wait"});
-    for (const std::string& program : options.programs) {
-        FULMAR_TRY_VOID(planned.put_build({program}));
-    }
-    for (const std::string& gateway : options.gateways) {
-        FULMAR_TRY_VOID(planned.add_gateway(gateway));
-        outcome.next.push_back(fmt::format("{} {} MACHINE", deploy, gateway));
-    }
-    outcome.next.push_back(deploy + " backup MACHINE");
-    for (const std::string& user : options.operators) {
-        FULMAR_TRY_VOID(planned.add_user(user, LinkRole::kOperator));
-    }
-    for (const std::string& user : options.readers) {
-        FULMAR_TRY_VOID(planned.add_user(user, LinkRole::kReader));
-    }
-    FULMAR_TRY_VOID(planned.seal());
-    FULMAR_TRY_VOID(folder.create());
-    return outcome;
-}
 
 using SiteChange = Result<SiteOutcome> (*)(site::Site& site, const SiteOptions& options);
 
@@ -79,41 +31,88 @@ Result<SiteOutcome> change_site(const SiteOptions& options, SiteChange change) {
     site::Folder folder(options.dir);
     FULMAR_TRY(opened, open_site(options, folder));
     FULMAR_TRY(outcome, change(opened, options));
-    if (opened.round() != layout::LinkMode::kOff) {
-        FULMAR_TRY_VOID(opened.seal());
-        outcome.text += missing_certificates(opened.keyring());
-    }
+    FULMAR_TRY_VOID(opened.save(present_author()));
+    outcome.text += opened.description().is_sealed() ? missing_certificates(opened.keyring()) : "";
     FULMAR_TRY_VOID(folder.commit());
-    outcome.next.insert(outcome.next.begin(), deploy_command(options));
+    outcome.next.insert(outcome.next.begin(), options.word("deploy"));
     return outcome;
 }
 
+/// Returns those of the application's newest build.
+Result<site::Files> data_files_of(const site::Site& site, const std::string& application) {
+    site::Files files;
+    for (const site::Build& build : site.description().builds) {
+        if (build.application == application) {
+            FULMAR_TRY(own, site.folder().tree("builds/" + build.name()));
+            files = std::move(own);
+            files.erase("");
+            files.erase(build.name());
+        }
+    }
+    return files;
+}
+
+/// Only the program can say which application it is, and it may need that one's files even for that.
+Result<site::Executable> read_with_former_files(const site::Site& site, const std::string& program) {
+    for (const std::string& application : site.description().applications()) {
+        FULMAR_TRY(data, data_files_of(site, application));
+        if (data.empty()) {
+            continue;
+        }
+        if (auto read = site::read_executable(program, data, site.folder(), true);
+            read && read->application == application) {
+            return read;
+        }
+    }
+    return site::read_executable(program, {}, site.folder());
+}
+
 Result<SiteOutcome> put_application(site::Site& site, const SiteOptions& options) {
-    FULMAR_TRY(build, site.put_build(options.build));
+    FULMAR_TRY(data, site::read_data_files(options.data_files));
+    FULMAR_TRY(executable, data.empty() ? read_with_former_files(site, options.program)
+                                        : site::read_executable(options.program, data, site.folder()));
+    const site::Build build{executable.application, executable.version, options.program_options};
+    FULMAR_TRY_VOID(site.put_build(build, executable.files));
     SiteOutcome outcome{fmt::format("Each host is to run {} as the service fulmar-replica@{}.{}",
-                            options.build.program, site.name(), build),
+                            options.program, site.name(), build.name()),
         {}};
-    const std::string application = build.substr(0, build.find('.'));
-    if (site.builds_of(application).size() > 1) {
+    if (data.empty() && executable.files.size() > 1) {
+        outcome.text += ", with the former build's data files";
+    }
+    if (std::ranges::count(site.description().builds, build.application, &site::Build::application) > 1) {
         outcome.text += ", beside its other versions";
-        outcome.next.push_back(fmt::format("fulmar sequencer switch {} --to {} --cluster {}", application,
-            build.substr(build.find(".v") + 2), config::shell_word(options.dir)));
+        outcome.next.push_back(fmt::format("fulmar sequencer switch {} --to {} --cluster {}",
+            build.application, build.version, options.word()));
     }
     return outcome;
 }
 
 Result<SiteOutcome> add_gateway(site::Site& site, const SiteOptions& options) {
-    const bool is_known = options.has_application && site.role_of(options.name) == LinkRole::kGateway;
-    FULMAR_TRY_VOID(is_known ? Done{} : site.add_gateway(options.name));
-    FULMAR_TRY_VOID(options.has_application ? site.admit_application(options.name) : Done{});
+    const bool has_change = options.has_application || !options.port.empty() || !options.cpu.empty();
+    FULMAR_TRY_VOID(has_change && site.description().gateway(options.name) != nullptr
+                        ? Done{}
+                        : site.add_gateway(options.name));
+    site::Gateway& gateway = *site.description().gateway(options.name);
+    gateway.has_application = gateway.has_application || options.has_application;
+    for (const auto& [key, value] : {std::pair("port", options.port), {"cpu", options.cpu}}) {
+        if (!value.empty()) {
+            gateway.settings.set(key, value);
+        }
+    }
     return SiteOutcome{fmt::format("'{}' has a login and a folder", options.name),
-        {fmt::format("{} {} MACHINE", deploy_command(options), options.name)}};
+        site::Words(gateway.machines.empty() ? 1 : 0,
+            fmt::format("{} {} MACHINE", options.word("deploy"), options.name))};
 }
 
 Result<SiteOutcome> remove_from_site(site::Site& site, const SiteOptions& options) {
     FULMAR_TRY_VOID(site.remove(options.name));
     return SiteOutcome{
-        fmt::format("'{}' is removed from the site, and the cluster keeps what it has written", options.name),
+        site::is_host_folder(options.name)
+            ? fmt::format(
+                  "{} is to leave the cluster, and is then denied and stopped. Its log stays on its disk",
+                  options.name)
+            : fmt::format(
+                  "'{}' is removed from the site, and the cluster keeps what it has written", options.name),
         {}};
 }
 
@@ -145,43 +144,12 @@ Result<SiteOutcome> rotate_login(site::Site& site, const SiteOptions& options) {
 
 }  // namespace
 
-Run add_init(CLI::App& app) {
-    auto options = std::make_shared<SiteOptions>();
-    auto* verb = app.add_subcommand("init", "write the files that deploy a sequencer on your hosts");
-    verb->add_option("NAME", options->name, "the cluster's name")->required();
-    verb->add_option(
-            "HOST", options->hosts, "1, 3 or 5 addresses or names, each with :PORT if that is not 20000")
-        ->required();
-    verb->add_option("--application", options->programs,
-            "a program, Python script or jar that each host runs as a replica; it may be repeated")
-        ->type_name("PROGRAM")
-        ->allow_extra_args(false);
-    const auto add_names = [verb](const std::string& flag, std::vector<std::string>& names,
-                               const std::string& who) {
-        verb->add_option(flag, names, who + "; it gets a login and a folder, and may be repeated")
-            ->type_name("NAME")
-            ->allow_extra_args(false);
-    };
-    add_names("--gateway", options->gateways, "a program that writes");
-    add_names("--operator", options->operators, "somebody who reads and gives commands");
-    add_names("--reader", options->readers, "somebody who only reads");
-    verb->add_flag(
-        "--plain", options->is_plain, "no certificates: nothing is encrypted, so keep the network private");
-    verb->add_option("--out", options->dir, "the new folder; by default, NAME")->type_name("DIR");
-    verb->add_flag("--json", options->json, "one JSON object");
-    verb->footer(
-        "It writes a folder for each host, for each gateway and for the backup, with settings, certificates, secrets, units and ports.\n"
-        "Copy each one to its machine and run its `install` as root, or let the folder's `deploy` do that over ssh.\n"
-        "The machines need Fulmar and systemd. `fulmar site` and `fulmar secure` change the folder later.");
-    return [options] { return tell("init", *options, init_site(*options)); };
-}
-
 Run add_site(CLI::App& app) {
     auto options = std::make_shared<SiteOptions>();
-    auto* group =
-        app.add_subcommand("site", "change the applications, logins and key in the folder of `fulmar init`");
+    auto* group = app.add_subcommand("site", "change the folder of `fulmar init`, and deploy it");
     group->require_subcommand(1);
-    group->footer("These commands change only the folder. Its `deploy` then changes the machines.");
+    group->footer(
+        "Only `deploy` and `install` change machines. The other commands change site.toml and the rest of the folder.");
     std::map<std::string, SiteChange> changes;
     const auto add = [&](const std::string& name, const std::string& about, SiteChange change) {
         auto* verb = group->add_subcommand(name, about);
@@ -194,10 +162,15 @@ Run add_site(CLI::App& app) {
     auto* application = add("application", "add an application, or a new build of one", put_application);
     application
         ->add_option(
-            "PROGRAM", options->build.program, "the program, Python script, zipapp or jar, which is copied")
+            "PROGRAM", options->program, "the program, Python script, zipapp or jar, which is copied")
         ->required();
-    application->add_option("OPTION", options->build.options,
+    application->add_option("OPTION", options->program_options,
         "the replicas' options, after --; without any, they stay as they are");
+    application
+        ->add_option("--with", options->data_files,
+            "a file or folder that lies beside the program; it may be repeated, and without any, they stay as they are")
+        ->type_name("FILE")
+        ->allow_extra_args(false);
     application->footer(
         "The program is run to learn its name and version. It replaces the build of that version, or runs beside the\n"
         "other versions as NAME.vVERSION.");
@@ -205,12 +178,17 @@ Run add_site(CLI::App& app) {
     gateway->add_option("NAME", options->name, "the name of the login")->required();
     gateway->add_flag("--application", options->has_application,
         "the login may also run an application of that name on those machines, as fulmar-perf does");
-    add("remove", "remove an application's build, or remove and deny a gateway, operator or reader",
+    gateway
+        ->add_option(
+            "--port", options->port, "the program's own DPDK port, such as pci:0000:03:00.0,ip=10.0.1.20/24")
+        ->type_name("DEVICE");
+    gateway->add_option("--cpu", options->cpu, "the processor on which the program spins")->type_name("N");
+    add("remove", "remove an application's build, or remove and deny a host, gateway, operator or reader",
         remove_from_site)
         ->footer(
             "`deploy` does not remove the active version, so switch to another one first, or retire the application.")
         ->add_option("NAME", options->name,
-            "a gateway, an operator, a reader, an application, or one of its builds, such as bank.v1")
+            "a host such as host0, a gateway, an operator, a reader, an application, or one of its builds, such as bank.v1")
         ->required();
     const std::string steps =
         "It takes three steps: accept the new one, use it, and drop the former one. Deploy after each.";
@@ -220,9 +198,13 @@ Run add_site(CLI::App& app) {
         ->add_option(
             "LOGIN", options->name, "admin, backup, an application, a gateway, an operator or a reader")
         ->required();
-    return [group, options, changes = std::move(changes)] {
+    const std::map<std::string, Run> others{{"deploy", add_site_deploy(*group)},
+        {"install", add_site_install(*group)}, {"machine", add_site_machine(*group)}};
+    return [group, options, others, changes = std::move(changes)] {
         const std::string& name = group->get_subcommands().front()->get_name();
-        return tell("site " + name, *options, change_site(*options, changes.at(name)));
+        return others.contains(name)
+                   ? others.at(name)()
+                   : tell("site " + name, *options, change_site(*options, changes.at(name)));
     };
 }
 

@@ -3,11 +3,21 @@
 #pragma once
 
 #include "apps/fulmar/command.h"
+#include "apps/fulmar/site/description.h"
 
 namespace fulmar::cli {
 
 Run add_init(CLI::App& app);
 Run add_site(CLI::App& app);
 Run add_secure(CLI::App& app);
+
+/// Adds --port, --prefix and --cpus.
+void add_host_options(CLI::App& verb, site::Member& host);
+
+// machine/verbs.cc. These are verbs of `fulmar site`.
+Run add_site_deploy(CLI::App& group);
+Run add_site_install(CLI::App& group);
+/// `deploy` runs it on each machine.
+Run add_site_machine(CLI::App& group);
 
 }  // namespace fulmar::cli

@@ -1,0 +1,147 @@
+// fulmar init: describes a new site, and writes its folder.
+#include <fmt/format.h>
+#include <memory>
+
+#include "apps/fulmar/site/executable.h"
+#include "apps/fulmar/site/outcome.h"
+#include "apps/fulmar/site/verbs.h"
+#include "config/advice.h"
+#include "drivers/secret_file/secret_file.h"
+
+namespace fulmar::cli {
+namespace {
+
+struct InitOptions : FolderOptions {
+    std::string name;
+    site::Words hosts;
+    site::Words machines;
+    site::Member host;  // what all members have alike
+    site::Words programs;
+    site::Words data_files;
+    site::Words gateways;
+    site::Words operators;
+    site::Words readers;
+    bool is_eager = false;
+    bool is_plain = false;
+};
+
+Result<site::Description> describe_new_site(const InitOptions& options) {
+    FULMAR_TRY(hosts, site::parse_hosts(options.hosts));
+    if (!options.machines.empty() && options.machines.size() != hosts.size()) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format("--ssh names {} machines for {} hosts: give one for each, with commas between them",
+                options.machines.size(), hosts.size()));
+    }
+    if (options.programs.empty() && (options.is_eager || !options.data_files.empty())) {
+        return fail(ErrorCode::kGeneric, "--eager and --with are for an application: add --application");
+    }
+    site::Description described{.name = options.name,
+        .round = options.is_plain ? layout::LinkMode::kOff : layout::LinkMode::kRequire,
+        .operators = options.operators,
+        .readers = options.readers};
+    for (std::size_t id = 0; id < hosts.size(); ++id) {
+        site::Member& member = described.members.emplace_back(options.host);
+        member.id = static_cast<int>(id);
+        member.host = hosts[id];
+        member.ssh = options.machines.empty() ? "" : options.machines[id];
+    }
+    for (const std::string& gateway : options.gateways) {
+        described.gateways.push_back({gateway});
+    }
+    return described;
+}
+
+/// It exports no cluster, since this folder has all secrets.
+site::Words first_commands(const InitOptions& options) {
+    const std::string deploy = options.word("deploy");
+    site::Words next(
+        options.programs.empty() ? 1 : 0, "fulmar site application " + options.word() + " PROGRAM");
+    next.insert(next.end(), {deploy, "fulmar status --wait --cluster " + options.word()});
+    for (const std::string& gateway : options.gateways) {
+        next.push_back(fmt::format("{} {} MACHINE", deploy, gateway));
+    }
+    next.push_back(deploy + " backup MACHINE");
+    return next;
+}
+
+Result<SiteOutcome> init_site(InitOptions& options) {
+    FULMAR_TRY(described, describe_new_site(options));
+    const std::filesystem::path given = options.dir.empty() ? options.name : options.dir;
+    options.dir = given.has_filename() ? given : given.parent_path();
+    FULMAR_TRY_VOID(site::check(described));
+    std::error_code unknown;
+    if (std::filesystem::exists(std::filesystem::symlink_status(options.dir, unknown))) {
+        return fail(ErrorCode::kGeneric,
+            options.dir +
+                " exists, and is not overwritten: name a new folder with --out, or change a site with `fulmar site`");
+    }
+    drivers::keep_keys_out_of_core_files();
+    site::Folder folder(options.dir);
+    FULMAR_TRY(made, site::Site::create(folder, described));
+    FULMAR_TRY(data, site::read_data_files(options.data_files));
+    for (const std::string& program : options.programs) {
+        FULMAR_TRY(executable, site::read_executable(program, data, folder));
+        FULMAR_TRY_VOID(made.put_build(
+            {executable.application, executable.version, site::Words(options.is_eager ? 1 : 0, "--eager")},
+            executable.files));
+    }
+    FULMAR_TRY_VOID(made.save(present_author()));
+    FULMAR_TRY_VOID(folder.commit());
+    return SiteOutcome{
+        fmt::format(
+            "{} is written, and its site.toml describes it. It has all the cluster's secrets, so keep it safe",
+            options.dir),
+        first_commands(options)};
+}
+
+}  // namespace
+
+void add_host_options(CLI::App& verb, site::Member& host) {
+    verb.add_option("--port", host.port,
+            "each member's DPDK port, such as pci:0000:03:00.0; it gets the member's address")
+        ->type_name("DEVICE");
+    verb.add_option("--prefix", host.prefix, "the bits of that address that name its network")
+        ->check(CLI::Range(1, 32))
+        ->capture_default_str();
+    verb.add_option("--cpus", host.cpus,
+            "processors such as 2-3: the member spins on the first, and each application on one of the others")
+        ->type_name("LIST");
+}
+
+Run add_init(CLI::App& app) {
+    auto options = std::make_shared<InitOptions>();
+    auto* verb = app.add_subcommand("init", "write the files that deploy a sequencer on your hosts");
+    verb->add_option("NAME", options->name, "the cluster's name")->required();
+    verb->add_option(
+            "HOST", options->hosts, "1, 3 or 5 addresses or names, each with :PORT if that is not 20000")
+        ->required();
+    const auto add_list = [verb](const std::string& flag, site::Words& words, const std::string& type,
+                              const std::string& about) {
+        return verb->add_option(flag, words, about)->type_name(type)->allow_extra_args(false);
+    };
+    add_list("--application", options->programs, "PROGRAM",
+        "a program, Python script or jar that each host runs as a replica; it may be repeated");
+    add_list("--with", options->data_files, "FILE",
+        "a file or folder that lies beside each such program; it may be repeated");
+    const std::string gets = "; it gets a login and a folder, and may be repeated";
+    add_list("--gateway", options->gateways, "NAME", "a program that writes" + gets);
+    add_list("--operator", options->operators, "NAME", "somebody who reads and gives commands" + gets);
+    add_list("--reader", options->readers, "NAME", "somebody who only reads" + gets);
+    add_list("--ssh", options->machines, "[USER@]HOST,...",
+        "where ssh and browsers reach the hosts, if not at their addresses")
+        ->delimiter(',');
+    add_host_options(*verb, options->host);
+    verb->add_flag("--eager", options->is_eager,
+        "the leader's replicas answer before a request is committed, which saves one sync");
+    verb->add_flag(
+        "--plain", options->is_plain, "no certificates: nothing is encrypted, so keep the network private");
+    verb->add_option("--out", options->dir, "the new folder; by default, NAME")->type_name("DIR");
+    verb->add_flag("--json", options->json, "one JSON object");
+    verb->footer(
+        "It writes site.toml, and from that a folder for each host, for each gateway and for the backup, with settings,\n"
+        "certificates, secrets, units and ports. The folder's `deploy` installs them over ssh. You can also copy each one\n"
+        "to its machine, and run its `install` as root. The machines need Fulmar and systemd.");
+    return [options] { return tell("init", *options, init_site(*options)); };
+}
+
+}  // namespace fulmar::cli

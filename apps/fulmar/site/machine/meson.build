@@ -1,0 +1,12 @@
+# The real machines of a deploy, and the way to them. They use the tool's readers of a member's directory.
+site_machine_deps = [site_core_dep, stored_dep, watch_dep, pmd_glue_dep, health_dep]
+site_machine_lib = static_library('fulmar_site_machine',
+    'local_machine.cc', 'program_run.cc',
+
+    'running_probes.cc', 'stored_probes.cc',
+
+    'wire.cc',
+    include_directories: [lib_inc, root_inc],
+    dependencies: site_machine_deps,
+    override_options: lightly_optimized)
+site_machine_dep = declare_dependency(link_with: site_machine_lib, dependencies: site_machine_deps)

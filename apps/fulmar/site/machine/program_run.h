@@ -1,0 +1,32 @@
+/// Runs a program to its end, without a shell and without this process's input and output.
+/// threads: one; blocks.
+#pragma once
+
+#include <string>
+
+#include "apps/fulmar/site/settings.h"
+#include "fulmar/time.h"
+
+namespace fulmar::site {
+
+struct ProgramRun {
+    /// The first word is searched in PATH, and then in the system's folders for administrators.
+    Words words;
+    Words variables{};               ///< NAME=VALUE each, beside those of this process
+    Duration timeout = seconds(60);  ///< It is killed then. Zero waits without end.
+};
+
+struct ProgramEnd {
+    int status = -1;  ///< It is negative if the program could not start, or was killed.
+    std::string output{};
+    std::string errors{};
+
+    /// Returns the last line of its errors, or else how it has ended.
+    [[nodiscard]] std::string reason() const;
+};
+
+[[nodiscard]] ProgramEnd run_program(const ProgramRun& run);
+/// Returns the path of the program that runs.
+[[nodiscard]] std::string own_program();
+
+}  // namespace fulmar::site
