@@ -24,6 +24,30 @@ Result<Description> read_description(const Folder& folder) {
     return site;
 }
 
+/// Running drivers could not follow a change of these.
+Status check_fixed_keys(const Description& site, const LastRendering& last, const Folder& folder) {
+    const auto tool = last.settings.find("cluster.toml");
+    if (tool == last.settings.end()) {
+        return Done{};
+    }
+    const std::string file = folder.shown(kDescriptionFile);
+    if (const std::string name = tool->second.text("name"); name != site.name) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format(
+                "{}: a site cannot be renamed, since its services and data are named after it: write name = \"{}\"",
+                file, name));
+    }
+    // An interrupted `fulmar secure round` has left its note.
+    const std::string round = tool->second.has("secure") ? tool->second.text("secure") : "off";
+    if (round != layout::link_mode_name(site.round) && !folder.has(kUndeployed)) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format(
+                "{}: drivers that skip a round are cut off: write secure = \"{}\", and let `fulmar secure round` change it",
+                file, round));
+    }
+    return Done{};
+}
+
 /// Returns a hash of all that the machines are to have.
 Result<std::string> digest_of(const Description& site, const Folder& folder) {
     std::string all =
@@ -66,13 +90,7 @@ Result<Site> Site::open(Folder& folder) {
         FULMAR_TRY(rendering, render(described, folder));
         site.last_ = LastRendering::of(rendering);
     }
-    if (const auto tool = site.last_.settings.find("cluster.toml");
-        tool != site.last_.settings.end() && tool->second.text("name") != described.name) {
-        return fail(ErrorCode::kGeneric,
-            fmt::format(
-                "{}: a site cannot be renamed, since its services and data are named after it: write name = \"{}\"",
-                folder.shown(kDescriptionFile), tool->second.text("name")));
-    }
+    FULMAR_TRY_VOID(check_fixed_keys(described, site.last_, folder));
     FULMAR_TRY(edited, with_hand_edits(described, site.last_, folder));
     site.site_ = std::move(edited);
     for (const auto& [path, settings] : site.last_.settings) {
