@@ -73,6 +73,9 @@ nlohmann::ordered_json replicas_json(const std::vector<ReplicaStatus>& replicas,
         if (replica.is_eager) {
             told["eager"] = true;
         }
+        if (replica.is_parked) {
+            told["parked"] = true;
+        }
         if (replica.differs_at != 0) {
             told["differs"] = {{"at", replica.differs_at}, {"own", fmt::format("{:016x}", replica.own)},
                 {"order", fmt::format("{:016x}", replica.logged)}};

@@ -3,7 +3,7 @@ site_machine_deps = [site_core_dep, stored_dep, watch_dep, pmd_glue_dep, health_
 site_machine_lib = static_library('fulmar_site_machine',
     'local_machine.cc', 'program_run.cc',
 
-    'running_probes.cc', 'stored_probes.cc',
+    'running_probes.cc', 'status_json.cc', 'stored_probes.cc',
 
     'wire.cc',
     include_directories: [lib_inc, root_inc],
