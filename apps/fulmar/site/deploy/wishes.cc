@@ -52,7 +52,7 @@ Status Wishes::read_copies(Wanted& wanted) {
             continue;
         }
         FULMAR_TRY(log, fleet_.read_copy(folder_, path));
-        if (log.histories.empty() || log.member != part.member ||
+        if (log.histories.empty() || log.member.value_or(*part.member) != part.member ||
             (wanted.copies && wanted.copies->log.histories != log.histories)) {
             return fail(ErrorCode::kGeneric,
                 fmt::format(

@@ -72,8 +72,7 @@ ClusterView::Work work_in_status(const StatusValue& replica, ClusterView::Work i
 ClusterView::Application application_in_status(const StatusValue& told) {
     using enum ClusterView::Work;
     ClusterView::Application application{.name = told["name"].text(), .is_halted = told["halted"].is_true()};
-    if (const std::int64_t active = told["active_version"].number();
-        active >= 0 && !told["handing_over_to"].is_there()) {
+    if (const std::int64_t active = told["active_version"].number(); active >= 0) {
         application.active_build = fmt::format("{}.v{}", application.name, active);
     }
     for (const StatusValue& standby : told["standbys"].list()) {
