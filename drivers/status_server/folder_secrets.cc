@@ -4,11 +4,25 @@
 #include <filesystem>
 #include <utility>
 
+#include "drivers/secret_file/secret_file.h"
 #include "drivers/secure_dir/secure_folder.h"
 #include "drivers/status_server/status_server.h"
 #include "drivers/workers/start_thread.h"
 
 namespace fulmar::drivers {
+namespace {
+
+/// Returns an empty text for a file that is missing or unsafe. A pipe would block.
+std::string optional_file(const std::string& path, Readers readers) {
+    std::error_code ignored;
+    if (!std::filesystem::is_regular_file(path, ignored)) {
+        return "";
+    }
+    auto text = read_secret_file(path, readers);
+    return text ? *std::move(text) : "";
+}
+
+}  // namespace
 
 Result<std::unique_ptr<FolderSecrets>> FolderSecrets::watch(Options options) {
     std::unique_ptr<FolderSecrets> secrets(new FolderSecrets(std::move(options)));
@@ -38,14 +52,17 @@ std::string FolderSecrets::token() const {
 
 Status FolderSecrets::read_certificate() {
     FULMAR_TRY(files, read_pem_files(options_.dir));
-    if (files == files_ && tls() != nullptr) {
+    PemFiles page{optional_file(options_.dir + "/page-key.pem", Readers::kOwnerAndGroup),
+        optional_file(options_.dir + "/page-certificate.pem", Readers::kEverybody), files.authority};
+    if (files == files_ && page == page_ && tls() != nullptr) {
         return Done{};
     }
-    auto server = TlsServer::create(files);
+    auto server = TlsServer::create(files, page);
     if (!server) {
         return fail(ErrorCode::kGeneric, options_.dir + "/" + server.error().message);
     }
     files_ = std::move(files);
+    page_ = std::move(page);
     const std::lock_guard lock(mutex_);
     tls_ = *std::move(server);
     return Done{};

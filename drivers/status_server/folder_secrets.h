@@ -1,5 +1,6 @@
 /// The certificate and the token of a `secure-dir`. A thread reads them again every second, so that a disk
-/// that hangs delays no probe. A bad file leaves the former one in force.
+/// that hangs delays no probe. A bad file leaves the former one in force. The page's own certificate
+/// takes the place of the link's while it is sound.
 /// threads: any.
 #pragma once
 
@@ -38,6 +39,7 @@ class FolderSecrets {
 
     const Options options_;
     PemFiles files_;
+    PemFiles page_;
     std::string warning_;
     mutable std::mutex mutex_;  // guards the two below
     std::shared_ptr<const TlsServer> tls_;

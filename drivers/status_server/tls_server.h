@@ -34,8 +34,10 @@ class TlsStream {
 
 class TlsServer {
   public:
+    /// It serves `page` if that is a sound certificate for servers, and otherwise `link`.
     /// errors: those of make_credentials(), so it takes the files that a driver takes.
-    [[nodiscard]] static Result<std::shared_ptr<const TlsServer>> create(const PemFiles& files);
+    [[nodiscard]] static Result<std::shared_ptr<const TlsServer>> create(
+        const PemFiles& link, const PemFiles& page);
 
     explicit TlsServer(openssl::Context context) : context_(std::move(context)) {}
 

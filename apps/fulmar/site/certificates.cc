@@ -1,15 +1,15 @@
 #include "apps/fulmar/site/certificates.h"
 
 #include <algorithm>
-#include <arpa/inet.h>
-#include <array>
 #include <fmt/format.h>
+#include <map>
 #include <memory>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 #include <utility>
 
+#include "config/text.h"
 #include "drivers/secure_dir/certificates.h"
 
 namespace fulmar::site {
@@ -25,6 +25,22 @@ using Extensions = std::vector<std::pair<int, std::string>>;
 constexpr int kBackdatedDays = 1;
 constexpr std::size_t kCommonNameMax = 64;
 constexpr int kSerialBits = 127;
+constexpr std::size_t kRememberedMax = 256;
+
+/// OpenSSL 3 takes about a millisecond to decode a text, and each verb asks about the same ones many times.
+/// Each caller's lambda has its own table.
+template <class Compute>
+auto remembered(const std::string& first, const std::string& second, const Compute& compute) {
+    thread_local std::map<std::pair<std::string, std::string>, decltype(compute())> known;
+    std::pair texts(first, second);
+    if (const auto found = known.find(texts); found != known.end()) {
+        return found->second;
+    }
+    if (known.size() == kRememberedMax) {
+        known.clear();
+    }
+    return known.emplace(std::move(texts), compute()).first->second;
+}
 
 /// Returns null if the text has no certificate.
 openssl::Cert first_certificate(const std::string& text) {
@@ -99,87 +115,158 @@ Result<Identity> make_identity(
     return identity;
 }
 
-std::vector<std::string> addresses_of(const X509& certificate) {
-    const Owned<GENERAL_NAMES, GENERAL_NAMES_free> names(
-        static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(&certificate, NID_subject_alt_name, nullptr, nullptr)));
-    std::vector<std::string> addresses;
-    for (int at = 0; at < sk_GENERAL_NAME_num(names.get()); ++at) {
-        int type = 0;
-        const auto* bytes = static_cast<const ASN1_STRING*>(
-            GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(names.get(), at), &type));
-        const auto length = static_cast<std::size_t>(type == GEN_IPADD ? ASN1_STRING_length(bytes) : 0);
-        if (std::array<char, INET6_ADDRSTRLEN> text{};
-            length == sizeof(in_addr) || length == sizeof(in6_addr)) {
-            addresses.emplace_back(::inet_ntop(length == sizeof(in_addr) ? AF_INET : AF_INET6,
-                ASN1_STRING_get0_data(bytes), text.data(), text.size()));
+/// Returns the bytes of a name of that type, and nothing for another type.
+std::optional<std::string> bytes_in(const GENERAL_NAME* name, int wanted_type) {
+    int type = 0;
+    const auto* bytes = static_cast<const ASN1_STRING*>(GENERAL_NAME_get0_value(name, &type));
+    if (type != wanted_type) {
+        return std::nullopt;
+    }
+    return std::string(reinterpret_cast<const char*>(ASN1_STRING_get0_data(bytes)),
+        static_cast<std::size_t>(ASN1_STRING_length(bytes)));
+}
+
+Subtrees subtrees_in(const STACK_OF(GENERAL_SUBTREE) * list) {
+    Subtrees subtrees;
+    for (int at = 0; at < sk_GENERAL_SUBTREE_num(list); ++at) {
+        const GENERAL_NAME* base = sk_GENERAL_SUBTREE_value(list, at)->base;
+        if (const auto domain = bytes_in(base, GEN_DNS)) {
+            subtrees.domains.insert(config::to_lower(*domain));
+        } else if (const auto both = bytes_in(base, GEN_IPADD)) {
+            subtrees.networks.insert({both->substr(0, both->size() / 2), both->substr(both->size() / 2)});
         }
     }
-    return addresses;
+    return subtrees;
 }
 
-}  // namespace
-
-bool is_ip_address(const std::string& text) {
-    in6_addr address{};
-    return ::inet_pton(AF_INET, text.c_str(), &address) == 1 ||
-           ::inet_pton(AF_INET6, text.c_str(), &address) == 1;
+/// Returns them in the syntax of x509v3_config(5).
+std::string subtrees_text(std::string_view kind, const Subtrees& subtrees) {
+    std::string text;
+    for (const std::string& domain : subtrees.domains) {
+        text += fmt::format(",{};DNS:{}", kind, domain);
+    }
+    for (const Network& network : subtrees.networks) {
+        text += fmt::format(",{};IP:{}/{}", kind, address_text(network.address), address_text(network.mask));
+    }
+    return text;
 }
 
-Result<Identity> make_authority(const std::string& cluster) {
-    return make_identity("Authority of " + cluster, kAuthorityDays,
-        {{NID_basic_constraints, "critical,CA:true,pathlen:0"}, {NID_key_usage, "critical,keyCertSign"},
-            {NID_subject_key_identifier, "hash"}},
-        nullptr, nullptr);
+CertificateFacts facts_of(const X509& certificate) {
+    CertificateFacts facts{{openssl::name_of(certificate).value_or("")}, openssl::fingerprint_of(certificate),
+        openssl::expiry_of(certificate), openssl::due_of(certificate)};
+    const Owned<GENERAL_NAMES, GENERAL_NAMES_free> names(
+        static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(&certificate, NID_subject_alt_name, nullptr, nullptr)));
+    for (int at = 0; at < sk_GENERAL_NAME_num(names.get()); ++at) {
+        const GENERAL_NAME* each = sk_GENERAL_NAME_value(names.get(), at);
+        if (const auto name = bytes_in(each, GEN_DNS)) {
+            facts.hosts.insert(config::to_lower(*name));
+        } else if (const std::string address = address_text(bytes_in(each, GEN_IPADD).value_or(""));
+                   !address.empty()) {
+            facts.hosts.insert(address);
+            facts.subject.addresses.push_back(address);
+        }
+    }
+    if (const Owned<NAME_CONSTRAINTS, NAME_CONSTRAINTS_free> limits{static_cast<NAME_CONSTRAINTS*>(
+            X509_get_ext_d2i(&certificate, NID_name_constraints, nullptr, nullptr))}) {
+        facts.constraints = {subtrees_in(limits->permittedSubtrees), subtrees_in(limits->excludedSubtrees)};
+    }
+    return facts;
 }
 
-Result<Identity> issue(const Identity& authority, const Subject& subject, int days) {
-    const auto chain = openssl::read_certificates(authority.certificate);
-    const auto signer = openssl::read_key(authority.key);
-    X509* const issuer = chain ? chain->front().get() : nullptr;
-    if (!chain || !signer || X509_check_private_key(issuer, signer->get()) != 1 ||
-        X509_check_ca(issuer) == 0) {
+struct Signer {
+    std::vector<openssl::Cert> chain;
+    openssl::Key key;
+};
+
+/// Returns null unless the files are an authority's, and belong together.
+std::shared_ptr<const Signer> signer_of(const Identity& authority) {
+    return remembered(authority.key, authority.certificate, [&]() -> std::shared_ptr<const Signer> {
+        auto chain = openssl::read_certificates(authority.certificate);
+        auto key = openssl::read_key(authority.key);
+        if (!chain || !key || X509_check_private_key(chain->front().get(), key->get()) != 1 ||
+            X509_check_ca(chain->front().get()) == 0) {
+            return nullptr;
+        }
+        return std::make_shared<const Signer>(Signer{*std::move(chain), *std::move(key)});
+    });
+}
+
+/// OpenSSL applies name constraints to the common name only if `names` has no DNS name.
+Result<Identity> issue_leaf(const Identity& authority, const std::string& common_name,
+    const std::string& names, const std::string& purposes, int days) {
+    const auto signer = signer_of(authority);
+    if (!signer) {
         return fail(ErrorCode::kGeneric,
             "the folder `authority` is not usable: it needs an authority's certificate.pem, and its key.pem without a password");
     }
+    X509* const issuer = signer->chain.front().get();
     if (X509_cmp_current_time(X509_get0_notAfter(issuer)) <= 0) {
         return fail(ErrorCode::kGeneric, "the authority has expired: run `fulmar secure rotate-authority`");
     }
-    std::string names = "DNS:" + subject.name;
-    for (const std::string& address : subject.addresses) {
-        names += ",IP:" + address;
-    }
     FULMAR_TRY(identity,
-        make_identity(subject.name, days,
+        make_identity(common_name, days,
             {{NID_basic_constraints, "critical,CA:false"}, {NID_key_usage, "critical,digitalSignature"},
-                {NID_ext_key_usage, "serverAuth,clientAuth"}, {NID_subject_alt_name, names},
+                {NID_ext_key_usage, purposes}, {NID_subject_alt_name, names},
                 {NID_subject_key_identifier, "hash"}, {NID_authority_key_identifier, "keyid,issuer"}},
-            issuer, signer->get()));
-    for (const openssl::Cert& above : *chain) {
+            issuer, signer->key.get()));
+    for (const openssl::Cert& above : signer->chain) {
         identity.certificate += X509_self_signed(above.get(), 0) == 1 ? "" : certificate_pem(above.get());
     }
     return identity;
 }
 
-std::optional<CertificateFacts> read_certificate(const std::string& text) {
-    const openssl::Cert certificate = first_certificate(text);
-    if (!certificate) {
-        return std::nullopt;
+}  // namespace
+
+bool is_ip_address(const std::string& text) {
+    return !address_bytes(text).empty();
+}
+
+Result<Identity> make_authority(const std::string& cluster, const NameConstraints& constraints) {
+    return make_identity("Authority of " + cluster, kAuthorityDays,
+        {{NID_basic_constraints, "critical,CA:true,pathlen:0"}, {NID_key_usage, "critical,keyCertSign"},
+            {NID_subject_key_identifier, "hash"},
+            {NID_name_constraints, "critical" + subtrees_text("permitted", constraints.permitted) +
+                                       subtrees_text("excluded", constraints.excluded)}},
+        nullptr, nullptr);
+}
+
+Result<Identity> issue(const Identity& authority, const Subject& subject, int days) {
+    std::string names = "DNS:" + subject.name;
+    for (const std::string& address : subject.addresses) {
+        names += ",IP:" + address;
     }
-    return CertificateFacts{{openssl::name_of(*certificate).value_or(""), addresses_of(*certificate)},
-        openssl::fingerprint_of(*certificate), openssl::expiry_of(*certificate),
-        openssl::due_of(*certificate)};
+    return issue_leaf(authority, subject.name, names, "serverAuth,clientAuth", days);
+}
+
+Result<Identity> issue_for_page(const Identity& authority, const std::set<std::string>& hosts, int days) {
+    std::string names;
+    for (const std::string& host : hosts) {
+        names += fmt::format("{}{}:{}", names.empty() ? "" : ",", is_ip_address(host) ? "IP" : "DNS", host);
+    }
+    return issue_leaf(authority, "Page of a member", names, "serverAuth", days);
+}
+
+std::optional<CertificateFacts> read_certificate(const std::string& text) {
+    return remembered(text, "", [&] {
+        const openssl::Cert certificate = first_certificate(text);
+        return certificate ? std::optional(facts_of(*certificate)) : std::nullopt;
+    });
 }
 
 bool is_issued_by(const std::string& certificate, const std::string& authority_certificate) {
-    const openssl::Cert own = first_certificate(certificate);
-    const openssl::Cert issuer = first_certificate(authority_certificate);
-    return own && issuer && X509_verify(own.get(), X509_get0_pubkey(issuer.get())) == 1;
+    return !authority_certificate.empty() && remembered(certificate, authority_certificate, [&] {
+        const openssl::Cert own = first_certificate(certificate);
+        const openssl::Cert issuer = first_certificate(authority_certificate);
+        return own && issuer && X509_verify(own.get(), X509_get0_pubkey(issuer.get())) == 1;
+    });
 }
 
 bool is_pair(const Identity& identity) {
-    const openssl::Cert own = first_certificate(identity.certificate);
-    const auto key = openssl::read_key(identity.key);
-    return own && key && X509_check_private_key(own.get(), key->get()) == 1;
+    return remembered(identity.key, identity.certificate, [&] {
+        const openssl::Cert own = first_certificate(identity.certificate);
+        const auto key = openssl::read_key(identity.key);
+        return own && key && X509_check_private_key(own.get(), key->get()) == 1;
+    });
 }
 
 std::string without_certificate(std::string text, const std::string& certificate) {

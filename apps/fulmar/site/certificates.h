@@ -4,9 +4,11 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "apps/fulmar/site/name_constraints.h"
 #include "fulmar/result.h"
 
 namespace fulmar::site {
@@ -27,15 +29,20 @@ struct Subject {
 struct CertificateFacts {
     Subject subject;  ///< The name is empty in an authority's certificate.
     std::string fingerprint;
-    std::int64_t expiry = 0;  ///< units: seconds since 1970
-    std::int64_t due_at = 0;  ///< when its renewal is overdue
+    std::int64_t expiry = 0;        ///< units: seconds since 1970
+    std::int64_t due_at = 0;        ///< when its renewal is overdue
+    std::set<std::string> hosts{};  ///< all its DNS names and IP addresses
+    NameConstraints constraints{};
 };
 
 [[nodiscard]] bool is_ip_address(const std::string& text);
 
-[[nodiscard]] Result<Identity> make_authority(const std::string& cluster);
+[[nodiscard]] Result<Identity> make_authority(const std::string& cluster, const NameConstraints& constraints);
 /// Makes a key too.  errors: also if the authority has expired, or its files do not belong together.
 [[nodiscard]] Result<Identity> issue(const Identity& authority, const Subject& subject, int days);
+/// The certificate serves only TLS servers. The hosts have their certified form.
+[[nodiscard]] Result<Identity> issue_for_page(
+    const Identity& authority, const std::set<std::string>& hosts, int days);
 
 /// Reads the text's first certificate.
 [[nodiscard]] std::optional<CertificateFacts> read_certificate(const std::string& text);

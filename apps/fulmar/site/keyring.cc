@@ -1,13 +1,16 @@
 #include "apps/fulmar/site/keyring.h"
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <set>
 
 #include "apps/fulmar/site/forms.h"
+#include "apps/fulmar/site/hosts.h"
 #include "apps/fulmar/site/roles_text.h"
+#include "config/advice.h"
 #include "config/text.h"
 #include "drivers/secure_dir/openssl.h"
 #include "secure/roles.h"
@@ -19,6 +22,8 @@ constexpr const char* kNextAuthority = "authority/next";
 constexpr const char* kFormerAuthority = "authority/former.pem";
 constexpr std::size_t kTokenBytes = 16;
 constexpr std::size_t kLabelMax = 48;
+constexpr std::array kNamedRoles{
+    LinkRole::kMember, LinkRole::kGateway, LinkRole::kOperator, LinkRole::kReader, LinkRole::kTenant};
 
 /// Returns a part of a DNS name that resembles the text.
 std::string label_of(const std::string& text) {
@@ -38,7 +43,27 @@ std::string with_line_end(const std::string& text) {
     return text.empty() || text.ends_with('\n') ? text : text + "\n";
 }
 
+/// Returns ROLE.CLUSTER, which ends a new name. The lines of `roles` count, since the folder may have been
+/// renamed. A role without a line follows the others.
+std::string name_suffix(const std::string& roles, LinkRole role, const std::string& cluster) {
+    std::string own;
+    std::string others = label_of(cluster);
+    for (const std::string& line : lines_of(roles)) {
+        const std::vector<std::string> words = words_in(line);
+        if (words.size() > 1 && words[0] != "deny" && words[1].starts_with("*." + words[0] + ".")) {
+            (words[0] == link_role_name(role) ? own : others) = words[1].substr(words[1].find('.', 2) + 1);
+        }
+    }
+    return fmt::format("{}.{}", link_role_name(role), own.empty() ? others : own);
+}
+
 }  // namespace
+
+Keyring Keyring::hand_made(Folder& folder, std::string cluster, std::vector<std::string> hosts) {
+    Keyring ring(folder, std::move(cluster), std::move(hosts));
+    ring.is_hand_made_ = true;
+    return ring;
+}
 
 std::vector<std::string> Keyring::dirs() const {
     std::vector<std::string> found;
@@ -130,10 +155,13 @@ void Keyring::write_identity(const std::string& dir, const Identity& identity) {
     folder_->write(dir + "/certificate.pem", identity.certificate);
 }
 
-bool Keyring::has_own_certificate(const std::string& dir) const {
-    const std::string certificate = folder_->text_of(dir + "/certificate.pem");
+bool Keyring::is_ours(const std::string& certificate) const {
     return is_issued_by(certificate, folder_->text_of("authority/certificate.pem")) ||
            is_issued_by(certificate, folder_->text_of(kFormerAuthority));
+}
+
+bool Keyring::has_own_certificate(const std::string& dir) const {
+    return is_ours(folder_->text_of(dir + "/certificate.pem"));
 }
 
 bool Keyring::is_own(const std::string& dir) const {
@@ -202,7 +230,7 @@ Status Keyring::replace_token() {
 
 std::string Keyring::changing_files(const std::string& dir) const {
     return folder_->text_of(dir + "/authority.pem") + folder_->text_of(dir + "/certificate.pem") +
-           folder_->text_of(dir + "/roles") + folder_->text_of(dir + "/token");
+           folder_->text_of(dir + "/roles") + folder_->text_of(dir + "/token") + page_text(dir);
 }
 
 std::vector<std::string> Keyring::undeployed() const {
@@ -220,16 +248,12 @@ std::vector<std::string> Keyring::undeployed() const {
 
 /// Two drivers never share a name, and a new one does not get a name that is denied.
 std::string Keyring::new_name(const std::string& dir, LinkRole role) const {
-    const std::string middle = fmt::format(".{}.", link_role_name(role));
-    std::string end = middle + label_of(cluster_);
+    const std::string roles = folder_->text_of(dir + "/roles");
+    const std::string end = "." + name_suffix(roles, role, cluster_);
     std::set<std::string> taken;
-    for (const std::string& line : lines_of(folder_->text_of(dir + "/roles"))) {
+    for (const std::string& line : lines_of(roles)) {
         const std::vector<std::string> words = words_in(line);
         taken.insert(words.begin(), words.end());
-        // The folder may have been renamed.
-        if (words.size() > 1 && words[0] == link_role_name(role) && words[1].starts_with("*" + middle)) {
-            end = words[1].substr(1);
-        }
     }
     for (const std::string& other : dirs()) {
         taken.insert(certificate_in(other).value_or(CertificateFacts{}).subject.name);
@@ -249,17 +273,67 @@ Status Keyring::issue_into(const std::string& dir, const Subject& subject, int d
     return Done{};
 }
 
-Status Keyring::check_may_sign(const std::string& /*host*/) const {
-    return Done{};
+NameConstraints Keyring::constraints_of(const std::string& authority_dir) const {
+    return certificate_in(authority_dir).value_or(CertificateFacts{}).constraints;
 }
 
-Status Keyring::keep_page_certificate(const std::string& /*dir*/, const std::vector<std::string>& /*hosts*/) {
+NameConstraints Keyring::new_constraints() const {
+    NameConstraints limits;
+    // The cluster's name alone could be a top-level domain.
+    const auto permit_roles = [&](const std::string& roles) {
+        for (const LinkRole role : kNamedRoles) {
+            limits.permitted.domains.insert(name_suffix(roles, role, cluster_));
+        }
+    };
+    const std::vector<std::string> all = dirs();
+    if (all.empty()) {
+        permit_roles("");
+    }
+    for (const std::string& dir : all) {
+        permit_roles(folder_->text_of(dir + "/roles"));
+    }
+    for (const std::string& host : hosts_) {
+        const auto parsed = parse_host(host);  // It may have a port.
+        limits.permit_around(parsed ? parsed->name : host);
+    }
+    if (is_hand_made_) {
+        limits.permit_private_ranges();
+    }
+    for (const std::string& dir : all) {
+        for (const std::string& text : {folder_->text_of(dir + "/certificate.pem"), page_text(dir)}) {
+            const auto facts = is_ours(text) ? read_certificate(text) : std::nullopt;
+            for (const std::string& host : facts.value_or(CertificateFacts{}).hosts) {
+                if (!limits.permitted.contains(host)) {
+                    limits.permit_around(host);
+                }
+            }
+        }
+    }
+    limits.exclude_the_rest();
+    return limits;
+}
+
+Status Keyring::check_may_sign(const std::string& host) const {
+    const auto form = certified_form(host);
+    if (!form || !folder_->has("authority/key.pem")) {
+        return Done{};
+    }
+    // The next authority renews what is issued before it takes over.
+    for (const char* authority : {kAuthorityFolder, kNextAuthority}) {
+        if (!constraints_of(authority).permits(*form)) {
+            return fail(ErrorCode::kGeneric,
+                fmt::format(
+                    "the authority may not sign for {0}, which lies outside its domains and networks: {1}replace it in three steps with `fulmar secure rotate-authority {2} --for {0}`",
+                    *form, rotation() ? "finish the present rotation, and then " : "",
+                    config::shell_word(folder_->root().string())));
+        }
+    }
     return Done{};
 }
 
 Status Keyring::add_first(const std::string& dir) {
     if (!folder_->has("authority/key.pem") && !folder_->has("authority/certificate.pem")) {
-        FULMAR_TRY(authority, make_authority(label_of(cluster_)));
+        FULMAR_TRY(authority, make_authority(label_of(cluster_), new_constraints()));
         write_identity(kAuthorityFolder, authority);
     }
     FULMAR_TRY(certificate, folder_->read("authority/certificate.pem"));
@@ -278,6 +352,10 @@ Status Keyring::add(const std::string& dir, LinkRole role, const std::vector<std
         }
     }
     const std::string name = new_name(dir, role);
+    FULMAR_TRY_VOID(check_may_sign(name));
+    for (const std::string& address : addresses) {
+        FULMAR_TRY_VOID(check_may_sign(address));
+    }
     FULMAR_TRY_VOID(role == LinkRole::kTenant ? grant_tenants(name) : give_token(dir));
     return folder_->has("authority/key.pem") ? issue_into(dir, {name, addresses}, kCertificateDays) : Done{};
 }
@@ -306,7 +384,8 @@ Status Keyring::renew(const std::string& dir, int days) {
                 "/key.pem does not belong to the certificate: remove it, or put its own certificate.pem there");
     }
     FULMAR_TRY_VOID(has_token(dir) ? Done{} : give_token(dir));
-    return issue_into(dir, facts->subject, days);
+    FULMAR_TRY_VOID(issue_into(dir, facts->subject, days));
+    return renew_page(dir, days);
 }
 
 Result<bool> Keyring::set_denied(const std::string& peer, bool denies) {
@@ -342,7 +421,7 @@ Status Keyring::trust_next_authority() {
         return fail(ErrorCode::kGeneric,
             "no certificate is from this folder's authority: to change your own, edit each authority.pem");
     }
-    FULMAR_TRY(next, make_authority(label_of(cluster_)));
+    FULMAR_TRY(next, make_authority(label_of(cluster_), new_constraints()));
     write_identity(kNextAuthority, next);
     for (const std::string& dir : dirs()) {
         FULMAR_TRY(trusted, folder_->read(dir + "/authority.pem"));

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -27,6 +28,9 @@ class Keyring {
     /// for those, and for the domains and networks of `hosts`, which are names and IP addresses.
     Keyring(Folder& folder, std::string cluster, std::vector<std::string> hosts = {})
         : folder_(&folder), cluster_(std::move(cluster)), hosts_(std::move(hosts)) {}
+    /// Such a deployment lists its hosts nowhere, so a new authority may sign for all private ranges too.
+    [[nodiscard]] static Keyring hand_made(
+        Folder& folder, std::string cluster, std::vector<std::string> hosts);
 
     /// Returns the secure-dirs' paths.
     [[nodiscard]] std::vector<std::string> dirs() const;
@@ -35,6 +39,8 @@ class Keyring {
     /// Takes the NAME of a secure-dir, or the name in its certificate.
     [[nodiscard]] Result<std::string> dir_of(const std::string& name) const;
     [[nodiscard]] std::optional<CertificateFacts> certificate_in(const std::string& dir) const;
+    /// Returns nothing unless the page has a sound certificate of its own.
+    [[nodiscard]] std::optional<CertificateFacts> page_certificate_in(const std::string& dir) const;
     /// Returns the role that a secure-dir's own file `roles` gives it.
     [[nodiscard]] Result<LinkRole, layout::LinkRefusal> role_in(const std::string& dir) const;
     /// errors: a driver could not start with these files.
@@ -64,9 +70,9 @@ class Keyring {
     [[nodiscard]] Status add(
         const std::string& dir, LinkRole role, const std::vector<std::string>& addresses);
     /// Gives one of its own secure-dirs a certificate for a page at these hosts, unless it has just that. It
-    /// leaves out those for which the authority may not sign.
+    /// leaves out those for which the authority may not sign, and makes none if the link's names all.
     [[nodiscard]] Status keep_page_certificate(const std::string& dir, const std::vector<std::string>& hosts);
-    /// Gives one of its own secure-dirs a new key and certificate, and the token if it has lost that.
+    /// Gives one of its own secure-dirs new keys and certificates, and the token if it has lost that.
     [[nodiscard]] Status renew(const std::string& dir, int days);
     /// `peer` is a word of a `deny` line. Returns whether a file has changed.
     [[nodiscard]] Result<bool> set_denied(const std::string& peer, bool denies);
@@ -79,7 +85,12 @@ class Keyring {
     /// Returns what `roles` judges. Its authorities are known only if its files are usable.
     [[nodiscard]] std::optional<secure::Certificate> judged_in(const std::string& dir) const;
     [[nodiscard]] std::string new_name(const std::string& dir, LinkRole role) const;
+    /// Returns whether the present or the former authority has issued it.
+    [[nodiscard]] bool is_ours(const std::string& certificate) const;
     [[nodiscard]] bool has_own_certificate(const std::string& dir) const;
+    [[nodiscard]] NameConstraints constraints_of(const std::string& authority_dir) const;
+    /// They cover the hosts, the names that `roles` leads to, and all that a rotation renews.
+    [[nodiscard]] NameConstraints new_constraints() const;
     /// The token opens the members' pages, so a tenant never gets it.
     [[nodiscard]] bool is_tenant(const std::string& dir) const {
         return granted_in(dir) == LinkRole::kTenant;
@@ -96,9 +107,17 @@ class Keyring {
     [[nodiscard]] Status use_next_authority();
     [[nodiscard]] Status drop_former_authority();
 
+    // keyring_pages.cc
+    [[nodiscard]] std::string page_text(const std::string& dir) const;
+    [[nodiscard]] Status issue_page_into(
+        const std::string& dir, const std::set<std::string>& hosts, int days);
+    [[nodiscard]] Status renew_page(const std::string& dir, int days);
+    void remove_page(const std::string& dir);
+
     Folder* folder_;
     std::string cluster_;
     std::vector<std::string> hosts_;
+    bool is_hand_made_ = false;
 };
 
 }  // namespace fulmar::site

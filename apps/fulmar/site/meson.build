@@ -2,6 +2,7 @@
 site_core_deps = [cluster_file_dep, client_runtime_dep, secure_dir_dep, backup_dep, config_dep, fmt_dep, json_dep]
 site_folder_sources = files(
     'certificates.cc', 'description.cc', 'description_text.cc', 'folder.cc', 'generations.cc', 'hand_edits.cc', 'hosts.cc', 'keyring.cc',
+    'keyring_pages.cc', 'name_constraints.cc',
     'released_folder.cc', 'rendered_files.cc', 'rendering.cc', 'roles_text.cc', 'settings.cc', 'settings_text.cc', 'site.cc',
     'site_changes.cc', 'site_secrets.cc', 'steps.cc')
 site_deploy_sources = files(

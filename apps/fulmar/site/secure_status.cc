@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "apps/fulmar/command.h"
+#include "apps/fulmar/site/description.h"
 #include "apps/fulmar/site/hosts.h"
 #include "base/printable.h"
 #include "config/text.h"
@@ -27,9 +28,28 @@ struct DirState {
     bool is_own = false;
     bool has_token = false;
     std::optional<drivers::SecureFolder> usable{};
-    std::string address{};  ///< of a site's member, if it is an IP address
-    std::string fault{};    ///< A denied driver has one only if another still admits it.
+    std::string unnamed_page{};  ///< the host of a member's page, if the page's certificate lacks it
+    std::string fault{};         ///< A denied driver has one only if another still admits it.
 };
+
+/// Returns the name or address at which browsers open a member's page. The file `machines` has the name for
+/// ssh, and may be newer than site.toml.
+std::string page_host_of(const site::Folder& folder, const std::string& member_folder) {
+    const auto keys = site::read_settings(site::Format::kToml, folder.text_of(site::kDescriptionFile), "");
+    if (auto described = site::described_by(keys ? *keys : site::Settings())) {
+        if (const site::Member* member = described->member_of(member_folder);
+            member != nullptr && !member->page.empty()) {
+            return member->page;
+        }
+    }
+    return site::host_of_machine(std::string(config::trimmed(folder.text_of(member_folder + "/machines"))));
+}
+
+/// A firm's certificate may have a wildcard.
+bool names_host(const site::CertificateFacts& certificate, const std::string& host) {
+    return certificate.hosts.contains(host) ||
+           certificate.hosts.contains("*" + host.substr(std::min(host.find('.'), host.size())));
+}
 
 DirState state_of(const FolderOptions& options, const site::Keyring& keyring, const std::string& dir) {
     const auto role = keyring.role_in(dir);
@@ -53,8 +73,10 @@ DirState state_of(const FolderOptions& options, const site::Keyring& keyring, co
     }
     if (const std::string machine = dir.substr(0, dir.find('/'));
         machine != dir && site::is_host_folder(machine)) {
-        const std::string host(config::trimmed(site::Folder(options.dir).text_of(machine + "/machines")));
-        state.address = site::is_ip_address(host) ? host : "";
+        const auto host = site::certified_form(page_host_of(site::Folder(options.dir), machine));
+        if (host && !names_host(keyring.page_certificate_in(dir).value_or(state.certificate), *host)) {
+            state.unnamed_page = *host;
+        }
         if (state.usable && role && *role != LinkRole::kMember) {
             state.fault =
                 fmt::format("{} is a member's, but {} has the role {}: give it a member's certificate",
@@ -70,6 +92,18 @@ bool is_due(std::int64_t due_at) {
 
 std::string renew_command(const FolderOptions& options) {
     return "run `fulmar secure renew " + options.word() + "`";
+}
+
+std::string page_note(const FolderOptions& options, const DirState& state, const site::Keyring& keyring) {
+    const Status may_sign = keyring.check_may_sign(state.unnamed_page);
+    const std::string advice =
+        !state.is_own ? "put page-key.pem and page-certificate.pem of your own authority there"
+        : may_sign ? fmt::format("`fulmar site deploy {}` makes one for the page, if the authority can sign",
+                         options.word())
+                   : may_sign.error().message;
+    return fmt::format(
+        "The certificate in {} lacks the {} {}, so browsers and Prometheus refuse its https: {}", state.dir,
+        site::is_ip_address(state.unnamed_page) ? "IP address" : "name", state.unnamed_page, advice);
 }
 
 std::vector<std::string> notes_on(
@@ -95,10 +129,8 @@ std::vector<std::string> notes_on(
             notes.push_back(fmt::format(
                 "{} has the same name as {}, so neither can be denied alone", state.dir, namesake->dir));
         }
-        if (!state.address.empty() && std::ranges::count(subject.addresses, state.address) == 0) {
-            notes.push_back(fmt::format(
-                "The certificate in {} lacks the IP address {}, so browsers and Prometheus refuse its https",
-                state.dir, state.address));
+        if (!state.unnamed_page.empty()) {
+            notes.push_back(page_note(options, state, keyring));
         }
         if (!state.has_token && state.role != link_role_name(LinkRole::kTenant)) {
             notes.push_back(fmt::format("{}/token is missing, so https serves only the probes: {}", state.dir,
@@ -208,6 +240,7 @@ int show_secure_status(
                 layout::link_mode_name(static_cast<layout::LinkMode>(static_cast<int>(*round) + 1))));
     }
     const auto authority = keyring.certificate_in(site::kAuthorityFolder);
+    const auto signs_for = authority ? authority->constraints.words() : std::vector<std::string>();
     const bool is_usable =
         std::ranges::all_of(states, [](const DirState& each) { return each.fault.empty(); });
     if (options.json) {
@@ -218,13 +251,17 @@ int show_secure_status(
         print_json({{"pass", is_usable}, {"folder", options.dir},
             {"round", round ? Json(layout::link_mode_name(*round)) : Json()},
             {"authority_expires", authority ? Json(date_of(authority->expiry)) : Json()},
-            {"drivers", drivers}, {"notes", notes}});
+            {"authority_signs_for", signs_for.empty() ? Json() : Json(signs_for)}, {"drivers", drivers},
+            {"notes", notes}});
     } else {
         if (!states.empty()) {
             print_states(states);
         }
         if (authority) {
             fmt::print("The authority expires on {}.\n", date_of(authority->expiry));
+            fmt::print("It may sign {}.\n",
+                signs_for.empty() ? "for any name and address"
+                                  : base::printable(fmt::format("only for {}", fmt::join(signs_for, ", "))));
         }
         for (const std::string& note : notes) {
             fmt::print("{}.\n", base::printable(note));

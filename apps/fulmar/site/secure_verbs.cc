@@ -100,7 +100,8 @@ int Deployment::show() {
 site::Keyring Deployment::keyring() {
     std::error_code unknown;
     return site_ ? site_->keyring(options_.further_hosts)
-                 : site::Keyring(folder_, std::filesystem::weakly_canonical(options_.dir, unknown).filename(),
+                 : site::Keyring::hand_made(folder_,
+                       std::filesystem::weakly_canonical(options_.dir, unknown).filename(),
                        options_.further_hosts.empty() ? options_.addresses : options_.further_hosts);
 }
 

@@ -1,6 +1,6 @@
 # Operators' commands, and what the status tells them.
 foreach name : ['lost_disks', 'lost_ingress', 'member_commands', 'reloading', 'remote_commands', 'remote_status',
-    'secure_folder', 'sequencer_commands', 'site_folder', 'supervised', 'two_clusters']
+    'secure_folder', 'sequencer_commands', 'site_certificates', 'site_folder', 'supervised', 'two_clusters']
     test('system operators ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env,
         depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, fulmar_archive_exe, sequencer_peer],
