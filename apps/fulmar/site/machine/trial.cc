@@ -1,0 +1,109 @@
+#include "apps/fulmar/site/machine/trial.h"
+
+#include <cstdlib>
+#include <filesystem>
+#include <fmt/format.h>
+#include <string>
+#include <string_view>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "apps/fulmar/site/forms.h"
+#include "apps/fulmar/site/machine/local_files.h"
+#include "apps/fulmar/site/machine/program_run.h"
+#include "apps/fulmar/site/machine/users.h"
+
+namespace fulmar::site::local {
+namespace {
+
+/// A copy lies at its installed path below this folder, which only root may enter.
+Result<std::string> make_scratch() {
+    for (const std::string parent : {"/var/tmp", "/tmp", "/usr/local/lib"}) {
+        std::string path = parent + "/.fulmar-trial.XXXXXX";
+        struct statvfs mount {};
+        if (::statvfs(parent.c_str(), &mount) == 0 && (mount.f_flag & ST_NOEXEC) == 0 &&
+            ::mkdtemp(path.data()) != nullptr) {
+            return path;
+        }
+    }
+    return fail(ErrorCode::kGeneric,
+        "cannot try the service, since /var/tmp is full, missing or runs no programs: correct that, and deploy again");
+}
+
+/// Puts the scratch folder before each path of an item. Other paths still name the machine's own files.
+std::string naming_copies(std::string text, const Service& service, const std::string& scratch) {
+    for (const Item& item : service.items) {
+        for (const char end : item.files.empty() ? "" : std::string_view("\"'/, \t\r\n")) {
+            text = replaced(std::move(text), item.path + end, scratch + item.path + end);
+        }
+    }
+    return text;
+}
+
+Status copy_item(const Item& item, const std::string& scratch, const auto& write_copy) {
+    for (const auto& [name, file] : item.files) {
+        const std::string path = scratch + item.path + (name.empty() ? "" : "/" + name);
+        FULMAR_TRY_VOID(write_copy(path, file.content.bytes ? *file.content.bytes : "", file.access));
+    }
+    return Done{};
+}
+
+Status try_settings(const Service& service, const std::string& scratch) {
+    // The service's user may not exist yet, and the programs refuse a secret that everybody can read.
+    const Access for_root{Access::Readers::kGroup, name_of_group(0)};
+    for (const Item& item : service.items) {
+        FULMAR_TRY_VOID(
+            copy_item(item, scratch, [&](const std::string& path, const std::string& bytes, const Access&) {
+                return write(path,
+                    item.use == Use::kSettings ? naming_copies(bytes, service, scratch) : bytes, for_root);
+            }));
+    }
+    const bool is_member = service.kind == Service::Kind::kMember;
+    const std::string name = is_member ? "fulmar-node" : "fulmard";
+    const std::string beside = std::filesystem::path(own_program()).replace_filename(name);
+    const ProgramEnd end =
+        run_program({.words = {::access(beside.c_str(), X_OK) == 0 ? beside : name, "--config",
+                         scratch + main_file_of(service.unit), "--print-config"},
+            .variables = is_member ? Words() : Words{"FULMAR_DIR=" + service.driver_dir},
+            .inherits_variables = false,
+            .folder = scratch});
+    return end.status == 0 ? Status(Done{}) : fail(ErrorCode::kGeneric, replaced(end.reason(), scratch, ""));
+}
+
+Status try_build(const Item& build, const std::string& scratch) {
+    constexpr Account kUsualNobody{65534, 65534};
+    FULMAR_TRY_VOID(copy_item(build, scratch, write));
+    (void)::chmod(scratch.c_str(), 0711);  // It has no secrets.
+    const std::filesystem::path copy = scratch + build.path;
+    const std::string name = copy.filename();
+    const std::filesystem::path program = build.files.contains("") ? copy : copy / name;
+    const auto nobody = find_account("nobody");
+    const ProgramEnd end = run_program({.words = {program.string(), "--identify"},
+        .inherits_variables = false,
+        .folder = program.parent_path(),
+        .account = nobody ? *nobody : kUsualNobody});
+    if (end.status == 0) {
+        return Done{};
+    }
+    return fail(ErrorCode::kGeneric,
+        fmt::format(
+            "{} does not run on this machine: {}; install what it lacks for all users, such as python3-fulmar or default-jre-headless",
+            name, replaced(end.reason(), scratch, "")));
+}
+
+}  // namespace
+
+Status try_out(const Service& service) {
+    if (service.kind == Service::Kind::kBackup || service.items.empty()) {
+        return Done{};
+    }
+    FULMAR_TRY(scratch, make_scratch());
+    Status tried = service.kind == Service::Kind::kReplica ? try_build(service.items.front(), scratch)
+                                                           : try_settings(service, scratch);
+    std::error_code ignored;  // The trial's result says more.
+    std::filesystem::remove_all(scratch, ignored);
+    return tried;
+}
+
+}  // namespace fulmar::site::local
