@@ -231,6 +231,7 @@ class Installer {
         const std::string waste = dir.string() + ".new-";
         for (const std::string& name : machine_.names_in(dir.parent_path()).value_or(Words())) {
             if (const std::string path = dir.parent_path() / name; path.starts_with(waste) && path != waste) {
+                FULMAR_TRY_VOID(machine_.remove(waste));
                 FULMAR_TRY_VOID(machine_.replace(path, waste));
             }
         }

@@ -41,6 +41,8 @@ class PartReader {
         for (const std::string& name : folder_.names_in(prefix_ + "units")) {
             if (name.starts_with(places_.replica_unit("")) && name.ends_with(".service")) {
                 FULMAR_TRY(replica, read_replica(name.substr(0, name.rfind('.'))));
+                // One command isolates all of a host's processors.
+                std::ranges::copy(std::exchange(replica.cpus, {}), std::back_inserter(main.cpus));
                 part_.services.push_back(std::move(replica));
             }
         }

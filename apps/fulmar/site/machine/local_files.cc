@@ -269,6 +269,11 @@ Status sync(const std::string& path) {
 
 Status replace(const std::string& from, const std::string& to) {
     const Path folder = Path(to).parent_path();
+    if (std::error_code unknown; std::filesystem::is_symlink(from, unknown)) {
+        return fail(ErrorCode::kGeneric,
+            from +
+                " is a link, so its successor would lie on another disk: name the directory itself in the service's settings");
+    }
     if (::rename(from.c_str(), to.c_str()) == 0) {
         return sync_one(folder);
     }
