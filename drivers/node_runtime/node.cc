@@ -10,6 +10,7 @@
 #include "archive/catalog.h"
 #include "archive/storage_hub.h"
 #include "archive_server/credentials.h"
+#include "client/hosts.h"
 #include "cluster/error_file.h"
 #include "cluster_log/ring_format.h"
 #include "config/advice_text.h"
@@ -19,6 +20,7 @@
 #include "drivers/client_runtime/polling_thread.h"
 #include "drivers/driver_runtime/idle.h"
 #include "drivers/driver_runtime/media_driver.h"
+#include "drivers/driver_runtime/system_resolver.h"
 #include "drivers/driver_runtime/unused_settings.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
@@ -30,6 +32,7 @@
 #include "drivers/storage_file/file_storage.h"
 #include "fulmar/idle.h"
 #include "fulmar/waiter.h"
+#include "port/endpoint.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -67,6 +70,34 @@ Result<cluster::Secret> draw_secret() {
             ErrorCode::kGeneric, "the system gives no randomness: " + std::generic_category().message(errno));
     }
     return secret;
+}
+
+/// Returns the endpoint with its host's address, or an empty text if that is unknown.
+std::string resolved_endpoint(const std::string& endpoint) {
+    if (port::parse_endpoint(endpoint)) {
+        return endpoint;
+    }
+    const auto ip = SystemResolver().resolve(std::string(client::host_of(endpoint)));
+    return ip ? port::to_string(port::Endpoint{*ip, 0}) : "";
+}
+
+/// Debian's installer gives a host's own name the address 127.0.1.1. That is no error, since the other
+/// members may run on the same machine. Returns an empty text if there is nothing to warn of.
+std::string loopback_warning(const cluster::MemberOptions& member) {
+    const cluster::MemberAddress* const own = member.find(member.id);
+    if (own == nullptr || client::is_loopback(own->consensus)) {
+        return "";
+    }
+    const std::string found = resolved_endpoint(own->consensus);
+    const auto is_elsewhere = [](const cluster::MemberAddress& other) {
+        return !client::is_loopback(resolved_endpoint(other.consensus));
+    };
+    if (!client::is_loopback(found) || std::ranges::none_of(member.members, is_elsewhere)) {
+        return "";
+    }
+    return "this member's name " + std::string(client::host_of(own->consensus)) +
+           " resolves to the loopback address " + std::string(client::host_of(found)) +
+           ", which members on other machines cannot reach: correct its line in /etc/hosts";
 }
 
 class RunningNode final : public Node {
@@ -141,6 +172,9 @@ Status RunningNode::start() {
         options_.member.services += options_.member.services.empty() ? "sequencer" : ", sequencer";
     }
     install_sequencer();
+    if (const std::string warning = loopback_warning(options_.member); !warning.empty()) {
+        warn(warning);
+    }
     FULMAR_TRY_VOID(prepare_links());
     if (!identity_of(options_.driver).empty()) {
         FULMAR_TRY_VOID(open_driver());

@@ -1,6 +1,6 @@
-"""Clients of a cluster that are reached by names, when nobody tells any more what these mean."""
+"""Clients of a cluster that are reached by names, when nobody tells any more what these mean, and a member's own name."""
 from harness import private_names
-from harness.cluster import Cluster, Load
+from harness.cluster import NODE, Cluster, Load
 from harness.network import Host, Loopback
 
 
@@ -34,6 +34,21 @@ class ClusterNames(private_names.NamesTest):
         self.assertIn(b'peer', server.recv(512))
         for client in (first, last):
             client.await_answers(5, 15)
+
+
+class OwnName(private_names.NamesTest):
+    def errors_at_start(self, other):
+        """The namespace has no route, so nothing reaches the other member."""
+        member = self.start([NODE, '--id', '0', '--dir', f'{self.scratch}/log-{other}', '--log-term-length', '64k',
+                             '--driver-dir', f'{self.scratch}/driver-{other}', '--segment-length', '64k',
+                             '--members', '0=peer.test:20000', '--members', f'1={other}:20010'])
+        member.await_line('ready')
+        member.stop()
+        return member.stderr
+
+    def test_a_member_warns_if_only_its_own_name_is_loopback(self):
+        self.assertRegex(self.errors_at_start('192.0.2.1'), 'peer.test resolves to the loopback address 127.0.0.2.*/etc/hosts')
+        self.assertNotIn('/etc/hosts', self.errors_at_start('localhost'))
 
 
 if __name__ == '__main__':
