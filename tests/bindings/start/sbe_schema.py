@@ -4,6 +4,7 @@ import math
 import pathlib
 import random
 import struct
+import zipapp
 
 import fulmar
 from harness import FULMAR, SystemTest, json_lines, main, run
@@ -193,6 +194,18 @@ class Sbe(SystemTest):
         lines = self.decoded_in_cpp(EVERY_CONSTRUCT, [data for _, data in survivors])
         for (record, _), cpp in zip(survivors, lines, strict=True):
             self.assertEqual(as_the_tool_prints(record), cpp['fields'])
+
+    def test_a_schema_in_a_zipapp(self):
+        pathlib.Path(self.scratch, 'desk/schemas').mkdir(parents=True)
+        plain = self.write('desk/schemas/odd.xml', ODD)
+        self.write('desk/schemas/types.xml', ODD_TYPES)
+        packed = pathlib.Path(self.scratch, 'desk.pyz')
+        zipapp.create_archive(packed.with_suffix(''), packed, '/usr/bin/env python3', 'desk:main')
+        fields = {'levels': [1, 2], 'name': 'a'}
+        self.assertEqual(fulmar.Schema(packed / 'schemas/odd.xml').encode('Odd', fields),
+                         fulmar.Schema(plain).encode('Odd', fields))
+        self.assertRaisesRegex(ValueError, 'desk.pyz/none.xml: No such file', fulmar.Schema, packed / 'none.xml')
+        self.assertRaisesRegex(ValueError, 'not a zip file', fulmar.Schema, plain / 'odd.xml')
 
     def test_a_bad_schema_is_a_value_error(self):
         text = EVERY_CONSTRUCT.read_text(encoding='utf-8')

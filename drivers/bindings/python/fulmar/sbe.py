@@ -8,6 +8,7 @@ import functools
 import json
 import operator
 import os
+import pathlib
 from collections.abc import Mapping
 from typing import Any, Final
 
@@ -41,6 +42,26 @@ class Record(dict[str, Any]):
         return f'{self.name}({super().__repr__()}{f", header={header}" if header else ""})'
 
 
+def _read_layout(path: str) -> str:
+    """The C library reads only files, so it gets a copy of a schema that lies in a zip file."""
+    whole = pathlib.Path(os.path.abspath(os.fsdecode(path)))
+    archive = next(filter(os.path.isfile, whole.parents), None)
+    if archive is None:
+        return _native.schema_layout(path)
+    import tempfile  # Few programs need these two, and they take long to load.
+    import zipfile
+    inner = whole.relative_to(archive).as_posix()
+    with tempfile.TemporaryDirectory() as folder:
+        try:
+            with zipfile.ZipFile(archive) as packed:
+                packed.extractall(folder, [name for name in packed.namelist() if name == inner or name.endswith('.xml')])
+            return _native.schema_layout(os.path.join(folder, inner))
+        except (OSError, zipfile.BadZipFile) as error:
+            raise ValueError(f'cannot read {path} out of {archive}: {error}') from None
+        except ValueError as error:
+            raise ValueError(str(error).replace(folder, str(archive))) from None
+
+
 class Schema:
     """Encodes and decodes the messages of one schema. Threads may share it.
 
@@ -55,9 +76,12 @@ class Schema:
     """
 
     def __init__(self, path: str | os.PathLike[str]) -> None:
-        """Reads the file and its includes. Raises ValueError, with the file and line, if that fails."""
+        """Reads the file and its includes. Raises ValueError, with the file and line, if that fails.
+
+        The path may lead into a zipapp, where the includes' names must end with `.xml`.
+        """
         self._path = os.fspath(path)
-        layout: Layout = json.loads(_native.schema_layout(self._path))
+        layout: Layout = json.loads(_read_layout(self._path))
         self.id: Final[int] = layout['id']
         self.version: Final[int] = layout['version']
         self._byte_order = '>' if layout['byte_order'] == 'big' else '<'
