@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <fmt/format.h>
 #include <optional>
 #include <string>
@@ -67,6 +68,16 @@ void use_cluster_file(CLI::App& verb, const std::optional<std::string>& named) {
     }
 }
 
+/// Returns whether find_cluster_file() has named the cluster, because `fulmar dev` has another one here.
+bool is_announced_already(const drivers::ClusterFile& used) {
+    const auto path = std::filesystem::path(drivers::kProjectFolder) / drivers::kClusterFileName;
+    if (std::error_code unknown; g_is_cluster_named || !std::filesystem::is_regular_file(path, unknown)) {
+        return false;
+    }
+    const auto own = drivers::read_cluster_file(path);
+    return own && own->members != used.members;
+}
+
 }  // namespace
 
 void add_cluster_options(CLI::App& app) {
@@ -102,7 +113,8 @@ bool is_cluster_named() {
 
 void announce_cluster(std::string_view verb) {
     const std::string_view last = verb.substr(verb.rfind(' ') + 1);
-    if (g_cluster && std::ranges::find(kReadingVerbs, last) == kReadingVerbs.end()) {
+    if (g_cluster && std::ranges::find(kReadingVerbs, last) == kReadingVerbs.end() &&
+        !is_announced_already(*g_cluster)) {
         fmt::print(stderr, "cluster {}\n", base::printable(g_cluster->name));
     }
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <arpa/inet.h>
 #include <array>
+#include <atomic>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -148,6 +149,22 @@ Result<std::optional<ClusterFile>> read_project_file() {
     return std::optional(std::move(file));
 }
 
+/// Whoever works beside `fulmar dev` may have forgotten that the shell names another cluster.
+/// announce_cluster() in the tool has the same condition.
+void announce_beside_project(const ClusterFile& named) {
+    static std::atomic<bool> is_announced = false;
+    const fs::path path = fs::path(kProjectFolder) / kClusterFileName;
+    if (std::error_code unknown; !fs::is_regular_file(path, unknown)) {
+        return;
+    }
+    if (const auto own = read_cluster_file(path);
+        own && own->members != named.members && !is_announced.exchange(true)) {
+        (void)std::fprintf(stderr,
+            "cluster %s, which FULMAR_CLUSTER names: unset that to use `fulmar dev` in this folder\n",
+            base::printable(named.name).c_str());
+    }
+}
+
 }  // namespace
 
 Error no_cluster() {
@@ -209,6 +226,9 @@ Result<std::optional<ClusterFile>> find_cluster_file(const ClusterSearch& search
     }
     if (const std::string_view named = variable("FULMAR_CLUSTER"); search.cluster || !named.empty()) {
         FULMAR_TRY(file, read_cluster_file(search.cluster.value_or(std::string(named))));
+        if (!search.cluster) {
+            announce_beside_project(file);
+        }
         return std::optional(std::move(file));
     }
     if (search.has_dir || !variable("FULMAR_DIR").empty() || !variable("AERON_DIR").empty()) {

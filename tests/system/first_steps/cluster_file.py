@@ -38,6 +38,16 @@ class ClusterFile(DevTest):
         self.assertEqual(run([*STATUS, '--members', members], env=named).returncode, 1)
         self.assert_refused(run([*STATUS, '--members', members, '--cluster', self.file]), 2, 'give one')
 
+    def test_the_variable_is_named_beside_another_dev_cluster(self):
+        named = {'FULMAR_CLUSTER': str(self.file)}
+        self.assertEqual(self.assert_works([TELLER, 'a 1'], env=named).stderr, '')
+        self.enter('other')
+        os.mkdir('.fulmar')
+        pathlib.Path('.fulmar/cluster.toml').write_text('name = "other"\n[members]\n0 = "127.0.0.1:1"\n')
+        for command in ([TELLER, 'a 1'], [TOOL, 'send', 'a 1'], STATUS):
+            self.assertRegex(self.assert_works(command, env=named).stderr, r'\Acluster dev, which FULMAR_CLUSTER names.*\n\Z')
+        self.assertEqual(self.assert_works([TOOL, 'send', 'a 1', '--cluster', self.file], env=named).stderr, 'cluster dev\n')
+
     def test_as_people_save_it(self):
         for data in (('\ufeff' + self.text.replace('\n', '  # note\r\n')).encode(),
                      self.text.encode('utf-16'), self.text.strip().encode()):
