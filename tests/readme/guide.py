@@ -45,8 +45,8 @@ ln -s $HOME/$address.log /run/journal
 PRINTED = {
     'first-answer': ['alice has 100\n', 'declined: alice has only 70\n', 'No problems\n', ': alice has 70\n'],
     'writing': ['all replicas computed the same\n'],
-    'deploying': ['alice has 100\n', 'alice has 70\n', 'alice has 75\n', 'At risk'],
-    'operating': ['bob has 7\n'],
+    'deploying': ['alice has 100\n', 'alice has 70\n', 'alice has 75\n', 'At risk', 'fulmar-prod-teller'],
+    'operating': ['bob has 7\n', *(f'{host}: restart fulmar-node@prod\n' for host in MACHINES[:3])],
     'backup': ['restorable ', 'nothing to remove', 'alice has 76\n'],
     'new-builds': ['"verdict":"equal"', '"verdict":"different"', 'version 2 by hand-over', 'alice now has 77\n'],
     'bugs': ['(unlucky): pass that event with `fulmar sequencer skip bank ', 'alice now has 91\n'],
@@ -56,9 +56,10 @@ PRINTED = {
 # After the guide, the rotated login works, and the removed one does not.
 LAST = '''ssh 10.0.0.20 'teller --cluster /etc/fulmar/prod/teller.toml "alice 1"' | grep 'alice now has 93'
 if ssh 10.0.0.20 'teller --cluster /etc/fulmar/prod/till.toml "alice 1"'; then false; fi
-ssh 10.0.0.10 stat -c %U.%a /etc/fulmar/prod/host0.secure/key.pem | grep -x fulmar.400
-printf 'GET /metrics HTTP/1.0\\r\\nAuthorization: Bearer %s\\r\\n\\r\\n' "$(< prod/admin.secure/token)" |
-    openssl s_client -quiet -verify_return_error -verify_ip 10.0.0.13 -CAfile prod/admin.secure/authority.pem 10.0.0.13:9464 |
+ssh 10.0.0.10 stat -c %U.%a /etc/fulmar/prod/host0.secure/key.pem | grep -x root.440
+if ssh 10.0.0.10 runuser -u fulmar-prod-bank -g fulmar -- cat /etc/fulmar/prod/host0.secure/key.pem; then false; fi
+printf 'GET /metrics HTTP/1.0\\r\\nAuthorization: Bearer %s\\r\\n\\r\\n' "$(< prod/ops/ops.secure/token)" |
+    openssl s_client -quiet -verify_return_error -verify_ip 10.0.0.13 -CAfile prod/ops/ops.secure/authority.pem 10.0.0.13:9464 |
     grep '200 OK'
 '''
 

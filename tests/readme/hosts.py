@@ -47,7 +47,7 @@ class Hosts(PageTest):
         if not IS_ROOT:
             self.skipTest('the services run as the user fulmar, which needs root')
         shell = self.run_script(TRAP + JOURNALS + self.machines() + SCRIPT, timeout=900)
-        for text in ('fulmar-replica@prod.bank.v1 is restarted', 'alice has 101\n', 'bob now has 6\n'):
+        for text in ('10.0.0.12: restart fulmar-replica@prod.bank.v1\n', 'alice has 101\n', 'bob now has 6\n'):
             self.assertIn(text, shell.stdout)
         self.assertNotIn('not checked', shell.stdout)
 

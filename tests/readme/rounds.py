@@ -1,6 +1,7 @@
 """The deployment page with `--plain`, whose packets show what guide.py must not find. Then the three rounds secure it under load,
 and it moves to a firm's authority."""
 import pathlib
+import re
 
 import guide
 from capture import CAPTURE, EVERYTHING, leaks
@@ -24,7 +25,7 @@ for step in 1 2 3; do
     fulmar site rotate-key prod && prod/deploy
 done
 cp packets plain-packets
-(while [ ! -e enough ]; do fulmar send --timeout 60 "bob 1" >> answers 2> /dev/null || exit; sleep 0.3; done) &
+(while [ ! -e enough ]; do fulmar send --cluster prod --timeout 60 "bob 1" >> answers 2> /dev/null || exit; sleep 0.3; done) &
 load=$!
 '''
 SEALED = '''touch enough
@@ -35,13 +36,13 @@ ssh 10.0.0.20 'teller --cluster /etc/fulmar/prod/teller.toml "carol 1"'
 until ssh 10.0.0.20 fulmar sequencer log --backup-dir /var/lib/fulmar/fulmar-backup-prod/current 2>&1 |
     grep -q 'carol has 1'; do sleep 0.5; done
 prod/deploy > again
-if grep restarted again; then exit 1; fi
+if grep ': restart ' again; then exit 1; fi
 '''
 # The guide's three steps to a firm's authority, with new names.
 FIRM = f'''firm() {{ PYTHONPATH={ROOT}/tests python3 -B -c "import pathlib; from harness import certificates; $1"; }}
 firm "firm = certificates.Authority('.', 'firm')
 for each in pathlib.Path('prod').rglob('*.secure'):
-    role = dict(teller='gateway', backup='reader').get(each.stem, 'member')
+    role = dict(teller='gateway', backup='reader', ops='operator').get(each.stem, 'member')
     firm.write_folder('firm/' + each.name, each.stem + '.' + role + '.test')"
 for step in 1 2 3; do
     for folder in $(find prod -name '*.secure'); do
@@ -72,8 +73,8 @@ class Rounds(PageTest):
         (rounds,) = blocks(SECURITY, 'sh')
         shell = self.run_script(f'{TRAP}{PREPARE}{self.machines()}{CAPTURE}cd bank\n{page}{PLAIN}{rounds}{SEALED}{FIRM}',
                                 timeout=900)
-        self.assertEqual(leaks(self.folder), EVERYTHING)
-        self.assertEqual(shell.stdout.count('fulmar-node@prod is restarted'), 4 * 4)
+        self.assertEqual(leaks(self.folder), EVERYTHING | {'ops'})
+        self.assertEqual(len(re.findall(r'^[\d.]+: restart fulmar-node@prod$', shell.stdout, re.M)), 4 * 4)
         answers = pathlib.Path(self.folder, 'answers').read_text().splitlines()
         self.assertGreater(len(answers), 3 * 4)
         self.assertEqual(answers, [f'bob has {count + 1}' for count in range(len(answers))])

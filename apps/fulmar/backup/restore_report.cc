@@ -68,8 +68,10 @@ std::vector<std::string> RestoreReport::next_steps() const {
         std::filesystem::path(members_.empty() ? "" : members_.front().dir).parent_path().parent_path();
     if (std::error_code absent; !members_.empty() && members_.front().dir.ends_with("/restored") &&
                                 std::filesystem::exists(site / "deploy", absent)) {
-        return {fmt::format("Run {}. It stops all members, and starts them from these directories.",
-                    config::shell_word((site / "deploy").string())),
+        return {
+            fmt::format(
+                "Run {}. It stops all members, keeps their old directories, and starts the cluster from these.",
+                config::shell_word((site / "deploy").string())),
             "Restart the gateways."};
     }
     const backup::ClusterFacts& cluster = plan_.cluster;
