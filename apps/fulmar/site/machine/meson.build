@@ -5,7 +5,8 @@ site_machine_lib = static_library('fulmar_site_machine',
 
     'running_probes.cc', 'status_json.cc', 'stored_probes.cc',
 
-    'wire.cc',
+    'serving.cc', 'ssh_line.cc', 'wire.cc',
+    cpp_args: ['-DFULMAR_VERSION="' + meson.project_version() + '"'],
     include_directories: [lib_inc, root_inc],
     dependencies: site_machine_deps,
     override_options: lightly_optimized)
