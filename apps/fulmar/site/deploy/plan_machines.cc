@@ -19,7 +19,9 @@ std::string why_other_generation(const Situation& now, const Target& target) {
         return "";
     }
     const Generation& last = had.last();
-    const std::string overrule = fmt::format("`{} --supersede {}`", now.options.command, last.id);
+    const std::string scope =
+        now.options.machine.empty() ? "" : " " + now.options.part + " " + now.options.machine;
+    const std::string overrule = fmt::format("`{}{} --supersede {}`", now.options.command, scope, last.id);
     const std::string author =
         last.author == "-" ? "" : fmt::format(", which {} made at {}", last.author, last.time);
     return now.wanted.generations.is_related_to(had)
