@@ -489,9 +489,7 @@ class Planner {
     /// A backup holds one history.
     [[nodiscard]] bool cannot_continue(const Target& target) const {
         const std::string& own = target.found().backup_history;
-        const bool is_planted = FULMAR_SITE_PLANTED(kLiveBackupMoved) &&
-                                !target.found().generations.empty() &&
-                                target.found().generations.last().id != now_.wanted.generations.last().id;
+        const bool is_planted = FULMAR_SITE_PLANTED(kLiveBackupMoved) && now_.wanted.restore;
         return !own.empty() && now_.cluster && !now_.cluster->history.empty() &&
                (own != now_.cluster->history || is_planted);
     }
