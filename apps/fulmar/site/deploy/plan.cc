@@ -37,8 +37,9 @@ class Planner {
             wait_once_started(awaited);
         }
         plan_rejoining(now_, plan_);
-        restart_members();
+        // A member's restart waits for the other hosts' replicas, and starts its own from their files.
         change_replicas();
+        restart_members();
         remove_members();
         each_machine([this](const Target& target) { remove_unwanted(target); });
         for (const Service::Kind kind : {Service::Kind::kGateway, Service::Kind::kBackup}) {
