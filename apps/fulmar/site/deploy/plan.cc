@@ -14,6 +14,10 @@ using Work = ClusterView::Work;
 
 constexpr const char* kNoLeader = "the cluster has no leader";
 
+bool is_of_host(Service::Kind kind) {
+    return kind == Service::Kind::kMember || kind == Service::Kind::kReplica;
+}
+
 class Planner {
   public:
     explicit Planner(const Situation& now) : now_(now), places_{now.wanted.cluster} {}
@@ -27,8 +31,10 @@ class Planner {
         }
         each_service([this](const Target& target, const Service& service) { check(target, service); });
         each_machine([this](const Target& target) { claim(target); });
+        if (now_.wanted.copies) {
+            each_machine([this](const Target& target) { remove_former_member(target); });
+        }
         const bool is_steady = plan_restore(now_, plan_);
-        each_machine([this](const Target& target) { remove_former_member(target, true); });
         each_service(Service::Kind::kMember,
             [this](const Target& target, const Service& member) { put(target, member); });
         each_service(Service::Kind::kMember,
@@ -59,10 +65,13 @@ class Planner {
             }
         }
     }
+    /// A machine gets another member only after the removed one has left it.
     void each_service(const auto& visit) {
         each_machine([&](const Target& target) {
             for (const Service& service : target.services) {
-                visit(target, service);
+                if (!is_of_host(service.kind) || !now_.has_former_member(target)) {
+                    visit(target, service);
+                }
             }
         });
     }
@@ -407,29 +416,24 @@ class Planner {
                 command.waits_for = is_cautious() ? why_replicas_are_needed(id) : "";
             }
         }
-        each_machine([this](const Target& target) { remove_former_member(target, false); });
+        if (!now_.wanted.copies) {
+            each_machine([this](const Target& target) { remove_former_member(target); });
+        }
     }
 
-    /// A machine that gets another member loses the removed one before that is installed.
-    void remove_former_member(const Target& target, bool is_reused) {
-        const std::optional<int> id = target.found().member_id;
-        if (!id || std::ranges::count(now_.wanted.removed_members, *id) == 0 ||
-            (now_.host_on(target) != nullptr) != is_reused || !now_.options.part.empty()) {
+    /// Only the leader can say that the cluster no longer needs it. A restore stops it anyway.
+    void remove_former_member(const Target& target) {
+        if (!now_.has_former_member(target) || !now_.options.part.empty()) {
             return;
         }
-        const bool may_be_needed = target.runs(places_.member_unit()) && !now_.wanted.copies &&
-                                   !now_.wanted.restore && is_cautious();
+        const bool may_be_needed = target.runs(places_.member_unit()) && !now_.wanted.copies && is_cautious();
         Words units = target.found().units;
         std::ranges::reverse(units);
         for (const std::string& unit : units) {
-            if (kind_of_unit(unit) == Service::Kind::kMember ||
-                kind_of_unit(unit) == Service::Kind::kReplica) {
+            if (is_of_host(kind_of_unit(unit))) {
                 Planned& removal = remove(target, unit);
                 removal.needs_look = true;
-                removal.waits_for = !may_be_needed  ? ""
-                                    : !now_.cluster ? kNoLeader
-                                    : is_reused     ? why_member_is_needed(*id)
-                                                    : "";
+                removal.waits_for = may_be_needed && !now_.cluster ? kNoLeader : "";
             }
         }
     }

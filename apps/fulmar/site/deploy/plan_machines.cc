@@ -41,8 +41,13 @@ std::string why_other_member(const Situation& now, const Target& target, const P
     if (std::ranges::count_if(target.parts, is_host_folder) > 1) {
         return "it is given for two members: each member needs its own host";
     }
-    if (found.member_id.value_or(id) != id &&
-        std::ranges::count(now.wanted.removed_members, found.member_id) == 0) {
+    if (now.has_former_member(target)) {
+        return now.options.part == host.name
+                   ? fmt::format("it still has the removed member {}: deploy without a folder",
+                         found.member_id.value_or(id))
+                   : "";
+    }
+    if (found.member_id.value_or(id) != id) {
         return fmt::format(
             "its member {} is of another host or cluster than {}: install that elsewhere, or correct its `ssh`",
             found.member_id.value_or(id), host.name);

@@ -283,7 +283,8 @@ void plan_rejoining(const Situation& now, Plan& plan) {
         if (host == nullptr || host->state == Part::State::kDenied) {
             std::erase(rest.waiting, name);
         } else if (target == nullptr || contains(plan.skipped, target->machine) ||
-                   host->state != Part::State::kSound || !now.is_in_scope(name)) {
+                   host->state != Part::State::kSound || !now.is_in_scope(name) ||
+                   now.has_former_member(*target)) {
             continue;
         } else if (presence >= ClusterView::Presence::kCatchingUp &&
                    holding_of(target->found().log, rest) != Holding::kOld) {

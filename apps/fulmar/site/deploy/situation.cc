@@ -26,6 +26,10 @@ const Part* Situation::host_on(const Target& target) const {
     return found == wanted.parts.end() ? nullptr : &*found;
 }
 
+bool Situation::has_former_member(const Target& target) const {
+    return std::ranges::count(wanted.removed_members, target.found().member_id) > 0;
+}
+
 const Target* Situation::target_of(int member) const {
     const auto found = std::ranges::find_if(
         targets, [&](const Target& each) { return contains(each.parts, host_folder(member)); });

@@ -96,6 +96,8 @@ struct Situation {
     }
     /// Returns null for another machine than a member's host.
     [[nodiscard]] const Part* host_on(const Target& target) const;
+    /// Returns whether a machine that answers still has a member that the site has removed.
+    [[nodiscard]] bool has_former_member(const Target& target) const;
     /// Returns null unless the member's host answers.
     [[nodiscard]] const Target* target_of(int member) const;
     /// Returns a host whose member knows a leader, the leader's own if it can.
