@@ -1,5 +1,6 @@
 #include "apps/fulmar/site/executable.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <sstream>
 #include <unistd.h>
@@ -50,14 +51,26 @@ bool identify(std::vector<std::string> command, Executable& executable) {
 
 }  // namespace
 
-Result<Files> read_data_files(const std::vector<std::string>& paths) {
+Result<Files> read_data_files(const std::vector<std::string>& paths, const Folder& site) {
     Files all;
     for (const std::string& given : paths) {
         std::error_code unknown;
         const auto whole = std::filesystem::absolute(given, unknown).lexically_normal();
         const auto path = whole.has_filename() ? whole : whole.parent_path();
         const std::string name = path.filename();
+        const std::string real = std::filesystem::weakly_canonical(path, unknown) / "";
+        const std::string root =
+            std::filesystem::weakly_canonical(std::filesystem::absolute(site.root(), unknown), unknown) / "";
         FULMAR_TRY(files, Folder(path.parent_path()).tree(name));
+        const auto is_of_a_site = [](const auto& file) {
+            return ("/" + file.first).ends_with("/admin.login");
+        };
+        if ((real.starts_with(root) && !real.starts_with(root + "builds/")) ||
+            std::ranges::any_of(files, is_of_a_site)) {
+            return fail(ErrorCode::kGeneric,
+                given +
+                    " has or is a part of a site's folder, and every user of a host may read a build: give --with only the application's own files");
+        }
         if (files.empty()) {
             return fail(ErrorCode::kGeneric,
                 given + " is missing or empty: give --with a file, or a folder with files");

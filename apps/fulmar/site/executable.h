@@ -22,7 +22,7 @@ struct Executable {
 };
 
 /// Reads files and folders that are to lie beside a program, under their last names.
-[[nodiscard]] Result<Files> read_data_files(const std::vector<std::string>& paths);
+[[nodiscard]] Result<Files> read_data_files(const std::vector<std::string>& paths, const Folder& site);
 
 /// Reads a binary, a script, a zipapp or a jar, and runs it to learn what it is. The last two get a line that
 /// names their interpreter. It runs in a folder with just the data files, as on a host. Its

@@ -131,7 +131,7 @@ Status take_machine(Settings& keys, const Edit& edit, const Description& site, c
     return Done{};
 }
 
-void take_edited_secrets(const Rendering& rendering, const LastRendering& last, Folder& folder) {
+void take_edited_secrets(const Rendering& rendering, LastRendering& last, Folder& folder) {
     std::map<std::string, std::set<std::string>> copies;
     std::map<std::string, Blob> edited;
     for (const RenderedFile& ours : rendering.files) {
@@ -146,16 +146,17 @@ void take_edited_secrets(const Rendering& rendering, const LastRendering& last, 
             }
         }
     }
-    for (const auto& [source, content] : edited) {
-        if (copies[source].size() == 1) {
-            folder.write(source, content);
+    for (const RenderedFile& ours : rendering.files) {
+        if (edited.contains(ours.source) && copies[ours.source].size() == 1) {
+            folder.write(ours.source, edited[ours.source]);
+            last.hashes[ours.path] = edited[ours.source].hash;
         }
     }
 }
 
 }  // namespace
 
-Result<Description> with_hand_edits(const Description& site, const LastRendering& last, Folder& folder) {
+Result<Description> with_hand_edits(const Description& site, LastRendering& last, Folder& folder) {
     FULMAR_TRY(first, render(site, folder));
     take_edited_secrets(first, last, folder);
     FULMAR_TRY(edits, find_edits(site, first, last, folder));

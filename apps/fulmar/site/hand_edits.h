@@ -20,10 +20,10 @@ struct LastRendering {
 };
 
 /// Returns the description with the settings and machines that were edited in the subfolders. A secret that
-/// was edited alike in all its copies is changed itself.
+/// was edited alike in all its copies is changed itself, and `last` then has those copies.
 /// errors: a key has changed in both places.
 [[nodiscard]] Result<Description> with_hand_edits(
-    const Description& site, const LastRendering& last, Folder& folder);
+    const Description& site, LastRendering& last, Folder& folder);
 
 /// Writes the files, removes those that are no longer rendered, and keeps the remaining edits.
 /// errors: an edited file would have to change.

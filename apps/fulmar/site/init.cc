@@ -78,7 +78,7 @@ Result<SiteOutcome> init_site(InitOptions& options) {
     drivers::keep_keys_out_of_core_files();
     site::Folder folder(options.dir);
     FULMAR_TRY(made, site::Site::create(folder, described));
-    FULMAR_TRY(data, site::read_data_files(options.data_files));
+    FULMAR_TRY(data, site::read_data_files(options.data_files, folder));
     for (const std::string& program : options.programs) {
         FULMAR_TRY(executable, site::read_executable(program, data, folder));
         FULMAR_TRY_VOID(made.put_build(

@@ -118,7 +118,9 @@ Result<Description> describe_released(Folder& folder) {
     }
     // The released `deploy` leaves no trace for a plain site.
     for (const std::string& part : site.is_sealed() ? Words() : site.parts()) {
-        folder.write(part + kDeployedFile, "");
+        if (folder.has(part + "/machines")) {
+            folder.write(part + kDeployedFile, "");
+        }
     }
     Generations generations;
     for (const Member& member : site.members) {

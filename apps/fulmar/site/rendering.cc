@@ -204,12 +204,16 @@ class Renderer {
                    : fmt::format("{},ip={}/{}", member.port, owner.host.name, member.prefix);
     }
 
-    /// A host often resolves its own name to loopback. A sealed page asks for a token on every address.
+    /// A host may not have the address at which ssh reaches it, and often resolves its own name to loopback.
+    /// Only a page that demands a token listens everywhere.
     [[nodiscard]] std::string page_of(const Member& member) const {
-        const std::string host = member.page_host();
-        const bool is_other_name = host != member.host.name && !is_ip_address(host);
-        return endpoint(is_other_name && site_.round == layout::LinkMode::kRequire ? "0.0.0.0" : host,
-            member.host.http_port());
+        std::string host = member.page_host();
+        if (site_.round != layout::LinkMode::kRequire) {
+            host = member.page.empty() && member.port.empty() ? member.host.name : host;
+        } else if (host != member.host.name && !is_ip_address(member.page)) {
+            host = (host + member.host.name).find(':') == std::string::npos ? "0.0.0.0" : "::";
+        }
+        return endpoint(host, member.host.http_port());
     }
 
     void add_applications(Settings& settings) const {

@@ -315,7 +315,10 @@ Status Deployment::check_denial(const std::string& peer, const std::vector<std::
 Result<SiteOutcome> Deployment::deny() {
     site::Keyring ring = keyring();
     std::string peer = options_.name;
-    if (peer.find_first_of(".:") == std::string::npos || ring.dirs().empty()) {
+    if (const site::Member* const host = site_ ? site_->description().member_of(peer) : nullptr;
+        host != nullptr && !host->to_deny.empty()) {
+        peer = host->to_deny;
+    } else if (peer.find_first_of(".:") == std::string::npos || ring.dirs().empty()) {
         FULMAR_TRY(dir, ring.dir_of(peer));
         peer = ring.certificate_in(dir).value_or(site::CertificateFacts{}).subject.name;
     }
@@ -337,6 +340,10 @@ Result<SiteOutcome> Deployment::deny() {
             return fail(ErrorCode::kGeneric, fmt::format("{} stays denied, because {}", peer, rest));
         }
         return to_deliver(fmt::format("The denial of {} is removed, but {}", peer, rest));
+    }
+    if (named.empty() && site_ &&
+        std::ranges::count(site_->description().members, peer, &site::Member::to_deny) > 0) {
+        return to_deliver(peer + " is denied before it has left the cluster");
     }
     if (named.empty()) {
         return to_deliver(fmt::format(

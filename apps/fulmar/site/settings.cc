@@ -62,12 +62,6 @@ Words& Settings::at(std::string_view name) {
     return found != entries_.end() ? found->second : entries_.emplace_back(name, Words()).second;
 }
 
-void Settings::add(std::string_view table, const Settings& entries) {
-    for (const auto& [name, values] : entries) {
-        at(std::string(table) + "." + name) = values;
-    }
-}
-
 void Settings::erase(std::string_view name) {
     std::erase_if(entries_, [&](const Entry& each) { return is_within(each.first, name); });
 }

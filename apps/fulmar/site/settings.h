@@ -37,7 +37,7 @@ class Settings {
     /// Returns the values to change. A new name comes last.
     Words& at(std::string_view name);
     void set(std::string_view name, std::string value) { at(name) = {std::move(value)}; }
-    void add(std::string_view table, const Settings& entries);
+
     /// It may be a table.
     void erase(std::string_view name);
 

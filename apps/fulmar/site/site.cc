@@ -6,6 +6,7 @@
 #include "apps/fulmar/site/forms.h"
 #include "apps/fulmar/site/released_folder.h"
 #include "config/advice.h"
+#include "drivers/client_runtime/sealing.h"
 
 namespace fulmar::site {
 namespace {
@@ -39,7 +40,9 @@ Status check_fixed_keys(const Description& site, const LastRendering& last, cons
     }
     // An interrupted `fulmar secure round` has left its note.
     const std::string round = tool->second.has("secure") ? tool->second.text("secure") : "off";
-    if (round != layout::link_mode_name(site.round) && !folder.has(kUndeployed)) {
+    const int distance = static_cast<int>(site.round) -
+                         static_cast<int>(drivers::find_link_mode(round).value_or(layout::LinkMode::kOff));
+    if (std::abs(distance) > (folder.has(kUndeployed) ? 1 : 0)) {
         return fail(ErrorCode::kGeneric,
             fmt::format(
                 "{}: drivers that skip a round are cut off: write secure = \"{}\", and let `fulmar secure round` change it",
@@ -181,9 +184,7 @@ Status Site::complete_secure_dirs() {
         const Member* const member = site_.member_of(owner);
         const Words hosts = member != nullptr ? Words{member->host.name, member->page_host()} : Words();
         if (!folder_->has(dir)) {
-            for (const std::string& host : hosts) {
-                FULMAR_TRY_VOID(ring.check_may_sign(host));
-            }
+            FULMAR_TRY_VOID(member != nullptr ? ring.check_may_sign(member->host.name) : Done{});
             const bool has_address = member != nullptr && is_ip_address(member->host.name);
             FULMAR_TRY_VOID(ring.add(
                 dir, role_of(owner).value_or(LinkRole::kReader), has_address ? Words{hosts[0]} : Words()));

@@ -68,7 +68,7 @@ Result<site::Executable> read_with_former_files(const site::Site& site, const st
 }
 
 Result<SiteOutcome> put_application(site::Site& site, const SiteOptions& options) {
-    FULMAR_TRY(data, site::read_data_files(options.data_files));
+    FULMAR_TRY(data, site::read_data_files(options.data_files, site.folder()));
     FULMAR_TRY(executable, data.empty() ? read_with_former_files(site, options.program)
                                         : site::read_executable(options.program, data, site.folder()));
     const site::Build build{executable.application, executable.version, options.program_options};

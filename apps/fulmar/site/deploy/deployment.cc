@@ -290,7 +290,8 @@ class Deployment {
                                    planned.step.service.kind == Service::Kind::kReplica;
         if (planned.step.is_command()) {
             ending_ = pause(kCommandsRetry) || !ending_.empty() ? ending_ : text;
-        } else if (is_of_cluster && planned.step.kind == Step::Kind::kCheck) {
+        } else if (is_of_cluster && planned.step.kind == Step::Kind::kCheck &&
+                   error.code != ErrorCode::kStorageSpace) {
             report_.rest.refusals.push_back(fmt::format("{}: {}", planned.machine, error.message));
             return false;
         } else if (is_of_cluster && planned.step.kind == Step::Kind::kRestart) {

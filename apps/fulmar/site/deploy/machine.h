@@ -70,6 +70,7 @@ class Machine {
     [[nodiscard]] virtual Words resolve(const std::string& name) = 0;
     [[nodiscard]] virtual Readiness readiness_for(const Service& service) = 0;
     /// Lets the service's program read copies of its files, as a user without rights if it is a replica.
+    /// errors: kStorageSpace if the copies cannot be made, which says nothing of the service.
     [[nodiscard]] virtual Status try_out(const Service& service) = 0;
     /// The member may be running.
     [[nodiscard]] virtual LogFacts log_in(const std::string& dir) = 0;

@@ -28,6 +28,7 @@ struct Part {
     // The description has these.
     Words machines{};
     bool is_learner = false;
+    bool was_deployed = false;  ///< Otherwise only its own `install` may have put it somewhere.
 };
 
 /// `prefix` is the subfolder's name and a slash, or empty if the folder is the subfolder itself.

@@ -406,6 +406,16 @@ class Planner {
 
     void remove_members() {
         const Target* const contact = now_.contact();
+        for (const std::string& host :
+            now_.options.part.empty() && !now_.cluster ? now_.wanted.undenied : Words()) {
+            if (now_.options.waits) {
+                plan_.wait(fmt::format("{}, which has to remove {}", kNoLeader, host));
+            } else {
+                plan_.failures.push_back(fmt::format(
+                    "{0} is neither removed nor denied, since {1}: deploy again, or run `fulmar secure deny` for {0}",
+                    host, kNoLeader));
+            }
+        }
         for (const int id : now_.options.part.empty() ? now_.wanted.removed_members : std::vector<int>()) {
             if (is_in_cluster(id) && contact != nullptr && !now_.wanted.copies) {
                 Planned& command = plan_.add(now_, *contact, Step::Kind::kRemoveMember,
@@ -481,6 +491,12 @@ class Planner {
             const Part* const part = now_.wanted.part(name);
             if (kind == Service::Kind::kMember || !now_.options.part.empty() ||
                 contains(target.parts, name) || (part != nullptr && part->state == Part::State::kDenied)) {
+                continue;
+            }
+            if (part != nullptr && part->machines.empty() && !part->was_deployed) {
+                plan_.notes.push_back(fmt::format(
+                    "{0} has {1}, which site.toml does not say: let deploys keep it up to date by `{2} {3} {0}`",
+                    target.machine, unit, now_.options.command, name));
                 continue;
             }
             // The machine that does not answer may be this one under a misspelt name.

@@ -40,6 +40,7 @@ struct Wanted {
     std::optional<Copies> copies{};
     /// It is false for a subfolder that is installed alone, which says nothing of the others.
     bool is_whole_site = true;
+    Words undenied{};  ///< the removed hosts whose certificates still work
 
     [[nodiscard]] const Part* part(const std::string& name) const;
 };

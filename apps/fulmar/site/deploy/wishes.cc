@@ -88,10 +88,13 @@ Status Wishes::read(Situation& now) {
                     folder_.shown(name), part.name, part.cluster));
         }
         part.machines = site.machines_of(name);
+        part.was_deployed = folder_.has(name + kDeployedFile);
         part.is_learner = part.member && site.member_of(name)->is_learner;
         wanted.parts.push_back(std::move(part));
     }
     for (const Member& member : site.members) {
+        wanted.undenied.insert(wanted.undenied.end(),
+            member.to_deny.empty() || wanted.denials.contains(member.to_deny) ? 0 : 1, member.folder());
         wanted.removed_members.insert(wanted.removed_members.end(), member.is_removed ? 1 : 0, member.id);
     }
     return Done{};

@@ -168,7 +168,9 @@ class FleetOverSsh final : public RealFleet {
                 if (!answer) {
                     each.second->add_events(events);
                 } else if (*answer && (*answer)->error) {
-                    answers[each.first] = fail(ErrorCode::kGeneric, *(*answer)->error);
+                    answers[each.first] =
+                        fail((*answer)->lacks_space ? ErrorCode::kStorageSpace : ErrorCode::kGeneric,
+                            *(*answer)->error);
                 } else {
                     answers[each.first] = *std::move(answer);
                 }

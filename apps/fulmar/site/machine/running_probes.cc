@@ -11,13 +11,14 @@
 #include <unistd.h>
 #include <utility>
 
+#include "apps/fulmar/site/machine/local_files.h"
 #include "apps/fulmar/site/machine/probes.h"
 #include "apps/fulmar/site/machine/program_run.h"
 #include "apps/fulmar/site/machine/status_json.h"
 #include "apps/watch/driver_view.h"
 #include "apps/watch/monitor.h"
 #include "config/credential_lines.h"
-#include "drivers/files/whole_file.h"
+#include "drivers/files/descriptor.h"
 #include "drivers/secure_dir/secure_folder.h"
 #include "health/link_facts.h"
 #include "health/path_troubles.h"
@@ -77,11 +78,6 @@ std::optional<ClusterView> view_by_tool(const Service& member, const Words& opti
                 : std::nullopt;
 }
 
-std::string text_or_nothing(const std::string& path) {
-    auto text = drivers::read_whole_file(path);
-    return text ? *std::move(text) : "";
-}
-
 /// Returns the value for --members.
 std::string members_for_clients(const Settings& settings) {
     Words members;
@@ -96,7 +92,7 @@ std::string members_for_clients(const Settings& settings) {
 /// Returns the admin's lines, or else those of the first login. A login in rotation has two, and the leader
 /// may know only one.
 Words lines_to_log_in(const std::string& logins_file) {
-    const std::string text = text_or_nothing(logins_file);
+    const std::string text = local::read(logins_file);
     const auto logins = config::parse_credential_lines(text);
     if (!logins || logins->empty()) {
         return {};
@@ -172,7 +168,7 @@ std::optional<ClusterView> ask_leader(const Service& member) {
         return view_by_tool(member);
     }
     const std::string file = main_file_of(member.unit);
-    const auto settings = read_settings(format_of(file), text_or_nothing(file), file);
+    const auto settings = read_settings(format_of(file), local::read(file), file);
     if (!settings) {
         return std::nullopt;
     }

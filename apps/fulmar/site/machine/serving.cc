@@ -34,7 +34,8 @@ MachineAnswer carry_out_request(Machine& machine, const MachineRequest& request)
         return found ? MachineAnswer{.survey = *std::move(found)} : MachineAnswer{found.error().message};
     }
     const Status done = request.step ? site::apply(machine, *request.step) : Done{};
-    return done ? MachineAnswer{} : MachineAnswer{done.error().message};
+    return done ? MachineAnswer{}
+                : MachineAnswer{done.error().message, {}, done.error().code == ErrorCode::kStorageSpace};
 }
 
 MachineAnswer work_with_signs_of_life(Machine& machine, const MachineRequest& request, int output) {

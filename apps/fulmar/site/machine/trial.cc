@@ -27,7 +27,7 @@ Result<std::string> make_scratch() {
             return path;
         }
     }
-    return fail(ErrorCode::kGeneric,
+    return fail(ErrorCode::kStorageSpace,
         "cannot try the service, since /var/tmp is full, missing or runs no programs: correct that, and deploy again");
 }
 
@@ -44,7 +44,11 @@ std::string naming_copies(std::string text, const Service& service, const std::s
 Status copy_item(const Item& item, const std::string& scratch, const auto& write_copy) {
     for (const auto& [name, file] : item.files) {
         const std::string path = scratch + item.path + (name.empty() ? "" : "/" + name);
-        FULMAR_TRY_VOID(write_copy(path, file.content.bytes ? *file.content.bytes : "", file.access));
+        if (const Status written =
+                write_copy(path, file.content.bytes ? *file.content.bytes : "", file.access);
+            !written) {
+            return fail(ErrorCode::kStorageSpace, written.error().message);
+        }
     }
     return Done{};
 }

@@ -29,7 +29,7 @@ struct WireBytes {
 
 FULMAR_WIRE_FIELDS(MachineGreeting, site_protocol, version)
 FULMAR_WIRE_FIELDS(MachineRequest, survey, step)
-FULMAR_WIRE_FIELDS(MachineAnswer, error, survey)
+FULMAR_WIRE_FIELDS(MachineAnswer, error, survey, lacks_space)
 FULMAR_WIRE_FIELDS(Access, readers, name, is_executable)
 FULMAR_WIRE_FIELDS(File, content, access, subject)
 FULMAR_WIRE_FIELDS(Item, path, use, files)

@@ -32,6 +32,7 @@ struct MachineRequest {
 struct MachineAnswer {
     std::optional<std::string> error{};
     std::optional<Survey> survey{};
+    bool lacks_space = false;  ///< The error is of that kind.
 };
 
 [[nodiscard]] MachineGreeting own_greeting();
