@@ -213,6 +213,9 @@ Result<Description> described_by(const Settings& keys) {
     Description site;
     KeyReader reader(keys);
     top_keys(reader, site);
+    if (site.name.empty()) {
+        reader.refuse("name", "is missing: write the cluster's name at the top, as in name = \"prod\"");
+    }
     for (const std::string& id : reader.tables_in("member")) {
         Member& member = site.members.emplace_back(Member{config::parse_int32(id).value_or(-1), {}});
         if (member.id < 0 || member.id > kMemberIdMax || std::to_string(member.id) != id) {

@@ -55,6 +55,14 @@ Status with_scratch(const fs::path& parent, const std::map<std::string, Blob>& f
     return done;
 }
 
+/// A link stays, since its file may lie in a repository.
+Status replace_linked(const fs::path& file, const Blob& content) {
+    return with_scratch(file.parent_path(), {{"new", content}}, [&](const fs::path& scratch) {
+        return ::rename((scratch / "new").c_str(), file.c_str()) == 0 ? Status(Done{})
+                                                                      : cannot("replace", file);
+    });
+}
+
 /// An interrupted commit leaves a description from which the next verb renders the rest. The authority's
 /// files say which step is done, so an interrupted step must be deployed, and is then taken again.
 int turn_of(const std::string& name) {
@@ -209,6 +217,12 @@ Status Folder::move_in(const fs::path& scratch) const {
             return lies_in(name, each) || lies_in(each, name) || name == kRenderedFile;
         }));
         std::error_code ignored;  // The rename then fails.
+        if (const fs::path real =
+                fs::is_symlink(root_ / name, ignored) ? fs::canonical(root_ / name, ignored) : "";
+            !real.empty()) {
+            FULMAR_TRY_VOID(replace_linked(real, written_.at(name)));
+            continue;
+        }
         fs::create_directories((root_ / name).parent_path(), ignored);
         if (::rename((scratch / name).c_str(), (root_ / name).c_str()) != 0) {
             return cannot("replace", root_ / name);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <arpa/inet.h>
+#include <array>
 #include <cctype>
 #include <fmt/format.h>
 
@@ -17,11 +18,13 @@ constexpr int kHostPortMax = 65'536 - Host::kGatewayPorts - Host::kPortsInRange;
 bool is_host_name(const std::string& name) {
     if (name.find(':') != std::string::npos) {
         in6_addr address{};
-        return ::inet_pton(AF_INET6, name.c_str(), &address) == 1 && !IN6_IS_ADDR_UNSPECIFIED(&address);
+        return ::inet_pton(AF_INET6, name.c_str(), &address) == 1 && !IN6_IS_ADDR_UNSPECIFIED(&address) &&
+               !IN6_IS_ADDR_MULTICAST(&address);
     }
     if (name.find_first_not_of("0123456789.") == std::string::npos) {
         in_addr address{};
-        return ::inet_pton(AF_INET, name.c_str(), &address) == 1 && address.s_addr != INADDR_ANY;
+        return ::inet_pton(AF_INET, name.c_str(), &address) == 1 && address.s_addr != INADDR_ANY &&
+               !IN_MULTICAST(ntohl(address.s_addr));
     }
     const auto is_plain = [](unsigned char each) {
         return std::isalnum(each) != 0 || each == '.' || each == '-';
@@ -30,7 +33,21 @@ bool is_host_name(const std::string& name) {
            std::ranges::all_of(name, is_plain);
 }
 
+/// Two spellings of one host give the same.
+std::string usual_spelling(const std::string& name) {
+    in6_addr address{};
+    std::array<char, INET6_ADDRSTRLEN> text{};
+    return ::inet_pton(AF_INET6, name.c_str(), &address) == 1
+               ? ::inet_ntop(AF_INET6, &address, text.data(), text.size())
+               : name.substr(0, name.size() - (name.ends_with('.') ? 1 : 0));
+}
+
 }  // namespace
+
+bool is_loopback(const std::string& host) {
+    return host == "::1" || host == "localhost" ||
+           (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos);
+}
 
 std::string endpoint(const std::string& host, int port) {
     return host.find(':') == std::string::npos ? fmt::format("{}:{}", host, port)
@@ -79,7 +96,12 @@ Result<std::vector<Host>> parse_hosts(const std::vector<std::string>& words) {
     std::vector<Host> hosts;
     for (const std::string& word : words) {
         FULMAR_TRY(host, parse_host(word));
-        if (std::ranges::count(hosts, host.name, &Host::name) > 0) {
+        if (!hosts.empty() && is_loopback(host.name) != is_loopback(hosts.front().name)) {
+            return fail(ErrorCode::kGeneric,
+                "one host is loopback and another is not, so they cannot reach each other: give each its address in the network");
+        }
+        if (std::ranges::any_of(hosts,
+                [&](const Host& other) { return usual_spelling(other.name) == usual_spelling(host.name); })) {
             return fail(ErrorCode::kGeneric,
                 host.name +
                     " is given twice: each member needs its own host; `fulmar dev --size 3` runs three on one");

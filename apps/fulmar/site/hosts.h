@@ -35,6 +35,7 @@ struct Host {
     [[nodiscard]] int http_port() const { return port == kUsualPort ? kUsualHttpPort : port; }
 };
 
+[[nodiscard]] bool is_loopback(const std::string& host);
 [[nodiscard]] bool is_host_folder(std::string_view name);
 [[nodiscard]] std::string host_folder(int id);
 

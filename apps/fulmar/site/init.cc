@@ -35,6 +35,10 @@ Result<site::Description> describe_new_site(const InitOptions& options) {
     if (options.programs.empty() && (options.is_eager || !options.data_files.empty())) {
         return fail(ErrorCode::kGeneric, "--eager and --with are for an application: add --application");
     }
+    if (options.host.port.empty() && options.host.prefix != site::Member::kUsualPrefix) {
+        return fail(
+            ErrorCode::kGeneric, "--prefix is for the address of a DPDK port: add --port, or leave it out");
+    }
     site::Description described{.name = options.name,
         .round = options.is_plain ? layout::LinkMode::kOff : layout::LinkMode::kRequire,
         .operators = options.operators,

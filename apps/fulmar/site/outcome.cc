@@ -51,6 +51,17 @@ Result<site::Site> open_site(const FolderOptions& options, site::Folder& folder)
             options.dir +
                 " is no site that this user can read: give the folder that `fulmar init` has written");
     }
+    // A version control system keeps no modes.
+    using std::filesystem::perms;
+    std::error_code unknown;
+    if ((std::filesystem::status(options.dir, unknown).permissions() & perms::others_exec) != perms::none &&
+        folder.has("admin.login") &&
+        (std::filesystem::status(folder.shown("admin.login"), unknown).permissions() & perms::others_read) !=
+            perms::none) {
+        fmt::print(stderr,
+            "fulmar: warning: every user can read the site's secrets: run `chmod -R go-rwx {}`\n",
+            options.word());
+    }
     return site::Site::open(folder);
 }
 

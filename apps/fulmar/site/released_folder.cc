@@ -70,7 +70,10 @@ Status gather_member(
 
 Status gather_client(Folder& folder, const std::string& part, const Settings& first, Description& site) {
     if (folder.has(part + "/cluster.toml")) {
-        (contains(first.list("admins"), part) ? site.operators : site.readers).push_back(part);
+        const auto role =
+            Keyring(folder, site.name).granted_in(fmt::format("{0}/{0}{1}", part, kSecureSuffix));
+        const bool is_operator = role ? role == LinkRole::kOperator : contains(first.list("admins"), part);
+        (is_operator ? site.operators : site.readers).push_back(part);
         return gather(folder, fmt::format("{0}/{0}.login", part), login_file(part));
     }
     if (!folder.has(part + "/install")) {

@@ -55,6 +55,13 @@ std::string with_denial(const std::string& roles, const std::string& peer, bool 
     return is_denied ? text + "deny " + peer + "\n" : text;
 }
 
+std::string with_denials(std::string roles, const Denials& peers, bool are_denied) {
+    for (const std::string& peer : peers) {
+        roles = with_denial(roles, peer, are_denied);
+    }
+    return roles;
+}
+
 std::string with_tenants(const std::string& roles, const std::string& pattern) {
     const std::vector<std::string> grant{"tenant", pattern};
     std::vector<std::string> lines = lines_of(roles);

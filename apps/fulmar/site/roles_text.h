@@ -18,6 +18,7 @@ using Denials = std::set<std::string>;
 [[nodiscard]] Denials denials_in(const std::string& roles);
 [[nodiscard]] std::string without_denials(const std::string& roles);
 [[nodiscard]] std::string with_denial(const std::string& roles, const std::string& peer, bool is_denied);
+[[nodiscard]] std::string with_denials(std::string roles, const Denials& peers, bool are_denied);
 /// The line comes before all other grants, since a wider pattern would give a tenant its role.
 [[nodiscard]] std::string with_tenants(const std::string& roles, const std::string& pattern);
 

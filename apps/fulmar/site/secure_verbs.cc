@@ -179,6 +179,9 @@ Result<SiteOutcome> Deployment::add_host(std::string& driver) {
                 host.name, id),
             {deploy}};
     }
+    if (!site_->description().member_of(driver)->is_learner) {
+        return SiteOutcome{fmt::format("{} is member {} already", host.name, id), {deploy}};
+    }
     const std::string& port = site_->description().member_of(driver)->port;
     return SiteOutcome{
         fmt::format("{} is to be member {}{}", host.name, id, port.empty() ? "" : ", on the port " + port),

@@ -171,6 +171,20 @@ Status Site::check_nothing_vanished() const {
     return Done{};
 }
 
+/// A certificate keeps its role, whatever site.toml says.
+Status Site::check_role(const std::string& owner, const std::string& dir) const {
+    const Keyring ring = keyring();
+    const std::optional<LinkRole> had = ring.granted_in(dir);
+    if (!had || had == role_of(owner) || is_host_folder(owner) || !ring.is_own(dir)) {
+        return Done{};
+    }
+    return fail(ErrorCode::kGeneric,
+        fmt::format(
+            "the certificate of {0} has the role {1}: write that in {2} again, or run `fulmar site remove {3} {0}` and add it anew",
+            owner, link_role_name(*had), folder_->shown(kDescriptionFile),
+            config::shell_word(folder_->root().string())));
+}
+
 Status Site::complete_secure_dirs() {
     Keyring ring = keyring();
     // The folder's own login writes and gives commands, and only a member's role may do both.
@@ -189,9 +203,18 @@ Status Site::complete_secure_dirs() {
             FULMAR_TRY_VOID(ring.add(
                 dir, role_of(owner).value_or(LinkRole::kReader), has_address ? Words{hosts[0]} : Words()));
         }
+        FULMAR_TRY_VOID(check_role(owner, dir));
         // A released folder's members do not know such a certificate.
         if (member != nullptr && !has_released_scripts(*folder_)) {
             FULMAR_TRY_VOID(ring.keep_page_certificate(dir, hosts));
+        }
+    }
+    // A merge of two copies may have left a denial out of a new secure-dir.
+    const Denials all = denials();
+    for (const std::string& dir : ring.dirs()) {
+        const std::string before = folder_->text_of(dir + "/roles");
+        if (!before.empty() && denials_in(before) != all) {
+            folder_->write(dir + "/roles", with_denials(before, all, true));
         }
     }
     return Done{};

@@ -78,6 +78,7 @@ class Site {
     Site(Folder& folder, Description description);
 
     [[nodiscard]] Status check_nothing_vanished() const;
+    [[nodiscard]] Status check_role(const std::string& owner, const std::string& dir) const;
     [[nodiscard]] Status complete_secure_dirs();
     void note_former_machines();
     [[nodiscard]] Status write_description();

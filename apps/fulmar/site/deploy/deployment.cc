@@ -35,6 +35,9 @@ class Deployment {
             FULMAR_TRY(has_advanced, advance(report_.rest));
             goes_on = has_advanced;
         }
+        if (!report_.rest.refusals.empty()) {
+            report_.rest.restarts_due.clear();
+        }
         if (!ending_.empty()) {
             report_.rest.failures.push_back(ending_);
         }
@@ -175,6 +178,11 @@ class Deployment {
         }
         if (!std::exchange(is_shown_, true)) {
             fleet_.show(plan);
+        }
+        const auto check = std::ranges::find(
+            plan.steps, Step::Kind::kCheck, [](const Planned& each) { return each.step.kind; });
+        if (now_.options.is_dry_run && plan.refusals.empty() && check != plan.steps.end()) {
+            return take(*check, false);
         }
         if (next == nullptr || !plan.refusals.empty() || now_.options.is_dry_run || !is_anyone_there()) {
             return false;

@@ -15,13 +15,6 @@ std::string draft_of(const std::filesystem::path& path) {
     return path.parent_path() / ("." + path.filename().string() + ".new");
 }
 
-std::string with_denials(std::string roles, const Denials& peers, bool are_denied) {
-    for (const std::string& peer : peers) {
-        roles = with_denial(roles, peer, are_denied);
-    }
-    return roles;
-}
-
 class Installer {
   public:
     Installer(Machine& machine, const Step& step)
@@ -133,6 +126,14 @@ class Installer {
     Status start(Control how) {
         FULMAR_TRY_VOID(machine_.add_user(step_.service.user));
         FULMAR_TRY_VOID(machine_.control(Control::kReadUnits, ""));
+        // A driver cannot replace the directory that its former user has left.
+        const std::string& dir = step_.service.driver_dir;
+        if (const std::string owner =
+                step_.service.kind == Service::Kind::kGateway ? machine_.owner_of(dir) : "";
+            !owner.empty() && owner != step_.service.user && owner != "root") {
+            FULMAR_TRY_VOID(machine_.control(Control::kStop, unit_));
+            FULMAR_TRY_VOID(machine_.remove(dir));
+        }
         const bool is_new_process = how == Control::kRestart || !machine_.state_of(unit_).is_running;
         FULMAR_TRY_VOID(machine_.control(how, unit_));
         return is_new_process ? machine_.remove(Installed::pin_file(unit_)) : Done{};

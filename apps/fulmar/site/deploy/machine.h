@@ -40,6 +40,8 @@ class Machine {
     /// Returns a file without its bytes, or nothing if the path does not exist. A folder has no hash, and
     /// counts as executable for everybody if its owner and mode are right.
     [[nodiscard]] virtual std::optional<File> look_at(const std::string& path) = 0;
+    /// Returns the name of its user, or an empty text if the path does not exist.
+    [[nodiscard]] virtual std::string owner_of(const std::string& path) = 0;
     /// Returns an empty text if it cannot be read.
     [[nodiscard]] virtual std::string read(const std::string& path) = 0;
     /// Makes a new file, and the folders above it. Everybody may enter those.

@@ -182,7 +182,7 @@ class Planner {
         const bool is_new = !contains(target.found().units, service.unit);
         Planned& planned = plan_.add(now_, target, Step::Kind::kPut,
             is_new || names.empty() ? "install " + service.unit
-                                    : fmt::format("replace {}", fmt::join(names, ", ")),
+                                    : fmt::format("update {}", fmt::join(names, ", ")),
             service.with_only(paths));
         planned.step.paths = paths;
         planned.step.denials = now_.wanted.denials;

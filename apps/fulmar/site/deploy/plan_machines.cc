@@ -9,10 +9,6 @@
 namespace fulmar::site {
 namespace {
 
-bool is_loopback(const std::string& address) {
-    return address.starts_with("127.") || address == "::1";
-}
-
 std::string why_other_generation(const Situation& now, const Target& target) {
     const Generations& had = target.found().generations;
     if (now.wanted.generations.follows(had) || FULMAR_SITE_PLANTED(kLastDeployWins)) {
@@ -130,8 +126,8 @@ void judge_silence(const Situation& now, const Target& target, Plan& plan) {
             target.machine, target.failure));
     } else if (std::ranges::any_of(target.parts, is_needed)) {
         (FULMAR_SITE_PLANTED(kDeadHostHoldsUp) ? plan.refusals : plan.failures)
-            .push_back(fmt::format(
-                "{} is left as it is, and needs another deploy: {}", target.machine, target.failure));
+            .push_back(fmt::format("{} is {}, and needs another deploy: {}", target.machine,
+                target.survey ? "not up to date" : "left as it is", target.failure));
     }
 }
 

@@ -120,8 +120,9 @@ std::string DeployOutput::conclusion(const site::DeployReport& outcome) const {
         return "This was a dry run, so nothing has changed.";
     }
     if (!outcome.rest.refusals.empty()) {
-        return has_only_denied_ ? "It is refused, so nothing but denials was sent."
-                                : "The rest is refused. The steps above were taken.";
+        return changes_.empty()   ? "It is refused, so nothing has changed."
+               : has_only_denied_ ? "It is refused, so nothing but denials was sent."
+                                  : "The rest is refused. The steps above were taken.";
     }
     if (!outcome.passes()) {
         return "It is not complete.";

@@ -35,6 +35,10 @@ class LocalMachine final : public Machine {
 
     std::optional<Words> names_in(const std::string& path) override { return local::names_in(path); }
     std::optional<File> look_at(const std::string& path) override { return reader_.look_at(path); }
+    std::string owner_of(const std::string& path) override {
+        struct stat facts {};
+        return ::lstat(path.c_str(), &facts) == 0 ? name_of_user(facts.st_uid) : "";
+    }
     std::string read(const std::string& path) override { return local::read(path); }
     Status write(const std::string& path, const std::string& bytes, const Access& access) override {
         return local::write(path, bytes, access);

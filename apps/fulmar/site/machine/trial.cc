@@ -1,18 +1,24 @@
 #include "apps/fulmar/site/machine/trial.h"
 
+#include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 #include <fmt/format.h>
+#include <memory>
+#include <netdb.h>
 #include <string>
 #include <string_view>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "apps/fulmar/site/forms.h"
+#include "apps/fulmar/site/hosts.h"
 #include "apps/fulmar/site/machine/local_files.h"
 #include "apps/fulmar/site/machine/program_run.h"
 #include "apps/fulmar/site/machine/users.h"
+#include "drivers/files/descriptor.h"
 
 namespace fulmar::site::local {
 namespace {
@@ -49,6 +55,26 @@ Status copy_item(const Item& item, const std::string& scratch, const auto& write
             !written) {
             return fail(ErrorCode::kStorageSpace, written.error().message);
         }
+    }
+    return Done{};
+}
+
+/// A member's secrets must not stay on a machine where it cannot run.
+Status check_own_address(const Service& member) {
+    const Item& file = member.items.front();
+    const auto settings =
+        read_settings(Format::kToml, file.files.contains("") ? *file.files.at("").content.bytes : "", "");
+    const std::string host = settings ? host_in(settings->text("members." + settings->text("id"))) : "";
+    const addrinfo hints{.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_DGRAM};
+    addrinfo* found = nullptr;
+    if (!member.ports.empty() || ::getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) {
+        return Done{};
+    }
+    const std::unique_ptr<addrinfo, void (*)(addrinfo*)> address(found, ::freeaddrinfo);
+    const drivers::Descriptor socket(::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+    if (::bind(socket.get(), found->ai_addr, found->ai_addrlen) != 0 && errno == EADDRNOTAVAIL) {
+        return fail(ErrorCode::kGeneric, "it does not have the member's address " + host +
+                                             ": give it that address, or install the member on its own host");
     }
     return Done{};
 }
@@ -102,6 +128,7 @@ Status try_out(const Service& service) {
     if (service.kind == Service::Kind::kBackup || service.items.empty()) {
         return Done{};
     }
+    FULMAR_TRY_VOID(service.kind == Service::Kind::kMember ? check_own_address(service) : Done{});
     FULMAR_TRY(scratch, make_scratch());
     Status tried = service.kind == Service::Kind::kReplica ? try_build(service.items.front(), scratch)
                                                            : try_settings(service, scratch);
