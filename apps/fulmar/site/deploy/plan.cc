@@ -42,11 +42,16 @@ class Planner {
         for (const Awaited& awaited : now_.progress.awaited) {
             wait_once_started(awaited);
         }
+        // A removed member that is missing would count against each step that needs a quorum.
+        remove_members(false);
         plan_rejoining(now_, plan_);
         // A member's restart waits for the other hosts' replicas, and starts its own from their files.
         change_replicas();
         restart_members();
-        remove_members();
+        remove_members(true);
+        if (!now_.wanted.copies) {
+            each_machine([this](const Target& target) { remove_former_member(target); });
+        }
         each_machine([this](const Target& target) { remove_unwanted(target); });
         for (const Service::Kind kind : {Service::Kind::kGateway, Service::Kind::kBackup}) {
             each_service(
@@ -404,7 +409,7 @@ class Planner {
         return now_.cluster && now_.cluster->member(member) != nullptr;
     }
 
-    void remove_members() {
+    void remove_members(bool are_present) {
         const Target* const contact = now_.contact();
         for (const std::string& host :
             now_.options.part.empty() && !now_.cluster ? now_.wanted.undenied : Words()) {
@@ -417,7 +422,8 @@ class Planner {
             }
         }
         for (const int id : now_.options.part.empty() ? now_.wanted.removed_members : std::vector<int>()) {
-            if (is_in_cluster(id) && contact != nullptr && !now_.wanted.copies) {
+            if (is_in_cluster(id) && (now_.presence_of(id) == Presence::kPresent) == are_present &&
+                contact != nullptr && !now_.wanted.copies) {
                 Planned& command = plan_.add(now_, *contact, Step::Kind::kRemoveMember,
                     fmt::format("remove member {} from the cluster, which is denied afterwards", id),
                     now_.host_on(*contact)->services.front().with_only({}));
@@ -425,9 +431,6 @@ class Planner {
                 command.needs_look = true;
                 command.waits_for = is_cautious() ? why_replicas_are_needed(id) : "";
             }
-        }
-        if (!now_.wanted.copies) {
-            each_machine([this](const Target& target) { remove_former_member(target); });
         }
     }
 
