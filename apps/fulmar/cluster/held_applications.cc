@@ -76,7 +76,8 @@ Result<std::vector<HeldApplication>> examine_applications(const std::string& dir
     FULMAR_TRY_VOID(read_member_order(storage, survivor, state));
     const std::int64_t log_begin = survivor.log.start_position;
     for (const sequencer::ClaimedApplication& claimed : state.claims().applications()) {
-        HeldApplication& held = applications.emplace_back(HeldApplication{.name = claimed.name});
+        HeldApplication& held = applications.emplace_back(
+            HeldApplication{.name = claimed.name, .active_version = claimed.active_version()});
         for (const sequencer::KeptSnapshot& listed : claimed.snapshots) {
             held.snapshots.push_back({listed, state_of_file(storage, dir, listed)});
         }

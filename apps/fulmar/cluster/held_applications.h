@@ -23,6 +23,7 @@ struct HeldApplication {
     std::vector<HeldSnapshot> snapshots{};
     /// The log lists snapshots of it, but it cannot be rebuilt from this directory.
     bool is_lost = false;
+    std::uint32_t active_version = 0;
 };
 
 /// Returns nothing for a plain cluster, or for one at level 1.

@@ -59,6 +59,7 @@ class Planner {
         }
         each_service(
             [this](const Target& target, const Service& service) { note_rejection(target, service); });
+        note_missing_builds();
         return std::move(plan_);
     }
 
@@ -465,7 +466,7 @@ class Planner {
         const ClusterView::Application* const application =
             now_.cluster ? now_.cluster->application(name) : nullptr;
         if (const std::string refusal = fmt::format(
-                "{} is the active version: switch to another one first, or give the application up with "
+                "{} is the active version: add it again by `fulmar site application`, switch to another one first, or give the application up with "
                 "`fulmar sequencer retire {} --give-up`",
                 build, name);
             application != nullptr && application->active_build == build &&
@@ -502,6 +503,9 @@ class Planner {
                     target.machine, unit, now_.options.command, name));
                 continue;
             }
+            if (kind == Service::Kind::kBackup && empty_successor_of_backup() != nullptr) {
+                continue;
+            }
             // The machine that does not answer may be this one under a misspelt name.
             if (std::ranges::none_of(now_.targets,
                     [&](const Target& other) { return contains(other.parts, name) && !other.answers(); })) {
@@ -520,6 +524,12 @@ class Planner {
 
     void change_client(const Target& target, const Service& client) {
         const UnitState& state = target.facts_of(client).state;
+        if (client.kind == Service::Kind::kBackup && empty_successor_of_backup() == &target) {
+            plan_.failures.push_back(fmt::format(
+                "the backup stays where it is, since {} has no {}: stop it and copy that folder, or begin a new backup by `fulmar backup retire {}`; then deploy again",
+                target.machine, client.data_dir, now_.wanted.cluster));
+            return;
+        }
         put(target, client);
         if (client.kind == Service::Kind::kBackup && cannot_continue(target)) {
             if (state.is_running || state.is_enabled) {
@@ -541,6 +551,37 @@ class Planner {
         } else if (state.is_outdated) {
             list_restart(target, client, "an older package");
         }
+    }
+
+    void note_missing_builds() {
+        for (const ClusterView::Application& application :
+            now_.cluster ? std::span(now_.cluster->applications)
+                         : std::span<const ClusterView::Application>()) {
+            const auto is_live = [](const auto& replica) { return replica.second == Work::kLive; };
+            if (now_.wanted.lacks_build(application.active_build) && !application.active_build.empty() &&
+                !application.is_halted && std::ranges::none_of(application.replicas, is_live)) {
+                plan_.failures.push_back(
+                    application.active_build +
+                    " is the active version, and the site has no such build: add it by `fulmar site application`, and deploy again");
+            }
+        }
+    }
+
+    /// The members let only the directory that has a backup so far continue it. Returns the machine that
+    /// lacks it.
+    [[nodiscard]] const Target* empty_successor_of_backup() const {
+        const std::string unit = places_.backup_unit();
+        const auto has_former = [&](const Target& each) {
+            return each.answers() && each.runs(unit) && !contains(each.parts, "backup");
+        };
+        const auto is_empty = [](const Target& each) {
+            return each.answers() && contains(each.parts, "backup") && each.found().backup_history.empty();
+        };
+        const auto successor = std::ranges::find_if(now_.targets, is_empty);
+        const bool is_known = now_.cluster && contains(now_.cluster->backups, now_.wanted.cluster);
+        return is_known && successor != now_.targets.end() && std::ranges::any_of(now_.targets, has_former)
+                   ? &*successor
+                   : nullptr;
     }
 
     void note_rejection(const Target& target, const Service& service) {

@@ -139,6 +139,20 @@ class Placing {
     }
 
     void check_copies() {
+        for (const std::string& build : now_.options.waits ? copies_.log.active_builds : Words()) {
+            if (now_.wanted.lacks_build(build)) {
+                plan_.refusals.push_back(fmt::format(
+                    "{} is active in the restored log, and the site has no such build: add it by `fulmar site application`, or if a newer one can act as it, deploy with --no-wait",
+                    build));
+            }
+        }
+        for (const int id : now_.wanted.removed_members) {
+            if (std::ranges::count(copies_.log.voters, id) > 0) {
+                plan_.refusals.push_back(fmt::format(
+                    "the restored logs give a vote to the removed member {}: remove the folders `restored`, and restore without it",
+                    id));
+            }
+        }
         for (const Host& host : hosts_) {
             if (holding(host) == Holding::kThird && host.first->state != Part::State::kDenied) {
                 plan_.refusals.push_back(third_history(*host.second, *host.first));

@@ -10,6 +10,12 @@ const Part* Wanted::part(const std::string& name) const {
     return found == parts.end() ? nullptr : &*found;
 }
 
+bool Wanted::lacks_build(const std::string& build) const {
+    const std::vector<Service>& services = parts.front().services;
+    return std::ranges::count(services, build.substr(0, build.find('.')), &Service::application) > 0 &&
+           std::ranges::count(services, Places{cluster}.replica_unit(build), &Service::unit) == 0;
+}
+
 Words Target::differing_items(const Service& service) const {
     const auto& digests = facts_of(service).digests;
     Words paths;

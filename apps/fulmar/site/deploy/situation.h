@@ -43,6 +43,8 @@ struct Wanted {
     Words undenied{};  ///< the removed hosts whose certificates still work
 
     [[nodiscard]] const Part* part(const std::string& name) const;
+    /// Returns whether the hosts are to run that build's application, but only other versions of it.
+    [[nodiscard]] bool lacks_build(const std::string& build) const;
 };
 
 struct Target {

@@ -63,6 +63,8 @@ struct LogFacts {
     std::optional<int> member{};
     std::vector<int> voters{};
     std::int64_t term = 0;  ///< the highest that it has promised
+    /// The builds that are active at its end, such as bank.v1. Only a restored copy is read for them.
+    Words active_builds{};
 };
 
 struct UnitState {

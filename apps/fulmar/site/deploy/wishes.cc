@@ -173,7 +173,11 @@ Result<bool> Wishes::learn_membership(const Situation& now) {
         now.options.part.empty() && std::ranges::all_of(now.targets, [](const Target& each) {
             return each.answers() && !each.found().member_id;
         });
-    const bool is_known = now.cluster && !is_restoring;
+    // Until a restore is noted, the old cluster still says who votes.
+    const bool is_known =
+        now.cluster &&
+        (!is_restoring ||
+            (!now.wanted.restore && now.cluster->history != now.wanted.copies->log.histories.back()));
     bool has_changed = false;
     for (Member& member : site_->description().members) {
         const ClusterView::Member* const seen = is_known ? now.cluster->member(member.id) : nullptr;

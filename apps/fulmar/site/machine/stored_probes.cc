@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include <utility>
 
+#include "apps/fulmar/cluster/held_applications.h"
 #include "apps/fulmar/cluster/survivor.h"
 #include "apps/fulmar/site/machine/probes.h"
 #include "backup/manifest.h"
@@ -166,6 +167,11 @@ Result<LogFacts> read_restored_log(const std::string& dir) {
     FULMAR_TRY(names, sorted_entries_of(dir));
     const bool is_unfinished = contains(names, cluster::kUnfinishedRestoreName);
     if (auto facts = examine_log(dir); facts && !is_unfinished) {
+        FULMAR_TRY(survivor, cli::examine_survivor(dir));
+        FULMAR_TRY(applications, cli::examine_applications(dir, survivor));
+        for (const cli::HeldApplication& each : applications) {
+            facts->active_builds.push_back(fmt::format("{}.v{}", each.name, each.active_version));
+        }
         return facts;
     }
     return fail(ErrorCode::kGeneric,
