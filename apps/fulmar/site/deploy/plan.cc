@@ -558,8 +558,8 @@ class Planner {
             now_.cluster ? std::span(now_.cluster->applications)
                          : std::span<const ClusterView::Application>()) {
             const auto is_live = [](const auto& replica) { return replica.second == Work::kLive; };
-            if (now_.wanted.lacks_build(application.active_build) && !application.active_build.empty() &&
-                !application.is_halted && std::ranges::none_of(application.replicas, is_live)) {
+            if (now_.wanted.lacks_build(application.active_build) && !application.is_halted &&
+                std::ranges::none_of(application.replicas, is_live)) {
                 plan_.failures.push_back(
                     application.active_build +
                     " is the active version, and the site has no such build: add it by `fulmar site application`, and deploy again");
