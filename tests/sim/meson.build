@@ -52,11 +52,27 @@ sim_status = static_library('sim_status',
     include_directories: [lib_inc, root_inc],
     dependencies: [sim_deps, cli11_dep, json_dep],
     override_options: lightly_optimized)
+sim_site = static_library('sim_site',
+    'site/cluster.cc', 'site/cluster_changes.cc', 'site/computer.cc', 'site/desk.cc', 'site/desk_draws.cc', 'site/disk.cc',
+    'site/oracle_deploy.cc', 'site/oracle_step.cc', 'site/program.cc', 'site/remembered.cc', 'site/run.cc', 'site/session.cc',
+    'site/systemd.cc', 'site/walk.cc', 'site/walk_faults.cc', 'site/walk_hosts.cc',
+    include_directories: [lib_inc, root_inc],
+    dependencies: site_core_deps,
+    override_options: lightly_optimized)
+# The site's libraries have planted bugs too. These copies get the results of two slow functions from site/remembered.cc.
+sim_planted_site = []
+foreach name : ['site_deploy', 'site_folder']
+    sim_planted_site += static_library('planted_' + name, get_variable(name + '_sources'),
+        cpp_args: ['-DFULMAR_PLANT', '-Dmake_credentials=remembered_credentials', '-Dread_toml_keys=remembered_toml_keys'],
+        include_directories: [lib_inc, root_inc],
+        dependencies: site_core_deps,
+        override_options: lightly_optimized)
+endforeach
 simulate = executable('simulate', 'main.cc', 'plants.cc', 'profiles.cc', 'runner.cc', 'version.cc',
     cpp_args: '-DFULMAR_PLANT',
     link_whole: sim_planted,
-    link_with: [sim_history, sim_inboxes, sim_pauses, sim_profiles, sim_status],
-    dependencies: [sim_world_dep, cluster_services_dep, flags_dep, json_dep],
+    link_with: [sim_history, sim_inboxes, sim_pauses, sim_profiles, sim_status, sim_site, sim_planted_site, embedded_lib],
+    dependencies: [sim_world_dep, cluster_services_dep, flags_dep, site_core_deps],
     override_options: lightly_optimized)
 test('sim planted objects', find_program('python3'),
     args: [files('planted_objects.py'), '--simulator', simulate, '--sources', planted_sources,
@@ -79,15 +95,17 @@ test('sim inboxes', simulate, args: ['--profile', 'inboxes', '--seed', '1', '--c
 test('sim tenants', simulate, args: ['--profile', 'sequencer-sealed', '--seed', '4'], suite: 'sim', timeout: 300)
 test('sim gateways_small', simulate, args: ['--profile', 'gateways-small'], suite: 'sim', timeout: 300)
 test('sim bugs', simulate, args: ['--profile', 'bugs', '--seed', '1', '--count', '16'], suite: 'sim', timeout: 300)
+test('sim site', simulate, args: ['--profile', 'site', '--seed', '1', '--count', '20'], suite: 'sim', timeout: 300)
+test('sim site_plants', simulate, args: ['--profile', 'site', '--check-plants'], suite: 'sim', timeout: 300)
 foreach profile, seeds : {'transport': '12', 'cluster': '2', 'sequencer': '2'}
     test('sim ' + profile + '_sealed', simulate, args: ['--profile', profile + '-sealed', '--seed', '1', '--count', seeds], suite: 'sim', timeout: 300)
 endforeach
 test('sim sealed_plants', simulate, args: ['--profile', 'transport-sealed', '--check-plants'], suite: 'sim', timeout: 300)
 # The same simulator without the planted libraries. It runs the shipped objects, so --plant has no effect on it.
 simulate_shipped = executable('simulate_shipped', objects: simulate.extract_all_objects(recursive: false),
-    link_with: [sim_history, sim_inboxes, sim_pauses, sim_profiles, sim_status],
-    dependencies: [sim_world_dep, cluster_services_dep, flags_dep, quick_link_dep])
-foreach profile : ['transport', 'archive', 'raft', 'log', 'cluster', 'sequencer', 'history', 'together', 'bugs']
+    link_with: [sim_history, sim_inboxes, sim_pauses, sim_profiles, sim_status, sim_site],
+    dependencies: [sim_world_dep, cluster_services_dep, flags_dep, site_core_dep, quick_link_dep])
+foreach profile : ['transport', 'archive', 'raft', 'log', 'cluster', 'sequencer', 'history', 'together', 'bugs', 'site']
     test('sim shipped ' + profile, simulate_shipped, args: ['--profile', profile, '--seed', '1', '--count', '3'],
         suite: ['sim', 'sim-shipped'], timeout: 180)
 endforeach

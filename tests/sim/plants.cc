@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "apps/fulmar/site/plant.h"
+
 namespace fulmar::sim {
 
 namespace {
@@ -266,6 +268,37 @@ static_assert(kTransport.size() + kSealed.size() + kArchive.size() + kRaft.size(
                   static_cast<std::size_t>(Plant::kCount) - 1,
     "one row per plant");
 
+/// A site's plants have the numbers after the others.
+constexpr PlantRow site_row(site::Plant plant, std::string_view name, std::string_view about) {
+    return {static_cast<Plant>(plant), name, about};
+}
+constexpr std::array kSitePlants{
+    site_row(site::Plant::kCopiesPort, "copies-port", "a new host gets another host's DPDK address"),
+    site_row(site::Plant::kLiveBackupMoved, "live-backup-moved",
+        "a backup is moved aside although its history goes on"),
+    site_row(site::Plant::kDeadHostHoldsUp, "dead-host-holds-up",
+        "a machine that does not answer ends the deploy"),
+    site_row(site::Plant::kLastDeployWins, "last-deploy-wins",
+        "an older copy of the folder overwrites a newer one"),
+    site_row(site::Plant::kDenialDropped, "denial-dropped",
+        "a file `roles` is replaced without the machine's own denials"),
+    site_row(
+        site::Plant::kGatewaysShareUser, "gateways-share-user", "all gateways' secrets belong to one group"),
+    site_row(site::Plant::kRestoredLogOpen, "restored-log-open",
+        "a restored log is not given to the member's user"),
+    site_row(site::Plant::kDamageUnseen, "damage-unseen",
+        "a secure-dir that exists counts as sound if its certificate is"),
+    site_row(site::Plant::kRestoreNeedsAll, "restore-needs-all", "a restore waits for a host that is gone"),
+    site_row(site::Plant::kRestartForgotten, "restart-forgotten",
+        "a setting counts as in force once its file is there"),
+    site_row(site::Plant::kPutUnsynced, "put-unsynced", "a file is renamed before it is synced"),
+    site_row(site::Plant::kRestartsAtOnce, "restarts-at-once", "a restart does not wait for the cluster"),
+    site_row(site::Plant::kSecondCopy, "second-copy",
+        "the restored logs stay in the folder after the members have started"),
+    site_row(site::Plant::kOldQuorumLeft, "old-quorum-left",
+        "a restore goes on although the old members that are away have a quorum"),
+};
+
 }  // namespace
 
 std::span<const PlantRow> plants(std::string_view profile) {
@@ -301,6 +334,9 @@ std::span<const PlantRow> plants(std::string_view profile) {
     }
     if (profile == "bugs") {
         return kBugs;
+    }
+    if (profile == "site") {
+        return kSitePlants;
     }
     if (profile == "history") {
         return std::span(kSequencer).last(kOfHistory);

@@ -16,6 +16,7 @@
 #include "tests/sim/pauses/pauses_world.h"
 #include "tests/sim/raft_world.h"
 #include "tests/sim/sequencer/sequencer_world.h"
+#include "tests/sim/site/site_world.h"
 #include "tests/sim/world.h"
 
 namespace fulmar::sim {
@@ -177,6 +178,8 @@ constexpr std::array kProfiles{
         kGatewaysCountNames, run_gateways_world},
     Profile{"gateways-small", "the same with 130 gateways, and more of them than a lowered limit allows",
         kGatewaysCountNames, run_small_gateways_world},
+    Profile{"site", "a site's folder and its deploys, on models of machines that fail", kSiteCountNames,
+        run_site_world},
 };
 
 }  // namespace
