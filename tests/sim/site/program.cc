@@ -60,7 +60,7 @@ class Starter {
         }
         for (const auto& [key, values] : std::map(settings.begin(), settings.end())) {
             const bool is_right = key == "admins" || key == "backup-clients" ||
-                                  (key.starts_with("sequencer.") && key != "sequencer.enabled");
+                                  key == "sequencer.applications" || key.starts_with("sequencer.logins");
             for (const std::string& value : key.starts_with("members") ? Words() : values) {
                 (is_right ? read_.at_reload : read_.at_start)[file] += key + "=" + value + "\n";
             }
