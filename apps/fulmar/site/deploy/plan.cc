@@ -413,7 +413,7 @@ class Planner {
     void remove_members(bool are_present) {
         const Target* const contact = now_.contact();
         for (const std::string& host :
-            now_.options.part.empty() && !now_.cluster ? now_.wanted.undenied : Words()) {
+            are_present&& now_.options.part.empty() && !now_.cluster ? now_.wanted.undenied : Words()) {
             if (now_.options.waits) {
                 plan_.wait(fmt::format("{}, which has to remove {}", kNoLeader, host));
             } else {
