@@ -61,6 +61,11 @@ std::optional<File> Computer::look_at(const std::string& path) {
         has_subject ? run_.subject_of(node->file.content) : ""};
 }
 
+std::string Computer::owner_of(const std::string& path) {
+    const Node* const node = disk.find(path);
+    return node == nullptr ? "" : node->owner.empty() ? "root" : node->owner;
+}
+
 Status Computer::begin_change() {
     if (is_interrupted && is_interrupted()) {
         return fail(ErrorCode::kGeneric, "the connection has ended");

@@ -46,6 +46,7 @@ class Computer final : public Machine {
     }
     std::optional<Words> names_in(const std::string& path) override { return disk.names_in(path); }
     std::optional<File> look_at(const std::string& path) override;
+    std::string owner_of(const std::string& path) override;
     std::string read(const std::string& path) override { return disk.text_of(path); }
     Status write(const std::string& path, const std::string& bytes, const Access& access) override;
     Status write_like(const std::string& path, const std::string& bytes, const std::string& model) override;

@@ -105,18 +105,21 @@ void DeployOracle::check_part(const std::string& part, Computer& computer, const
 /// A machine that the folder does not know is not asked, and a service whose settings are lost is not found.
 void DeployOracle::check_no_other_units() const {
     std::map<std::string, Words> wanted;
-    Words denied;
+    Words kept;
     for (const std::string& part : site_.description().parts()) {
         for (const std::string& machine : machines_asked(part)) {
             std::ranges::copy(units_of(part), std::back_inserter(wanted[cluster_.computer(machine).name]));
         }
-        std::ranges::copy(is_denied(part) ? units_of(part) : Words(), std::back_inserter(denied));
+        // A deploy leaves alone what is denied, and what only a subfolder's own `install` can have brought.
+        const bool stays = is_denied(part) || (site_.description().machines_of(part).empty() &&
+                                                  !site_.folder().has(part + kDeployedFile));
+        std::ranges::copy(stays ? units_of(part) : Words(), std::back_inserter(kept));
     }
     for (const auto& [machine, units] : wanted) {
         Computer& computer = cluster_.computer(machine);
         for (const auto& [name, unit] : computer.systemd.units()) {
             run_.require(
-                !unit.process || contains(units, name) || contains(denied, name) || computer.was_damaged,
+                !unit.process || contains(units, name) || contains(kept, name) || computer.was_damaged,
                 fmt::format("the status is 0, and {} still runs {}", machine, name));
         }
     }
