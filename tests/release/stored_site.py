@@ -6,12 +6,15 @@ import os
 import pathlib
 import shutil
 import time
+import tomllib
 import unittest.mock
 
 from samples import pack
 from surface import NODE, RELEASES
 
 from harness import FULMAR, SystemTest, main, run, udp_ports
+from harness.machines import Machines, write_script
+from harness.site_rig import HOSTS, SMALL_MEMBER, files_in, prepend, write_idle_application
 
 PEER = os.environ['SEQUENCER_PEER']
 SAMPLE = pathlib.Path(RELEASES['725b6284'], 'site.tar.xz')
@@ -108,6 +111,106 @@ class StoredSite(SiteTest):
             self.succeed(FULMAR, 'site', 'rotate-key', self.top / 'plain')
         self.assertEqual(keys(), [new])
         self.succeed(NODE, '--config', self.install('plain/host1') / 'etc/fulmar-node-plain.toml', '--print-config')
+
+
+def meaning_of(path, content):
+    """Comments and the order of keys do not count in a file of settings."""
+    if path.endswith('.toml'):
+        return tomllib.loads(content.decode())
+    if path.endswith('.env'):
+        return {line.replace('"', '') for line in content.decode().splitlines() if not line.startswith('#')}
+    return content
+
+
+class Takeover(SiteTest):
+    def setUp(self):
+        super().setUp()
+        self.unpack()
+
+    def test_the_first_verb_reproduces_every_setting(self):
+        for name in ('prod', 'plain'):
+            with self.subTest(name):
+                site = self.top / name
+                prepend(site / f'host0/etc/fulmar-node-{name}.toml', 'log-mtu = 1024\n')
+                prepend(site / f'teller/etc/fulmard-{name}.teller.toml', 'mtu-length = 1024\n')
+                before = {path: meaning_of(path, content) for path, content in files_in(site).items()}
+                self.succeed(FULMAR, 'site', 'application', site, site / 'host0/programs/counter.v1')
+                after = {path: meaning_of(path, content) for path, content in files_in(site).items()}
+                self.assertEqual([path for path in before if after.get(path) != before[path]], [])
+                described = after['site.toml']
+                self.assertEqual((described['shared-user'], described['member']['0']['settings']['log-mtu']), (True, 1024))
+
+    def test_the_released_scripts_work_until_the_machines_have_the_new_package(self):
+        site = self.top / 'prod'
+        machines = Machines(self, '127.0.0.1', 'desk')
+        machines['127.0.0.1'].get_older_package()
+        self.succeed(FULMAR, 'site', 'gateway', site, 'till')
+        script = (site / 'deploy').read_text()
+        self.assert_refused(machines.attempt(FULMAR, 'site', 'deploy', site), 1, '127.0.0.1', 'works as before')
+        self.assertEqual((site / 'deploy').read_text(), script)
+        self.assertIn('fulmar-node@prod is started', machines.succeed(site / 'deploy'))
+        self.assertIn('fulmard@prod.till is started', machines.succeed(site / 'deploy', 'till', 'desk'))
+        self.assertIn(machines['desk'].path('/etc/fulmar/prod/till.login').read_text(),
+                      machines['127.0.0.1'].path('/etc/fulmar/prod/logins').read_text())
+
+    def test_a_released_script_sends_nothing_if_a_denial_cannot_be_seen(self):
+        self.succeed(FULMAR, 'secure', 'deny', self.top / 'prod', 'teller')
+        for older_or_missing in ('echo "no such verb" >&2; exit 2', 'exit 127'):
+            write_script(self.top / 'fulmar', f'#!/bin/sh\n{older_or_missing}\n')
+            refused = run([self.top / 'prod/deploy'], env={'SSH': 'echo', 'PATH': f'{self.top}:{os.environ["PATH"]}'})
+            self.assert_refused(refused, 1, 'host0 is not sent', 'PATH')
+            self.assertEqual(refused.stdout, '')
+
+    def take_over(self, site, machines):
+        """The released scripts have filled the machines."""
+        def secrets():
+            return {(machine.name, str(path)): path.read_bytes() for machine in machines
+                    for pattern in ('[!.]*.secure/*', '*.login', 'logins', 'members.key')
+                    for path in machine.path(f'/etc/fulmar/{site.name}').glob(pattern)}
+        old_copy = shutil.copytree(site, self.top / 'old copy')
+        before, processes = secrets(), machines.processes()
+        self.assertNotIn('restart', machines.succeed(FULMAR, 'site', 'deploy', site))
+        after = secrets()
+        self.assertEqual([key for key in before if after.get(key) != before[key]], [])
+        self.assertEqual(machines.processes(), processes)
+
+        self.assertIn('exec fulmar site deploy', (site / 'deploy').read_text())
+        files = machines.files()
+        self.assertNotIn('restart', machines.succeed(site / 'deploy'))
+        for part in ('host0', 'teller', 'backup'):
+            refused = machines.attempt(old_copy / 'deploy', part)
+            self.assertEqual(refused.returncode, 1, refused.output())
+            self.assertIn('is of another host or cluster', refused.stderr)
+        self.assertEqual((machines.files(), machines.processes()), (files, processes))
+
+    def test_a_sealed_site_keeps_its_certificates(self):
+        site = self.top / 'prod'
+        machines = Machines(self, '127.0.0.1', 'desk')
+        for words in ([], ['teller', 'desk'], ['backup', 'desk']):
+            machines.succeed(site / 'deploy', *words)
+        self.assertEqual([len(each.processes()) for each in machines], [2, 2])
+        self.take_over(site, machines)
+
+    def test_a_running_site_keeps_its_log(self):
+        site = self.top / 'plain'
+        machines = Machines(self, *HOSTS, 'desk', are_real=True)
+        for host in site.glob('host*'):
+            prepend(host / 'etc/fulmar-node-plain.toml', SMALL_MEMBER)
+            write_idle_application(host / 'programs/counter.v1', 'counter')
+        for words in ([], ['teller', 'desk'], ['backup', 'desk']):
+            machines.succeed(site / 'deploy', *words)
+        whole = FULMAR, 'status', '--cluster', site, '--wait', '--whole', '--timeout', 60
+        machines.succeed(*whole)
+
+        def data():
+            """Programs append to the files, and replace some. The folders stay."""
+            return {str(path): (path.stat().st_ino, path.stat().st_uid) for machine in machines
+                    for path in machine.path('/var/lib/fulmar').glob('*/*') if path.is_dir()}
+        before = data()
+        self.assertEqual(sorted(os.path.basename(path) for path in before), ['current', 'log', 'log', 'log'])
+        self.take_over(site, machines)
+        self.assertEqual(data(), before)
+        machines.succeed(*whole)
 
 
 if __name__ == '__main__':

@@ -1,6 +1,7 @@
 """`fulmar secure` changes a folder of `fulmar init`, or one for a deployment that was made by hand.
 
 tests/readme/guide.py and tests/readme/rounds.py deploy such changes."""
+import functools
 import hashlib
 import json
 import os
@@ -13,6 +14,8 @@ import tomllib
 from harness import FULMAR, SystemTest, await_that, main, run, udp_port
 from harness.certificates import ROLES, Authority, age, openssl, replace
 from harness.cluster_rig import MEMBERS, ClusterTest
+from harness.machines import Machines, write_script
+from harness.site_rig import HOSTS, SMALL_MEMBER, add_settings
 
 DAY = 24 * 3600
 
@@ -45,37 +48,25 @@ class SecureFolder(SystemTest):
         return {str(path.relative_to(self.top)): path.read_bytes() for path in self.top.rglob('*')
                 if path.is_file() and path.name != 'deployed'}
 
+    def contents(self):
+        """Leaves out the list of changes, which only grows."""
+        return {path: content for path, content in self.files().items() if os.path.basename(path) != 'generations'}
+
     def notes(self):
         return '\n'.join(self.secure('status')['notes'])
 
     def settings(self, host):
         return tomllib.loads((self.top / host / 'etc/fulmar-node-My_Orders.toml').read_text())
 
-    def run_script(self, script, *args, **stand_ins):
-        """Each stand-in is the shell command that takes a program's place."""
-        folder = pathlib.Path(tempfile.mkdtemp(dir=self.scratch))
-        for name, command in {'remote': 'true', **stand_ins}.items():
-            (folder / name).write_text(f'#!/bin/sh\n{command}\n')
-            (folder / name).chmod(0o755)
-        return run([script, *args],
-                   env={'SSH': 'remote', 'PATH': f'{folder}:{os.path.dirname(FULMAR)}:{os.environ["PATH"]}'})
+    @functools.cached_property
+    def machines(self):
+        return Machines(self, '10.0.0.10', '10.0.0.11', 'third.example')
+
+    def try_deploy(self, *args):
+        return self.machines.attempt(self.top / 'deploy', *args)
 
     def deploy(self, *args):
-        deployed = self.run_script(self.top / 'deploy', *args)
-        self.assertEqual(deployed.returncode, 0, deployed.output())
-        return deployed.stdout
-
-    def install(self, machine, options=('--no-wait',), **stand_ins):
-        """Installs below the scratch folder. All services count as running, and a restart is only printed."""
-        text = (self.top / machine / 'install').read_text()
-        for start in ('\netc=', '\nunits=', '\nprograms='):
-            text = text.replace(f'{start}/', f'{start}{self.scratch}/{machine}/')
-        script = self.top / machine / 'install-here'
-        script.write_text(text.replace('"/dev/shm/', f'"{self.scratch}/'))
-        script.chmod(0o700)
-        without_owners = f'exec {shutil.which("install")} $(echo "$*" | sed -E "s/(^| )-[og] [a-z]+//g")'
-        return self.run_script(script, *options, id='echo 0', systemctl='true', getent='true',
-                               install=without_owners, **{'fulmar-node': 'true'}, **stand_ins)
+        return self.machines.succeed(self.top / 'deploy', *args)
 
     def assert_repeatable(self, *words):
         self.secure(*words)
@@ -117,13 +108,16 @@ class SecureFolder(SystemTest):
 
     def test_a_host_is_added_with_the_settings_of_the_others(self):
         self.init()
-        file = self.top / 'host0/etc/fulmar-node-My_Orders.toml'
-        edited = 'log-mtu = 1024\n'.join(file.read_text().partition('id = 0\n')[::2])
-        file.write_text(edited.replace('dir = "log"', 'id=0\ndir = "log"'))
+        for number in range(3):
+            file = self.top / f'host{number}/etc/fulmar-node-My_Orders.toml'
+            edited = 'log-mtu = 1024\n'.join(file.read_text().partition(f'id = {number}\n')[::2])
+            own = 'idle = "sleep"\n' if number == 0 else ''
+            file.write_text(edited.replace('dir = "log"', f'id={number}\n{own}dir = "log"'))
         others = [self.settings(f'host{number}') for number in range(3)]
         self.assert_repeatable('add', 'member', '10.0.0.13:21000')
         self.assertEqual([self.settings(f'host{number}') for number in range(3)], others)
         new = self.settings('host3')
+        self.assertNotIn('idle', new)
         self.assertEqual((new['id'], new['log-mtu'], new['http'], len(new['members'])), (3, 1024, '10.0.0.13:21000', 4))
         self.assertEqual((new['driver-settings'], new['secure-dir']), (
             ['receiver-port-range=21100-21199', 'secure-peer=member'], '/etc/fulmar/My_Orders/host3.secure'))
@@ -131,11 +125,12 @@ class SecureFolder(SystemTest):
 
     def test_a_denied_or_removed_driver_stays_out(self):
         self.init('--gateway', 'teller', '--operator', 'ann')
-        clean = self.files()
+        clean = self.contents()
         self.assert_repeatable('deny', 'host1')
-        self.assertIn('host1 is denied, so 10.0.0.11 gets nothing\n== host2 on', self.deploy())
+        self.assertIn('host1 is denied, so 10.0.0.11 gets nothing', self.deploy())
+        self.assertEqual([bool(files) for files in self.machines.files().values()], [True, False, True])
         self.secure('deny', 'host1', '--undo')
-        self.assertEqual(self.files(), clean)
+        self.assertEqual(self.contents(), clean)
 
         self.secure('deny', self.drivers('fingerprint')['teller'])
         self.secure('renew')
@@ -196,9 +191,9 @@ class SecureFolder(SystemTest):
         self.init('--operator', 'night')
         self.secure('deny', 'night')
         self.deploy()
-        before = self.files()
+        before = self.contents()
         self.secure('renew', '--token')
-        changed = {path: content for path, content in self.files().items() if content != before[path]}
+        changed = {path: content for path, content in self.contents().items() if content != before[path]}
         self.assertEqual(set(changed), {path for path in before if path.endswith('/token') and 'night' not in path})
         self.assertEqual(len(set(changed.values())), 1)
         self.assertRegex(self.notes(), ' for host0, host1, host2$')
@@ -223,13 +218,15 @@ class SecureFolder(SystemTest):
     def test_a_change_is_noted_until_it_has_reached_all_machines(self):
         self.init('--gateway', 'teller', '--operator', 'night')
         self.deploy()
+        self.machines.add('one', 'two')
         self.deploy('teller', 'one')
         self.assertEqual(self.notes(), '')
         self.secure('deny', 'night')
         self.assertRegex(self.notes(), 'have not reached all machines.* for host0, host1, host2, teller$')
-        self.assertEqual(self.run_script(self.top / 'deploy', remote='[ "$1" != 10.0.0.11 ]').returncode, 1)
+        with self.machines.away('10.0.0.11', 'one'):
+            self.assertEqual(self.try_deploy().returncode, 1)
         self.deploy('teller', 'two')
-        self.assertRegex(self.notes(), ' for host1, host2, teller$')
+        self.assertRegex(self.notes(), ' for host1, teller$')
         self.deploy()
         self.assertEqual(self.notes(), '')
         with open(self.dir_of('host2') / 'roles', 'a', encoding='ascii') as roles:
@@ -240,11 +237,11 @@ class SecureFolder(SystemTest):
     def test_an_unusable_folder_keeps_a_change_from_no_other(self):
         self.init()
         Authority(self.scratch).write_folder(self.dir_of('host1'), 'host1.member.test', days=-1)
-        deployed = self.run_script(self.top / 'deploy')
-        self.assertIn('host1 is unusable, so 10.0.0.11 gets nothing\n== host2 on', deployed.stdout)
-        self.assertRegex(deployed.stderr, "(?s)this machine's clock says.*not sent: host1;")
-        self.assertEqual((deployed.returncode, [file.parent.name for file in sorted(self.top.glob('*/deployed'))]),
-                         (1, ['host0', 'host2']))
+        deployed = self.try_deploy()
+        self.assertRegex(deployed.stderr, "host1 is unusable, so 10.0.0.11 gets nothing.*this machine's clock says")
+        self.assertEqual([bool(files) for files in self.machines.files().values()], [True, False, True])
+        noted = [file.parent.name for file in sorted(self.top.glob('*/deployed')) if file.read_text()]
+        self.assertEqual((deployed.returncode, noted), (1, ['host0', 'host2']))
 
     def test_unsuitable_certificates_of_members_are_named(self):
         self.init()
@@ -257,16 +254,21 @@ class SecureFolder(SystemTest):
         self.assert_refused(self.attempt('status'), 1, "host2.secure is a member's", 'the role gateway')
 
     def test_a_denied_member_comes_back_without_waiting_for_itself(self):
-        self.init()
+        self.machines = Machines(self, *HOSTS, are_real=True)
+        self.machines.succeed(FULMAR, 'init', 'My_Orders', *HOSTS, '--out', self.top)
+        add_settings(self.top, SMALL_MEMBER)
+        status = FULMAR, 'status', '--cluster', self.top, '--wait', '--timeout', 60
         self.deploy()
-        self.driver('--secure-dir', shutil.copytree(self.dir_of('host1'), f'{self.scratch}/former'),
-                    directory=f'{self.scratch}/fulmar-node-My_Orders')
+        self.machines.succeed(*status, '--whole')
         self.secure('deny', 'host1')
+        self.deploy()
+        await_that(lambda: 'At risk' in self.machines.attempt(*status[:4]).stdout, 'the others go on without it', 60)
+        before = self.machines.processes()
         shutil.rmtree(self.dir_of('host1'))
         self.assertEqual(self.secure('add', 'member', '10.0.0.11')['next'], [f'{self.top}/deploy'])
-        installed = self.install('host1', (), fulmar=f'[ "$1" = status ] || exec {FULMAR} "$@"')
-        self.assertRegex(installed.stdout, 'is restarted\nwaiting until all', installed.output())
-        self.assertEqual(installed.stdout.count('waiting until all'), 1)
+        self.assertNotIn('waiting', self.deploy())
+        self.assertEqual([host for host in HOSTS if self.machines[host].processes() != before[host]], ['10.0.0.11'])
+        self.machines.succeed(*status, '--whole')
 
     def test_a_renewal_restores_a_key_and_a_token(self):
         self.init()
@@ -303,24 +305,24 @@ class SecureFolder(SystemTest):
     def test_a_new_name_restarts_a_driver_and_rejected_files_fail(self):
         self.init('--gateway', 'teller')
         firm = Authority(self.scratch)
-        drivers = {'host0': 'fulmar-node-My_Orders', 'teller': 'fulmard-My_Orders.teller', 'backup': 'backup-driver'}
-        for machine, driver in drivers.items():
-            with self.subTest(machine):
-                firm.write_folder(self.dir_of(machine), 'old.member.test')
-                first = self.driver('--secure-dir', self.dir_of(machine), directory=f'{self.scratch}/{driver}')
-                for _ in range(2):
-                    same = self.install(machine)
-                    self.assertEqual((same.returncode, 'restarted' in same.stdout), (0, False), same.output())
-                firm.write_folder(self.dir_of(machine), 'new.member.test')
-                renamed = self.install(machine)
-                self.assertIn('is restarted', renamed.stdout, renamed.output())
-                if machine != 'backup':
-                    copy = shutil.copytree(self.dir_of(machine), f'{self.scratch}/{machine}.copy')
-                    first.stop()
-                    second = self.driver('--secure-dir', copy, directory=first.dir)
+        machine = self.machines['10.0.0.10']
+        units = {'host0': 'fulmar-node@My_Orders', 'teller': 'fulmard@My_Orders.teller', 'backup': 'fulmar-backup@My_Orders'}
+        for part, unit in units.items():
+            with self.subTest(part):
+                words = ['--no-wait', part] if part == 'host0' else [part, machine.name]
+                processes = []
+                for name in ('old', 'old', 'new'):
+                    firm.write_folder(self.dir_of(part), f'{name}.member.test')
+                    self.deploy(*words)
+                    processes.append(machine.processes()[unit])
+                self.assertEqual([each == processes[0] for each in processes], [True, True, False])
+                if part != 'backup':
+                    copy = shutil.copytree(self.dir_of(part), f'{self.scratch}/{part}.copy')
+                    driver = self.driver('--secure-dir', copy, directory=f'{self.scratch}/{part}.driver')
+                    machine.path('/dev/shm/' + unit.replace('@', '-')).symlink_to(driver.dir)
                     replace(pathlib.Path(copy, 'roles'), b'nonsense\n')
-                    second.await_line('the former file stays in force')
-                    self.assert_refused(self.install(machine), 1, 'has rejected its new files', 'roles')
+                    driver.await_line('the former file stays in force')
+                    self.assert_refused(self.try_deploy(*words), 1, 'has rejected its new files', 'roles')
 
     def test_the_authority_changes_and_a_firms_files_stay(self):
         self.secure('add', 'member', 'one', '--address', '::1')
@@ -366,7 +368,7 @@ class SecureFolder(SystemTest):
 
     def test_rounds_go_one_at_a_time_and_back(self):
         self.init('--plain', '--gateway', 'teller', '--operator', 'ann')
-        plain = self.files()
+        plain = self.contents()
         file = self.top / 'host1/etc/fulmar-node-My_Orders.toml'
         file.write_text(file.read_text().replace('driver-settings = [', 'driver-settings = [  # [ours]\n    '))
         self.assert_refused(self.attempt('round', 'require'), 1, 'take accept first')
@@ -376,13 +378,13 @@ class SecureFolder(SystemTest):
         self.assertEqual({name: content for name, content in self.files().items() if name in plain}, plain)
         for name in ('accept', 'send', 'require'):
             self.secure('round', name)
-            self.deploy()
+            self.deploy('--no-wait')
             status = self.secure('status')
             self.assertEqual((status['round'], len(status['notes']), len(status['drivers'])), (name, name != 'require', 7))
             settings = {path: content for path, content in self.files().items() if path.endswith(('.toml', '.env'))}
             for_older_programs = 'teller/etc/My_Orders/teller.toml'
             self.assertEqual(settings.pop(for_older_programs), plain[for_older_programs])
-            self.assertEqual([content.count(name.encode()) for content in settings.values()], [1] * 7)
+            self.assertEqual([content.count(name.encode()) for content in settings.values()], [1] * 8)
         self.assertEqual(self.drivers('role')['ann'], 'operator')
 
     def test_going_back_says_that_the_members_have_no_key(self):
@@ -403,29 +405,23 @@ class SecureFolder(SystemTest):
         self.init()
         self.secure('deny', 'host0')
         for older_or_missing in ('echo "no such verb" >&2; exit 2', 'exit 127'):
-            refused = self.run_script(self.top / 'deploy', fulmar=older_or_missing)
-            self.assert_refused(refused, 1, 'host0 is not sent', 'PATH')
-            self.assertEqual(refused.stdout, '')
+            write_script(pathlib.Path(self.scratch, 'fulmar'), f'#!/bin/sh\n{older_or_missing}\n')
+            refused = self.machines.attempt(self.top / 'deploy', first_in_path=self.scratch)
+            self.assertNotEqual(refused.returncode, 0)
+            self.assertEqual((refused.stdout, self.machines.logins()), ('', set()))
 
-    def test_gateways_of_an_older_site_do_not_share_a_certificate(self):
+    def test_gateways_of_a_plain_site_do_not_come_to_share_a_certificate(self):
         self.init('--plain', '--gateway', 'teller', '--gateway', 'till')
-        etc = pathlib.Path(self.scratch, 'etc')
-        etc.mkdir()
-        shared = 'fulmard-My_Orders.toml'
+        machine = self.machines['10.0.0.10']
         for name in ('teller', 'till'):
-            (self.top / name / f'etc/fulmard-My_Orders.{name}.toml').unlink()
-            (self.top / name / 'etc' / shared).write_text('# For the gateways of My_Orders.\nterm-buffer-sparse-file = true\n')
-            script = self.top / name / 'install'
-            script.write_text(script.read_text().replace('etc=/etc/fulmar', f'etc={etc}'))
+            self.deploy(name, machine.name)
         self.secure('round', 'accept')
-        shutil.copy(self.top / 'teller/etc' / shared, etc)
-        stand_ins = {'id': 'echo 0', 'systemctl': 'false', 'getent': 'true', 'install': 'exit 77'}
-        self.assertEqual(self.run_script(self.top / 'teller/install', **stand_ins).returncode, 77)
-        self.assert_refused(self.run_script(self.top / 'till/install', **stand_ins), 1, 'certificate of teller',
-                            'remove FOLDER till')
-        for verb in ('remove', 'gateway'):
-            self.assertEqual(run([FULMAR, 'site', verb, self.top, 'till']).returncode, 0)
-        self.assertIn('till.secure', (self.top / 'till/etc/fulmard-My_Orders.till.toml').read_text())
+        self.deploy()
+        for name in ('teller', 'till'):
+            driver = tomllib.loads(machine.path(f'/etc/fulmar/fulmard-My_Orders.{name}.toml').read_text())
+            said = json.loads(machine.shell(f'fulmar secure status --json {driver["secure-dir"]}'))
+            self.assertEqual(said['drivers'][0]['name'], f'{name}.gateway.my-orders')
+            self.assertIn(f'fulmard@My_Orders.{name}', machine.processes())
 
     def test_an_interrupted_step_is_taken_again(self):
         self.init()

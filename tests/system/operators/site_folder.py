@@ -1,6 +1,7 @@
 """`fulmar init` writes a site's folder, `fulmar site` changes it, and both refuse bad input without a trace.
 
 tests/readme/guide.py and `scripts/lab install` run such a folder."""
+import functools
 import json
 import os
 import pathlib
@@ -9,6 +10,7 @@ import tomllib
 import zipapp
 
 from harness import FULMAR, SystemTest, main, run
+from harness.machines import Machines
 
 HOSTS = ['10.0.0.10', '10.0.0.11', 'third.example:21000']
 
@@ -59,8 +61,15 @@ class SiteFolder(SystemTest):
         self.assertEqual((checked.returncode, checked.stderr), (0, ''))
         return tomllib.loads((etc / 'fulmar-node-prod.toml').read_text())
 
-    def deploy(self, *args, ssh='echo'):
-        return run([self.site / 'deploy', *args], env={'SSH': ssh, 'PATH': f'{os.path.dirname(FULMAR)}:{os.environ["PATH"]}'})
+    @functools.cached_property
+    def machines(self):
+        return Machines(self, '10.0.0.10', '10.0.0.11', 'third.example', '10.0.0.20')
+
+    def deploy(self, *args):
+        return self.machines.attempt(self.site / 'deploy', *args)
+
+    def deploy_to_nobody(self, *args):
+        return run([self.site / 'deploy', *args], env={'SSH': 'false', 'PATH': f'{os.path.dirname(FULMAR)}:{os.environ["PATH"]}'})
 
     def test_each_machine_gets_what_it_needs_and_no_other_secret(self):
         deploy = self.make()['next'][0]
@@ -102,10 +111,10 @@ class SiteFolder(SystemTest):
                              ('certificates', 'rotate-key'),
                              ('already', 'application', teller), ('name', 'application', odd),
                              ('identify', 'application', '/bin/true'),
-                             ('unit', 'application', self.bank, '--', '--build', '%h $x')):
+                             ('unit', 'application', self.bank, '--', '--build', 'a\nUser=root')):
             with self.subTest(args):
                 self.assert_refused(self.try_change(*args), 1, words)
-        self.assert_refused(self.deploy('teller', '-oProxyCommand=x'), 1, 'a machine is')
+        self.assert_refused(self.deploy_to_nobody('teller', '-oProxyCommand=x'), 1, 'a machine is')
         self.assertEqual(self.files(), before)
 
     def test_applications_come_and_go(self):
@@ -161,7 +170,10 @@ class SiteFolder(SystemTest):
     def test_no_host_is_left_out(self):
         self.make()
         (self.site / 'host1/machines').write_bytes(b'admin@10.0.0.11')
-        self.assertIn('== host1 on admin@10.0.0.11\n', self.deploy().stdout)
+        deployed = self.deploy()
+        self.assertEqual((deployed.returncode, self.machines.logins()), (0, {'10.0.0.10', 'admin@10.0.0.11', 'third.example'}),
+                         deployed.output())
+        self.assertIn('fulmar-node@prod', self.machines['10.0.0.11'].processes())
         (self.site / 'host1/machines').write_bytes(b'')
         self.assert_refused(self.deploy(), 1, 'host1/machines is empty')
 
@@ -173,9 +185,13 @@ class SiteFolder(SystemTest):
             seen = [look()]
             for _ in range(3):
                 self.change(*verb)
-                self.assertEqual(self.deploy(ssh='false').returncode, 1)
+                self.assertEqual(self.deploy_to_nobody().returncode, 1)
                 self.assert_refused(self.try_change(*verb), 1, 'has not reached all machines')
-                self.assertIn('== teller on 10.0.0.20\n', self.deploy().stdout)
+                self.machines.succeed(self.site / 'deploy')
+                for machine, part, name in (('10.0.0.20', 'teller', 'teller.login'), ('10.0.0.11', 'host1', 'logins'),
+                                            ('third.example', 'host2', 'members.key')):
+                    self.assertEqual(self.machines[machine].path(f'/etc/fulmar/prod/{name}').read_text(),
+                                     (self.site / part / 'etc/prod' / name).read_text())
                 seen.append(look())
             return seen
 
