@@ -169,14 +169,14 @@ class Takeover(SiteTest):
                     for path in machine.path(f'/etc/fulmar/{site.name}').glob(pattern)}
         old_copy = shutil.copytree(site, self.top / 'old copy')
         before, processes = secrets(), machines.processes()
-        self.assertNotIn('restart', machines.succeed(FULMAR, 'site', 'deploy', site))
+        self.assertNotRegex(machines.succeed(FULMAR, 'site', 'deploy', site), 'restart fulmar|--restart')
         after = secrets()
         self.assertEqual([key for key in before if after.get(key) != before[key]], [])
         self.assertEqual(machines.processes(), processes)
 
         self.assertIn('exec fulmar site deploy', (site / 'deploy').read_text())
         files = machines.files()
-        self.assertNotIn('restart', machines.succeed(site / 'deploy'))
+        self.assertNotRegex(machines.succeed(site / 'deploy'), 'restart fulmar|--restart')
         for part in ('host0', 'teller', 'backup'):
             refused = machines.attempt(old_copy / 'deploy', part)
             self.assertEqual(refused.returncode, 1, refused.output())

@@ -114,7 +114,8 @@ class SiteFolder(SystemTest):
                              ('unit', 'application', self.bank, '--', '--build', 'a\nUser=root')):
             with self.subTest(args):
                 self.assert_refused(self.try_change(*args), 1, words)
-        self.assert_refused(self.deploy_to_nobody('teller', '-oProxyCommand=x'), 1, 'a machine is')
+        self.assert_refused(self.deploy_to_nobody('teller', '-oProxyCommand=x'), 2, '-oProxyCommand')
+        self.assert_refused(self.deploy_to_nobody('--', 'teller', '-oProxyCommand=x'), 1, 'a machine is')
         self.assertEqual(self.files(), before)
 
     def test_applications_come_and_go(self):
