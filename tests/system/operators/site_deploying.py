@@ -85,7 +85,7 @@ class Deploying(SiteRig):
         self.deploy()
         before = self.machines.files()
         self.machines[HOST].shell('cd /etc/fulmar/prod; echo > host0.secure/key.pem; chmod 644 logins; rm bank.login')
-        self.deploy()
+        self.deploy('--no-wait')
         self.assertEqual(self.machines.files(), before)
 
     def test_a_secret_is_roots_and_only_its_service_reads_it(self):
