@@ -120,8 +120,8 @@ def supervise(service, notify_path, main_file, first_run):
 
 
 def detach(kept):
-    """Leaves the caller's session and closes its files, so that nobody waits for the service or interrupts it."""
-    os.setsid()
+    """Leaves the caller's process group and closes its files, so that nobody waits for the service or interrupts it."""
+    os.setpgid(0, 0)  # A session of its own would get its own share of the processors, and starve the test.
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     for output in (1, 2):
         os.dup2(os.open('/run/journal', os.O_WRONLY | os.O_APPEND | os.O_CREAT), output)
