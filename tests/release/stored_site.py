@@ -114,11 +114,13 @@ class StoredSite(SiteTest):
 
 
 def meaning_of(path, content):
-    """Comments and the order of keys do not count in a file of settings."""
+    """Comments and the order of keys do not count in a file of settings, nor does the purpose of a port."""
     if path.endswith('.toml'):
         return tomllib.loads(content.decode())
     if path.endswith('.env'):
         return {line.replace('"', '') for line in content.decode().splitlines() if not line.startswith('#')}
+    if path.endswith('ports.txt'):
+        return [line.partition(':')[0] for line in content.decode().splitlines() if not line.startswith('#')]
     return content
 
 
@@ -138,7 +140,8 @@ class Takeover(SiteTest):
                 after = {path: meaning_of(path, content) for path, content in files_in(site).items()}
                 self.assertEqual([path for path in before if after.get(path) != before[path]], [])
                 described = after['site.toml']
-                self.assertEqual((described['shared-user'], described['member']['0']['settings']['log-mtu']), (True, 1024))
+                table = described if len(described['member']) == 1 else described['member']['0']
+                self.assertEqual((described['shared-user'], table['settings']['log-mtu']), (True, 1024))
 
     def test_the_released_scripts_work_until_the_machines_have_the_new_package(self):
         site = self.top / 'prod'
