@@ -74,14 +74,17 @@ Status write_file(const RenderedFile& ours, const LastRendering& last, Folder& f
     return Done{};
 }
 
-/// Returns the file, or its folder below `programs` or `units` if nothing stays in that.
-std::string to_remove_for(const std::string& path, const LastRendering& next) {
-    const std::size_t second = path.find('/', path.find('/') + 1);
-    const std::string top = path.substr(0, second == std::string::npos ? second : path.find('/', second + 1));
-    const auto below = next.hashes.lower_bound(top + "/");
-    const bool stays = path.find("/etc/") == path.find('/') ||
-                       (below != next.hashes.end() && below->first.starts_with(top + "/"));
-    return stays ? path : top;
+/// Returns the file, or the highest folder below `programs` or `units` in which nothing else stays.
+std::string to_remove_for(std::string path, const LastRendering& next) {
+    while (std::ranges::count(path, '/') > 2 && path.find("/etc/") != path.find('/')) {
+        const std::string folder = path.substr(0, path.rfind('/') + 1);
+        if (const auto below = next.hashes.lower_bound(folder);
+            below != next.hashes.end() && below->first.starts_with(folder)) {
+            break;
+        }
+        path.resize(folder.size() - 1);
+    }
+    return path;
 }
 
 }  // namespace

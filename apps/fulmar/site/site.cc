@@ -76,6 +76,7 @@ Site::Site(Folder& folder, Description description)
 Result<Site> Site::create(Folder& folder, Description description) {
     FULMAR_TRY_VOID(check(description));
     Site site(folder, std::move(description));
+    folder.write(kDescriptionFile, filled("site.toml", {{"CLUSTER", site.name()}}));
     folder.write(kLoginsFile, "");
     FULMAR_TRY_VOID(site.site_.is_sealed() ? Done{} : site.draw_members_key());
     return site;

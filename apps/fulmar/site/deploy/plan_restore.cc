@@ -103,11 +103,12 @@ class Placing {
         return contains(copies_.parts, part.name) && part.state == Part::State::kSound;
     }
 
-    /// From then on, another copy would have forgotten what its member has promised.
+    /// From its first election on, another copy would have forgotten what its member has promised.
     [[nodiscard]] bool has_started(const Host& host) const {
         const auto& [part, target] = host;
         return !FULMAR_SITE_PLANTED(kSecondCopy) && holding(host) == Holding::kNew &&
-               (target->runs(part->services.front().unit) || target->found().log.term > copies_.log.term);
+               (target->found().log.term > copies_.log.term ||
+                   (!now_.wanted.is_whole_site && target->runs(part->services.front().unit)));
     }
 
     /// The logs that are replaced lie on one line of histories.
