@@ -3,8 +3,10 @@ that packages are built in. Whoever uses this has mounts of his own, which end w
 import contextlib
 import fcntl
 import glob
+import hashlib
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import tempfile
@@ -78,11 +80,27 @@ def newest(folder):
     return folder
 
 
-class Debian:
-    """A system that forgets what is done to it."""
+def layer(run, release, needs):
+    """A folder with what these dependencies add to a clean system."""
+    path = f'{CACHE}/layer-{release}-{hashlib.sha256(needs.encode()).hexdigest()[:12]}'
+    if not os.path.exists(f'{path}/.complete'):
+        run.say(f'installing packages in {path}')
+        shutil.rmtree(path, ignore_errors=True)
+        with contextlib.closing(Debian(run, release)) as debian:
+            debian.apt('update')
+            debian.apt('satisfy', '--no-install-recommends', shlex.quote(needs))
+            command('cp', '--archive', f'{debian.top}/new', path)
+        open(f'{path}/.complete', 'w').close()
+    return path
 
-    def __init__(self, run, release):
+
+class Debian:
+    """A system that forgets what is done to it. It begins with the packages that satisfy `needs`, a line such as Depends has."""
+
+    def __init__(self, run, release, needs=''):
         base = made(run, release, f'{CACHE}/clean-{release}')
+        if needs:
+            base = f'{layer(run, release, needs)}:{base}'
         self.top = tempfile.mkdtemp(prefix='fulmar-install-')
         self.root = f'{self.top}/root'
         for name in ('root', 'new', 'work'):

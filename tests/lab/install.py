@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The packages of this checkout in a clean Debian, which has neither the checkout nor a compiler: the demo's stream over a lossy
-link, a message by hand, a cluster's member, then programs of one's own against the libraries, Python and Java, and a site of
-three servers. scripts/lab gives this process mounts of its own."""
+link, a message by hand, a cluster's member, then programs of one's own against the libraries, Python and Java, and sites on
+sockets and on cards. scripts/lab gives this process mounts of its own."""
 import contextlib
 import glob
 import os
@@ -12,6 +12,8 @@ import sys
 import lab
 from debian import ROOT, Debian, command, own_release, packages
 from harness.config import config_text
+from install_bypass import play_bypass
+from install_hosts import HOSTS_NEED, hosts_disk
 from install_languages import play_languages
 from install_services import play_services
 from install_site import play_site
@@ -122,10 +124,21 @@ def try_parts(debian, older, step):
     try_sources(debian, step)
 
 
-def try_site(debian, step):
-    debian.apt('update')
-    debian.install('systemd-sysv', 'udev', *(package(debian, name) for name in ('fulmar', 'libfulmar-dev', 'libfulmar-c1')))
-    play_site(debian, step)
+def try_sites(debian, options, step):
+    debian.install(package(debian, 'fulmar'))
+    if options.bank:
+        os.mkdir(f'{debian.root}/root/bank')
+        for program in ('bank', 'teller'):
+            command('strip', '-o', f'{debian.root}/root/bank/{program}', f'{options.bank}/{program}')
+    else:
+        debian.apt('update')
+        debian.install('g++', 'make', 'pkg-config', package(debian, 'libfulmar-dev'), package(debian, 'libfulmar-c1'))
+        step('programs of a site', lambda: debian.do('cd /root; fulmar new bank; make -C bank CXXFLAGS='))
+    with hosts_disk(debian) as disk:
+        if options.only in (None, 'site'):
+            play_site(disk, step)
+        if options.only in (None, 'cards'):
+            play_bypass(disk, step)
 
 
 def play(run):
@@ -144,8 +157,8 @@ def play(run):
     folder = run.options.packages or packages(run, run.options.release)
 
     @contextlib.contextmanager
-    def clean():
-        with contextlib.closing(Debian(run, run.options.release)) as debian:
+    def clean(needs=''):
+        with contextlib.closing(Debian(run, run.options.release, needs)) as debian:
             shutil.copytree(folder, f'{debian.root}/packages')
             yield debian
 
@@ -155,9 +168,10 @@ def play(run):
     if run.options.only in (None, 'languages'):
         with clean() as packaged, clean() as bare:
             play_languages(packaged, bare, step)
-    if run.options.only in (None, 'site'):
-        with clean() as debian:
-            try_site(debian, step)
+    if run.options.only in (None, 'site', 'cards'):
+        depends = command('dpkg-deb', '--field', glob.glob(f'{folder}/fulmar_*.deb')[0], 'Depends').strip()
+        with clean(f'{HOSTS_NEED}, {depends}') as debian:
+            try_sites(debian, run.options, step)
     return {'lab': 'install', 'release': run.options.release, 'passed': results, 'pass': True}
 
 
@@ -170,6 +184,8 @@ if __name__ == '__main__':
     arguments.add_argument('--packages', metavar='DIR', help='take what scripts/package made there')
     arguments.add_argument('--older', metavar='FILE', help='upgrade this package of an older build; else the same one with a '
                                                            'lower version')
-    arguments.add_argument('--only', choices=['parts', 'languages', 'site'],
-                           help='languages: Python and Java; site: the deployment of `fulmar init`; parts: the rest')
+    arguments.add_argument('--bank', metavar='DIR', help='deploy the programs bank and teller of this folder, such as '
+                                                         'build/apps/examples; else they are built against the packages')
+    arguments.add_argument('--only', choices=['parts', 'languages', 'site', 'cards'],
+                           help='languages: Python and Java; site: `fulmar init` on sockets; cards: with --port; parts: the rest')
     lab.main(arguments, play)

@@ -1,66 +1,93 @@
-"""The deployment of `fulmar init` on three servers with systemd. No file of it is edited.
+"""The deployment of `fulmar init` on three servers with systemd, on kernel sockets. Only the step that changes a setting edits
+a file.
 
-Each installation takes over a minute on emulated processors. So tests/readme/guide.py has the longer procedures."""
+Emulated processors are slow, so tests/readme/guide.py has the longer procedures."""
 import contextlib
-import tempfile
+import os
 
-from server import Server, make_disk
-from vm import install_modules
+from install_hosts import Host, journals_on_failure
 
+# The first server is also the operator's machine. The last one also has the gateways and the backup.
 ADDRESSES = ['10.0.0.10', '10.0.0.11', '10.0.0.12']
-# Emulated processors would hold elections all the time, and take long to fill large buffers. A member reads these from its
-# environment.
-KERNEL_SETTINGS = ' '.join(f'systemd.setenv=FULMAR_NODE_{setting}' for setting in (
-    'ELECTION_TIMEOUT=10s', 'HEARTBEAT_INTERVAL=500ms', 'SESSION_TIMEOUT=60s', 'LOG_TERM_LENGTH=1m', 'SEGMENT_LENGTH=1m'))
-PACKAGES = ('g++', 'make', 'pkg-config', 'kmod', 'iproute2', 'openssh-client', 'openssh-server')
-PREPARE = r'''
-cd /root
-fulmar new bank
-cd bank
-make CXXFLAGS=
-ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519
-cp /root/.ssh/id_ed25519.pub /root/.ssh/authorized_keys
-echo "10.0.0.* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >/root/.ssh/known_hosts
-'''
-JOIN = 'modprobe virtio_net; ip address add %s/24 dev eth0; ip link set eth0 up'
-# The first server is also the operator's machine, and the gateway's. The last one has the backup.
-OPERATOR = '''
-cd /root/bank
-export FULMAR_CLUSTER=$PWD/prod
-settled() { timeout 300 sh -c 'until fulmar sequencer status --timeout 60 | grep "3 live"; do sleep 1; done'; }
-send() { fulmar send --timeout 120 "$1"; }
-'''
-STEPS = (
-    ('site', f'''
-fulmar init prod {" ".join(ADDRESSES)} --application ./bank --gateway teller
+FIRST, LAST = 0, 2
+UNITS = 'fulmar-node@prod fulmar-replica@prod.bank.v1 fulmard@prod.teller fulmard@prod.swap fulmar-backup@prod'
+INIT = f"""
+echo "a rate of 2 %" >rates.txt
+fulmar init prod {" ".join(ADDRESSES)} --application ./bank --with rates.txt --gateway teller --gateway swap
 prod/deploy
-settled
+settled 3
 send "alice 100"
-''', 'alice has 100'),
-    ('gateway and backup of a site', '''
-prod/deploy teller 10.0.0.10
-prod/deploy backup 10.0.0.12
-install teller /usr/local/bin
-runuser -u fulmar -- /usr/local/bin/teller --cluster /etc/fulmar/prod/teller.toml "alice 1"
-''', 'alice has 101'),
-    ("a host's folder on another host", '''
-if prod/host1/install; then exit 1; fi
-''', 'is of another host or cluster'),
-    ('reload on a site', '''
-member=$(systemctl show --property MainPID fulmar-node@prod)
+"""
+# systemd would take a unit whose name ends with .swap for a swap device.
+CLIENTS = f'for part in teller swap backup; do prod/deploy $part {ADDRESSES[LAST]}; done'
+TRADERS = """
+for gateway in teller swap; do useradd --groups fulmar-prod-$gateway trader-$gateway; done
+"""
+TRADE = """
+runuser -u trader-teller -- /usr/local/bin/teller --cluster /etc/fulmar/prod/teller.toml "alice 1"
+runuser -u trader-swap -- fulmar send --cluster /etc/fulmar/prod/swap.toml --timeout 120 "alice 1"
+"""
+# Prints each secret with those who can open it. Services are tried with the user and the groups of their processes.
+READERS = rf"""
+secrets=$(ls -d /etc/fulmar/prod/logins /etc/fulmar/prod/*.login /etc/fulmar/prod/*.secure/key.pem /var/lib/fulmar/*/)
+opens='for secret; do if true <$secret; then echo $secret $0; fi 2>/dev/null; done'
+for unit in {UNITS}; do
+    ids=$(awk '/^Uid/ {{ print "--reuid", $2 }} /^Gid/ {{ print "--regid", $2 }}' /proc/$(pid_of $unit.service)/status)
+    setpriv $ids --init-groups sh -c "$opens" $unit $secrets
+done
+for user in trader-teller trader-swap nobody; do runuser -u $user -- sh -c "$opens" $user $secrets; done
+"""
+OWN_SECRETS = {
+    'fulmar-node@prod': {'logins', 'host2.secure/key.pem', 'fulmar-node-prod/'},
+    'fulmar-replica@prod.bank.v1': {'bank.login', 'fulmar-replica-prod.bank/'},
+    'fulmar-backup@prod': {'backup.login', 'backup.secure/key.pem', 'fulmar-backup-prod/'},
+    **{reader: {f'{gateway}.login', f'{gateway}.secure/key.pem'}
+       for gateway in ('teller', 'swap') for reader in (f'fulmard@prod.{gateway}', f'trader-{gateway}')},
+}
+SANDBOX = """
+replica=$(pid_of fulmar-replica@prod.bank.v1)
+inside() { nsenter --target $replica --mount --wd setpriv --reuid fulmar-prod-bank --regid fulmar --init-groups "$@"; }
+grep -E '^(CapBnd|NoNewPrivs)' /proc/$replica/status
+install -d -m 777 /srv/open
+touch /tmp/outside
+fails inside touch /srv/open/file
+fails inside ls /tmp/outside
+fails inside touch rates.txt
+inside touch /var/lib/fulmar/fulmar-replica-prod.bank/file
+inside cat rates.txt
+"""
+BACKUP = """
+timeout 300 sh -c 'until fulmar backup verify /var/lib/fulmar/fulmar-backup-prod/current; do sleep 1; done'
+"""
+RELOAD = """
+member=$(pid_of fulmar-node@prod)
 systemctl reload fulmar-node@prod
 until journalctl --unit fulmar-node@prod | grep "reloaded clients"; do sleep 1; done
-test "$member" = "$(systemctl show --property MainPID fulmar-node@prod)"
-''', 'reloaded clients'),
-    ('halt on a site', '''
-replica=$(systemctl show --property MainPID fulmar-replica@prod.bank.v1)
-fulmar sequencer halt bank --timeout 120
-fulmar cluster shutdown 1 --timeout 120
-until [ "$(ssh 10.0.0.11 systemctl is-active fulmar-node@prod)" = inactive ]; do sleep 1; done
-test "$replica" = "$(systemctl show --property MainPID fulmar-replica@prod.bank.v1)"
-fulmar sequencer status --timeout 120
-systemctl is-enabled fulmar-node@prod fulmar-replica@prod.bank.v1 fulmard@prod.teller
-''', 'gone, halted'))
+test "$member" = "$(pid_of fulmar-node@prod)"
+"""
+SETTING = r"""
+member=$(pid_of fulmar-node@prod)
+sed -i '/^\[settings\]/a max-sessions = 100' prod/site.toml
+prod/deploy
+test "$member" = "$(pid_of fulmar-node@prod)"
+"""
+RESTART = """
+member=$(pid_of fulmar-node@prod)
+prod/deploy --restart
+test "$member" != "$(pid_of fulmar-node@prod)"
+"""
+RETURN = f"""
+for unit in {UNITS}; do timeout 300 sh -c "until systemctl is-active $unit.service; do sleep 1; done"; done
+"""
+HALT = f"""
+replica=$(pid_of fulmar-replica@prod.bank.v1)
+fulmar sequencer halt bank --cluster prod --timeout 120
+fulmar cluster shutdown 1 --cluster prod --timeout 120
+until [ "$(ssh {ADDRESSES[1]} systemctl is-active fulmar-node@prod)" = inactive ]; do sleep 1; done
+test "$replica" = "$(pid_of fulmar-replica@prod.bank.v1)"
+fulmar sequencer status --cluster prod --timeout 120
+systemctl is-enabled fulmar-node@prod fulmar-replica@prod.bank.v1
+"""
 
 
 def cable(number, folder):
@@ -75,23 +102,45 @@ def cable(number, folder):
     return words
 
 
-def play_site(debian, step):
-    """debian: has the packages fulmar and libfulmar-dev, and systemd"""
-    debian.install(*PACKAGES)
-    step('programs of a site', lambda: debian.do(PREPARE))
-    with tempfile.TemporaryDirectory(prefix='fulmar-site-') as folder, contextlib.ExitStack() as stack:
-        with debian.files() as root:
-            install_modules(['virtio_net'], root)
-            make_disk(root, f'{folder}/disk')
-        servers = []
-        for number, address in enumerate(ADDRESSES):
-            # With -snapshot each machine's writes go to a file of its own.
-            servers.append(stack.enter_context(Server(
-                f'{folder}/disk', ['-snapshot', *cable(number, folder)], f'net.ifnames=0 {KERNEL_SETTINGS}', 2048)))
-            servers[-1].do(JOIN % address)
-        for name, script, *expected in STEPS:
-            try:
-                step(name, lambda script=script: servers[0].do(OPERATOR + script), *expected)
-            except AssertionError as error:
-                journals = [server.do('journalctl --quiet --output cat --lines 8 --unit "fulmar*"') for server in servers]
-                raise AssertionError(f'{str(error)[-1800:]}\n' + '\n'.join(text[-700:] for text in journals)) from error
+def check_secrets(host):
+    found = {}
+    for line in host.run(READERS).splitlines():
+        secret, reader = line.split()
+        found.setdefault(reader, set()).add(secret.removeprefix('/etc/fulmar/prod/').removeprefix('/var/lib/fulmar/'))
+    assert found == OWN_SECRETS, f'others than their owners can open secrets, or an owner cannot: {found}'
+
+
+def play_steps(hosts, step):
+    def on(number, name, script, *expected):
+        step(name, lambda: hosts[number].run(script), *expected)
+
+    first, last = hosts[FIRST], hosts[LAST]
+    on(FIRST, 'site', INIT, 'alice has 100')
+    on(FIRST, 'gateways and backup of a site', CLIENTS)
+    step('empty second plan', first.check_plan)
+    on(LAST, "gateways' own users", TRADERS + TRADE, 'alice has 101', 'alice has 102')
+    on(LAST, 'backup of a site', BACKUP)
+    step('secrets of a site', lambda: check_secrets(last))
+    on(LAST, "replica's sandbox and data file", SANDBOX, 'CapBnd:\t0000000000000000', 'NoNewPrivs:\t1', 'a rate of 2 %')
+    on(FIRST, "a host's folder on another host", 'fails prod/host1/install', 'is of another host or cluster')
+    on(FIRST, 'reload on a site', RELOAD, 'reloaded clients')
+    on(FIRST, 'changed setting', SETTING, '--restart')
+    step('restarts that are due', lambda: first.check_plan(restarts_due=len(hosts)))
+    on(FIRST, 'restart of a site', RESTART)
+    last.do('sync /etc/passwd /etc/group')  # of the traders
+    last.cut_power()
+    on(LAST, 'services after a power cut', RETURN)
+    on(FIRST, 'site after the power cut', 'settled 3')
+    on(LAST, 'gateways after the power cut', TRADE, 'alice has 103', 'alice has 104')
+    step('empty last plan', first.check_plan)
+    on(FIRST, 'halt on a site', HALT, 'gone, halted')
+
+
+def play_site(disk, step):
+    with contextlib.ExitStack() as stack:
+        hosts = [stack.enter_context(Host(disk, [address], cable(number, os.path.dirname(disk))))
+                 for number, address in enumerate(ADDRESSES)]
+        for host in hosts:
+            host.do('systemctl is-active ssh addresses')
+        with journals_on_failure(hosts):
+            play_steps(hosts, step)

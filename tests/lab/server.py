@@ -35,17 +35,11 @@ def make_disk(root, image):
 class Server:
     """One start of it. The disk keeps what was written, for the next one."""
 
-    def __init__(self, image, devices=(), settings='', memory_mib=4096):
+    def __init__(self, image, devices=(), settings='', memory_mib=4096, cores=2):
         disk = ['-drive', f'file={image},format=raw,if=virtio,cache=unsafe']
         self.machine = Machine([], [*devices, *disk], settings=f'DISK=/dev/vda systemd.show_status=0 {settings}',
-                               memory_mib=memory_mib, cores=2)
-        try:
-            self._read()
-            # Whatever starts by itself has started.
-            self.do('systemctl is-system-running --wait || systemctl --failed --plain')
-        except BaseException:  # also who interrupts us
-            self.machine.close()
-            raise
+                               memory_mib=memory_mib, cores=cores)
+        self.is_starting = True
 
     def _read(self):
         line = self.machine.program.readline()
@@ -53,12 +47,22 @@ class Server:
         return json.loads(line)
 
     def do(self, script):
-        """As root."""
+        """As root, once whatever starts by itself has started."""
+        if self.is_starting:
+            self.is_starting = False
+            self._read()
+            self.do('systemctl is-system-running --wait || systemctl --failed --plain')
         self.machine.answer(base64.b64encode(script.encode()).decode())
         answer = self._read()
         said = base64.b64decode(answer['said']).decode(errors='replace')
         assert answer['status'] == 0, f'{script[:300]}: status {answer["status"]}: {said[-3000:]}'
         return said
+
+    def cut_power(self):
+        """It loses what its kernel has not written to the disk, and starts again."""
+        self.machine.ask('set-action', reboot='reset')
+        self.machine.ask('system_reset')
+        self.is_starting = True
 
     def end(self, verb):
         """By `systemctl VERB`."""
