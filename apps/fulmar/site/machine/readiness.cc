@@ -129,18 +129,20 @@ class Inspection {
             faults_.emplace_back("too few hugepages are reserved");
         }
         const std::vector<int> shared = look_at_cpus(cpus_among(service.cpus));
-        // Whoever followed the commands for such a device would lose the machine.
+        // The commands would not help, or would even take ssh away.
         if (!found_.obstacles.empty()) {
             return std::move(found_);
         }
         if (!faults_.empty()) {
             found_.obstacles.push_back(fmt::format("{}{}", fmt::join(faults_, "; "), commands()));
         } else if (!shared.empty()) {
-            found_.advice.push_back(
-                fmt::format("other threads may delay {}, since {} not isolated{}", service.unit,
-                    fmt::format(fmt::runtime(shared.size() == 1 ? "processor {} is" : "processors {} are"),
-                        fmt::join(shared, ",")),
-                    commands()));
+            cards_.clear();  // They are ready.
+            found_.advice.push_back(fmt::format(
+                "other threads may delay {}, since {} not isolated{}, unless you have, and restart it",
+                service.unit,
+                fmt::format(fmt::runtime(shared.size() == 1 ? "processor {} is" : "processors {} are"),
+                    fmt::join(shared, ",")),
+                commands()));
         }
         return std::move(found_);
     }
@@ -165,8 +167,9 @@ class Inspection {
         const auto nic = std::ranges::find(nics, address, &pmd_glue::PciNic::address);
         cards_.push_back(address);
         if (nic == nics.end()) {
-            faults_.push_back(fmt::format("this machine has no card {}, so give `port` one that {} lists",
-                address, pmd_glue::script_path("nic")));
+            found_.obstacles.push_back(
+                fmt::format("this machine has no card {}, so give `port` one that {} lists", address,
+                    pmd_glue::script_path("nic")));
             return;
         }
         found_.needs_root = found_.needs_root || !nic->has_iommu;
@@ -183,7 +186,7 @@ class Inspection {
         Words addresses = addresses_on(name);
         std::erase_if(addresses, [](const std::string& each) { return each.starts_with("fe80:"); });
         if (::if_nametoindex(name.c_str()) == 0) {
-            faults_.push_back(
+            found_.obstacles.push_back(
                 "this machine has no interface " + name + ", so give `port` one that ip link lists");
         } else if (carries_ssh(name)) {
             refuse_for_ssh("the interface " + name);
@@ -204,7 +207,8 @@ class Inspection {
         std::vector<int> shared;
         for (const int cpu : wanted) {
             if (!online.empty() && !online.contains(cpu)) {
-                faults_.push_back(fmt::format("this machine has no processor {}, so correct `cpus`", cpu));
+                found_.obstacles.push_back(
+                    fmt::format("this machine has no processor {}, so correct `cpus`", cpu));
             } else if (!isolated.contains(cpu)) {
                 shared.push_back(cpu);
             }
