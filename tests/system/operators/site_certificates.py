@@ -10,6 +10,11 @@ from harness import FULMAR, SystemTest, await_that, limit, main, run
 from harness.certificates import Authority, openssl, replace
 
 
+def notes_on_certificates(status):
+    """These tests deploy nothing, which one note says."""
+    return [note for note in status['notes'] if 'have not reached all machines' not in note]
+
+
 class SiteCertificates(SystemTest):
     def setUp(self):
         super().setUp()
@@ -52,7 +57,7 @@ class SiteCertificates(SystemTest):
                     'IP:192.0.3.7': False, 'IP:fd00::1': False}
         self.assertEqual({name: self.is_accepted(name) for name in expected}, expected)
         status = self.secure('status')
-        self.assertEqual(status['notes'], [])
+        self.assertEqual(notes_on_certificates(status), [])
         self.assertLess({'example.net', 'member.com', '172.16.0.0/12'}, set(status['authority_signs_for']))
 
     def test_a_host_outside_needs_a_rotation(self):
@@ -84,7 +89,7 @@ class SiteCertificates(SystemTest):
         (host / 'page-key.pem').write_text('damaged')
         self.assertIn('lacks the name one.example.net', ' '.join(self.secure('status')['notes']))
         self.secure('add', 'reader', 'bob')
-        self.assertEqual(self.secure('status')['notes'], [])
+        self.assertEqual(notes_on_certificates(self.secure('status')), [])
         Authority(self.scratch).write_folder(host, 'host0.member.test')
         self.secure('add', 'reader', 'eve')
         self.assertEqual(list(host.glob('page-*')), [])

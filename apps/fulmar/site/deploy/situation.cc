@@ -13,7 +13,7 @@ const Part* Wanted::part(const std::string& name) const {
 bool Wanted::lacks_build(const std::string& build) const {
     const std::vector<Service>& services = parts.front().services;
     // An application that has not run yet has the version 0.
-    return !build.ends_with(".v0") &&
+    return !build.empty() && !build.ends_with(".v0") &&
            std::ranges::count(services, build.substr(0, build.find('.')), &Service::application) > 0 &&
            std::ranges::count(services, Places{cluster}.replica_unit(build), &Service::unit) == 0;
 }
