@@ -1,5 +1,4 @@
-"""The deployment of `fulmar init` on three servers with systemd, on kernel sockets. Only the step that changes a setting edits
-a file.
+"""The deployment of `fulmar init` on servers with systemd, on kernel sockets. Only the step that changes a setting edits a file.
 
 Emulated processors are slow, so tests/readme/guide.py has the longer procedures."""
 import contextlib
@@ -8,14 +7,15 @@ import os
 from install_hosts import Host, journals_on_failure
 
 # The first server is also the operator's machine. The last one also has the gateways and the backup.
-ADDRESSES = ['10.0.0.10', '10.0.0.11', '10.0.0.12']
-FIRST, LAST = 0, 2
+# Each takes two real processors, or its replica never catches up.
+ADDRESSES = ['10.0.0.10', '10.0.0.11', '10.0.0.12'][:3 if len(os.sched_getaffinity(0)) >= 6 else 1]
+FIRST, LAST = 0, len(ADDRESSES) - 1
 UNITS = 'fulmar-node@prod fulmar-replica@prod.bank.v1 fulmard@prod.teller fulmard@prod.swap fulmar-backup@prod'
 INIT = f"""
 echo "a rate of 2 %" >rates.txt
 fulmar init prod {" ".join(ADDRESSES)} --application ./bank --with rates.txt --gateway teller --gateway swap
 prod/deploy
-settled 3
+settled {len(ADDRESSES)}
 send "alice 100"
 """
 # systemd would take a unit whose name ends with .swap for a swap device.
@@ -38,7 +38,7 @@ done
 for user in trader-teller trader-swap nobody; do runuser -u $user -- sh -c "$opens" $user $secrets; done
 """
 OWN_SECRETS = {
-    'fulmar-node@prod': {'logins', 'host2.secure/key.pem', 'fulmar-node-prod/'},
+    'fulmar-node@prod': {'logins', f'host{LAST}.secure/key.pem', 'fulmar-node-prod/'},
     'fulmar-replica@prod.bank.v1': {'bank.login', 'fulmar-replica-prod.bank/'},
     'fulmar-backup@prod': {'backup.login', 'backup.secure/key.pem', 'fulmar-backup-prod/'},
     **{reader: {f'{gateway}.login', f'{gateway}.secure/key.pem'}
@@ -82,10 +82,10 @@ for unit in {UNITS}; do timeout 300 sh -c "until systemctl is-active $unit.servi
 HALT = f"""
 replica=$(pid_of fulmar-replica@prod.bank.v1)
 fulmar sequencer halt bank --cluster prod --timeout 120
-fulmar cluster shutdown 1 --cluster prod --timeout 120
-until [ "$(ssh {ADDRESSES[1]} systemctl is-active fulmar-node@prod)" = inactive ]; do sleep 1; done
+until fulmar sequencer status --cluster prod --timeout 120 | grep 'gone, halted'; do sleep 1; done
 test "$replica" = "$(pid_of fulmar-replica@prod.bank.v1)"
-fulmar sequencer status --cluster prod --timeout 120
+fulmar cluster shutdown {LAST} --cluster prod --timeout 120
+until [ "$(ssh {ADDRESSES[LAST]} systemctl is-active fulmar-node@prod)" = inactive ]; do sleep 1; done
 systemctl is-enabled fulmar-node@prod fulmar-replica@prod.bank.v1
 """
 
@@ -122,7 +122,8 @@ def play_steps(hosts, step):
     on(LAST, 'backup of a site', BACKUP)
     step('secrets of a site', lambda: check_secrets(last))
     on(LAST, "replica's sandbox and data file", SANDBOX, 'CapBnd:\t0000000000000000', 'NoNewPrivs:\t1', 'a rate of 2 %')
-    on(FIRST, "a host's folder on another host", 'fails prod/host1/install', 'is of another host or cluster')
+    if len(hosts) > 1:
+        on(FIRST, "a host's folder on another host", 'fails prod/host1/install', 'is of another host or cluster')
     on(FIRST, 'reload on a site', RELOAD, 'reloaded clients')
     on(FIRST, 'changed setting', SETTING, '--restart')
     step('restarts that are due', lambda: first.check_plan(restarts_due=len(hosts)))
@@ -130,7 +131,7 @@ def play_steps(hosts, step):
     last.do('sync /etc/passwd /etc/group')  # of the traders
     last.cut_power()
     on(LAST, 'services after a power cut', RETURN)
-    on(FIRST, 'site after the power cut', 'settled 3')
+    on(FIRST, 'site after the power cut', f'settled {len(hosts)}')
     on(LAST, 'gateways after the power cut', TRADE, 'alice has 103', 'alice has 104')
     step('empty last plan', first.check_plan)
     on(FIRST, 'halt on a site', HALT, 'gone, halted')
@@ -138,7 +139,7 @@ def play_steps(hosts, step):
 
 def play_site(disk, step):
     with contextlib.ExitStack() as stack:
-        hosts = [stack.enter_context(Host(disk, [address], cable(number, os.path.dirname(disk))))
+        hosts = [stack.enter_context(Host(disk, [address], cable(number, os.path.dirname(disk)), cores=2))
                  for number, address in enumerate(ADDRESSES)]
         for host in hosts:
             host.do('systemctl is-active ssh addresses')
