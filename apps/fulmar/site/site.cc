@@ -181,7 +181,7 @@ Status Site::check_role(const std::string& owner, const std::string& dir) const 
     }
     return fail(ErrorCode::kGeneric,
         fmt::format(
-            "the certificate of {0} has the role {1}: write that in {2} again, or run `fulmar site remove {3} {0}` and add it anew",
+            "the certificate of {0} has the role {1}: write that in {2} again, or run `fulmar site remove {3} {0}` and add it again",
             owner, link_role_name(*had), folder_->shown(kDescriptionFile),
             config::shell_word(folder_->root().string())));
 }
