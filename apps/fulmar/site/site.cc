@@ -176,7 +176,7 @@ Status Site::check_nothing_vanished() const {
 Status Site::check_role(const std::string& owner, const std::string& dir) const {
     const Keyring ring = keyring();
     const std::optional<LinkRole> had = ring.granted_in(dir);
-    if (!had || had == role_of(owner) || is_host_folder(owner) || !ring.is_own(dir)) {
+    if (!had || is_removing_ || had == role_of(owner) || is_host_folder(owner) || !ring.is_own(dir)) {
         return Done{};
     }
     return fail(ErrorCode::kGeneric,

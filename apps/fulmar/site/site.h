@@ -107,7 +107,8 @@ class Site {
     Generations generations_;
     Words deployed_to_;  // the machines as the last verb has left them
     bool needs_generation_ = false;
-    Words denial_notes_;  // for the next generation
+    bool is_removing_ = false;  // That is the way out of a wrong role, so it waits for no other.
+    Words denial_notes_;        // for the next generation
 };
 
 }  // namespace fulmar::site

@@ -178,6 +178,7 @@ Status Site::remove_builds(const std::string& what) {
 }
 
 Status Site::remove(const std::string& what) {
+    is_removing_ = true;
     if (Member* const member = site_.member_of(what)) {
         return member->is_removed ? Done{} : remove_host(*member);
     }

@@ -165,7 +165,7 @@ class Placing {
                 part.member && (!part.is_learner || std::ranges::count(copies_.log.voters, *part.member) > 0);
             if (is_voter && !contains(copies_.parts, part.name) && !is_gone(*part.member)) {
                 plan_.refusals.push_back(fmt::format(
-                    "{0} votes, and has no folder `restored`: restore all voters in one run, or if it is gone, run `fulmar site remove` for {0}",
+                    "{0} votes, and has no folder `restored`: remove the others, and restore all voters in one run, or if it is gone, run `fulmar site remove` for {0}",
                     part.name));
             }
         }

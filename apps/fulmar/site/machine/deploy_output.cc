@@ -147,7 +147,9 @@ int DeployOutput::finish(const Result<site::DeployReport>& result) {
         }
     }
     if (is_json_) {
-        print_json({{"pass", outcome.passes()}, {"changed", !changes_.empty() || outcome.steps_taken > 0},
+        print_json({{"pass", outcome.passes()},
+            {"changed",
+                (!changes_.empty() && (!is_dry_run_ || rest.refusals.empty())) || outcome.steps_taken > 0},
             {"steps", changes_as_json(changes_)}, {"refusals", rest.refusals}, {"failures", rest.failures},
             {"restarts_due", rest.restarts_due}, {"notes", rest.notes}});
     } else if (result) {
