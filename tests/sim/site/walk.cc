@@ -167,8 +167,30 @@ void Walk::lose_folder() {
     draw_deploy(desk_, {.superseded = run_.chance(0.7) ? last_generations() : Words()});
 }
 
+/// A deploy leaves these decisions to the operator, and two of them need a cluster that runs.
+void Walk::decide() {
+    if (!lost_disks_.empty() || cluster_.orders.empty()) {
+        desk_.mend(cluster_.orders.empty() ? "" : cluster_.orders.back().active_build);
+        (void)Session(run_, cluster_, desk_, {.superseded = last_generations()}).deploy();
+        pass_moments(4);
+    }
+    desk_.change("a verb that changes nothing", [](Site&) { return Status(Done{}); });
+    const Words wanted = desk_.described().backup_machines;
+    for (Computer& computer : cluster_.computers) {
+        const auto is_it = [&](const std::string& machine) {
+            return &cluster_.computer(machine) == &computer;
+        };
+        if (!wanted.empty() && std::ranges::none_of(wanted, is_it) &&
+            computer.state_of(kSite.backup_unit()).is_running) {
+            run_.note("> stop the former backup on " + computer.name);
+            must(computer.control(Control::kStop, kSite.backup_unit()));
+        }
+    }
+}
+
 void Walk::converge() {
     end_faults();
+    decide();
     pass_moments(run_.up_to(4));
     give_commands();
     desk_.mend(cluster_.orders.empty() ? "" : cluster_.orders.back().active_build);

@@ -24,6 +24,7 @@ class Walk {
     void draw_install();
     void use_other_folder();
     void lose_folder();
+    void decide();
     void converge();
 
     // walk_hosts.cc

@@ -82,7 +82,7 @@ void Walk::give_commands() {
         } else if (lost_disks_.erase(member->id) > 0) {
             run_.note(fmt::format("> cluster replace {}", member->id));
             seat->second.disk.reset();
-        } else if (!seat->second.is_voter &&
+        } else if (!seat->second.is_voter && !desk_.has_restored_logs() &&
                    cluster_.presence(*order, member->id) == Cluster::Presence::kPresent && run_.chance(0.6)) {
             run_.note(fmt::format("> cluster promote {}", member->id));
             seat->second.is_voter = true;
@@ -116,7 +116,11 @@ void Walk::draw_restore() {
     std::map<int, std::string> voters;
     for (const Member* member : site.hosts()) {
         desk_.folder.remove(member->folder() + "/restored");
-        if (!member->is_learner || scene <= 1 || voters.empty()) {
+        const auto has_vote = [&](const Order& order) {
+            return std::ranges::count(order.voters(), member->id) > 0;
+        };
+        if (!member->is_learner || std::ranges::any_of(cluster_.orders, has_vote) || scene <= 1 ||
+            voters.empty()) {
             voters[member->id] = member->host.address();
         }
         if (!member->is_learner && run_.chance(scene == 1 ? 0.6 : 0.15)) {

@@ -241,7 +241,19 @@ class Planner {
                 .step.pins = {
                 {pin.unit, pin.process, {pin.fingerprint.start, pin.fingerprint.links, wanted}}};
         }
-        start(target, member, will_be_stopped);
+        // Only a leader can say whether the backup's history goes on.
+        const auto has_backup = [](const Target& each) {
+            return each.answers() && !each.found().backup_history.empty();
+        };
+        const auto is_silent_host = [this](const Target& each) {
+            return !each.answers() && now_.host_on(each) != nullptr;
+        };
+        if (Planned* const starting = start(target, member, will_be_stopped);
+            starting != nullptr && now_.options.part.empty() &&
+            std::ranges::any_of(now_.targets, has_backup) &&
+            std::ranges::none_of(now_.targets, is_silent_host)) {
+            starting->awaits.emplace_back();
+        }
     }
 
     void wait_for(const Awaited& awaited) {
@@ -304,8 +316,11 @@ class Planner {
                 each.is_voter && each.id != member && presence != Presence::kPresent ? 1 : 0, each.id);
         }
         if (counts && !missing.empty() && 2 * (voters - 1 - missing.size()) <= voters) {
-            return fmt::format(
-                "member {} is missing or behind, so the cluster needs member {}", missing.front(), member);
+            return fmt::format("member {} {}, so the cluster needs member {}", missing.front(),
+                now_.presence_of(missing.front()) == Presence::kOtherDisk
+                    ? "waits for `fulmar cluster replace`"
+                    : "is missing or behind",
+                member);
         }
         return why_replicas_are_needed(member);
     }

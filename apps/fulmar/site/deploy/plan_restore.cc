@@ -147,13 +147,6 @@ class Placing {
                     build));
             }
         }
-        for (const int id : now_.wanted.removed_members) {
-            if (std::ranges::count(copies_.log.voters, id) > 0) {
-                plan_.refusals.push_back(fmt::format(
-                    "the restored logs give a vote to the removed member {}: remove the folders `restored`, and restore without it",
-                    id));
-            }
-        }
         for (const Host& host : hosts_) {
             if (holding(host) == Holding::kThird && host.first->state != Part::State::kDenied) {
                 plan_.refusals.push_back(third_history(*host.second, *host.first));
@@ -237,6 +230,14 @@ class Placing {
     Restore restore_;
 };
 
+/// Returns whether a member that had not joined the old cluster yet has a part of its log, and is not heard
+/// for that.
+bool was_catching_up(const Situation& now, const LogFacts& log, int member) {
+    return now.cluster && now.wanted.restore && !log.histories.empty() &&
+           contains(now.wanted.restore->replaces, log.histories.back()) &&
+           now.presence_of(member) == ClusterView::Presence::kAway;
+}
+
 /// The operator has removed the copies before they were all in place.
 void plan_going_back(const Situation& now, const Restore& restore, Plan& plan) {
     for (const Target& target : now.targets) {
@@ -276,7 +277,7 @@ bool plan_restore(const Situation& now, Plan& plan) {
         if (const Holding holding = holding_of(target.found().log, *restore); holding == Holding::kThird) {
             plan.failures.push_back(third_history(target, *host));
             plan.skipped.push_back(target.machine);
-        } else if (holding == Holding::kOld) {
+        } else if (holding == Holding::kOld || was_catching_up(now, target.found().log, *host->member)) {
             plan_stop(now, target, host->services.front(), plan);
             plan_set_aside(now, target, host->services.front(), restore->history, plan);
         }
