@@ -181,7 +181,9 @@ Result<bool> Wishes::learn_membership(const Situation& now) {
     bool has_changed = false;
     for (Member& member : site_->description().members) {
         const ClusterView::Member* const seen = is_known ? now.cluster->member(member.id) : nullptr;
-        const bool is_settled = seen == nullptr || seen->presence == ClusterView::Presence::kPresent;
+        // A member that gets another disk loses its vote for a while.
+        const bool is_settled = seen == nullptr || seen->presence == ClusterView::Presence::kPresent ||
+                                (seen->is_voter && seen->presence != ClusterView::Presence::kOtherDisk);
         if (const bool is_learner = seen == nullptr || !seen->is_voter;
             is_known && is_settled && !member.is_removed && member.is_learner != is_learner) {
             member.is_learner = is_learner;
