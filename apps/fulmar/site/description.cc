@@ -23,6 +23,7 @@ Status check_member(const Member& member, const Description& site) {
     };
     FULMAR_TRY_VOID(check_machine(member.machine()));
     FULMAR_TRY_VOID(parse_cpus(member.cpus));
+    FULMAR_TRY_VOID(member.zone.empty() ? Done{} : drivers::check_name("a zone's name", member.zone));
     if (!member.page.empty()) {
         FULMAR_TRY_VOID(parse_host(member.page));
     }

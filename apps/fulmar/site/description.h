@@ -35,6 +35,10 @@ struct Member {
     std::string to_deny{};
     Settings settings{};
     Settings replicas{};  ///< for each application, a table that changes its cluster file
+    /// A deploy adds a member that has one to the cluster, as a learner.
+    std::string zone{};
+    /// Its replicas write only once it has a vote.
+    bool is_standby = false;
 
     [[nodiscard]] std::string folder() const { return host_folder(id); }
     [[nodiscard]] std::string machine() const { return ssh.empty() ? host.name : ssh; }

@@ -30,6 +30,8 @@ void member_keys(auto& keys, auto& member) {
     keys.key("port", member.port);
     keys.prefix("prefix", member.prefix);
     keys.key("cpus", member.cpus);
+    keys.key("zone", member.zone);
+    keys.key("standby", member.is_standby);
     keys.key("learner", member.is_learner);
     keys.key("removed", member.is_removed);
     keys.key("to-deny", member.to_deny);

@@ -23,8 +23,8 @@ bool is_of_a_member(const Edit& edit) {
 }
 
 bool differs_by_host(const std::string& key) {
-    return contains(
-        {"id", "port", "http", "cpu", "listen", "secure-dir", "members"}, key.substr(0, key.find('.')));
+    return contains({"id", "port", "http", "cpu", "listen", "secure-dir", "members", "zone"},
+        key.substr(0, key.find('.')));
 }
 
 /// A list of members changes with the membership, so only another address is an edit of it.

@@ -1,6 +1,7 @@
 // fulmar init: describes a new site, and writes its folder.
 #include <fmt/format.h>
 #include <memory>
+#include <span>
 
 #include "apps/fulmar/site/executable.h"
 #include "apps/fulmar/site/outcome.h"
@@ -14,6 +15,8 @@ namespace {
 struct InitOptions : FolderOptions {
     std::string name;
     site::Words hosts;
+    site::Words standbys;
+    std::string standby_zone = kStandbyZone;
     site::Words machines;
     site::Member host;  // what all members have alike
     site::Words programs;
@@ -25,12 +28,29 @@ struct InitOptions : FolderOptions {
     bool is_plain = false;
 };
 
+/// Returns none unless --ssh names them all.
+site::Words machines_from(const InitOptions& options, std::size_t first, std::size_t count) {
+    const auto all = std::span(options.machines);
+    const auto own = all.size() < first + count ? all.first(0) : all.subspan(first, count);
+    return {own.begin(), own.end()};
+}
+
+Status add_first_standby(const InitOptions& options, site::Site& made) {
+    site::Member model = options.host;
+    model.zone = options.standby_zone;
+    FULMAR_TRY(members, members_on(options.standbys,
+                            machines_from(options, options.hosts.size(), options.standbys.size()), model));
+    return made.add_standby(std::move(members), kFirstZone);
+}
+
 Result<site::Description> describe_new_site(const InitOptions& options) {
-    FULMAR_TRY(hosts, site::parse_hosts(options.hosts));
-    if (!options.machines.empty() && options.machines.size() != hosts.size()) {
+    FULMAR_TRY(
+        members, members_on(options.hosts, machines_from(options, 0, options.hosts.size()), options.host));
+    if (const std::size_t all = options.hosts.size() + options.standbys.size();
+        !options.machines.empty() && options.machines.size() != all) {
         return fail(ErrorCode::kGeneric,
             fmt::format("--ssh names {} machines for {} hosts: give one for each, with commas between them",
-                options.machines.size(), hosts.size()));
+                options.machines.size(), all));
     }
     if (options.programs.empty() && (options.is_eager || !options.data_files.empty())) {
         return fail(ErrorCode::kGeneric, "--eager and --with are for an application: add --application");
@@ -43,12 +63,7 @@ Result<site::Description> describe_new_site(const InitOptions& options) {
         .round = options.is_plain ? layout::LinkMode::kOff : layout::LinkMode::kRequire,
         .operators = options.operators,
         .readers = options.readers};
-    for (std::size_t id = 0; id < hosts.size(); ++id) {
-        site::Member& member = described.members.emplace_back(options.host);
-        member.id = static_cast<int>(id);
-        member.host = hosts[id];
-        member.ssh = options.machines.empty() ? "" : options.machines[id];
-    }
+    described.members = std::move(members);
     for (const std::string& gateway : options.gateways) {
         described.gateways.push_back({gateway});
     }
@@ -82,6 +97,7 @@ Result<SiteOutcome> init_site(InitOptions& options) {
     drivers::keep_keys_out_of_core_files();
     site::Folder folder(options.dir);
     FULMAR_TRY(made, site::Site::create(folder, described));
+    FULMAR_TRY_VOID(options.standbys.empty() ? Done{} : add_first_standby(options, made));
     FULMAR_TRY(data, site::read_data_files(options.data_files, folder));
     for (const std::string& program : options.programs) {
         FULMAR_TRY(executable, site::read_executable(program, data, folder));
@@ -99,6 +115,23 @@ Result<SiteOutcome> init_site(InitOptions& options) {
 }
 
 }  // namespace
+
+Result<std::vector<site::Member>> members_on(
+    const site::Words& hosts, const site::Words& machines, const site::Member& model) {
+    FULMAR_TRY(parsed, site::parse_hosts(hosts));
+    if (!machines.empty() && machines.size() != parsed.size()) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format("--ssh names {} machines for {} hosts: give one for each, with commas between them",
+                machines.size(), parsed.size()));
+    }
+    std::vector<site::Member> members(parsed.size(), model);
+    for (std::size_t at = 0; at < members.size(); ++at) {
+        members[at].id = static_cast<int>(at);
+        members[at].host = parsed[at];
+        members[at].ssh = machines.empty() ? "" : machines[at];
+    }
+    return members;
+}
 
 void add_host_options(CLI::App& verb, site::Member& host) {
     verb.add_option("--port", host.port,
@@ -135,6 +168,16 @@ Run add_init(CLI::App& app) {
         "where ssh and browsers reach the hosts, if not at their addresses")
         ->delimiter(',');
     add_host_options(*verb, options->host);
+    auto* standby = add_list("--standby", options->standbys, "HOST,...",
+        "1, 3 or 5 hosts in another data centre, which follow without a vote; --ssh names them last")
+                        ->delimiter(',');
+    verb->add_option("--zone", options->host.zone,
+            "the name of the first hosts' data centre; with --standby, it is main by default")
+        ->type_name("NAME");
+    verb->add_option("--standby-zone", options->standby_zone, "the name of the standby's")
+        ->type_name("NAME")
+        ->needs(standby)
+        ->capture_default_str();
     verb->add_flag("--eager", options->is_eager,
         "the leader's replicas answer before a request is committed, which saves one sync");
     verb->add_flag(

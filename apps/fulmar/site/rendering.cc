@@ -256,6 +256,12 @@ class Renderer {
         if (const std::string cpu = cpu_of(member, 0); !cpu.empty()) {
             settings.set("cpu", cpu);
         }
+        if (!member.zone.empty()) {
+            settings.set("zone", member.zone);
+        }
+        if (member.is_standby) {
+            settings.set("may-found", "false");
+        }
         seal(settings, installed(member.folder()));
         // Members found a cluster with all that they list, and the voters learn of the others through the
         // log.
@@ -312,7 +318,8 @@ class Renderer {
         }
         const std::string place = fmt::format("/usr/local/lib/fulmar/{}/{}", name_, own);
         const bool is_folder = !files.contains("");
-        std::string options;
+        std::string options =
+            member.is_standby && !contains(build.options, "--standby") ? " --standby-until-vote" : "";
         for (const std::string& option : build.options) {
             options += " " + unit_word(option);
         }

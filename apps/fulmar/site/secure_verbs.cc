@@ -238,9 +238,9 @@ Result<SiteOutcome> Deployment::add() {
     const LinkRole role = find_link_role(options_.role).value_or(LinkRole::kReader);
     const site::Member& host = options_.host;
     if ((!site_ || role != LinkRole::kMember) &&
-        (!host.ssh.empty() || !host.port.empty() || !host.cpus.empty())) {
+        (!host.ssh.empty() || !host.port.empty() || !host.cpus.empty() || !host.zone.empty())) {
         return fail(ErrorCode::kGeneric,
-            "--ssh, --port and --cpus are for a member of a folder of `fulmar init`: leave them out");
+            "--ssh, --port, --cpus and --zone are for a member of a folder of `fulmar init`: leave them out");
     }
     FULMAR_TRY(outcome, site_ ? add_to_site(role) : add_secure_dir(role));
     outcome.text += role == LinkRole::kTenant ? tenant_advice() : "";
@@ -476,6 +476,8 @@ Run add_secure(CLI::App& app) {
         ->check(
             [](const std::string& text) { return site::is_ip_address(text) ? "" : "it is no IP address"; });
     add_host_options(*adding, options->host);
+    adding->add_option("--zone", options->host.zone, "a member's zone, where the others have one")
+        ->type_name("NAME");
     adding
         ->add_option(
             "--ssh", options->host.ssh, "where ssh and browsers reach a member's host, if not at its address")

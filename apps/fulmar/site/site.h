@@ -61,6 +61,8 @@ class Site {
     /// Returns the id of the member at that address. A new one gets the port and the processors that all
     /// others have, unless it has its own.
     [[nodiscard]] Result<int> add_host(Member member);
+    /// Adds learners in a zone of their own. The members that have none get `first_zone`.
+    [[nodiscard]] Status add_standby(std::vector<Member> members, const std::string& first_zone);
     /// Removes a host, a gateway, a user, a build, or all builds of an application. An application's login
     /// goes with its last build. A removed driver is denied, and a host once it has left the cluster.
     [[nodiscard]] Status remove(const std::string& what);

@@ -97,11 +97,50 @@ Result<int> Site::add_host(Member member) {
         }
     }
     FULMAR_TRY_VOID(inherit_placement(member, site_));
+    for (const Member* other : site_.hosts()) {
+        if (member.zone.empty() && !other->zone.empty()) {
+            return fail(ErrorCode::kGeneric,
+                "the members have zones, such as " + other->zone + ": give the new one's by --zone");
+        }
+        member.is_standby = member.is_standby || (other->is_standby && other->zone == member.zone);
+    }
     member.id = site_.members.back().id + 1;
     member.is_learner = true;
     site_.members.push_back(std::move(member));
     FULMAR_TRY_VOID(check(site_));
     return site_.members.back().id;
+}
+
+Status Site::add_standby(std::vector<Member> members, const std::string& first_zone) {
+    if (has_released_scripts(*folder_)) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format(
+                "this folder's scripts cannot add a zone: first replace them by `fulmar site deploy {}`",
+                config::shell_word(folder_->root().string())));
+    }
+    for (Member& member : site_.members) {
+        member.zone = member.zone.empty() && !member.is_removed ? first_zone : member.zone;
+    }
+    for (const Member& added : members) {
+        for (const Member* other : site_.hosts()) {
+            const bool is_same = other->host.name == added.host.name;
+            if (is_same ? other->zone != added.zone : other->zone == added.zone && !other->is_standby) {
+                return fail(ErrorCode::kGeneric,
+                    fmt::format(
+                        "member {} at {} is in the zone {} already: give the standby its own hosts and its own name",
+                        other->id, other->host.name, other->zone));
+            }
+        }
+    }
+    for (Member& member : members) {
+        member.is_standby = true;
+        FULMAR_TRY_VOID(add_host(std::move(member)));
+    }
+    // A move elects a leader across the line.
+    if (!site_.settings.has("election-timeout")) {
+        site_.settings.set("election-timeout", "500ms");
+    }
+    return Done{};
 }
 
 Status Site::drop_login(const std::string& login) {

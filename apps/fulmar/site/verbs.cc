@@ -21,6 +21,10 @@ struct SiteOptions : FolderOptions {
     bool has_application = false;
     std::string port;
     std::string cpu;
+    // Only a standby has these.
+    site::Words hosts;
+    site::Words machines;
+    site::Member host{.zone = kStandbyZone};
 };
 
 using SiteChange = Result<SiteOutcome> (*)(site::Site& site, const SiteOptions& options);
@@ -104,6 +108,16 @@ Result<SiteOutcome> add_gateway(site::Site& site, const SiteOptions& options) {
             fmt::format("{} {} MACHINE", options.word("deploy"), options.name))};
 }
 
+Result<SiteOutcome> add_standby(site::Site& site, const SiteOptions& options) {
+    FULMAR_TRY(members, members_on(options.hosts, options.machines, options.host));
+    FULMAR_TRY_VOID(site.add_standby(std::move(members), kFirstZone));
+    return SiteOutcome{
+        fmt::format(
+            "The zone {} is to follow without a vote. The other members take their zone and election-timeout by a restart",
+            options.host.zone),
+        {options.word("deploy") + " --restart"}};
+}
+
 Result<SiteOutcome> remove_from_site(site::Site& site, const SiteOptions& options) {
     FULMAR_TRY_VOID(site.remove(options.name));
     return SiteOutcome{
@@ -183,6 +197,19 @@ Run add_site(CLI::App& app) {
             "--port", options->port, "the program's own DPDK port, such as pci:0000:03:00.0,ip=10.0.1.20/24")
         ->type_name("DEVICE");
     gateway->add_option("--cpu", options->cpu, "the processor on which the program spins")->type_name("N");
+    auto* standby =
+        add("standby", "add hosts in another data centre, which follow and can take over", add_standby);
+    standby->add_option("HOST", options->hosts, "1, 3 or 5 addresses or names")->required()->delimiter(',');
+    standby->add_option("--zone", options->host.zone, "their zone; members that have none get the zone main")
+        ->type_name("NAME")
+        ->capture_default_str();
+    standby
+        ->add_option(
+            "--ssh", options->machines, "where ssh and browsers reach the hosts, if not at their addresses")
+        ->type_name("[USER@]HOST,...")
+        ->allow_extra_args(false)
+        ->delimiter(',');
+    add_host_options(*standby, options->host);
     add("remove", "remove an application's build, or remove and deny a host, gateway, operator or reader",
         remove_from_site)
         ->footer(

@@ -11,6 +11,12 @@ Run add_init(CLI::App& app);
 Run add_site(CLI::App& app);
 Run add_secure(CLI::App& app);
 
+inline constexpr const char* kFirstZone = "main";
+inline constexpr const char* kStandbyZone = "standby";
+
+/// Returns a member like `model` for each host. `machines` is empty, or has one for each.
+[[nodiscard]] Result<std::vector<site::Member>> members_on(
+    const site::Words& hosts, const site::Words& machines, const site::Member& model);
 /// Adds --port, --prefix and --cpus.
 void add_host_options(CLI::App& verb, site::Member& host);
 

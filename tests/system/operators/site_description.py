@@ -32,6 +32,31 @@ class Described(SiteRig):
         return [self.settings(member).get(key) for member in range(3)]
 
 
+class Standby(Described):
+    STANDBY = ['10.0.0.30', '10.0.0.31', '10.0.0.32']
+
+    def test_a_zone_is_added_as_learners_with_standby_replicas(self):
+        self.change('site standby', *self.STANDBY, '--zone', 'west')
+        members = [self.settings(member) for member in range(6)]
+        self.assertEqual([each['zone'] for each in members], ['main'] * 3 + ['west'] * 3)
+        self.assertEqual([len(each['members']) for each in members], [3] * 3 + [6] * 3, 'only the voters found the cluster')
+        self.assertEqual([each.get('may-found') for each in members], [None] * 3 + [False] * 3)
+        self.assertEqual({each['election-timeout'] for each in members}, {'500ms'})
+        units = [(self.site / f'host{member}/units/fulmar-replica@prod.bank.v1.service').read_text() for member in range(6)]
+        self.assertEqual(['--standby-until-vote' in unit for unit in units], [False] * 3 + [True] * 3)
+
+    def test_a_zone_needs_its_own_hosts_and_name(self):
+        before = files_in(self.site)
+        self.assert_refused(self.attempt('site standby', HOSTS[0]), 1, 'its own hosts')
+        self.assert_refused(self.attempt('site standby', self.STANDBY[0], '--zone', 'main'), 1, 'its own name')
+        self.assert_refused(self.attempt('site standby', self.STANDBY[0], '--zone', 'a b'), 1, "a zone's name")
+        self.assertEqual(files_in(self.site), before)
+        self.change('site standby', self.STANDBY[0])
+        self.assert_refused(self.attempt('secure add', 'member', self.STANDBY[1]), 1, '--zone')
+        self.change('secure add', 'member', self.STANDBY[1], '--zone', 'standby')
+        self.assertIs(self.described()['member']['4']['standby'], True)
+
+
 class Description(Described):
     def test_comments_survive_the_verbs(self):
         add_settings(self.site, '# Agreed with the network team.\nelection-timeout = "150ms"  # not less\n')

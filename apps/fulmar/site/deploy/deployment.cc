@@ -73,7 +73,7 @@ class Deployment {
         }
         std::ranges::copy_if(names, std::back_inserter(request.names),
             [](const std::string& name) { return !is_ip_address(name); });
-        request.asks_for_log = now_.wanted.copies || now_.wanted.restore;
+        request.asks_for_log = now_.wanted.copies || now_.wanted.restore || now_.needs_log_of(target);
         request.asks_for_rejections = look_ == Look::kLast;
         return request;
     }
@@ -144,6 +144,34 @@ class Deployment {
         }
     }
 
+    /// After a takeover, the old zone may have a leader too.
+    void ask_leaders() {
+        const Target* const contact = now_.contact();
+        const auto is_asked = [&](const Target& each) {
+            const Part* const host = now_.host_on(each);
+            return &each == contact || (each.answers() && host != nullptr && host->has_zone &&
+                                           host->state != Part::State::kDenied && each.found().member.leads);
+        };
+        survey(is_asked, true);
+        now_.cluster.reset();
+        now_.rivals.clear();
+        bool has_two_histories = false;
+        for (const Target& each : now_.targets) {
+            if (const std::optional<ClusterView> view =
+                    each.answers() && is_asked(each) ? each.found().cluster : std::nullopt) {
+                has_two_histories =
+                    has_two_histories || (now_.cluster && now_.cluster->history != view->history);
+                now_.cluster = view;
+                now_.rivals.push_back(each.machine);
+            }
+        }
+        if (has_two_histories) {
+            now_.cluster.reset();
+        } else {
+            now_.rivals.clear();
+        }
+    }
+
     void look(Look depth) {
         look_ = depth;
         const auto is_awaited = [&](const Target& each) {
@@ -152,11 +180,8 @@ class Deployment {
         survey([&](const Target& each) {
             return depth == Look::kLast || now_.host_on(each) != nullptr || is_awaited(each);
         });
-        now_.cluster.reset();
-        if (const Target* const contact = now_.contact()) {
-            survey([&](const Target& each) { return &each == contact; }, true);
-            now_.cluster = contact->answers() ? contact->found().cluster : std::nullopt;
-        }
+        ask_leaders();
+        survey([&](const Target& each) { return now_.needs_log_of(each) && !each.found().log.has_files; });
         std::erase_if(
             now_.progress.awaited, [&](const Awaited& each) { return now_.why_not_yet(each).empty(); });
     }

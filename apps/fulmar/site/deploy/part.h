@@ -28,6 +28,7 @@ struct Part {
     // The description has these.
     Words machines{};
     bool is_learner = false;
+    bool has_zone = false;
     bool was_deployed = false;  ///< Otherwise only its own `install` may have put it somewhere.
 };
 

@@ -24,6 +24,7 @@ class Planner {
 
     Plan plan() && {
         judge_machines(now_, plan_);
+        judge_zones(now_, plan_);
         for (const Target& target : now_.targets) {
             if (target.answers()) {
                 deny(target);
@@ -45,6 +46,7 @@ class Planner {
         // A removed member that is missing would count against each step that needs a quorum.
         remove_members(false);
         plan_rejoining(now_, plan_);
+        plan_joining(now_, plan_);
         // A member's restart waits for the other hosts' replicas, and starts its own from their files.
         change_replicas();
         restart_members();

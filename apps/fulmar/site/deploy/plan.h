@@ -60,6 +60,10 @@ struct Plan {
 void judge_machines(const Situation& now, Plan& plan);
 /// Returns false if the members must not run yet.
 bool plan_restore(const Situation& now, Plan& plan);
+/// Finds the members that a takeover has left behind, which must not run again.
+void judge_zones(const Situation& now, Plan& plan);
+/// Adds the members that have a zone to the cluster, as learners.
+void plan_joining(const Situation& now, Plan& plan);
 /// Takes the members in that a restore has left empty.
 void plan_rejoining(const Situation& now, Plan& plan);
 

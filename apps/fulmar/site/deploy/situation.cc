@@ -57,6 +57,18 @@ const Target* Situation::contact() const {
     return best;
 }
 
+bool Situation::needs_log_of(const Target& target) const {
+    const Part* const host = host_on(target);
+    if (host == nullptr || !host->has_zone || !target.answers()) {
+        return false;
+    }
+    const auto has_stopped_member = [this](const Target& each) {
+        return each.answers() && each.found().member_id && !each.runs(Places{wanted.cluster}.member_unit());
+    };
+    return cluster ? cluster->member(host->member.value_or(0)) == nullptr
+                   : std::ranges::any_of(targets, has_stopped_member);
+}
+
 /// The leader counts on a member for a moment after its end, so the member's own word counts too.
 ClusterView::Presence Situation::presence_of(int member) const {
     using enum ClusterView::Presence;

@@ -93,6 +93,8 @@ struct Situation {
     std::vector<Target> targets;  ///< The members' hosts come first.
     std::optional<ClusterView> cluster;
     Progress progress;
+    /// Leaders of two histories answer on these machines. There is no `cluster` then.
+    Words rivals;
 
     [[nodiscard]] bool is_in_scope(const std::string& part) const {
         return options.part.empty() || options.part == part;
@@ -105,6 +107,8 @@ struct Situation {
     [[nodiscard]] const Target* target_of(int member) const;
     /// Returns a host whose member knows a leader, the leader's own if it can.
     [[nodiscard]] const Target* contact() const;
+    /// Returns whether only its log can tell if a takeover has left the host's member behind.
+    [[nodiscard]] bool needs_log_of(const Target& target) const;
     [[nodiscard]] ClusterView::Presence presence_of(int member) const;
     [[nodiscard]] ClusterView::Work work_of(const Service& replica) const;
     /// Returns an empty text once it has happened.

@@ -88,6 +88,7 @@ Status Wishes::read(Situation& now) {
                     folder_.shown(name), part.name, part.cluster));
         }
         part.machines = site.machines_of(name);
+        part.has_zone = part.member && !site.member_of(name)->zone.empty();
         part.was_deployed = folder_.has(name + kDeployedFile);
         part.is_learner = part.member && site.member_of(name)->is_learner;
         wanted.parts.push_back(std::move(part));
