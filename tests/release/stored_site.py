@@ -216,5 +216,36 @@ class Takeover(SiteTest):
         machines.succeed(*whole)
 
 
+class DescribedSite(SiteTest):
+    """A folder that has site.toml, rendered.json and generations."""
+    SAMPLE = SAMPLE.parents[1] / 'site/described.tar.xz'
+    program = StoredSite.program
+
+    def write_sample(self):
+        """Run this by name to write the sample; see tests/golden/README.md."""
+        self.top.mkdir()
+        site, rates = self.top / 'prod', pathlib.Path(self.scratch, 'rates.txt')
+        rates.write_text('2 %\n')
+        self.succeed(FULMAR, 'init', 'prod', '10.0.0.10', '10.0.0.11', '10.0.0.12', '--standby', '10.0.0.30', '--plain',
+                     '--out', site, '--application', self.program(1), '--with', rates, '--gateway', 'teller', '--operator', 'ops')
+        self.succeed(FULMAR, 'site', 'remove', site, 'host0')
+        prepend(site / 'host1/etc/fulmar-node-prod.toml', 'max-sessions = 100\n')
+        self.SAMPLE.parent.mkdir(exist_ok=True)
+        pack(self.top, self.SAMPLE)
+
+    def test_it_keeps_its_secrets_its_generations_and_its_last_edit(self):
+        shutil.unpack_archive(self.SAMPLE, self.top)
+        site = self.top / 'prod'
+        before = files_in(site)
+        self.succeed(FULMAR, 'secure', 'add', site, 'gateway', 'teller')
+        after = files_in(site)
+        kept = [path for path in before if path.startswith(('secrets/', 'builds/')) or '/etc/' in path]
+        self.assertEqual([meaning_of(path, after[path]) for path in kept], [meaning_of(path, before[path]) for path in kept])
+        self.assertTrue(after['generations'].startswith(before['generations']))
+        described = meaning_of('site.toml', before['site.toml'])
+        described['member']['1']['settings'] = {'max-sessions': 100}
+        self.assertEqual(meaning_of('site.toml', after['site.toml']), described)
+
+
 if __name__ == '__main__':
     main()
