@@ -1,0 +1,29 @@
+/// Lists the replicas that run on a member's driver, so that the leader knows which applications each zone
+/// has.
+/// threads: the member's thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace fulmar::sequencer {
+
+class Leader;
+class OrderState;
+class Retention;
+
+struct PlacedReplica {
+    std::string application;
+    std::string name;
+    std::int32_t member = 0;  ///< the member whose driver it uses
+    bool is_standby = false;
+};
+
+/// Returns the writers and standbys that are live, have caught up and have not diverged. It leaves out those
+/// that use no member's driver, and those of older releases. The list is empty unless this member leads.
+/// retention: null at the first level.
+[[nodiscard]] std::vector<PlacedReplica> placed_replicas(
+    const OrderState& applied, const Leader& leader, const Retention* retention);
+
+}  // namespace fulmar::sequencer
