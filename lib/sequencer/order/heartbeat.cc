@@ -136,21 +136,33 @@ void append_states(const std::optional<StateVote>& vote, std::uint64_t tie, std:
     message.insert(message.end(), tail.begin(), tail.end());
 }
 
+void append_member(std::optional<std::int32_t> member, std::vector<std::byte>& message) {
+    if (member) {
+        const auto tail =
+            encoded<AttendMember>(0, [&](sbe::Encoder<AttendMember>& to) { to.set<"member">(*member); });
+        message.insert(message.end(), tail.begin(), tail.end());
+    }
+}
+
 std::optional<StateVote> vote_in(const sbe::Decoder<AttendStates>& from) {
     const StateVote vote{from.get<"handOver">(), from.get<"votedHash">()};
     return vote.hand_over < 0 ? std::nullopt : std::optional(vote);
 }
 
 /// The tail may begin with an AttendFault.
-void take_states(std::span<const std::byte> tail, BuildReport& build) {
+void take_states(std::span<const std::byte> tail, ReplicaHeartbeat& heartbeat) {
+    BuildReport& build = heartbeat.build;
     const auto fault = sbe::Decoder<AttendFault>::decode(tail);
-    if (const auto from =
-            sbe::Decoder<AttendStates>::decode(tail.subspan(fault ? fault->encoded_length() : 0))) {
+    tail = tail.subspan(fault ? fault->encoded_length() : 0);
+    if (const auto from = sbe::Decoder<AttendStates>::decode(tail)) {
         build.votes = true;
         build.vote = vote_in(*from);
         build.tied_at = from->get<"tie">();
         build.doubts = doubts_in(from->group<"doubts">());
         build.unagreed = doubts_in(from->group<"unagreed">());
+        if (const auto own = sbe::Decoder<AttendMember>::decode(tail.subspan(from->encoded_length()))) {
+            heartbeat.member = own->get<"member">();
+        }
     }
 }
 
@@ -167,14 +179,15 @@ std::optional<ReplicaHeartbeat> decode_hang(std::span<const std::byte> message) 
     return heartbeat.build.fault ? std::optional(heartbeat) : std::nullopt;
 }
 
-void take_repairs(std::span<const std::byte> tail, BuildReport& build) {
+void take_repairs(std::span<const std::byte> tail, ReplicaHeartbeat& heartbeat) {
+    BuildReport& build = heartbeat.build;
     const auto from = sbe::Decoder<AttendRepairs>::decode(tail);
     if (!from) {
         return;
     }
     build.knows_repairs = true;
     take_fault(tail.subspan(from->encoded_length()), build);
-    take_states(tail.subspan(from->encoded_length()), build);
+    take_states(tail.subspan(from->encoded_length()), heartbeat);
     build.checks_snapshots = from->get<"checksSnapshots">() != 0;
     build.is_overruled = from->get<"isOverruled">() != 0;
     build.begun_at = from->get<"begunAt">();
@@ -206,7 +219,7 @@ void take_tail(std::span<const std::byte> tail, ReplicaHeartbeat& heartbeat) {
         heartbeat.history_high = trace->get<"historyHigh">();
         heartbeat.history_low = trace->get<"historyLow">();
         heartbeat.read_until = trace->get<"position">();
-        take_repairs(tail.subspan(trace->encoded_length()), heartbeat.build);
+        take_repairs(tail.subspan(trace->encoded_length()), heartbeat);
     }
 }
 
@@ -265,6 +278,7 @@ std::vector<std::byte> encode_heartbeat(const ReplicaHeartbeat& heartbeat) {
     }
     if (const BuildReport& build = heartbeat.build; build.votes) {
         append_states(build.vote, build.tied_at, build.doubts, build.unagreed, message);
+        append_member(heartbeat.member, message);
     }
     return message;
 }

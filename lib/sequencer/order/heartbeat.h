@@ -111,6 +111,8 @@ struct ReplicaHeartbeat {
     std::uint64_t history_high = 0;
     std::uint64_t history_low = 0;
     std::int64_t read_until = 0;
+    /// The member whose driver the replica uses. It is sent only with BuildReport::votes.
+    std::optional<std::int32_t> member{};
 
     bool operator==(const ReplicaHeartbeat&) const = default;
 };

@@ -97,6 +97,11 @@ struct AttendStates : sbe::Message<AttendSchema, "AttendStates", 14, sbe::Field<
                           sbe::Field<"votedHash", 6, std::uint64_t>, sbe::Field<"tie", 9, std::uint64_t>,
                           AttendDoubts<"doubts", 7>, AttendDoubts<"unagreed", 8>> {};
 
+/// Extends a heartbeat with the member whose driver the replica uses. It follows the AttendStates, and is
+/// left out if that driver has no member.
+struct AttendMember : sbe::Message<AttendSchema, "AttendMember", 15, sbe::Field<"member", 1, std::int32_t>> {
+};
+
 /// Reports a call into the application that hangs. It is a separate request, so that an older leader does not
 /// mistake it for a heartbeat.
 struct HangReport : sbe::Message<AttendSchema, "HangReport", 9, sbe::Field<"instance", 1, std::uint64_t>,

@@ -25,6 +25,16 @@ TEST_CASE("heartbeat: requests and answers come back as they were sent") {
     CHECK_FALSE(decode_heartbeat_answer(bytes));
 }
 
+TEST_CASE("heartbeat: the replica's member follows everything that an older leader reads") {
+    ReplicaHeartbeat told{.name = "engine", .build = {.is_told = true, .knows_repairs = true, .votes = true}};
+    const Bytes without = encode_heartbeat(told);
+    CHECK(decode_heartbeat(without) == told);
+    told.member = 0;
+    const Bytes with = encode_heartbeat(told);
+    CHECK(decode_heartbeat(with) == told);
+    CHECK(std::ranges::equal(std::span(with).first(without.size()), without));
+}
+
 TEST_CASE("heartbeat: the first replica fixes the first place for all") {
     RetentionScene at;
     at.grow(100);
