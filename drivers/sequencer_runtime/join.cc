@@ -50,14 +50,14 @@ Result<std::unique_ptr<Follower>> Follower::join(Client& client, FollowerOptions
 }
 
 Result<std::unique_ptr<Follower>> drivers::join_checked(Client& client, FollowerOptions options,
-    EndReason& reason, std::unique_ptr<sequencer::SnapshotChecker> checker) {
+    EndReason& reason, std::unique_ptr<sequencer::SnapshotChecker> checker, bool awaits_vote) {
     reason = EndReason::kInvalidOptions;
     if (options.canary && !options.snapshots.empty()) {
         return fail(ErrorCode::kGeneric,
             "a canary takes no snapshots, since its state may differ: leave `snapshots` empty");
     }
     options.writes = options.writes && !options.canary;
-    if (options.replica.empty() && (options.writes || options.canary)) {
+    if (options.replica.empty() && (options.writes || options.canary || awaits_vote)) {
         return fail(ErrorCode::kGeneric,
             "replica is empty: give this replica a name that no other replica of its application has");
     }
@@ -76,6 +76,9 @@ Result<std::unique_ptr<Follower>> drivers::join_checked(Client& client, Follower
     options.build = options.build.empty() ? drivers::build_identity() : options.build;
     auto core = std::make_unique<Follower::Core>(client, std::move(options), std::move(snapshots));
     core->check_snapshots_with(std::move(checker));
+    if (awaits_vote) {
+        core->stand_by_until_vote();
+    }
     core->remember_in(drivers::make_event_file(client.dir()));
     return std::make_unique<Follower>(std::move(core));
 }

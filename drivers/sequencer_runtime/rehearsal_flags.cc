@@ -13,7 +13,8 @@ RehearsalFlags::RehearsalFlags(Flags& command, ConnectionFlags& connection) {
             "Replay a member's directory or a backup, and print JSON. The exit status is 0 if all is equal, 1 if not, and 2 if "
             "nothing was compared or the log cannot be read")
         ->type_name("DIR")
-        ->excludes({"--cluster", "--members", "--standby", "--snapshots", "--from-start"});
+        ->excludes(
+            {"--cluster", "--members", "--standby", "--standby-until-vote", "--snapshots", "--from-start"});
     const auto add_index = [&](const std::string& name, std::uint64_t& index, const std::string& help) {
         command.add_option(name, index, help)->type_name("INDEX")->positive()->needs("--replay");
     };
@@ -27,7 +28,7 @@ RehearsalFlags::RehearsalFlags(Flags& command, ConnectionFlags& connection) {
     command
         .add_flag("--canary", is_canary_,
             "Follow the live order, print the differences, and show their number in `fulmar sequencer status`")
-        ->excludes({"--replay", "--standby", "--snapshots", "--start"});
+        ->excludes({"--replay", "--standby", "--standby-until-vote", "--snapshots", "--start"});
     command.add_option("--schema", schema_, "Decode the messages of differences by this SBE schema's XML");
     command.add_option(
         "--tool", replay_.tool, "The `fulmar` that reads the files and the schema (default: that in PATH)");

@@ -86,6 +86,10 @@ void ReplicaFlags::add_role_flags() {
         ->in_range(0, 255);
     command_.add_flag(
         "--standby", is_standby_, "Compute the same, and write nothing before `fulmar sequencer promote`");
+    command_
+        .add_flag("--standby-until-vote", awaits_vote_,
+            "Be a standby while the member whose driver it uses has no vote, and write from then on")
+        ->excludes({"--standby"});
     command_.add_flag("--await-switch", options_.awaits_switch,
         "While another version is active, stay empty until `fulmar sequencer switch` hands over to this one (default with a cluster file)");
     command_.add_flag("--no-await-switch", runs_beside_,
@@ -123,7 +127,7 @@ Result<FollowerOptions> ReplicaFlags::apply(ClientOptions& driver) const {
     options.canary = rehearsal_->is_canary();
     // Released command lines have no cluster file, and keep their meaning (lib/decisions/0105).
     options.awaits_switch = options.awaits_switch || (connection_.file && !runs_beside_ && !options.canary);
-    options.writes = !is_standby_;
+    options.writes = !is_standby_ && !awaits_vote_;
     options.start = start_ == "now" ? FirstIndex::kNow : FirstIndex::kOldest;
     options.snapshot_interval = seconds(interval_s_);
     options.waits_for_cluster = timeout_s_ == 0;

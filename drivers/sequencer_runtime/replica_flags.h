@@ -43,6 +43,7 @@ class ReplicaFlags {
     [[nodiscard]] std::unique_ptr<sequencer::SnapshotChecker> checker() const;
     [[nodiscard]] const RehearsalFlags& rehearsal() const { return *rehearsal_; }
     [[nodiscard]] PollingWishes wishes() const;
+    [[nodiscard]] bool awaits_vote() const { return awaits_vote_; }
     [[nodiscard]] bool is_json() const { return is_json_; }
     /// The exit status after a halt, or nothing if the process must outlive it.
     [[nodiscard]] std::optional<int> halt_status() const;
@@ -69,6 +70,7 @@ class ReplicaFlags {
     bool wants_checks_ = false;
     bool wants_no_checks_ = false;
     bool is_standby_ = false;
+    bool awaits_vote_ = false;
     bool runs_beside_ = false;
     bool is_json_ = false;
 };

@@ -140,7 +140,8 @@ std::optional<int> ReplicaProgram::start(Instant now) {
         return is_connected ? std::nullopt : leave(print_failure(is_connected.error()));
     }
     EndReason refusal = EndReason::kNone;
-    auto follower = join_checked(*client_.get(), std::move(follower_options_), refusal, flags_->checker());
+    auto follower = join_checked(
+        *client_.get(), std::move(follower_options_), refusal, flags_->checker(), flags_->awaits_vote());
     if (!follower) {
         return leave(print_failure(follower.error()));
     }

@@ -33,6 +33,9 @@ struct KnownMembers {
     HistorySurvey survey{};
     /// Learners and leaders that the members in use do not include. They are asked when those fail.
     std::vector<MemberEndpoint> others{};
+    /// The learner whose driver this program uses, or -1. The voters may be in another data centre, so the
+    /// feed, replays and files come from this member while it can give them.
+    std::int32_t own_learner = -1;
 
     /// Adds a member to `others`, unless it is in use. `listed` is the program's own list, which is in use
     /// while `members` is empty.

@@ -293,12 +293,18 @@ bool Visitor::Core::may_ask(const Request& request, std::size_t link) const {
 }
 
 std::optional<std::size_t> Visitor::Core::choose(const Request& request) const {
+    // Another member must not get a transfer only because its link has connected first.
+    if (const auto own = index_of(known_->own_learner);
+        own && options_.is_bulk && links_[*own]->is_connecting(now_) && may_ask(request, *own)) {
+        return std::nullopt;
+    }
     const auto cost = [&](std::size_t index) {
         const bool leads = links_[index]->member_id() == leader_;
         // Long transfers spare the leader.
         const bool is_wrong =
             request.target.kind == VisitTarget::Kind::kLeader ? !leads : leads && options_.is_bulk;
-        return std::tuple(links_[index]->is_silent(), has_left(links_[index]->member_id()), is_wrong,
+        const bool is_far = options_.is_bulk && links_[index]->member_id() != known_->own_learner;
+        return std::tuple(links_[index]->is_silent(), has_left(links_[index]->member_id()), is_wrong, is_far,
             (index + links_.size() - preferred_.value_or(0)) % links_.size());
     };
     std::optional<std::size_t> best;

@@ -103,8 +103,15 @@ void FeedLive::set_feeds(const std::vector<Feed>& feeds) {
     close_unwanted_at_ = {};
 }
 
-/// Marks the feeds of a majority as wanted.
+/// Marks the feeds of a majority as wanted, or the one of keep_to().
 void FeedLive::choose_members() {
+    const auto is_only = [this](const Destination& each) { return each.is_member && each.member == only_; };
+    if (only_ >= 0 && std::ranges::any_of(destinations_, is_only)) {
+        for (Destination& destination : destinations_) {
+            destination.is_wanted = is_only(destination);
+        }
+        return;
+    }
     const auto members =
         static_cast<std::size_t>(std::ranges::count(destinations_, true, &Destination::is_member));
     std::size_t wanted = members / 2 + 1;
@@ -125,6 +132,14 @@ void FeedLive::choose_members() {
         wanted -= destination.is_wanted ? 1 : 0;
     }
     FULMAR_ASSERT(wanted == 0, "the feeds of a majority are wanted");
+}
+
+void FeedLive::keep_to(std::int32_t member) {
+    if (member != only_) {
+        only_ = member;
+        choose_members();
+        close_unwanted_at_ = {};
+    }
 }
 
 void FeedLive::want_all() {

@@ -64,6 +64,8 @@ class FeedLive {
     void spare(std::int32_t member) { single_out(member, -1); }
     /// Always uses this member's feed.
     void prefer(std::int32_t member) { single_out(-1, member); }
+    /// Uses only this member's feed, in place of a majority's. -1 ends that.
+    void keep_to(std::int32_t member);
 
     /// True if data beyond this position has arrived. A reader that cannot advance is then waiting for a gap.
     [[nodiscard]] bool has_gap_after(std::int64_t position);
@@ -105,6 +107,7 @@ class FeedLive {
     std::size_t first_;  // index of the first member that is used; the others follow it
     std::int32_t spared_ = -1;
     std::int32_t preferred_ = -1;
+    std::int32_t only_ = -1;
     Instant close_unwanted_at_ = Instant::never();
     Instant retry_at_{};
     std::int64_t counted_image_ = -1;  ///< correlation id of the image that hwm_id_ belongs to

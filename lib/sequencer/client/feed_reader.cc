@@ -152,6 +152,8 @@ int FeedReader::poll(Instant now, const Handler& handler, int messages_max) {
 
 void FeedReader::poll_visits(Instant now) {
     (void)visitor_.poll(now);
+    live_->keep_to(visitor_.known()->own_learner);
+    replay_->prefer(visitor_.known()->own_learner);
     if (shunned_ != visitor_.known()->survey.shunned()) [[unlikely]] {
         follow_survey();
     }

@@ -66,7 +66,8 @@ std::optional<Duration> FeedReplay::poll(Instant now) {
     const std::optional<Duration> elapsed = check_image(now);
     if (!has_started() && now > resend_at_) {
         if (!current_.sent_at) {
-            current_.member = next_member();  // no member knows this request yet, so any of them may get it
+            // No member knows this request yet, so any of them may get it.
+            current_.member = preferred_member().value_or(next_member());
         }
         send_request(now);
     }
@@ -153,9 +154,9 @@ void FeedReplay::request(std::int64_t position, Instant now) {
     } else {
         send_stop(current_);
     }
-    current_.member = has_delivered_ ? current_.member : next_member();
-    has_delivered_ = false;
     ++attempts_;
+    current_.member = preferred_member().value_or(has_delivered_ ? current_.member : next_member());
+    has_delivered_ = false;
     current_.session_id = -1 - static_cast<std::int32_t>(random_.below(-kReplaySessionIdMin));
     position_ = position;
     current_.sent_at.reset();
@@ -175,6 +176,16 @@ void FeedReplay::learn(std::vector<cluster_client::MemberEndpoint> members) {
 bool FeedReplay::may_ask(const cluster_client::IngressMember& member) const {
     return !log_begin_ || present_.empty() ||
            std::ranges::count(present_, member.id, &cluster_client::MemberEndpoint::member_id) > 0;
+}
+
+std::optional<std::size_t> FeedReplay::preferred_member() const {
+    const auto& members = ingress_->members();
+    for (std::size_t i = 0; i < members.size() && attempts_ <= 1; ++i) {
+        if (members[i]->id == preferred_ && members[i]->is_connected()) {
+            return i;
+        }
+    }
+    return std::nullopt;
 }
 
 /// The next member that is connected.

@@ -36,6 +36,8 @@ class FeedReplay {
     /// Updates the list of members to the cluster's present ones. The members that the reader was configured
     /// with may still be asked.
     void learn(std::vector<cluster_client::MemberEndpoint> members);
+    /// This member gets the first request after any progress. -1 ends that.
+    void prefer(std::int32_t member) { preferred_ = member; }
     /// Why the members refuse this reader, or empty.
     [[nodiscard]] std::string_view refusal() const { return login_ ? login_->refusal() : std::string_view(); }
 
@@ -81,6 +83,7 @@ class FeedReplay {
     };
 
     [[nodiscard]] bool may_ask(const cluster_client::IngressMember& member) const;
+    [[nodiscard]] std::optional<std::size_t> preferred_member() const;
     [[nodiscard]] std::size_t next_member() const;
     [[nodiscard]] Image* image_of(const Request& request);
     [[nodiscard]] Status listen();
@@ -102,6 +105,7 @@ class FeedReplay {
     Instant retry_at_{};
     std::string address_;  // where this process listens for replays
 
+    std::int32_t preferred_ = -1;
     Request current_;
     std::vector<Request> earlier_;  // open requests whose replays have not started
     std::int64_t position_ = 0;

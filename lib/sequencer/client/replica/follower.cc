@@ -78,8 +78,14 @@ Instant Follower::Core::next_due(Instant now) const {
 
 int Follower::Core::start(Instant now) {
     if (!shared_.visitor) {
+        if (awaits_vote_ && !await_member(now)) {
+            return 0;
+        }
         prepare(now);
     }
+    follow_member(now);
+    // The leader hands over only to a writer, so a replica that awaits a switch must know its role already.
+    shared_.writes = shared_.options.writes || (awaits_vote_ && shared_.member.votes());
     for (Hosted& hosted : hosted_) {
         hosted.poll_heartbeat(now, progress());
     }
@@ -97,6 +103,25 @@ int Follower::Core::start(Instant now) {
         watch_cluster();
     }
     return work;
+}
+
+bool Follower::Core::await_member(Instant now) {
+    member_due_ = member_due_.value_or(now + shared_.options.sequencer.connect_timeout);
+    shared_.member.poll(now, shared_.client);
+    if (shared_.client.is_closed()) {
+        shared_.end(sequencer::without_driver(shared_.client));
+    } else if (!shared_.member.id() && now >= *member_due_) {
+        shared_.end({EndReason::kInvalidOptions,
+            "--standby-until-vote needs the driver of one member, and that in " + shared_.client.dir() +
+                " has none or several: name a member's driver with --dir, or use --standby"});
+    }
+    return !shared_.error && shared_.member.id().has_value();
+}
+
+void Follower::Core::follow_member(Instant now) {
+    sequencer::OwnMember& member = shared_.member;
+    member.poll(now, shared_.client);
+    shared_.visitor->known()->own_learner = member.is_learner() ? member.id().value_or(-1) : -1;
 }
 
 void Follower::Core::prepare(Instant now) {
@@ -199,8 +224,8 @@ void Follower::Core::open_feed(Instant now) {
         sequencer::FeedReader::Options{.members = shared_.options.sequencer.members,
             .channel = shared_.options.sequencer.channel,
             .position = shared_.host.position(),
-            .spares_leader = !shared_.options.writes,
-            .prefers_leader = shared_.options.writes,
+            .spares_leader = !shared_.writes,
+            .prefers_leader = shared_.writes,
             .history = first_trace_.history,
             .term = first_trace_.term,
             .credentials = shared_.options.sequencer.credentials,
@@ -226,10 +251,13 @@ Follower::Core::Hosted::Progress Follower::Core::progress() const {
 }
 
 int Follower::Core::do_chores(Instant now) {
+    follow_member(now);
     for (Hosted& hosted : hosted_) {
         hosted.poll_heartbeat(now, progress());
         if (hosted.state() == Hosted::State::kTakingOver && is_at_end_ && is_prepared_) {
             hosted.promote();
+        } else if (awaits_vote_ && shared_.member.votes() && is_at_end_ && is_prepared_) {
+            hosted.promote_for_vote();
         }
     }
     review_parking();

@@ -30,6 +30,9 @@ class Follower::Core {
     void check_snapshots_with(std::unique_ptr<sequencer::SnapshotChecker> checker) {
         shared_.checker = std::move(checker);
     }
+    /// Makes a standby write once the member whose driver it uses has a vote. Call this before the first
+    /// poll.
+    void stand_by_until_vote() { awaits_vote_ = true; }
     int poll(Instant now);
     [[nodiscard]] Instant next_due(Instant now) const;
     /// Stores a snapshot in the folder, for the next run to start from.
@@ -60,7 +63,10 @@ class Follower::Core {
 
     /// Polls until each application has its state, and the feed is opened.
     int start(Instant now);
+    /// Returns whether the driver has a member. It ends the follower if none has come within connect_timeout.
+    [[nodiscard]] bool await_member(Instant now);
     void prepare(Instant now);
+    void follow_member(Instant now);
     /// Advances the loading of the next application that has no state yet.
     int load_next(Instant now);
     void open_feed(Instant now);
@@ -110,6 +116,8 @@ class Follower::Core {
     bool is_prepared_ = false;  ///< prepare_message() need not run before the next message.
     bool is_wary_ = false;      ///< An application may have to park.
     bool is_at_end_ = false;    ///< the last poll read everything that the feed had
+    bool awaits_vote_ = false;
+    std::optional<Instant> member_due_;  ///< when await_member() gives up
     Instant chores_at_{};
 
     /// Set until the feed has reached the end that it has found.

@@ -12,6 +12,7 @@
 #include "sequencer/application/application_host.h"
 #include "sequencer/client/replica/event_page.h"
 #include "sequencer/client/replica/hang_watch.h"
+#include "sequencer/client/replica/own_member.h"
 #include "sequencer/client/replica/registration.h"
 #include "sequencer/client/replica/snapshot_checker.h"
 #include "sequencer/client/replica/snapshot_store.h"
@@ -52,6 +53,10 @@ struct FollowerServices {
     /// Set while the host has applied entries after this place that may not be committed. Only the replicas'
     /// outputs may then depend on those entries.
     std::optional<Place> ahead_of{};
+    OwnMember member{};
+    /// Whether the applications begin as writers. For a standby until its member's vote, this follows that
+    /// vote until the feed is opened.
+    bool writes = options.writes;
 
     [[nodiscard]] std::uint64_t committed_index() const { return ahead_of ? ahead_of->index : host.index(); }
     [[nodiscard]] std::int64_t committed_position() const {

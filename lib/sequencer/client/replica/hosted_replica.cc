@@ -141,7 +141,7 @@ std::string HostedReplica::describe_wait() const {
 
 void HostedReplica::on_feed_opened() {
     const FollowerOptions& options = shared_.options;
-    if (options.writes) {
+    if (shared_.writes) {
         // One that takes over opens its name only at the log's end. An earlier opening could undo a halt.
         return replica_.rules().is_taking_over() ? transit({State::kLoaded}, State::kTakingOver)
                                                  : start_writing();
@@ -156,6 +156,22 @@ void HostedReplica::on_feed_opened() {
 void HostedReplica::promote() {
     if (state_ < State::kPromoted) {
         transit({State::kReading, State::kTakingOver}, State::kPromoted);
+    }
+}
+
+void HostedReplica::promote_for_vote() {
+    if (state_ != State::kReading || !replica_.may_write()) {
+        return;
+    }
+    // An opening would end the halt, and only an operator may decide that.
+    if (const SourceState* source = shared_.host.order().find(replica_.group());
+        source != nullptr && source->is_halted) {
+        return;
+    }
+    promote();
+    if (shared_.options.on_progress) {
+        shared_.options.on_progress(
+            "this standby of '" + replica_.group() + "' begins to write, because its member has a vote");
     }
 }
 
@@ -306,7 +322,7 @@ ReplicaHeartbeat HostedReplica::heartbeat(const Progress& progress) const {
         .instance = shared_.seed,
         .application = registration_.application,
         .version = state_ >= State::kLoaded ? replica_.version() : replica_.rules().versions().oldest,
-        .role = options.writes || state_ == State::kWriting ? ReplicaRole::kWriter : reader,
+        .role = shared_.writes || state_ == State::kWriting ? ReplicaRole::kWriter : reader,
         .starts_now = options.start == FirstIndex::kNow,
         .has_begun = begun_.is_from_zero,
         .from_start = options.from_start,
@@ -328,7 +344,8 @@ ReplicaHeartbeat HostedReplica::heartbeat(const Progress& progress) const {
             .last_kept = replica_.states().last_kept()},
         .history_high = progress.read.history.high,
         .history_low = progress.read.history.low,
-        .read_until = progress.read.position};
+        .read_until = progress.read.position,
+        .member = shared_.member.id()};
     snapshots_.describe(told);
     switches_.describe(told.build);
     parking_.describe(told.build);
@@ -443,11 +460,11 @@ void HostedReplica::on_refusal(const Ending& refusal) {
     // Standbys and observers of earlier builds ran without a login, and may continue to where replays are
     // open.
     const bool may_go_on =
-        was_answered || (refusal.reason == EndReason::kAuthenticationRejected && !shared_.options.writes &&
+        was_answered || (refusal.reason == EndReason::kAuthenticationRejected && !shared_.writes &&
                             !shared_.options.sequencer.credentials.initial);
-    const std::string text =
-        "'" + replica_.group() +
-        (shared_.options.writes && !may_go_on ? "' cannot write: " : "' cannot register: ") + refusal.message;
+    const std::string text = "'" + replica_.group() +
+                             (shared_.writes && !may_go_on ? "' cannot write: " : "' cannot register: ") +
+                             refusal.message;
     if (!may_go_on) {
         return shared_.end({refusal.reason, text});
     }

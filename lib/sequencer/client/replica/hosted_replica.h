@@ -79,6 +79,8 @@ class HostedReplica {
     [[nodiscard]] bool approaches_hand_over() const { return switches_.approaches_hand_over(); }
     /// Makes a standby a writer. It has no effect on a replica that writes or has written.
     void promote();
+    /// Promotes a standby, unless its application is halted. Call this only at the end of the order.
+    void promote_for_vote();
     void request_snapshot() { snapshots_.request_for_folder(); }
     /// Sends the replica's output. Call this after each poll of the feed. Returns the work done.
     int write(Instant now, std::int64_t term, bool may_send);
@@ -139,7 +141,7 @@ class HostedReplica {
     /// A writer that has diverged during its replay needs a session to report that.
     [[nodiscard]] bool may_open() const {
         return replica_.may_write() ||
-               (shared_.options.writes && !replica_.error() && !replica_.rules().is_taking_over());
+               (shared_.writes && !replica_.error() && !replica_.rules().is_taking_over());
     }
     [[gnu::cold]] void start_writing();
     [[gnu::cold]] void halt();
