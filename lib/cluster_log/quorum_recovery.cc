@@ -34,10 +34,22 @@ void give_up_newest(const raft::Membership& last, raft::Membership& next) {
     }
 }
 
+Status keep_as_learner(const raft::Membership& last, raft::MemberId id, raft::Membership& next) {
+    const raft::Member* member = last.find(id);
+    if (member == nullptr || raft::stands_for_given_up(*member) || next.find(id) != nullptr ||
+        !member->disk.is_set()) {
+        return fulmar::fail(ErrorCode::kGeneric,
+            "member " + std::to_string(id) +
+                " cannot be kept: name only other members whose disks this log knows, and each of them once");
+    }
+    next.members.push_back({.id = id, .disk = member->disk, .is_voter = false});
+    return Done{};
+}
+
 }  // namespace
 
-Result<raft::Membership> surviving_membership(
-    const std::vector<raft::MembershipEntry>& known, const Promise& promise, raft::Term last_term) {
+Result<raft::Membership> surviving_membership(const std::vector<raft::MembershipEntry>& known,
+    const Promise& promise, raft::Term last_term, std::span<const raft::MemberId> kept) {
     const raft::Membership& last = known.back().membership;
     const raft::Member* own = find_survivor(last, promise);
     if (own == nullptr || raft::stands_for_given_up(*own)) {
@@ -53,13 +65,20 @@ Result<raft::Membership> surviving_membership(
             "member " + std::to_string(own->id) + " is the only voter already: start it, and it leads");
     }
     raft::Membership next{{{.id = own->id, .disk = promise.disk, .is_voter = true}}};
+    if (in_memory && !kept.empty()) {
+        return fulmar::fail(ErrorCode::kGeneric,
+            "no member can be kept under durability `memory`, where a restart loses the disk: give up all others");
+    }
     if (in_memory) {
         give_up_newest(last, next);
         return next;
     }
+    for (const raft::MemberId id : kept) {
+        FULMAR_TRY_VOID(keep_as_learner(last, id, next));
+    }
     for (const raft::MembershipEntry& entry : known) {
         for (const raft::Member& member : entry.membership.members) {
-            if (member.disk != promise.disk) {
+            if (std::ranges::count(next.members, member.disk, &raft::Member::disk) == 0) {
                 raft::give_up(next, member.disk);
             }
         }
@@ -67,14 +86,24 @@ Result<raft::Membership> surviving_membership(
     return next;
 }
 
-Result<BranchPlan> plan_recovery(const LogOpening& opening, const RecoveryDraw& draw, std::int64_t epoch_ms) {
+Status check_level_keeps(Level level, std::span<const raft::MemberId> kept) {
+    if (level < Level::kHistory && !kept.empty()) {
+        return fulmar::fail(ErrorCode::kGeneric,
+            "no member can be kept at level 1, where members cannot compare their histories: give up all others");
+    }
+    return Done{};
+}
+
+Result<BranchPlan> plan_recovery(const LogOpening& opening, const RecoveryDraw& draw, std::int64_t epoch_ms,
+    std::span<const raft::MemberId> kept) {
     if (opening.history().error()) {
         return Unexpected{*opening.history().error()};
     }
     const raft::LogFacts& facts = opening.facts();
-    FULMAR_TRY(
-        membership, surviving_membership(facts.memberships, opening.promise(), facts.terms.last_term()));
+    FULMAR_TRY(membership,
+        surviving_membership(facts.memberships, opening.promise(), facts.terms.last_term(), kept));
     const Level level = opening.history().lineage().history.level;
+    FULMAR_TRY_VOID(check_level_keeps(level, kept));
     return BranchPlan{
         .term = branch_term(std::max(facts.terms.last_term(), opening.promised().term), draw.term),
         .membership = std::move(membership),
