@@ -440,7 +440,7 @@ bool Member::on_comparison(const Direction& way, std::span<const std::byte> mess
 }
 
 void Member::on_consensus(const raft::Message& message) {
-    if (!former_.hears(message.from, message.disk) || !membership_.histories.hears(message.from)) {
+    if (!former_.hears(message.from, message.disk) || !membership_.histories.admits(message, now_)) {
         return;
     }
     if (const auto* heartbeat = std::get_if<raft::Heartbeat>(&message.body)) {

@@ -28,7 +28,7 @@ struct MembershipParts {
 
     /// `stored` holds the history and the member records that were found in the log on disk.
     MembershipParts(const Ports& on, const HistoryScan& stored, const Secret& draw)
-        : histories({on.options, on.links, on.former, on.state}, stored.lineage()),
+        : histories({on.options, on.node, on.links, on.former, on.state}, stored.lineage()),
           book({on.options, on.node, on.links, on.state, on.health}, stored.member_records()),
           founding({on.options, on.node, on.links, histories, book}),
           levels({on.options, on.node, on.links, histories, on.state, on.log}, draw),

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
 #include "cluster/export_advice.h"
 #include "cluster/history_notice.h"
@@ -56,6 +57,29 @@ std::string left_behind_text(raft::MemberId recovered, raft::MemberId own, std::
            std::to_string(own) + " --dir DRIVER-DIR` on the leader's host";
 }
 
+std::string kept_in_vain_text(raft::MemberId member, std::int64_t branch) {
+    const std::string id = std::to_string(member);
+    return "member " + id + " was kept by the recovery, but has gone beyond the branch, and is not heard: " +
+           export_first(branch) + "start it with an empty directory, and run `fulmar cluster replace " + id +
+           "`";
+}
+
+/// Returns whether following the sender would cut what this member has committed, or may have. The sender's
+/// history branches at `branch`.
+bool would_cut_committed(
+    const raft::Node& node, const raft::Message& message, std::int64_t branch, std::int64_t used_until) {
+    if (is_term_after_cut(node.term(), message.term)) {
+        return node.commit() > branch;
+    }
+    // The recovered log may be longer than this one, and yet lack its last term.
+    const auto* reply = std::get_if<raft::MatchReply>(&message.body);
+    if (reply == nullptr || reply->end != branch) {
+        return false;
+    }
+    const raft::TermTable::Reach own = node.terms().reach(reply->log_term, node.log_end());
+    return own.term > reply->log_term || own.end < used_until;
+}
+
 }  // namespace
 
 std::optional<std::int64_t> recovered_at(const History& history, const HistoryId& from) {
@@ -74,7 +98,35 @@ bool PeerHistories::has_applied_all() const {
 }
 
 Lineage PeerHistories::own() const {
-    return has_applied_all() ? Lineage{parts_.state.history(), parts_.state.used_until()} : stored_;
+    Lineage lineage =
+        has_applied_all() ? Lineage{parts_.state.history(), parts_.state.used_until()} : stored_;
+    if (passed_ && passed_->history == lineage.history.id()) {
+        lineage.used_until = std::max(lineage.used_until, passed_->branch + 1);
+    }
+    return lineage;
+}
+
+/// The message or this member has a term after a cut, and this member's log has none yet. Members of the old
+/// history must not pass such a term on, or they could elect a leader that outranks the recovered one.
+bool PeerHistories::admits_before_branch(const raft::Message& message, Instant now) {
+    const HistoryId id = own_history().id();
+    if (!id.is_set()) {
+        return true;
+    }
+    const auto report = reports_.find(message.from);
+    if (report == reports_.end() || report->second.lineage.history.id() == id) {
+        return false;
+    }
+    const std::optional<std::int64_t> branch = report->second.lineage.history.shared_until(id);
+    if (!branch) {
+        return false;
+    }
+    if (!would_cut_committed(parts_.node, message, *branch, own().used_until)) {
+        return true;
+    }
+    passed_ = Passed{id, *branch};
+    renew(now);
+    return false;
 }
 
 const History& PeerHistories::own_history() const {
@@ -194,6 +246,21 @@ const PeerHistories::Report* PeerHistories::report_of(raft::MemberId member) con
     return found == reports_.end() || !found->second.is_recent || is_older ? nullptr : &found->second;
 }
 
+std::string PeerHistories::difference_text(
+    raft::MemberId member, const Lineage& lineage, bool has_majority) const {
+    const Lineage& other = reports_.at(member).lineage;
+    if (is_recovered_from(other, lineage)) {
+        return left_behind_text(
+            member, parts_.options.id, recovered_at(other.history, lineage.history.id()).value_or(0));
+    }
+    const std::optional<std::int64_t> branch = recovered_at(lineage.history, other.history.id());
+    const raft::Member* listed = parts_.node.membership().find(member);
+    if (branch && listed != nullptr && parts_.former.disk_of(member) == listed->disk) {
+        return kept_in_vain_text(member, *branch);
+    }
+    return stranger_text(member, has_majority || is_recovered_from(lineage, other));
+}
+
 void PeerHistories::judge(Instant now) {
     const Lineage lineage = own();
     std::set<raft::MemberId> strangers;
@@ -211,11 +278,7 @@ void PeerHistories::judge(Instant now) {
         if (!report.is_recent || !parts_.former.hears(member)) {
             continue;
         }
-        differences_.push_back(
-            is_recovered_from(report.lineage, lineage)
-                ? left_behind_text(member, parts_.options.id,
-                      recovered_at(report.lineage.history, lineage.history.id()).value_or(0))
-                : stranger_text(member, has_majority || is_recovered_from(lineage, report.lineage)));
+        differences_.push_back(difference_text(member, lineage, has_majority));
         if (!strangers_.contains(member) && parts_.options.on_error) {
             parts_.options.on_error({ErrorCode::kGeneric, differences_.back()});
         }

@@ -5,10 +5,14 @@
 /// if a peer's directory comes from another cluster, or from before a restore. So such a peer is ignored. If
 /// most of the configured members have another history than this member, this member exits.
 ///
+/// A member that a recovery has kept still has the old history. It follows the new one unless it has gone
+/// beyond the branch, and takes no part in the old one from the first message of the new term on.
+///
 /// threads: the member's thread.
 /// errors: error() is permanent.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
@@ -18,6 +22,7 @@
 
 #include "cluster/history_scan.h"
 #include "cluster_member/options.h"
+#include "raft/node.h"
 
 namespace fulmar::cluster {
 
@@ -35,6 +40,7 @@ class PeerHistories {
     /// All of these outlive this object.
     struct Parts {
         const MemberOptions& options;
+        const raft::Node& node;
         ConsensusLinks& links;
         const FormerMembers& former;
         const StateMachine& state;
@@ -75,6 +81,12 @@ class PeerHistories {
     [[nodiscard]] bool hears(raft::MemberId member) const {
         return strangers_.empty() || !strangers_.contains(member);
     }
+    /// Returns whether the consensus may take this message.
+    [[nodiscard]] bool admits(const raft::Message& message, Instant now) {
+        const raft::Term term = std::max(parts_.node.term(), message.term);
+        return hears(message.from) && (!is_term_after_cut(parts_.node.terms().last_term(), term) ||
+                                          admits_before_branch(message, now));
+    }
     /// Returns the member's last report, or null if the member has been silent for a while or runs an older
     /// build.
     [[nodiscard]] const Report* report_of(raft::MemberId member) const;
@@ -86,7 +98,16 @@ class PeerHistories {
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
   private:
+    /// A branch from `history` that this member cannot follow.
+    struct Passed {
+        HistoryId history;
+        std::int64_t branch = 0;
+    };
+
+    [[nodiscard]] bool admits_before_branch(const raft::Message& message, Instant now);
     [[nodiscard]] bool has_applied_all() const;
+    [[nodiscard]] std::string difference_text(
+        raft::MemberId member, const Lineage& lineage, bool has_majority) const;
     void renew(Instant now);
     void send(raft::MemberId to, const Lineage& lineage);
     void send_to_all();
@@ -95,6 +116,7 @@ class PeerHistories {
 
     const Parts parts_;
     Lineage stored_;
+    std::optional<Passed> passed_;
     std::map<raft::MemberId, Report> reports_;
     std::set<raft::MemberId> strangers_;
     std::vector<std::string> differences_;

@@ -2,6 +2,7 @@
 #include "cluster_log/quorum_recovery.h"
 
 #include <functional>
+#include <vector>
 
 #include "cluster/history_entries.h"
 #include "log_rig.h"
@@ -140,6 +141,28 @@ TEST_CASE("quorum recovery: nothing changes where the member leads alone already
     auto next = surviving_membership(known, {.disk = kFirst, .state = {}}, 3);
     REQUIRE(next);
     CHECK_FALSE(surviving_membership({{200, *next}}, {.disk = kSecond, .state = {}}, 3));
+}
+
+TEST_CASE(
+    "quorum recovery: kept members stay as learners, and only other members with lasting disks are kept") {
+    using Ids = std::vector<raft::MemberId>;
+    const std::vector<raft::MembershipEntry> known{{50, members_before}, {100, three_members}};
+    const Promise promise{.disk = kDisk, .state = {}};
+    const raft::Membership next = surviving_membership(known, promise, 3, Ids{2}).value();
+    CHECK(next.voters() == 1);
+    CHECK(next.is_voter(1, kDisk));
+    CHECK(next.admits(2, kSecond));
+    CHECK_FALSE(raft::is_given_up(next, kSecond));
+    CHECK(raft::is_given_up(next, kReplaced));
+    CHECK(raft::is_given_up(next, kFirst));
+
+    for (const Ids& wrong : {Ids{1}, Ids{7}, Ids{2, 2}}) {
+        CHECK_FALSE(surviving_membership(known, promise, 3, wrong));
+    }
+    const Promise in_memory{.disk = kDisk, .state = {}, .owner = 1};
+    CHECK_FALSE(surviving_membership(known, in_memory, 3, Ids{2}));
+    CHECK_FALSE(check_level_keeps(Level::kFirst, Ids{2}));
+    CHECK(check_level_keeps(Level::kHistory, Ids{2}));
 }
 
 TEST_CASE("quorum recovery: a log of level 1 gets no history, and one of a newer level is left alone") {

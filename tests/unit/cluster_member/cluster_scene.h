@@ -118,7 +118,8 @@ class ClusterScene {
         }
     }
     /// Does to a stopped member's directory what `fulmar cluster recover` does.
-    void recover(int id, const std::function<void(BranchPlan&)>& amend = {}) {
+    void recover(int id, const std::function<void(BranchPlan&)>& amend = {},
+        const std::vector<raft::MemberId>& kept = {}) {
         Process tool(*this, id);
         MemberOptions as_tool = options;
         as_tool.id = id;
@@ -126,7 +127,7 @@ class ClusterScene {
         MemberOpening opening(tool.hub, as_tool, {lives_, 1}, world_.clock.epoch_ms());
         finish(opening, tool.hub);
         Result<BranchPlan> plan =
-            plan_recovery(opening.log(), {lives_, {lives_, 1}}, world_.clock.epoch_ms());
+            plan_recovery(opening.log(), {lives_, {lives_, 1}}, world_.clock.epoch_ms(), kept);
         if (plan && amend) {
             amend(*plan);
         }

@@ -1,4 +1,5 @@
 // Operators add, promote, demote and remove members while the cluster runs.
+#include "raft/given_up_disks.h"
 #include "tests/unit/cluster_member/cluster_scene.h"
 
 namespace fulmar::cluster::test {
@@ -37,6 +38,36 @@ struct ChangingScene : ClusterScene {
     }
     void await_log(int id) {
         await([this, id, end = leading().commit()] { return member(id).state().position() >= end; });
+    }
+};
+
+/// Member 0 votes, and members 1 and 2 are permanent learners.
+struct StandbyScene : ChangingScene {
+    StandbyScene() : ChangingScene(1, 2) {
+        for (const int id : {1, 2}) {
+            start(id);
+            order(OperatorVerb::kAdd, id);
+        }
+        await_log(1);
+        await_log(2);
+    }
+
+    /// Member 0 commits an entry that only `ahead` gets, and dies. Member 1 takes over, and keeps member 2.
+    void take_over(int ahead) {
+        shut_down(3 - ahead);
+        const std::int64_t end = leading().log_end();
+        await([&] { return ask(OperatorVerb::kResume, raft::kNobody).has_value(); });
+        await([&] { return leading().commit() > end; });
+        await_log(ahead);
+        cut_power(0);
+        shut_down(ahead);
+        recover(1, {}, {2});
+        start(1);
+        start(2);
+    }
+    void await_vote(int id) {
+        await([&] { return leading().membership().is_voter(id, member(id).consensus().disk()); });
+        await_log(id);
     }
 };
 
@@ -333,6 +364,59 @@ TEST_CASE("member records: a learner that is recovered keeps its vote") {
     const MemberRecord& record = scene.member(1).state().member_records().at(1);
     CHECK(record.role == MemberRole::kVoter);
     CHECK(record.address == ClusterScene::address_of(1).ingress);
+}
+
+TEST_CASE("member records: a kept learner gets a vote, and a member that was given up returns as a learner") {
+    StandbyScene scene;
+    const raft::DiskId lost = scene.member(0).consensus().disk();
+    const raft::DiskId kept = scene.member(2).consensus().disk();
+    scene.take_over(1);
+    scene.await_vote(2);
+    CHECK(scene.member(2).consensus().disk() == kept);
+    CHECK(scene.member(2).state().history().branches.back().cause == BranchCause::kRecovered);
+
+    scene.options.members.push_back(ClusterScene::address_of(1));
+    scene.options.members.push_back(ClusterScene::address_of(2));
+    scene.empty_disk(0);
+    scene.drop_waiting(0);
+    scene.start(0);
+    scene.order(OperatorVerb::kAdd, 0);
+    scene.await([&] { return scene.member(0).health().standing == Standing::kPermanentLearner; });
+    CHECK(scene.leading().membership().voters() == 2);
+    CHECK(raft::is_given_up(scene.leading().membership(), lost));
+}
+
+TEST_CASE("member records: a kept member whose log goes beyond the branch needs `replace`") {
+    StandbyScene scene;
+    scene.take_over(2);
+    scene.await_leader();
+    scene.await(
+        [&] { return scene.member(1).health().has_differences && scene.member(2).health().has_differences; });
+    scene.run(milliseconds(300));
+    CHECK(scene.leading().acknowledged_by(2) < 0);
+    CHECK(scene.member(2).consensus().term() < kRecoveryTermStep);
+
+    scene.cut_power(2);
+    scene.empty_disk(2);
+    scene.start(2);
+    scene.await([&] { return scene.ask(OperatorVerb::kReplace, 2).has_value(); });
+    scene.await_vote(2);
+}
+
+TEST_CASE("member records: a kept voter that has committed only an election beyond the branch is refused") {
+    ChangingScene scene(3, 0);
+    scene.run(milliseconds(300));
+    const int lost = scene.await_leader();
+    const int survivor = (lost + 1) % 3;
+    const int kept = (lost + 2) % 3;
+    scene.shut_down(survivor);
+    scene.await([&] { return scene.ask(OperatorVerb::kTransfer, kept).has_value(); });
+    scene.await([&] { return scene.serving() == kept; });
+    scene.cut_power(lost);
+    scene.recover(survivor, {}, {kept});
+    scene.start(survivor);
+    scene.await([&] { return scene.member(survivor).health().has_differences; });
+    CHECK(scene.member(kept).consensus().term() < kRecoveryTermStep);
 }
 
 TEST_CASE("member records: below level 3 only a removal works, and it stores no record") {
