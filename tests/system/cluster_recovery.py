@@ -83,6 +83,24 @@ class ClusterRecovery(ClusterTest):
         self.assertEqual(self.count(2, 10), list(range(111, 121)))
         self.assertEqual(len(self.assert_equal_states()), 3)
 
+    def test_keeps_another_member(self):
+        self.lose_all_but(1)
+        os.rename(f'{self.directory(2)}.lost', self.directory(2))
+        plans = {member: json.loads(self.recover(member, '--json').stdout) for member in (1, 2)}
+        kept, best = sorted(plans, key=lambda member: (plans[member]['last_term'], plans[member]['log_end']))
+        self.assertIn(f'--give-up 0 --keep {kept}`', self.recover(best, '--keep', str(kept)).stdout)
+        self.assert_refused(self.recover(best, '--give-up', f'0,{kept}', '--keep', str(kept)), 1, 'gives up 0:')
+        self.assert_refused(self.recover(best, '--give-up', '0', '--keep', str(best)), 1, 'cannot be kept')
+
+        done = self.recover(best, '--give-up', '0', '--keep', str(kept), '--json')
+        self.assertEqual(done.returncode, 0, done.output())
+        self.assertEqual(json.loads(done.stdout)['kept'], [kept])
+        for member in (best, kept):
+            self.start_node(member, services=SERVICES)
+        await_that(lambda: [each['voter'] for each in self.status(self.leader())['members']] == [True, True],
+                   'two voters', 60)
+        self.assertEqual(self.count(self.leader(), 2), [101, 102])
+
     def test_lost_members_that_come_back_together_elect_nobody(self):
         before = self.lose_all_but(0)
         done = self.recover(0, '--give-up', '1,2')

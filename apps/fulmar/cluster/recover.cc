@@ -1,5 +1,5 @@
 // fulmar cluster recover: lets a cluster go on from one member that is left after a quorum of disks was lost,
-// or after a quorum has restarted under durability `memory`.
+// or after a quorum has restarted under durability `memory`. Other members that are left may be kept.
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -8,6 +8,7 @@
 #include <optional>
 #include <random>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "apps/fulmar/archive_storage.h"
@@ -32,18 +33,29 @@ struct RecoverOptions {
     std::string dir;
     bool json = false;
     std::vector<raft::MemberId> given_up;
+    std::vector<raft::MemberId> kept;
 };
 
-/// All members but the one that is left.
-std::vector<raft::MemberId> others(const Survivor& survivor, raft::MemberId own) {
-    std::vector<raft::MemberId> ids;
+/// What becomes of the members of the survivor's last membership.
+struct MemberFates {
+    raft::MemberId own = raft::kNobody;
+    std::vector<raft::MemberId> kept;
+    std::vector<raft::MemberId> lost;
+
+    [[nodiscard]] bool keeps(raft::MemberId member) const { return std::ranges::count(kept, member) > 0; }
+    [[nodiscard]] bool gives_up(raft::MemberId member) const { return member != own && !keeps(member); }
+};
+
+MemberFates fates_of(const Survivor& survivor, const raft::Membership& next) {
+    MemberFates fates{.own = next.members.front().id, .kept = {}, .lost = {}};
     for (const raft::Member& member : survivor.membership().members) {
-        if (member.id != own && !raft::stands_for_given_up(member)) {
-            ids.push_back(member.id);
+        if (member.id != fates.own && !raft::stands_for_given_up(member)) {
+            (next.find(member.id) != nullptr ? fates.kept : fates.lost).push_back(member.id);
         }
     }
-    std::sort(ids.begin(), ids.end());
-    return ids;
+    std::ranges::sort(fates.kept);
+    std::ranges::sort(fates.lost);
+    return fates;
 }
 
 /// As --give-up takes them.
@@ -73,28 +85,29 @@ nlohmann::ordered_json json_of(const cluster::HistoryId& id) {
 
 /// `done` is empty if nothing was changed.
 nlohmann::ordered_json json_of(
-    const Survivor& survivor, raft::MemberId own, const std::optional<cluster::BranchPlan>& done) {
+    const Survivor& survivor, const MemberFates& fates, const std::optional<cluster::BranchPlan>& done) {
     nlohmann::ordered_json members = nlohmann::ordered_json::array();
     for (const raft::Member& member : survivor.membership().members) {
         if (!raft::stands_for_given_up(member)) {
             members.push_back({{"id", member.id}, {"voter", member.is_voter},
                 {"disk", fmt::format("{:016x}{:016x}", member.disk.high, member.disk.low)},
-                {"given_up", member.id != own}});
+                {"given_up", fates.gives_up(member.id)}});
         }
     }
-    return {{"member", own}, {"log_begin", survivor.log.start_position}, {"log_end", survivor.log_end},
+    return {{"member", fates.own}, {"log_begin", survivor.log.start_position}, {"log_end", survivor.log_end},
         {"last_term", survivor.last_term}, {"snapshot", survivor.snapshot}, {"members", std::move(members)},
         {"lost_behind", survivor.log_end}, {"frames_end", survivor.frames_end},
         {"ring_bytes", survivor.ring.bytes.size()},
         {"next_term", done ? done->term : survivor.least_next_term()}, {"changed", done.has_value()},
         {"level", static_cast<int>(survivor.history.level)}, {"history", json_of(survivor.history.id())},
         {"next_history", json_of(done ? done->history : cluster::HistoryId{})},
-        {"in_memory", ran_in_memory(survivor)}};
+        {"in_memory", ran_in_memory(survivor)}, {"kept", fates.kept}};
 }
 
 void print_plan(
-    const Survivor& survivor, raft::MemberId own, const std::string& dir, const sequencer::Place& cut) {
-    const std::vector<raft::MemberId> lost = others(survivor, own);
+    const Survivor& survivor, const MemberFates& fates, const std::string& dir, const sequencer::Place& cut) {
+    const raft::MemberId own = fates.own;
+    const std::vector<raft::MemberId>& lost = fates.lost;
     fmt::print("{} belongs to member {}: its log goes from {} to {}, and its last leadership term is {}\n",
         dir, own, survivor.log.start_position, survivor.log_end, survivor.last_term);
     if (survivor.frames_end > survivor.log_end) {
@@ -105,9 +118,10 @@ void print_plan(
     }
     for (const raft::Member& member : survivor.membership().members) {
         if (!raft::stands_for_given_up(member)) {
+            const std::string_view fate = fates.keeps(member.id) ? "is kept" : "is given up";
             fmt::print("  member {:<3} {:<7} disk {:016x}{:016x} {}\n", member.id,
                 member.is_voter ? "voter" : "learner", member.disk.high, member.disk.low,
-                member.id == own ? "goes on alone" : "is given up");
+                member.id == own ? "goes on alone" : fate);
         }
     }
     if (ran_in_memory(survivor)) {
@@ -123,6 +137,11 @@ void print_plan(
         "  a term of at least {} begins, in which member {} is the only voter\n",
         cut.index > 0 ? fmt::format("index {}", cut.index) : "its entry", backup::utc_text(cut.time_ns),
         survivor.log_end, survivor.snapshot, survivor.least_next_term(), own);
+    if (!fates.kept.empty()) {
+        fmt::print(
+            "  members {} keep their directories and become voters, unless they have a higher term or a longer log\n",
+            fmt::join(fates.kept, ", "));
+    }
     if (!lost.empty()) {
         fmt::print(
             "  the disks of members {} are {}: if one is still there, {}give its member an empty directory\n",
@@ -152,17 +171,49 @@ Result<std::vector<std::string>> lost_applications(const std::string& dir, const
     return names;
 }
 
-void print_next_steps(const Survivor& survivor, raft::MemberId own, const cluster::BranchPlan& done) {
+void print_takeover_steps(const Survivor& survivor, const MemberFates& fates) {
+    fmt::print(
+        "Done. Keep the members that were given up stopped or cut off until members {1} have the new term.\n"
+        "Start member {0}, which leads alone. Then start members {1} with their directories, and the leader makes "
+        "them voters. `fulmar cluster status` names any that needs `fulmar cluster replace` instead.\n"
+        "Replicas with --standby-until-vote begin to write by themselves. Those with --standby need "
+        "`fulmar sequencer promote`.\n",
+        fates.own, fmt::join(fates.kept, ", "));
+    if (!fates.lost.empty()) {
+        fmt::print(
+            "To bring members {} back as learners, stop them all. For each ID: {}empty that member's directory, "
+            "start it, and run `fulmar cluster add ID ADDRESS`.\n",
+            fmt::join(fates.lost, ", "), cluster::export_first(survivor.log_end));
+    }
+}
+
+void print_next_steps(const Survivor& survivor, const MemberFates& fates, const cluster::BranchPlan& done) {
+    const raft::MemberId own = fates.own;
     fmt::print("Term {} has begun{}.\n", done.term,
         done.history.is_set() ? ", and history " + to_string(done.history) : "");
-    if (others(survivor, own).empty()) {
+    if (!fates.kept.empty()) {
+        return print_takeover_steps(survivor, fates);
+    }
+    if (fates.lost.empty()) {
         fmt::print("Done. Start member {}, which leads alone.\n", own);
         return;
     }
     fmt::print(
         "Done. Start member {0}, which leads alone. For each ID of {1}: {2}empty that member's directory, start "
         "it, and run `fulmar cluster replace ID --dir DRIVER-DIR` with the `driver-dir` of member {0}.\n",
-        own, fmt::join(others(survivor, own), ", "), cluster::export_first(survivor.log_end));
+        own, fmt::join(fates.lost, ", "), cluster::export_first(survivor.log_end));
+}
+
+void print_command(const Survivor& survivor, const MemberFates& fates, const std::string& dir) {
+    fmt::print(
+        "Nothing was changed. Where several members are left, go on from the one with the highest term "
+        "and, among these, the longest log. To do it, run `fulmar cluster recover {} --give-up {}{}`\n",
+        shell_word(dir), list_of(fates.lost), fates.kept.empty() ? "" : " --keep " + list_of(fates.kept));
+    if (fates.kept.empty() && fates.lost.size() > 1 && !ran_in_memory(survivor) &&
+        survivor.history.id().is_set()) {
+        fmt::print(
+            "Name other members that are left in --keep instead of --give-up, and they keep their logs.\n");
+    }
 }
 
 /// As the log was made.
@@ -182,7 +233,8 @@ cluster::RecoveryDraw draw_recovery() {
 }
 
 /// Returns what was appended to the log.
-Result<cluster::BranchPlan> change(const std::string& dir, const Survivor& survivor) {
+Result<cluster::BranchPlan> change(
+    const std::string& dir, const Survivor& survivor, const MemberFates& fates) {
     FULMAR_TRY(storage, ArchiveStorage::open(dir, false));
     const std::int64_t epoch_ms = drivers::SystemClock().epoch_ms();
     cluster::SnapshotSearch search(
@@ -204,7 +256,7 @@ Result<cluster::BranchPlan> change(const std::string& dir, const Survivor& survi
     if (opening.error()) {
         return Unexpected{*opening.error()};
     }
-    Result<cluster::BranchPlan> plan = cluster::plan_recovery(opening, draw_recovery(), epoch_ms);
+    Result<cluster::BranchPlan> plan = cluster::plan_recovery(opening, draw_recovery(), epoch_ms, fates.kept);
     cluster::LogBranching branching(opening.take_store(), plan);
     storage.run(branching);
     if (branching.error()) {
@@ -217,19 +269,20 @@ Status recover(const RecoverOptions& options) {
     FULMAR_TRY_VOID(read_promise(options.dir));  // before a file is made in somebody else's directory
     FULMAR_TRY(lock, drivers::DirectoryLock::take(options.dir));
     FULMAR_TRY(survivor, examine_survivor(options.dir));
-    FULMAR_TRY(
-        next, cluster::surviving_membership(survivor.memberships, survivor.promise, survivor.last_term));
-    const raft::MemberId own = next.members.front().id;
-    const std::vector<raft::MemberId> lost = others(survivor, own);
+    FULMAR_TRY(next, cluster::surviving_membership(
+                         survivor.memberships, survivor.promise, survivor.last_term, options.kept));
+    FULMAR_TRY_VOID(cluster::check_level_keeps(survivor.history.level, options.kept));
+    const MemberFates fates = fates_of(survivor, next);
     std::vector<raft::MemberId> named = options.given_up;
     const bool is_meant = !named.empty();
     std::erase(named, raft::kNobody);
     std::sort(named.begin(), named.end());
-    if (is_meant && named != lost) {
+    if (is_meant && named != fates.lost) {
         return fail(ErrorCode::kGeneric,
             fmt::format(
-                "--give-up names members {}, and going on from member {} gives up {}: nothing was changed",
-                list_of(named), own, list_of(lost)));
+                "--give-up names members {}, and going on from member {}{} gives up {}: nothing was changed",
+                list_of(named), fates.own, fates.kept.empty() ? "" : " with --keep " + list_of(fates.kept),
+                list_of(fates.lost)));
     }
     FULMAR_TRY(stateless, lost_applications(options.dir, survivor));
     const auto end = end_of_order(options.dir, survivor);
@@ -238,7 +291,7 @@ Status recover(const RecoverOptions& options) {
     }
     const auto cut = end ? *end : sequencer::Place{.position = survivor.log_end, .time_ns = survivor.time_ns};
     if (!options.json) {
-        print_plan(survivor, own, options.dir, cut);
+        print_plan(survivor, fates, options.dir, cut);
         for (const std::string& name : stateless) {
             fmt::print(
                 "  the application {} cannot start, because this directory has no usable snapshot of it: copy the "
@@ -248,23 +301,20 @@ Status recover(const RecoverOptions& options) {
     }
     std::optional<cluster::BranchPlan> done;
     if (is_meant) {
-        FULMAR_TRY(begun, change(options.dir, survivor));
+        FULMAR_TRY(begun, change(options.dir, survivor, fates));
         done = std::move(begun);
     }
     if (options.json) {
-        nlohmann::ordered_json result = json_of(survivor, own, done);
+        nlohmann::ordered_json result = json_of(survivor, fates, done);
         result["lost_applications"] = stateless;
         result["last_index"] = cut.index > 0 ? nlohmann::ordered_json(cut.index) : nullptr;
         result["last_time"] = backup::utc_text(cut.time_ns);
         result["last_time_ns"] = cut.time_ns;
         print_json(result);
     } else if (done) {
-        print_next_steps(survivor, own, *done);
+        print_next_steps(survivor, fates, *done);
     } else {
-        fmt::print(
-            "Nothing was changed. Where several members are left, go on from the one with the highest term "
-            "and, among these, the longest log. To do it, run `fulmar cluster recover {} --give-up {}`\n",
-            shell_word(options.dir), list_of(lost));
+        print_command(survivor, fates, options.dir);
     }
     return Done{};
 }
@@ -278,10 +328,14 @@ Run add_cluster_recover(CLI::App& cluster) {
         "good, or a quorum has restarted under durability `memory`");
     add_member_directory(*verb, options->dir, options->json);
     verb->add_option("--give-up", options->given_up,
-            "carry out the recovery: the ids of all other members, such as 0,2, or `none` if there is no "
+            "carry out the recovery: the ids of all other members that are not kept, such as 0,2, or `none` if there is no "
             "other; their disks are refused from then on")
         ->delimiter(',')
         ->transform(id_or_none());
+    verb->add_option("--keep", options->kept,
+            "the ids of other members that are left, such as 4,5; they keep their logs, and become voters")
+        ->delimiter(',')
+        ->check(drivers::non_negative());
     verb->footer(
         "Without --give-up it changes nothing, and says what would be lost. Make sure first that the other disks\n"
         "are lost, and that nobody starts members with them: a quorum of them serves until it hears the recovered member.");
