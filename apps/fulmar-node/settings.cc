@@ -9,6 +9,7 @@
 #include "config/size.h"
 #include "config/text.h"
 #include "drivers/memory_map/user_path.h"
+#include "health/zone_health.h"
 
 namespace fulmar::noded {
 namespace {
@@ -47,6 +48,15 @@ struct ElectionTimeout : Time {
                     std::string(text) + "ms if you mean milliseconds");
         }
         return value;
+    }
+};
+
+struct ZoneName : Text {
+    [[nodiscard]] Result<std::string> parse(std::string_view text) const {
+        if (!text.empty() && !cluster::is_zone_name(text)) {
+            return fail(ErrorCode::kGeneric, "must be a name of at most 40 letters, digits, - and _");
+        }
+        return std::string(text);
     }
 };
 
@@ -233,6 +243,10 @@ void add_identity(SettingTable& table, NodeOptions& o) {
 
 void add_behaviour(SettingTable& table, NodeOptions& o) {
     MemberOptions& m = o.member;
+    table
+        .add({"zone"}, m.zone, ZoneName{},
+            "The data centre in which this member runs. The leader reports each zone's lag, and whether it could take over")
+        .defaults_to("none");
     table.add({"election-timeout"}, m.election_timeout, ElectionTimeout{kInterval},
         "A leader that is silent for this long is replaced");
     table.add({"heartbeat-interval"}, m.heartbeat_interval, kInterval,

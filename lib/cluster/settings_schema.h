@@ -9,7 +9,7 @@
 
 namespace fulmar::cluster {
 
-struct SettingsSchema : sbe::Schema<"fulmar.cluster.settings", 7141, 2,
+struct SettingsSchema : sbe::Schema<"fulmar.cluster.settings", 7141, 3,
                             sbe::Description<"The settings that a cluster's members share.">> {
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kSettings;
 };
@@ -21,10 +21,12 @@ struct SettingsSchema : sbe::Schema<"fulmar.cluster.settings", 7141, 2,
 /// isOutside: 1 tells the recipient that it is not in the committed membership. Only a leader sets it.
 /// writers: a digest of the settings that say which applications may write, and with which logins
 /// (LayerOptions::writers_digest).
+/// zone: the sender's setting, which may differ from the recipient's. It is empty if the sender has none.
 struct OwnSettings
     : sbe::Message<SettingsSchema, "OwnSettings", 1, ClusterIdField, FromField, ToField,
           sbe::Field<"logTermLength", 4, std::int32_t>, sbe::Field<"logMtu", 5, std::int32_t>,
           sbe::Field<"durability", 6, std::uint8_t>, sbe::Field<"isOutside", 7, std::uint8_t>,
-          sbe::Field<"writers", 9, std::uint64_t, sbe::Since<2>>, sbe::Data<"ingress", 8, sbe::VarUtf8>> {};
+          sbe::Field<"writers", 9, std::uint64_t, sbe::Since<2>>, sbe::Data<"ingress", 8, sbe::VarUtf8>,
+          sbe::Data<"zone", 10, sbe::VarUtf8, sbe::Since<3>>> {};
 
 }  // namespace fulmar::cluster

@@ -11,12 +11,15 @@
 #include <functional>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "cluster/state_layer.h"
 #include "fulmar/controlled_action.h"
 #include "fulmar/time.h"
 #include "health/trouble.h"
+#include "health/zone_health.h"
 #include "raft/types.h"
 
 namespace fulmar {
@@ -115,6 +118,12 @@ class Layer : public StateLayer {
     /// The leader asks this before it demotes or removes a member.
     /// errors: that member may have the last copy of something that the layer keeps.
     [[nodiscard]] virtual Status check_dismissal(raft::MemberId /*member*/) const { return Done{}; }
+
+    /// Returns the index of the last entry that was applied, if the layer numbers its entries.
+    [[nodiscard]] virtual std::optional<std::uint64_t> applied_index() const { return std::nullopt; }
+    /// A zone can take over only with a replica of each of these. Only a leader asks for the two lists.
+    [[nodiscard]] virtual std::vector<std::string> required_applications() const { return {}; }
+    [[nodiscard]] virtual std::vector<ZoneReplica> replicas_beside_members() const { return {}; }
 
     /// Called after the configuration was reloaded. LayerOptions::writers may have changed.
     virtual void on_reload() {}

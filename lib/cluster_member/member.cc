@@ -267,6 +267,7 @@ void Member::watch_health() {
         facts.has_differences =
             !comparison_.differences().empty() || !membership_.histories.differences().empty();
         watch_outcome();
+        watch_zones();
         health_.publish(now_);
         if (cause_.is_due(now_)) {
             find_cause();

@@ -24,6 +24,7 @@
 #include "cluster_member/health/commit_watch.h"
 #include "cluster_member/health/health_watch.h"
 #include "cluster_member/health/member_comparison.h"
+#include "cluster_member/health/zone_watch.h"
 #include "cluster_member/layer.h"
 #include "cluster_member/leader_transfer.h"
 #include "cluster_member/log_appender.h"
@@ -184,6 +185,11 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     void tell_history(sbe::Encoder<StatusAnswer>& answer) const;
     [[nodiscard]] std::string why_not_serving() const;
 
+    // member_zones.cc
+    void watch_zones();
+    [[nodiscard]] ZoneWatch::View view_of_zones() const;
+    void on_zones(sbe::Encoder<ZonesAnswer>& answer) override;
+
     void on_session(raft::MemberId member) override {
         former_.on_session(member);
         membership_.histories.on_session(member);
@@ -232,6 +238,8 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     HealthWatch health_;
     CauseWatch cause_{options_, client_};
     CommitWatch commits_;
+    ZoneWatch zones_;
+    Instant judge_zones_at_{};
     LogAppender appender_;
     MembershipParts membership_;
 

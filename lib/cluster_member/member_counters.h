@@ -57,6 +57,15 @@ inline constexpr std::int32_t kPeerSigns = 7479;  ///< PeerHealth::signs
 inline constexpr std::int32_t kPeerRefusal = 7520;
 /// It exists only for MemberHealth::silent_backups, and its key names the backup.  units: ns
 inline constexpr std::int32_t kBackupSilence = 7521;
+// A leader has these for each ZoneHealth. Their keys name the zone as others name a backup. A value that is
+// not known is -1.
+inline constexpr std::int32_t kZoneIndexesBehind = 7580;
+inline constexpr std::int32_t kZoneTimeBehind = 7581;  ///< units: ns
+inline constexpr std::int32_t kZoneRoundTrip = 7582;   ///< units: ns
+inline constexpr std::int32_t kZoneLack = 7583;        ///< a ZoneLack
+inline constexpr std::int32_t kZoneBehind = 7584;
+inline constexpr std::int32_t kZoneNotReady = 7585;
+inline constexpr std::int32_t kZoneVoter = 7586;  ///< for each member of the zone: 1 if it votes, or else 0
 }  // namespace counter_type
 
 /// A key has the cluster's id first, and a member's id at this offset.

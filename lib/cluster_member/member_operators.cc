@@ -38,7 +38,8 @@ std::string line_for_older_tools(const health::Troubles& troubles, const std::st
         Kind::kLossyPath, Kind::kReloadFailed, Kind::kMemberRefused, Kind::kRoleLost,
         Kind::kCertificateExpired, Kind::kSecureFilesRejected, Kind::kCertificateExpiring,
         Kind::kPeerCertificateExpiring, Kind::kBackupSilent, Kind::kNoCommits, Kind::kAnswersLost,
-        Kind::kAddressConflict, Kind::kSessionsFull, Kind::kFeedFull, Kind::kNoSpace};
+        Kind::kAddressConflict, Kind::kSessionsFull, Kind::kFeedFull, Kind::kNoSpace, Kind::kZoneNotReady,
+        Kind::kZoneBehind};
     std::string line;
     for (const health::Trouble& trouble : troubles) {
         const std::string text = words_for(trouble, {dir}).text;

@@ -79,6 +79,9 @@ struct MemberOptions {
     /// Where this member listens besides: on point-to-point devices each peer has an address of its own.
     std::vector<MemberAddress> further_own;
 
+    /// The data centre in which it runs (is_zone_name()). It may be empty.
+    std::string zone{};
+
     /// The names of its services, by which members find out that one runs others. Empty: nobody is told.
     std::string services;
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <iterator>
 #include <type_traits>
 
 #include "base/units.h"
@@ -45,6 +46,9 @@ class MemberJudge {
             judge_peer(peer);
         }
         judge_clocks();
+        for (const ZoneHealth& zone : of_.zones) {
+            std::ranges::move(troubles_of(zone), std::back_inserter(found_));
+        }
         for (const BackupHealth& backup : of_.backups) {
             judge_backup(backup);
         }

@@ -19,6 +19,7 @@
 #include "fulmar/time.h"
 #include "health/link_facts.h"
 #include "health/trouble.h"
+#include "health/zone_health.h"
 #include "raft/types.h"
 
 namespace fulmar::cluster {
@@ -197,6 +198,9 @@ struct MemberHealth {
 
     /// The silent members with which the driver gets no link, because one end refuses the other.
     std::map<raft::MemberId, health::AddressRefusal> refusals;
+
+    /// Only a leader knows them.
+    std::vector<ZoneHealth> zones{};
 
     /// units: ns since 1970
     void set_snapshot_age(std::int64_t now_ns) {

@@ -94,6 +94,16 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kSourceIdsLow, "source_ids_low", kWarning, kCluster, "fulmar_sequencer_source_ids",
         "FulmarSourceIdsLow", "{taken} of the 65,535 source ids are taken, and none is ever reused",
         "let gateways and applications open under names that they have had before"},
+    {Kind::kZoneNotReady, "zone_not_ready", kWarning, kCluster, "fulmar_zone_not_ready", "FulmarZoneNotReady",
+        "zone {subject} could not take over[[, because {lack}]][[{?silent}, and it is {time} behind]]",
+        "[[{?silent}check the line to it, and start its members that are down|"
+        "{?no_replica}start a standby replica on the driver of one of its members|"
+        "{?lack}wait while its members copy the snapshots; if that lasts, their output says why|"
+        "<cluster status> on the leader says why]]"},
+    {Kind::kZoneBehind, "zone_behind", kWarning, kCluster, "fulmar_zone_behind", "FulmarZoneBehind",
+        "zone {subject} is behind the committed log[[ by {count} and {time}| by {time}]], and a takeover "
+        "would lose what it lacks",
+        "check the line to it, and its members' disks"},
 
     // One member
     {Kind::kNoLeader, "no_leader", kCritical, kMember, "fulmar_cluster_leader", "FulmarClusterWithoutLeader",

@@ -26,6 +26,8 @@ enum class Kind : std::uint8_t {
     kDiskAtReserve,
     kRetentionShortened,
     kSourceIdsLow,
+    kZoneNotReady,
+    kZoneBehind,
     // One member
     kNoLeader,
     kMemberRefused,

@@ -80,12 +80,24 @@ bool does_stop(const Trouble& trouble, bool are_inputs_stopped) {
     return true;
 }
 
+/// Whether a zone's trouble lists the member among its `voters` or its `learners`.
+bool lists_member(const Trouble& zone, std::string_view figure, const Trouble& member) {
+    const auto ids = zone.figures.find(figure);
+    return ids != zone.figures.end() &&
+           ("," + ids->second + ",").find("," + member.subject + ",") != std::string::npos;
+}
+
+bool is_silent_zone(const Trouble& trouble) {
+    return trouble.kind == Kind::kZoneNotReady && trouble.figures.contains("silent");
+}
+
 /// Whether `other` ends when `cause` does, or cannot be judged until then.
 bool explains(const Trouble& cause, const Trouble& other) {
     using enum Kind;
     const bool is_same_subject = cause.subject == other.subject;
-    const bool needs_leader = is_one_of(other, {kNoSpareVoter, kCatchingUp, kMemberBehind, kClientsLost,
-                                                   kAway, kStarting, kStalled, kApplicationBehind, kNoFeed});
+    const bool needs_leader =
+        is_one_of(other, {kNoSpareVoter, kCatchingUp, kMemberBehind, kClientsLost, kAway, kStarting, kStalled,
+                             kApplicationBehind, kNoFeed, kZoneNotReady, kZoneBehind});
     switch (cause.kind) {
         case kSuperseded: return other.kind != kSuperseded;
         case kNeedsRecovery:
@@ -103,7 +115,18 @@ bool explains(const Trouble& cause, const Trouble& other) {
         case kLostDisk:
         case kRestarted:
             return other.kind == kNoSpareVoter ||
-                   (is_same_subject && is_one_of(other, {kCatchingUp, kMemberBehind}));
+                   (is_same_subject && is_one_of(other, {kCatchingUp, kMemberBehind})) ||
+                   ((is_silent_zone(other) || other.kind == kZoneBehind) &&
+                       lists_member(other, "voters", cause));
+        // A zone stands for its learners. A missing voter endangers the quorum too, so it stays.
+        case kZoneNotReady:
+            return is_silent_zone(cause) &&
+                   ((is_same_subject && other.kind == kZoneBehind) ||
+                       (is_one_of(other, {kUnreachable, kCatchingUp, kMemberBehind}) &&
+                           lists_member(cause, "learners", other)));
+        case kZoneBehind:
+            return (is_same_subject && other.kind == kZoneNotReady && !is_silent_zone(other)) ||
+                   (is_one_of(other, {kCatchingUp, kMemberBehind}) && lists_member(cause, "learners", other));
         case kCatchingUp:
             return other.kind == kNoSpareVoter || (is_same_subject && other.kind == kMemberBehind);
         case kRemoved: return other.kind == kNoSpareVoter;
@@ -121,8 +144,10 @@ bool explains(const Trouble& cause, const Trouble& other) {
                    is_one_of(other, {kAway, kStarting});
         case kHeld: return is_same_subject && is_one_of(other, {kDiverged, kSnapshotsDisputed});
         case kAway:
-            return other.kind == kClientsLost || (is_same_subject && cause.figures.contains("snapshot") &&
-                                                     is_one_of(other, {kDiverged, kSnapshotsDisputed}));
+            return other.kind == kClientsLost ||
+                   (other.figures.contains("no_replica") && !cause.figures.contains("mild")) ||
+                   (is_same_subject && cause.figures.contains("snapshot") &&
+                       is_one_of(other, {kDiverged, kSnapshotsDisputed}));
         default: return false;
     }
 }

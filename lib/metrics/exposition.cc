@@ -96,6 +96,9 @@ std::string labels_of(const Family& family, const observe::CounterView& counter)
                    (counter.type_id == sequencer::counter_type::kFault
                            ? "," + label("fault", place_of_fault(counter.label))
                            : "");
+        case Family::By::kZone:
+            return member_labels(counter.key) + "," +
+                   label("zone", layout::channel_in_key(counter.key, cluster::kBackupNameInKey));
         case Family::By::kProcess: return label("name", label_field(counter.label, ": "));
         case Family::By::kClient:
             return label("client", first_number(counter.key)) + "," +

@@ -32,6 +32,7 @@ struct Family {
         kCluster,
         kMember,
         kSource,  ///< cluster, member, and the name of an application or a gateway
+        kZone,    ///< cluster, member, and the name of a zone
         kProcess,
         kClient,
         kChannel,

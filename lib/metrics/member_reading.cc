@@ -54,6 +54,39 @@ cluster::PeerHealth peer_health(std::int32_t id, const CounterValues& values) {
     return peer;
 }
 
+void read_zone(const observe::CounterView& counter, cluster::ZoneHealth& zone) {
+    using namespace cluster::counter_type;
+    const std::int64_t value = counter.value;
+    const auto time = value < 0 ? std::nullopt : std::optional(nanoseconds(value));
+    switch (counter.type_id) {
+        case kZoneIndexesBehind:
+            zone.indexes_behind = value < 0 ? std::nullopt : std::optional(static_cast<std::uint64_t>(value));
+            break;
+        case kZoneTimeBehind: zone.time_behind = time; break;
+        case kZoneRoundTrip: zone.round_trip = time; break;
+        case kZoneLack: zone.lack = static_cast<cluster::ZoneLack>(static_cast<std::uint8_t>(value)); break;
+        case kZoneBehind: zone.is_behind = value > 0; break;
+        case kZoneNotReady: zone.is_not_ready = value > 0; break;
+        default:
+            (value > 0 ? zone.voters : zone.learners)
+                .push_back(key_field<std::int32_t>(counter.key, cluster::kMemberIdInKey));
+    }
+}
+
+std::vector<cluster::ZoneHealth> zones_of(const MemberReading& member, const Look& look) {
+    using namespace cluster::counter_type;
+    std::vector<cluster::ZoneHealth> zones;
+    for (const observe::CounterView& counter : look.counters()) {
+        if (counter.owner_id == member.client && counter.type_id >= kZoneIndexesBehind &&
+            counter.type_id <= kZoneVoter) {
+            const std::string name(layout::channel_in_key(counter.key, cluster::kBackupNameInKey));
+            const auto known = std::ranges::find(zones, name, &cluster::ZoneHealth::name);
+            read_zone(counter, known != zones.end() ? *known : zones.emplace_back(cluster::ZoneHealth{name}));
+        }
+    }
+    return zones;
+}
+
 /// A counter that an older member or Aeron's lacks counts as fine.
 cluster::MemberHealth health_of(const MemberReading& member, const Look& look) {
     using namespace cluster::counter_type;
@@ -87,6 +120,7 @@ cluster::MemberHealth health_of(const MemberReading& member, const Look& look) {
             values.state<cluster::BackupClaimState>(kBackupClaimState)
                 .value_or(cluster::BackupClaimState::kFine)});
     }
+    health.zones = zones_of(member, look);
     return health;
 }
 

@@ -14,7 +14,7 @@ namespace of_service = cluster::counter_type;
 namespace of_sequencer = sequencer::counter_type;
 
 // These follow the numbers of sequencer::InputState, sequencer::ApplicationState, sequencer::LogClaim,
-// sequencer::GatewayState, sequencer::ClaimState, BackupClaimState and sequencer::SnapshotsState.
+// sequencer::GatewayState, sequencer::ClaimState, BackupClaimState, sequencer::SnapshotsState and ZoneLack.
 constexpr std::array kInputStates{"taken"sv, "held"sv, "refused"sv, "suspended"sv};
 constexpr std::array kApplicationStates{
     "running"sv, "starting"sv, "behind"sv, "away"sv, "held"sv, "halted"sv, "stalled"sv};
@@ -23,6 +23,7 @@ constexpr std::array kGatewayStates{"open"sv, "gone"sv, "halted"sv, "no_feed"sv}
 constexpr std::array kClaimStates{"fine"sv, "half"sv, "four_fifths"sv, "lost"sv, "full"sv};
 constexpr std::array kBackupClaimStates{"fine"sv, "half"sv, "four_fifths"sv, "lost"sv};
 constexpr std::array kSnapshotsStates{"fine"sv, "failing"sv, "unusable"sv, "disputed"sv, "doubted"sv};
+constexpr std::array kZoneLacks{"none"sv, "members"sv, "snapshots"sv, "replica"sv};
 
 constexpr Typed per_member(
     std::int32_t type, Family::Kind kind, std::string_view name, std::string_view help, double unit = 1) {
@@ -39,6 +40,9 @@ constexpr Typed known_gauge(
 constexpr Typed source_gauge(
     std::int32_t type, std::string_view name, std::string_view help, double unit = 1) {
     return {type, {name, help, Family::Kind::kGaugeIfKnown, Family::By::kSource, unit}};
+}
+constexpr Typed zone_gauge(std::int32_t type, std::string_view name, std::string_view help, double unit = 1) {
+    return {type, {name, help, Family::Kind::kGaugeIfKnown, Family::By::kZone, unit}};
 }
 constexpr Typed one_of(std::int32_t type, std::span<const std::string_view> states, std::string_view name,
     std::string_view help, Family::By by = Family::By::kMember) {
@@ -83,6 +87,20 @@ constexpr std::array kListedFamilies{
         "Log that the members keep for a backup."),
     one_of(of_service::kBackupClaimState, kBackupClaimStates, "fulmar_cluster_backup_claim",
         "How near a backup's claim on the log is to the limit.", Family::By::kSource),
+    zone_gauge(of_service::kZoneIndexesBehind, "fulmar_zone_lag_indexes",
+        "Committed events that a zone's best member lacks, and that a takeover would lose."),
+    zone_gauge(of_service::kZoneTimeBehind, "fulmar_zone_lag_seconds",
+        "Time since the committed log ended where that of a zone's best member ends.", kNanoseconds),
+    zone_gauge(of_service::kZoneRoundTrip, "fulmar_zone_round_trip_seconds",
+        "Round trip from the leader to a zone's farthest member that answers.", kNanoseconds),
+    one_of(of_service::kZoneLack, kZoneLacks, "fulmar_zone_lack", "What a zone lacks to take over.",
+        Family::By::kZone),
+    zone_gauge(of_service::kZoneBehind, "fulmar_zone_behind",
+        "1 if a zone without the leader has been more than 1 s behind for 5 s."),
+    zone_gauge(of_service::kZoneNotReady, "fulmar_zone_not_ready",
+        "1 if a zone without the leader has been unable to take over for 5 s."),
+    zone_gauge(
+        of_service::kZoneVoter, "fulmar_zone_voter", "1 for each voter of a zone, and 0 for each learner."),
     commit_time(of_service::kCommitTimeBucket, Family::Kind::kBucket),
     commit_time(of_service::kCommitTimeSum, Family::Kind::kSum),
     sync_time(of_service::kSyncTimeBucket, Family::Kind::kBucket),

@@ -404,6 +404,32 @@ tests:
               description: "`fulmar top` on the leader shows by how much. Look at the member's disk and network."
   - interval: 5s
     input_series:
+      - {series: 'fulmar_zone_behind{instance="a",cluster="0",member="1",zone="main"}', values: '0x36'}
+      - {series: 'fulmar_zone_behind{instance="a",cluster="0",member="1",zone="standby"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarZoneBehind}
+      - eval_time: 3m
+        alertname: FulmarZoneBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: "0", zone: standby}
+            exp_annotations:
+              summary: Zone standby of cluster 0 is behind the committed log.
+              description: "A takeover would lose what it lacks. `fulmar status` says how much. Look at the line to the zone, and at its members' disks."
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_zone_not_ready{instance="a",cluster="0",member="1",zone="main"}', values: '0x36'}
+      - {series: 'fulmar_zone_not_ready{instance="a",cluster="0",member="1",zone="standby"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarZoneNotReady}
+      - eval_time: 3m
+        alertname: FulmarZoneNotReady
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: "0", zone: standby}
+            exp_annotations:
+              summary: Zone standby of cluster 0 could not take over.
+              description: "`fulmar status` says whether it lacks members, snapshots or a replica."
+  - interval: 5s
+    input_series:
       - {series: 'fulmar_cluster_differences{instance="a",cluster="0"}', values: '0x12 1x24'}
     alert_rule_test:
       - {eval_time: 1m, alertname: FulmarClusterMembersDiffer}

@@ -258,6 +258,19 @@ groups:
         annotations:
           summary: Member {{ $labels.member }} of cluster {{ $labels.cluster }} is behind the committed log.
           description: "`fulmar top` on the leader shows by how much. Look at the member's disk and network."
+      # The leader has let these two last for 5 s already.
+      - alert: FulmarZoneBehind
+        expr: max without (instance, member) (fulmar_zone_behind) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: Zone {{ $labels.zone }} of cluster {{ $labels.cluster }} is behind the committed log.
+          description: "A takeover would lose what it lacks. `fulmar status` says how much. Look at the line to the zone, and at its members' disks."
+      - alert: FulmarZoneNotReady
+        expr: max without (instance, member) (fulmar_zone_not_ready) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: Zone {{ $labels.zone }} of cluster {{ $labels.cluster }} could not take over.
+          description: "`fulmar status` says whether it lacks members, snapshots or a replica."
       - alert: FulmarClusterMembersDiffer
         expr: >-
           fulmar_cluster_differences > 0

@@ -12,6 +12,7 @@
 
 #include "apps/fulmar/cluster/member_troubles.h"
 #include "apps/fulmar/cluster/status_history.h"
+#include "apps/fulmar/cluster/zones.h"
 #include "base/units.h"
 #include "config/advice_text.h"
 #include "raft/types.h"
@@ -89,7 +90,8 @@ nlohmann::ordered_json health_json(const MemberStatus& status, const health::Rea
         {"failed_queries", own.failed_queries}, {"driver_dir", status->data<"directory">()}};
 }
 
-nlohmann::ordered_json status_json(const MemberStatus& status, const health::Reader& reader) {
+nlohmann::ordered_json status_json(
+    const MemberStatus& status, const std::vector<ZoneStatus>& zones, const health::Reader& reader) {
     nlohmann::ordered_json differences = nlohmann::ordered_json::array();
     for (const auto difference : status->group<"differences">()) {
         differences.push_back(difference.data<"text">());
@@ -110,6 +112,7 @@ nlohmann::ordered_json status_json(const MemberStatus& status, const health::Rea
         object.update(health_json(status, reader));
     }
     object.update(history_json(status));
+    object["zones"] = zones_json(zones);
     return object;
 }
 
@@ -163,7 +166,8 @@ void print_health(const MemberStatus& status, const health::Reader& reader) {
     fmt::print("\n");
 }
 
-void print_status(const MemberStatus& status, const health::Reader& reader) {
+void print_status(
+    const MemberStatus& status, const std::vector<ZoneStatus>& zones, const health::Reader& reader) {
     const std::int32_t leader = status->get<"leaderId">();
     fmt::print("member {}: {} in term {}, {}\n", status->get<"memberId">(),
         word(kRoles, status->get<"role">()), status->get<"term">(),
@@ -181,6 +185,9 @@ void print_status(const MemberStatus& status, const health::Reader& reader) {
     }
     print_history(status, reader);
     print_members(status);
+    for (const ZoneStatus& zone : zones) {
+        fmt::print("{}\n", zone_line(zone));
+    }
     print_health(status, reader);
     for (const auto difference : status->group<"differences">()) {
         fmt::print("differs: {}\n", base::printable(difference.data<"text">()));
@@ -189,9 +196,10 @@ void print_status(const MemberStatus& status, const health::Reader& reader) {
 }
 
 /// The line is closed before anything is printed, so that a closed pipe leaves no driver's directory behind.
-Result<MemberStatus> fetch_status(const StatusOptions& options) {
+Result<MemberStatus> fetch_status(const StatusOptions& options, std::vector<ZoneStatus>& zones) {
     FULMAR_TRY(line, open_line(options, "cluster"));
     FULMAR_TRY(status, line->status());
+    zones = zones_to_show(*line, status);
     return status;
 }
 
@@ -216,17 +224,18 @@ Run add_cluster_status(CLI::App& cluster, const std::string& name) {
         "show a member's role, log and state, its view of the others, and how many members may still "
         "fail");
     return [options = add_status_options(*verb), name] {
-        const auto status = fetch_status(*options);
+        std::vector<ZoneStatus> zones;
+        const auto status = fetch_status(*options, zones);
         if (!status) {
             return report("cluster " + name, status.error());
         }
         health::Reader reader = reader_of(*options, *status);
         reader.verb = "cluster status";
         if (options->common.json) {
-            print_json(status_json(*status, reader));
+            print_json(status_json(*status, zones, reader));
             return kExitPass;
         }
-        print_status(*status, reader);
+        print_status(*status, zones, reader);
         if (options->is_remote() && (*status)->get<"isServing">() == 0) {
             fmt::print("{}\n", own_view_note(*status));
         }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
 #include <vector>
@@ -28,8 +29,9 @@ struct ZoneStatus {
     std::optional<Duration> round_trip{};
     /// Why it could not take over, as a part of a sentence. It is empty if it could.
     std::string lack{};
-    bool is_behind = false;           ///< It has that trouble.
-    std::vector<Standby> standbys{};  ///< those that have caught up, and are not promoted
+    bool is_behind = false;              ///< It has that trouble.
+    std::vector<Standby> standbys{};     ///< those that have caught up, and are not promoted
+    std::vector<std::int32_t> voters{};  ///< those of `members` that vote
 };
 
 struct Zones {
@@ -40,5 +42,10 @@ struct Zones {
 /// It has no zones if the member does not lead, is of an older release, or knows of none.  errors: the
 /// line's.
 [[nodiscard]] CallResult<Zones> view_zones(StatusSource& line);
+/// A status does without the zones if its member does not tell them.
+[[nodiscard]] std::vector<ZoneStatus> zones_to_show(StatusSource& line, const MemberStatus& status);
+
+[[nodiscard]] nlohmann::ordered_json zones_json(const std::vector<ZoneStatus>& zones);
+[[nodiscard]] std::string zone_line(const ZoneStatus& zone);
 
 }  // namespace fulmar::cli

@@ -86,7 +86,7 @@ nlohmann::ordered_json service_json(const ServiceView& view) {
     ordered_json all{{"verdict", watch::to_json(view.verdict, view.reader)}, {"cluster", nullptr},
         {"members", ordered_json::array()}, {"applications", ordered_json::array()},
         {"backups", ordered_json::array()}, {"notes", ordered_json::array()},
-        {"parties", parties_json(view.parties)}};
+        {"parties", parties_json(view.parties)}, {"zones", zones_json(view.zones)}};
     if (view.member) {
         all["cluster"] = cluster_part(*view.member, view.order);
         all["members"] = members_part(*view.member);

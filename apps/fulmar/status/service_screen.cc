@@ -119,6 +119,12 @@ std::vector<std::string> service_lines(const ServiceView& view, const Screen& sc
             append(table.lines({.width = screen.width, .has_colour = screen.has_colour}));
         }
     }
+    if (!view.zones.empty()) {
+        lines.emplace_back();
+    }
+    for (const ZoneStatus& zone : view.zones) {
+        append(screen.wrapped(zone_line(zone)));
+    }
     if (!view.parties.empty()) {
         lines.emplace_back();
     }

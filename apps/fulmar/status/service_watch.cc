@@ -137,7 +137,8 @@ CallResult<ServiceView> ServiceWatch::ask() {
     const auto told = health::decode_cause(member->data<"troubles">());
     ServiceView view{verdict_of(std::move(troubles), told),
         options_.is_remote() ? reader_of(options_, member) : health::Reader{.dir = local_dir_}, member,
-        std::move(order), parties ? *std::move(parties) : std::vector<Party>{}};
+        std::move(order), parties ? *std::move(parties) : std::vector<Party>{},
+        zones_to_show(*line_, member)};
     // A member whose port is silent knows nothing of the others, so its advice would mislead.
     if (conflict && conflict->figures.contains("silent")) {
         view.verdict = {health::Cause{*conflict, true}};

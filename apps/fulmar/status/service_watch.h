@@ -7,6 +7,7 @@
 #include <string>
 
 #include "apps/fulmar/cluster/member_line.h"
+#include "apps/fulmar/cluster/zones.h"
 #include "apps/fulmar/sequencer/view.h"
 #include "apps/fulmar/status/parties.h"
 #include "health/verdict.h"
@@ -19,6 +20,7 @@ struct ServiceView {
     std::optional<MemberStatus> member{};  ///< It is empty if no member answers.
     std::optional<OrderStatus> order{};    ///< It is empty for a plain cluster too.
     std::vector<Party> parties{};
+    std::vector<ZoneStatus> zones{};
 };
 
 class ServiceWatch {

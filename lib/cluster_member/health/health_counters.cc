@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <string>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/printable.h"
@@ -38,15 +39,19 @@ void HealthCounters::set_of_member(client::PendingCounter& counter, raft::Member
         counter, value, [&] { return counter_about(member, options_, client_, type_id, std::string(name)); });
 }
 
+client::PendingCounter HealthCounters::named_counter(
+    raft::MemberId member, const std::string& subject, std::int32_t type_id, const char* what) {
+    static_assert(kZoneNameMax <= BackupClaims::kNameMax);
+    const std::string name = base::printable(subject).substr(0, BackupClaims::kNameMax);
+    std::array<std::byte, sizeof(std::int32_t) + BackupClaims::kNameMax> key{};
+    base::store_le(key.data(), 0, static_cast<std::int32_t>(name.size()));
+    std::ranges::copy(std::as_bytes(std::span(name)), key.begin() + sizeof(std::int32_t));
+    return counter_about(member, options_, client_, type_id, what + name, key);
+}
+
 void HealthCounters::set_of_backup(client::PendingCounter& counter, const std::string& backup,
     std::int32_t type_id, const char* what, std::int64_t value) {
-    set_when_ready(counter, value, [&] {
-        const std::string name = base::printable(backup).substr(0, BackupClaims::kNameMax);
-        std::array<std::byte, sizeof(std::int32_t) + BackupClaims::kNameMax> key{};
-        base::store_le(key.data(), 0, static_cast<std::int32_t>(name.size()));
-        std::ranges::copy(std::as_bytes(std::span(name)), key.begin() + sizeof(std::int32_t));
-        return counter_about(options_.id, options_, client_, type_id, what + name, key);
-    });
+    set_when_ready(counter, value, [&] { return named_counter(options_.id, backup, type_id, what); });
 }
 
 void HealthCounters::set_histogram(
@@ -105,6 +110,37 @@ void HealthCounters::set_peers(const MemberHealth& health) {
     }
 }
 
+void HealthCounters::set_zones(const MemberHealth& health) {
+    namespace type = counter_type;
+    // The counters that stay in `former` are freed.
+    auto former = std::exchange(zones_, {});
+    for (const ZoneHealth& zone : health.zones) {
+        const auto put = [&](raft::MemberId member, std::int32_t type_id, const char* what,
+                             std::int64_t value) {
+            const std::tuple key(zone.name, member, type_id);
+            zones_.insert(former.extract(key));
+            set_when_ready(
+                zones_[key], value, [&] { return named_counter(member, zone.name, type_id, what); });
+        };
+        const raft::MemberId own = options_.id;
+        put(own, type::kZoneIndexesBehind, "Cluster zone indexes behind: ",
+            zone.indexes_behind ? static_cast<std::int64_t>(*zone.indexes_behind) : -1);
+        put(own, type::kZoneTimeBehind,
+            "Cluster zone time behind, ns: ", zone.time_behind ? zone.time_behind->ns : -1);
+        put(own, type::kZoneRoundTrip,
+            "Cluster zone round trip, ns: ", zone.round_trip ? zone.round_trip->ns : -1);
+        put(own, type::kZoneLack, "Cluster zone lack: ", static_cast<std::int64_t>(zone.lack));
+        put(own, type::kZoneBehind, "Cluster zone behind: ", zone.is_behind ? 1 : 0);
+        put(own, type::kZoneNotReady, "Cluster zone not ready: ", zone.is_not_ready ? 1 : 0);
+        for (const raft::MemberId member : zone.voters) {
+            put(member, type::kZoneVoter, "Cluster zone voter: ", 1);
+        }
+        for (const raft::MemberId member : zone.learners) {
+            put(member, type::kZoneVoter, "Cluster zone voter: ", 0);
+        }
+    }
+}
+
 void HealthCounters::set(const MemberHealth& health) {
     namespace type = counter_type;
     next_ = 0;
@@ -113,6 +149,7 @@ void HealthCounters::set(const MemberHealth& health) {
     }
     set_backups(health);
     set_peers(health);
+    set_zones(health);
     set_histogram(type::kCommitTimeBucket, type::kCommitTimeSum, "Cluster commit times", commit_times_);
     set_histogram(type::kSyncTimeBucket, type::kSyncTimeSum, "Cluster sync times", sync_times_);
 }

@@ -7,6 +7,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "client/pending_counter.h"
@@ -33,6 +34,10 @@ class HealthCounters {
         std::string_view name, std::int64_t value);
     void set_backups(const MemberHealth& health);
     void set_peers(const MemberHealth& health);
+    void set_zones(const MemberHealth& health);
+    /// Asks for a counter whose key has a name, such as a backup's.
+    [[nodiscard]] client::PendingCounter named_counter(
+        raft::MemberId member, const std::string& subject, std::int32_t type_id, const char* what);
     void set_of_backup(client::PendingCounter& counter, const std::string& backup, std::int32_t type_id,
         const char* what, std::int64_t value);
     void set_histogram(
@@ -57,6 +62,8 @@ class HealthCounters {
         client::PendingCounter refusal;  ///< It exists only while the link is refused.
     };
     std::map<raft::MemberId, PeerCounters> peers_;
+    /// By zone, member and type id.
+    std::map<std::tuple<std::string, raft::MemberId, std::int32_t>, client::PendingCounter> zones_;
 };
 
 }  // namespace fulmar::cluster

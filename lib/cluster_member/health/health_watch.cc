@@ -43,6 +43,8 @@ std::optional<Duration> warning_delay(const health::Trouble& trouble, const Memb
         case Kind::kIngressLost: return is_own ? std::optional(kTroubleSettles) : std::nullopt;
         // A new leader takes over a stall, and usually ends it at once.
         case Kind::kNoCommits: return own.leads ? std::optional(kTroubleSettles / 2) : std::nullopt;
+        case Kind::kZoneNotReady:
+        case Kind::kZoneBehind:
         case Kind::kAnswersLost: return Duration{};
         case Kind::kRestarted: return own.is_in_memory ? std::nullopt : std::optional(kTroubleSettles);
         case Kind::kLostDisk:
@@ -63,7 +65,7 @@ bool counts_as_error(health::Kind kind) {
     using enum health::Kind;
     return kind != kNoLeader && kind != kMayFoundAlone && kind != kLostDisk && kind != kRestarted &&
            kind != kIngressLost && kind != kNoCommits && kind != kAnswersLost && kind != kSessionsFull &&
-           kind != kFeedFull;
+           kind != kFeedFull && kind != kZoneNotReady && kind != kZoneBehind;
 }
 
 std::uint8_t signs_for_peers(const MemberHealth& own) {

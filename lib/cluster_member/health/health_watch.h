@@ -68,6 +68,9 @@ class HealthWatch {
         return member == health_.id ? placement_
                                     : vitals_.told(member).value_or(PeerVitals::Told{}).placement;
     }
+    [[nodiscard]] std::optional<Duration> round_trip(raft::MemberId member) const {
+        return vitals_.round_trip(member);
+    }
     [[nodiscard]] LeaderTime& time() { return time_; }
     [[nodiscard]] const LeaderTime& time() const { return time_; }
     /// Returns this member's own wall clock.  units: ns since 1970

@@ -6,6 +6,7 @@
 #include "cluster/comparison_schema.h"
 #include "cluster/member_record.h"
 #include "cluster/settings_schema.h"
+#include "health/zone_health.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -51,6 +52,7 @@ void PeerSettings::tell(raft::MemberId to) {
         message.data<"ingress">(options_.further_own.empty()
                                     ? std::string_view(own.ingress).substr(0, is_usual ? 0 : kComparedTextMax)
                                     : "*");
+        message.data<"zone">(std::string_view(options_.zone).substr(0, kZoneNameMax));
     });
 }
 
@@ -65,7 +67,20 @@ bool PeerSettings::on_message(const Direction& way, std::span<const std::byte> m
     if (told.ingress != theirs->data<"ingress">()) {
         told.ingress = base::printable(theirs->data<"ingress">());
     }
+    if (const std::string_view zone = theirs->data<"zone">(); is_zone_name(zone)) {
+        zones_[way.from] = zone;
+    } else {
+        zones_.erase(way.from);
+    }
     return true;
+}
+
+std::string_view PeerSettings::zone_of(raft::MemberId member) const {
+    if (member == options_.id) {
+        return options_.zone;
+    }
+    const auto found = zones_.find(member);
+    return found == zones_.end() ? std::string_view() : found->second;
 }
 
 const PeerSettings::Told* PeerSettings::find(raft::MemberId member) const {

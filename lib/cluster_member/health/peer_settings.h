@@ -5,6 +5,7 @@
 #include <map>
 #include <span>
 #include <string>
+#include <string_view>
 
 #include "cluster_member/consensus_links.h"
 #include "cluster_member/options.h"
@@ -31,6 +32,7 @@ class PeerSettings {
     /// MemberOptions::members has changed.
     void on_members() {
         std::erase_if(told_, [this](const auto& each) { return options_.find(each.first) == nullptr; });
+        std::erase_if(zones_, [this](const auto& each) { return options_.find(each.first) == nullptr; });
     }
 
     /// Returns null if the member is not connected, or has not sent its settings yet.
@@ -39,12 +41,16 @@ class PeerSettings {
     [[nodiscard]] bool is_awaited(raft::MemberId member) const;
     /// Whether this member was removed while it was away. Its own log still lists it then.
     [[nodiscard]] bool was_removed() const;
+    /// Returns the zone that a member has told last, even if it is silent now. It is empty without one.
+    [[nodiscard]] std::string_view zone_of(raft::MemberId member) const;
+    [[nodiscard]] bool knows_zones() const { return !options_.zone.empty() || !zones_.empty(); }
 
   private:
     const MemberOptions& options_;
     const raft::Node& node_;
     ConsensusLinks& links_;
     std::map<raft::MemberId, Told> told_;
+    std::map<raft::MemberId, std::string> zones_;
 };
 
 }  // namespace fulmar::cluster

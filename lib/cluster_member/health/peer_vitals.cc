@@ -10,6 +10,8 @@ namespace {
 constexpr Duration kVitalsInterval = milliseconds(100);
 /// A member that has not answered for this long, and for two election timeouts, is unreachable.
 constexpr Duration kVitalsSilenceMax = seconds(1);
+/// A slower answer raises the round trip by this share of the difference.
+constexpr std::int64_t kRoundTripRiseShare = 16;
 
 }  // namespace
 
@@ -92,9 +94,14 @@ void PeerVitals::on(raft::MemberId from, const sbe::Decoder<VitalsAnswer>& answe
     clocks_.on_reading(from, Instant{answer.get<"askedAt">()}, now, answer.get<"clock">());
     const std::uint8_t standing = answer.get<"standing">();
     const bool is_known = standing <= static_cast<std::uint8_t>(Standing::kPermanentLearner);
-    peers_[from] = {now, Told{is_known ? static_cast<Standing>(standing) : Standing::kCatchingUp,
-                             answer.get<"isSnapshotFailing">() != 0, answer.get<"signs">().value_or(0),
-                             answer.get<"layerState">().value_or(0), answer.get<"placement">().value_or(0)}};
+    const Duration took =
+        now - std::clamp(Instant{answer.get<"askedAt">()}, now - QuorumClock::kReadingLife, now);
+    const Duration usual = round_trip(from).value_or(took);
+    peers_[from] = {now,
+        Told{is_known ? static_cast<Standing>(standing) : Standing::kCatchingUp,
+            answer.get<"isSnapshotFailing">() != 0, answer.get<"signs">().value_or(0),
+            answer.get<"layerState">().value_or(0), answer.get<"placement">().value_or(0)},
+        std::min(took, usual + (took - usual) / kRoundTripRiseShare)};
 }
 
 bool PeerVitals::answers(raft::MemberId member, Instant now) const {
@@ -106,6 +113,11 @@ bool PeerVitals::answers(raft::MemberId member, Instant now) const {
 std::optional<PeerVitals::Told> PeerVitals::told(raft::MemberId member) const {
     const auto found = peers_.find(member);
     return found == peers_.end() ? std::nullopt : found->second.told;
+}
+
+std::optional<Duration> PeerVitals::round_trip(raft::MemberId member) const {
+    const auto found = peers_.find(member);
+    return found == peers_.end() ? std::nullopt : found->second.round_trip;
 }
 
 std::optional<PeerVitals::ToldLinks> PeerVitals::told_links(raft::MemberId member, Instant now) const {

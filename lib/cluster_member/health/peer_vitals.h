@@ -47,6 +47,9 @@ class PeerVitals {
     [[nodiscard]] bool answers(raft::MemberId member, Instant now) const;
     /// Returns a member's last report. An older build sends none.
     [[nodiscard]] std::optional<Told> told(raft::MemberId member) const;
+    /// Returns the time that a member's answers take. It falls at once and rises slowly, so that a late
+    /// answer counts little.
+    [[nodiscard]] std::optional<Duration> round_trip(raft::MemberId member) const;
     /// Returns nothing for a silent member. One that answers without this report has unsealed links.
     [[nodiscard]] std::optional<ToldLinks> told_links(raft::MemberId member, Instant now) const;
     void tell_links(ToldLinks own) { own_links_ = std::move(own); }
@@ -55,6 +58,7 @@ class PeerVitals {
     struct Peer {
         Instant heard{};
         std::optional<Told> told;
+        std::optional<Duration> round_trip{};
     };
 
     void read_own_clock();

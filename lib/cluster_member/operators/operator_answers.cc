@@ -5,6 +5,13 @@ namespace fulmar::cluster {
 std::span<const std::byte> OperatorAnswers::status(
     OperatorHandler& handler, const OperatorQuestion& question, Instant now) {
     const std::int64_t id = question.correlation_id;
+    if (question.verb == OperatorVerb::kStatus && question.argument == kAskForZones) {
+        sbe::Encoder<ZonesAnswer> answer(buffer_);
+        answer.set<"correlationId">(id);
+        handler.on_zones(answer);
+        const auto bytes = answer.finish();
+        return bytes ? *bytes : outcome(id, {"the list of zones is longer than 8 KiB: run fewer standbys"});
+    }
     if (question.verb == OperatorVerb::kStatus) {
         sbe::Encoder<StatusAnswer> answer(buffer_);
         answer.set<"correlationId">(id);

@@ -25,6 +25,7 @@
 #include "sequencer/leader/retention_handler.h"
 #include "sequencer/leader/status/monitor.h"
 #include "sequencer/leader/status/placements.h"
+#include "sequencer/leader/status/replica_places.h"
 #include "sequencer/leader/status/retention_status.h"
 #include "sequencer/leader/status/service_troubles.h"
 #include "sequencer/leader/status/status.h"
@@ -83,6 +84,28 @@ class SequencerLayer final : public OrderLayer {
     }
     [[nodiscard]] bool is_complete(raft::MemberId member) const override {
         return retention_handler_.snapshots().is_complete(member);
+    }
+
+    [[nodiscard]] std::optional<std::uint64_t> applied_index() const override { return applied().index(); }
+    [[nodiscard]] std::vector<std::string> required_applications() const override {
+        std::vector<std::string> names;
+        for (const SourceState& source : applied().applications()) {
+            const ClaimedApplication* claimed = claims().find(source.name);
+            if (!source.is_halted && (claimed == nullptr || !claimed->rules.is_optional())) {
+                names.push_back(source.name);
+            }
+        }
+        return names;
+    }
+    [[nodiscard]] std::vector<cluster::ZoneReplica> replicas_beside_members() const override {
+        const Retention& retention = retention_handler_.retention();
+        std::vector<cluster::ZoneReplica> replicas;
+        for (PlacedReplica& each :
+            placed_replicas(applied(), leader_, retention.is_active() ? &retention : nullptr)) {
+            replicas.push_back(
+                {std::move(each.application), std::move(each.name), each.member, each.is_standby});
+        }
+        return replicas;
     }
 
     int read_log(Instant now, Image* source) override {
@@ -213,7 +236,8 @@ class SequencerLayer final : public OrderLayer {
             case StatusTopic::kUnchecked:
                 return encode_unchecked(claims(), retention_handler_.switches(), question, buffer);
             case StatusTopic::kPlacements: return encode_placements(leader_, question, buffer);
-            case StatusTopic::kMember:  // The member answers that itself.
+            case StatusTopic::kMember:  // The member answers these two itself.
+            case StatusTopic::kZones:
             case StatusTopic::kSources: break;
         }
         return encode_status(status_view(now), question, buffer);

@@ -52,6 +52,8 @@ Values symptoms_of(Kind kind) {
         case Kind::kDiskAtReserve: return {{order::kDiskAtReserve, 1}};
         case Kind::kRetentionShortened: return {{order::kRetentionShortened, 1}};
         case Kind::kSourceIdsLow: return {{order::kSourceIds, 60'000}};
+        case Kind::kZoneNotReady: return {{member::kZoneNotReady, 1}, {member::kZoneLack, 1}};
+        case Kind::kZoneBehind: return {{member::kZoneBehind, 1}, {member::kZoneTimeBehind, seconds(7).ns}};
         case Kind::kNoLeader: return {{member::kLeaderId, -1}};
         case Kind::kMemberRefused: return {{member::kPeerLink, 0}, {member::kPeerRefusal, 1}};
         case Kind::kUnreachable: return {{member::kPeerLink, 0}};

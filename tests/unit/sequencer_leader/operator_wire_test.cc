@@ -136,11 +136,11 @@ TEST_CASE("operator wire: each question keeps its verb and its field `memberId`"
         int verb;
         std::int32_t member_id;
     };
-    for (const Row& row :
-        {Row{{StatusTopic::kMember, 0, 7}, 0, -1}, Row{{StatusTopic::kSources, 12, 7}, 8, 12},
-            Row{{StatusTopic::kRetention, 30, 7}, 11, 30}, Row{{StatusTopic::kStandbys, 0, 7}, 9, -1},
-            Row{{StatusTopic::kCanaries, 0, 7}, 9, -2}, Row{{StatusTopic::kVersions, 0, 7}, 9, -3},
-            Row{{StatusTopic::kUnchecked, 0, 7}, 9, -8}, Row{{StatusTopic::kPlacements, 0, 7}, 9, -9}}) {
+    for (const Row& row : {Row{{StatusTopic::kMember, 0, 7}, 0, -1},
+             Row{{StatusTopic::kSources, 12, 7}, 8, 12}, Row{{StatusTopic::kRetention, 30, 7}, 11, 30},
+             Row{{StatusTopic::kStandbys, 0, 7}, 9, -1}, Row{{StatusTopic::kCanaries, 0, 7}, 9, -2},
+             Row{{StatusTopic::kVersions, 0, 7}, 9, -3}, Row{{StatusTopic::kUnchecked, 0, 7}, 9, -8},
+             Row{{StatusTopic::kPlacements, 0, 7}, 9, -9}, Row{{StatusTopic::kZones, 0, 7}, 0, -2}}) {
         CAPTURE(row.member_id);
         const cluster::OperatorQuestion encoded = encode_question(row.question);
         CHECK(static_cast<int>(encoded.verb) == row.verb);

@@ -55,6 +55,7 @@ enum class StatusTopic : std::uint8_t {
     kVersions,    ///< VersionsAnswer; a member declines below Level::kFast
     kUnchecked,   ///< UncheckedAnswer; a member declines below Level::kFast, and unless it leads
     kPlacements,  ///< PlacementsAnswer; a member declines unless it leads
+    kZones,       ///< ZonesAnswer (cluster/zones_schema.h); an older member sends its StatusAnswer
 };
 
 struct StatusQuestion {

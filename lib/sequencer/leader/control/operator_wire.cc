@@ -7,6 +7,7 @@
 #include <charconv>
 
 #include "cluster/visit_schema.h"
+#include "cluster/zones_schema.h"
 #include "sequencer/retention/wording.h"
 
 namespace fulmar::sequencer {
@@ -36,6 +37,7 @@ constexpr std::array kTopicEncodings{
     TopicEncoding{StatusTopic::kVersions, cluster::OperatorVerb::kStandbys, -3},
     TopicEncoding{StatusTopic::kUnchecked, cluster::OperatorVerb::kStandbys, -8},
     TopicEncoding{StatusTopic::kPlacements, cluster::OperatorVerb::kStandbys, -9},
+    TopicEncoding{StatusTopic::kZones, cluster::OperatorVerb::kStatus, cluster::kAskForZones},
 };
 
 std::string replica_field_of(const ControlCommand& command) {
