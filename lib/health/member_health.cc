@@ -217,6 +217,7 @@ class MemberJudge {
                 add(Kind::kRemoved, member)
                     .with("export", of_.needs_recovery ? "" : export_advice())
                     .when("own", member == of_.id)
+                    .when("zones", !of_.zones.empty())
                     .when("mild", member != of_.id);
                 break;
         }
