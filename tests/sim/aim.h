@@ -47,6 +47,19 @@ namespace fulmar::sim {
 [[nodiscard]] constexpr bool aims_at_growth(std::uint64_t seed) {
     return seed % 3 == 0;
 }
+/// Such a sequencer has two zones instead (zones_world.h). These worlds are long, so they come late in
+/// each hundred seeds, and do not delay the search for a plant.
+[[nodiscard]] constexpr bool aims_at_zones(std::uint64_t seed) {
+    return seed % 100 >= 82 && seed % 100 < 94;
+}
+/// The voting zone is lost in the middle of a move.
+[[nodiscard]] constexpr bool aims_at_takeover_in_move(std::uint64_t seed) {
+    return seed % 2 == 1;
+}
+/// The operator takes over from a member whose log is behind those of the kept members.
+[[nodiscard]] constexpr bool aims_at_worse_log(std::uint64_t seed) {
+    return seed % 3 == 0;
+}
 
 /// A sequencer has Requesters.
 [[nodiscard]] constexpr bool aims_at_requesters(std::uint64_t seed) {

@@ -33,6 +33,7 @@ sim_profiles = static_library('sim_profiles',
 sim_history = static_library('sim_history',
     'history/history_lives.cc', 'history/history_oracle.cc', 'history/history_world.cc', 'history/history_world_events.cc',
     'together/together_backup.cc', 'together/together_members.cc', 'together/together_world.cc',
+    'together/zones_takeover.cc', 'together/zones_world.cc',
     'bugs/bugs.cc', 'bugs/bugs_drift.cc', 'bugs/bugs_life.cc', 'bugs/bugs_model.cc', 'bugs/bugs_operator.cc', 'bugs/bugs_world.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: sim_deps,
@@ -154,6 +155,8 @@ pinned_seeds = [
     ['sequencer', 'cut_while_opening', '13', 'restored,bookmark_cut'],
     # A reader needs purged log while removed members keep running.
     ['together', 'purged_beside_removed', '94', 'read_beside_removed,log_purged'],
+    # A zone takes over from its worst log, so a kept member is refused. The old zone returns and gets the votes.
+    ['together', 'takeover', '84', 'taken_over,kept_member_refused,moved'],
     # A replica reports an index from before a restore, and a lower index is then skipped.
     ['bugs', 'skip_after_restore', '62', 'restored,timer_skipped'],
     # A replica starts from a hand-over's snapshot, and diverges in its replay.

@@ -198,6 +198,14 @@ void HistoryOracle::on_recovered(std::int64_t position) {
     rewind(position);
 }
 
+void HistoryOracle::on_taken_over(raft::MemberId survivor, std::int64_t position) {
+    for (const auto& host : hosts_) {
+        outside_.insert(host->id());
+    }
+    outside_.erase(survivor);
+    taken_over_at_ = position;
+}
+
 void HistoryOracle::check_bytes(
     ClusterHost& host, std::int64_t begin, std::int64_t end, const std::string& when) {
     MemberDirectory directory(host.disk());
@@ -303,7 +311,8 @@ std::optional<std::vector<std::byte>> HistoryOracle::check_holders(const sequenc
             content = std::move(file);
         }
     }
-    if (2 * holders < hosts_.size() - outside_.size()) {
+    // The disks that a takeover has given up may have been the quorum that held it.
+    if (2 * holders < hosts_.size() - outside_.size() && snapshot.place.position > taken_over_at_) {
         verdict_.fail(
             "the log lists " + snapshot.file_name() + ", and " + std::to_string(holders) + " disks have it");
     }

@@ -103,6 +103,9 @@ class HistoryOracle {
 
     /// The members are down. The next history shares the log up to `position`, and may share more.
     void on_recovered(std::int64_t position);
+    /// Precedes on_recovered() if the other members are kept or given up, and not replaced. `survivor` is the
+    /// only member then, and its log ends at `position`.
+    void on_taken_over(raft::MemberId survivor, std::int64_t position);
     /// The members' disks hold a restore to `index`, which has copied the log in [begin, cut).
     void on_restored(std::uint64_t index, std::int64_t begin, std::int64_t cut);
 
@@ -193,6 +196,7 @@ class HistoryOracle {
     std::optional<Restored> restored_;  // until its history has begun
     std::set<raft::MemberId> replacing_;
     std::set<raft::MemberId> outside_;
+    std::int64_t taken_over_at_ = -1;
     int cuts_ = 0;
     std::deque<Told> told_;
     std::deque<std::pair<std::uint64_t, sequencer::Place>> found_;

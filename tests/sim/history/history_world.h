@@ -52,6 +52,11 @@ enum class HistoryCount : std::uint8_t {
     kLiveChecked,
     kEndChecked,
     kReadBesideRemoved,
+    kMoved,
+    kTakenOver,
+    kTakenOverInMove,
+    kKeptPromoted,
+    kKeptRefused,
     kCount,
 };
 inline constexpr std::size_t kHistoryCounts = static_cast<std::size_t>(HistoryCount::kGrownFromOne);
@@ -62,7 +67,8 @@ inline constexpr std::array<std::string_view, kTogetherCounts> kHistoryCountName
     "backup_killed", "recovered", "restored", "batch_shortened", "told_other_history", "bookmark_cut",
     "grown_from_one", "member_added", "member_removed", "member_cut_off", "restarted_after_failed_sync",
     "switched_in_place", "handed_over", "hand_over_cancelled", "skipped", "pruned", "restorable_checked",
-    "live_checked", "end_checked", "read_beside_removed"};
+    "live_checked", "end_checked", "read_beside_removed", "moved", "taken_over", "taken_over_in_move",
+    "kept_member_promoted", "kept_member_refused"};
 
 struct HistoryWorldResult {
     std::uint64_t hash = 0;

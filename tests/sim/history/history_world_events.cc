@@ -195,7 +195,11 @@ void HistoryWorld::recover() {
             lose_disk(*host);
         }
     }
+    recover_from(survivor, shared);
+}
 
+void HistoryWorld::recover_from(
+    ClusterHost& survivor, std::int64_t shared, std::span<const raft::MemberId> kept) {
     OpenDisk disk(survivor.disk(), draws_.next());
     cluster::MemberOptions options = member_options_;
     options.id = survivor.id();
@@ -205,8 +209,8 @@ void HistoryWorld::recover() {
     if (verdict_.failed() || !is_fine("recover", opening.error())) {
         return;
     }
-    const auto plan =
-        cluster::plan_recovery(opening.log(), {draws_.next(), {draws_.next() | 1, draws_.next()}}, epoch_ms);
+    const auto plan = cluster::plan_recovery(
+        opening.log(), {draws_.next(), {draws_.next() | 1, draws_.next()}}, epoch_ms, kept);
     cluster::LogBranching branching(opening.log().take_store(), plan);
     run_tool({&disk}, [&](Instant now) { return branching.poll(now), branching.is_done(); });
     if (is_fine("recover", branching.error())) {

@@ -5,6 +5,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -81,6 +82,8 @@ class HistoryWorld {
     /// Ends all members and the processes that must not outlive a history, and lets the others run dry.
     void stop_cluster();
     void recover();
+    /// Branches the log of a stopped cluster's `survivor`, which has the committed log up to `shared`.
+    void recover_from(ClusterHost& survivor, std::int64_t shared, std::span<const raft::MemberId> kept = {});
     void restore();
     /// Reads the backup's catalog as the tools do. A running backup's own does not follow the rules.
     [[nodiscard]] backup::Catalog list_backup();

@@ -15,10 +15,14 @@ void TogetherWorld::begin_change(ClusterHost& host) {
     changing_ = &host;
     verdict_.note("member " + std::to_string(host.id()) + (joins ? " is to be added" : " is to be removed"));
     if (joins) {
-        kill(host, {}, false);
-        host.lose_disk();
-        list_all_hosts(host);
+        start_empty(host);
     }
+}
+
+void TogetherWorld::start_empty(ClusterHost& host) {
+    kill(host, {}, false);
+    host.lose_disk();
+    list_all_hosts(host);
 }
 
 /// The operator repeats each command until the membership shows its effect.
@@ -42,9 +46,17 @@ void TogetherWorld::advance_change(cluster::Member& leading) {
         oracle_.set_member(id, joins);
         changing_ = nullptr;
     }
-    if (!taken) {
-        verdict_.note("the operator hears: " + taken.error().message);
+    note_refusal(taken);
+}
+
+void TogetherWorld::note_refusal(const Status& answer) {
+    if (!answer) {
+        verdict_.note("the operator hears: " + answer.error().message);
     }
+}
+
+bool TogetherWorld::is_removed(const ClusterHost& host) const {
+    return !oracle_.is_member(host.id()) && &host != changing_;
 }
 
 void TogetherWorld::with_members(std::size_t least, const std::function<void()>& event) {
@@ -70,7 +82,7 @@ void TogetherWorld::switch_off_refused() {
     for (const auto& host : hosts_) {
         const bool has_ended =
             std::exchange(ended_[static_cast<std::size_t>(host->id())], host->ended()) != host->ended();
-        if (has_ended && !oracle_.is_member(host->id()) && host.get() != changing_) {
+        if (has_ended && is_removed(*host)) {
             kill(*host, kForEver, false);
         }
     }
@@ -91,7 +103,7 @@ void TogetherWorld::cut_off(ClusterHost& host) {
 
 void TogetherWorld::read_beside(ClusterHost& host) {
     verdict_.note("readers start beside member " + std::to_string(host.id()));
-    if (!oracle_.is_member(host.id()) && &host != changing_) {
+    if (is_removed(host)) {
         result_.count(HistoryCount::kReadBesideRemoved);
     }
     observer_home_.options.sequencer.channel =

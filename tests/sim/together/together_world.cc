@@ -7,13 +7,14 @@
 #include "tests/sim/aim.h"
 #include "tests/sim/closed_port.h"
 #include "tests/sim/requester_life.h"
+#include "tests/sim/together/zones_world.h"
 
 namespace fulmar::sim {
 
 TogetherWorld::TogetherWorld(std::uint64_t seed, bool verbose)
     : TogetherWorld(seed, verbose,
-          {.hosts = kHosts,
-              .founders = aims_at_growth(seed) ? 1 : 3,
+          {.hosts = aims_at_zones(seed) ? 2 * kZoneSize : kHosts,
+              .founders = aims_at_growth(seed) && !aims_at_zones(seed) ? 1 : 3,
               .pace = {microseconds(200), milliseconds(4)},
               .connect_timeout = SequencerOptions{}.connect_timeout,
               .thinning = 3,
@@ -274,7 +275,7 @@ void TogetherWorld::cancel_hand_over() {
 }
 
 HistoryWorldResult run_together_world(std::uint64_t seed, bool verbose) {
-    return TogetherWorld(seed, verbose).run();
+    return aims_at_zones(seed) ? ZonesWorld(seed, verbose).run() : TogetherWorld(seed, verbose).run();
 }
 
 }  // namespace fulmar::sim

@@ -1,13 +1,15 @@
 /// A history world in which features meet. Switches, a cancelled hand-over, a lost disk, a recovery and a
 /// restore come in a drawn order. Meanwhile members are added, removed and cut off, syncs fail, messages are
 /// skipped, and the backup is pruned. A removed member keeps running, and programs start beside it. One
-/// replica may be eager, one may have drifted at a hand-over, and hashes may be slow.
+/// replica may be eager, one may have drifted at a hand-over, and hashes may be slow. Some seeds have two
+/// zones instead (zones_world.h).
 ///
 /// What must hold: all of history_world.h; whatever the backup calls restorable restores, and no pruning
 /// loses the required application.
 /// threads: one.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <vector>
@@ -23,6 +25,7 @@ class TogetherWorld : public HistoryWorld {
 
   protected:
     static constexpr int kHosts = 4;
+    static constexpr int kZoneSize = 3;
     static constexpr Duration kSlowHash = milliseconds(100);
 
     struct FailingDisk {
@@ -57,7 +60,10 @@ class TogetherWorld : public HistoryWorld {
     // together_members.cc
     /// Begins to add or to remove this host, unless another change is under way.
     void begin_change(ClusterHost& host);
+    void start_empty(ClusterHost& host);
     void advance_change(cluster::Member& leading);
+    void note_refusal(const Status& answer);
+    [[nodiscard]] virtual bool is_removed(const ClusterHost& host) const;
     /// Runs an event while the cluster has at least so many members, and these do not change.
     void with_members(std::size_t least, const std::function<void()>& event);
     void switch_off_refused();
@@ -83,7 +89,8 @@ class TogetherWorld : public HistoryWorld {
     FollowerOptions* eager_options_ = nullptr;
     Instant operate_at_;
     ClusterHost* changing_ = nullptr;
-    std::array<std::uint64_t, kHosts> ended_{};  // how often each host had ended at the last step
+    std::array<std::uint64_t, std::max(kHosts, 2 * kZoneSize)>
+        ended_{};  // how often each host had ended at the last step
     bool keeps_members_ = false;
     FailingDisk failing_;
 };

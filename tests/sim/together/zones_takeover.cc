@@ -1,0 +1,153 @@
+// The voting zone is lost, and the other one takes over with kept members.
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "tests/sim/aim.h"
+#include "tests/sim/together/zones_world.h"
+
+namespace fulmar::sim {
+
+void ZonesWorld::take_over(int zone) {
+    has_trouble_ = false;
+    const std::vector<ClusterHost*> standby = hosts_of(zone);
+    await("the standby zone has caught up", [&standby, wanted = oracle_.end()] {
+        return std::ranges::all_of(standby, [wanted](const ClusterHost* host) {
+            return host->member() != nullptr && host->member()->state().position() >= wanted;
+        });
+    });
+    if (aims_at_takeover_in_move(plan_.seed)) {
+        // The last of these changes may be under way, and the move is at least one change from its end.
+        const int changes = static_cast<int>(choices_.between(1, 2 * kZoneSize - 1));
+        begin_move(zone, changes);
+        await("the move is under way", [&] { return vote_changes_ >= changes - 1; });
+        run_for(milliseconds(choices_.between(0, 150)));
+        operation_ = nullptr;
+    }
+    const ClusterHost* lagging = nullptr;
+    if (aims_at_worse_log(plan_.seed)) {
+        lagging = standby.front() == leader() ? standby.back() : standby.front();
+    }
+    std::vector<StoppedLog> kept = stop_after_disaster(zone, lagging);
+    if (verdict_.failed()) {
+        return;
+    }
+
+    const auto rank = [](const StoppedLog& log) { return std::pair(log.last_term, log.end); };
+    const auto chosen = lagging != nullptr ? std::ranges::find(kept, lagging, &StoppedLog::host)
+                                           : std::ranges::max_element(kept, {}, rank);
+    const StoppedLog survivor = *chosen;
+    kept.erase(chosen);
+    std::vector<raft::MemberId> kept_ids;
+    for (const StoppedLog& log : kept) {
+        kept_ids.push_back(log.host->id());
+        back_at_[static_cast<std::size_t>(log.host->id())] =
+            time_.now + milliseconds(choices_.between(0, 300));
+    }
+    oracle_.on_taken_over(survivor.host->id(), survivor.end);
+    voters_position_ = 0;
+    recover_from(*survivor.host, survivor.committed, kept_ids);
+    if (verdict_.failed()) {
+        return;
+    }
+    result_.count(HistoryCount::kTakenOver);
+    has_trouble_ = false;
+    settle_kept(kept);
+    has_trouble_ = true;
+}
+
+void ZonesWorld::cut_line(const std::function<bool(raft::MemberId)>& is_on_one_side, Duration duration) {
+    for (const auto& from : hosts_) {
+        for (const auto& to : hosts_) {
+            if (is_on_one_side(from->id()) != is_on_one_side(to->id())) {
+                net_.cut(from->id(), to->id(), time_.now + duration);
+            }
+        }
+    }
+}
+
+std::vector<ZonesWorld::StoppedLog> ZonesWorld::stop_after_disaster(int zone, const ClusterHost* lagging) {
+    // Clients still reach the old zone while the line is cut, and what it commits then is lost.
+    const Duration apart = milliseconds(choices_.between(20, 200));
+    if (lagging != nullptr) {
+        const Duration lag = milliseconds(choices_.between(100, 200));
+        cut_line([lagging](raft::MemberId id) { return id == lagging->id(); }, lag + apart);
+        run_for(lag);
+    }
+    verdict_.note("the line between the zones is cut");
+    cut_line([zone](raft::MemberId id) { return zone_of(id) == zone; }, apart);
+    run_for(apart);
+    const std::vector<ClusterHost*> standby = hosts_of(zone);
+    await("the standby zone runs", [&standby] {
+        return std::ranges::none_of(
+            standby, [](const ClusterHost* host) { return host->member() == nullptr; });
+    });
+    if (verdict_.failed()) {
+        return {};
+    }
+    if (std::ranges::any_of(
+            standby, [this](const ClusterHost* host) { return oracle_.is_member(host->id()); })) {
+        result_.count(HistoryCount::kTakenOverInMove);
+    }
+
+    std::vector<StoppedLog> logs;
+    for (ClusterHost* host : standby) {
+        const raft::Node& node = host->member()->consensus();
+        const std::int64_t used_until = host->member()->state().used_until();
+        logs.push_back({.host = host,
+            .disk = node.disk(),
+            .last_term = node.terms().last_term(),
+            .end = node.log_end(),
+            .committed = std::min(node.commit(), node.durable()),
+            .used_until = used_until <= node.durable() ? used_until : 0});
+    }
+    for (const auto& host : hosts_) {
+        if (!oracle_.is_member(host->id())) {
+            kill(*host, kForEver, false);
+        }
+    }
+    stop_cluster();
+    for (ClusterHost* host : standby) {
+        list_all_hosts(*host);
+    }
+    return logs;
+}
+
+/// A member with a longer log that it has not committed may be kept or refused.
+void ZonesWorld::settle_kept(const std::vector<StoppedLog>& kept) {
+    const cluster::Branch branch = oracle_.branches().back();
+    const auto is_longer = [&branch](const StoppedLog& log) { return log.end > branch.position; };
+    if (std::ranges::any_of(kept, is_longer)) {
+        run_for(seconds(1));  // A refusal shows only in that the member does not follow.
+    }
+    for (const StoppedLog& log : kept) {
+        const raft::MemberId id = log.host->id();
+        const std::string name = "kept member " + std::to_string(id);
+        const cluster::Member* member = log.host->member();
+        const bool follows = member != nullptr && member->state().history().id() == branch.id;
+        const bool is_beyond = log.used_until > branch.position;
+        if (follows && is_beyond) {
+            return verdict_.fail(name + " has committed up to " + std::to_string(log.used_until) +
+                                 ", and follows a history that branches at " +
+                                 std::to_string(branch.position));
+        }
+        if (is_longer(log) && !follows) {
+            verdict_.note(name + " is refused");
+            if (is_beyond) {
+                result_.count(HistoryCount::kKeptRefused);
+            }
+            kill(*log.host, kForEver, false);
+            lose_disk(*log.host);
+        } else {
+            await(name + " votes with its disk", [&] {
+                const ClusterHost* leading = leader();
+                return leading != nullptr && oracle_.is_member(id) &&
+                       leading->member()->consensus().membership().is_voter(id, log.disk);
+            });
+            result_.count(HistoryCount::kKeptPromoted);
+        }
+    }
+    await("the refused members vote with new disks", [this] { return oracle_.replacing().empty(); });
+}
+
+}  // namespace fulmar::sim

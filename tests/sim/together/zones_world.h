@@ -1,0 +1,67 @@
+/// A world of together_world.h with two zones of three members. One zone votes, and the other has permanent
+/// learners. The operator moves the votes there and back. Then the voting zone is lost, at rest or in the
+/// middle of a move, and the other takes over with kept members. The old zone returns empty, and gets the
+/// votes again.
+///
+/// What must hold: all of together_world.h; a kept member whose log ends at or before the branch keeps its
+/// disk and gets its vote; one that has committed beyond the branch never follows the new history.
+/// threads: one.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "tests/sim/together/together_world.h"
+
+namespace fulmar::sim {
+
+/// The oracle's members are the voters.
+class ZonesWorld final : public TogetherWorld {
+  public:
+    ZonesWorld(std::uint64_t seed, bool verbose);
+
+  private:
+    /// What a member of the surviving zone held when it was stopped.
+    struct StoppedLog {
+        ClusterHost* host = nullptr;
+        raft::DiskId disk;
+        raft::Term last_term = 0;
+        std::int64_t end = 0;
+        std::int64_t committed = 0;   ///< and durable
+        std::int64_t used_until = 0;  ///< of what it has applied, or 0 if that is not all durable
+    };
+
+    // zones_world.cc
+    void live() override;
+    void step() override;
+    [[nodiscard]] bool is_removed(const ClusterHost& /*host*/) const override { return false; }
+    [[nodiscard]] static int zone_of(raft::MemberId member) { return member / kZoneSize; }
+    [[nodiscard]] std::vector<ClusterHost*> hosts_of(int zone) const;
+    /// Tells the oracle the voters of the last committed membership.
+    void follow_voters(const raft::Node& leading);
+    /// Starts the zone's members with empty disks, and adds them as learners.
+    void add_zone(int zone);
+    /// The operator gives commands until the zone has the votes, or until so many votes have changed.
+    void begin_move(int zone, int changes_max);
+    void command_move_step(cluster::Member& leading, int zone);
+    void move_to(int zone);
+
+    // zones_takeover.cc
+    void take_over(int zone);
+    void cut_line(const std::function<bool(raft::MemberId)>& is_on_one_side, Duration duration);
+    /// Lets the other zone fail, and stops all members. `lagging` is cut off earlier, unless it is null.
+    [[nodiscard]] std::vector<StoppedLog> stop_after_disaster(int zone, const ClusterHost* lagging);
+    void settle_kept(const std::vector<StoppedLog>& kept);
+
+    base::Prng choices_;
+    /// The operator repeats this at the leader. It may be empty.
+    std::function<void(cluster::Member&)> operation_;
+    Instant repeat_at_;
+    std::int64_t voters_position_ = 0;  // of the membership that the oracle knows
+    int vote_changes_ = 0;              // since the last move began
+};
+
+}  // namespace fulmar::sim
