@@ -99,9 +99,10 @@ void LeaderTransfer::finish_giving_up() {
 }
 
 bool LeaderTransfer::to_another(const MemberRecords& member_records, Instant now) {
-    if (node_.transfer_target() != raft::kNobody || now < ask_at_) {
+    if (node_.transfer_target() != raft::kNobody || (asked_in_ == node_.term() && now < ask_at_)) {
         return node_.transfer_target() != raft::kNobody;
     }
+    asked_in_ = node_.term();
     ask_at_ = now + options_.election_timeout * 4;
     return node_.transfer(best_other(member_records)).has_value();
 }

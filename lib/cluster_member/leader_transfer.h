@@ -64,6 +64,7 @@ class LeaderTransfer {
     raft::MemberId asked_last_ = raft::kNobody;
     std::optional<raft::Term> given_up_;
     std::optional<Instant> leave_by_;
+    raft::Term asked_in_ = -1;  // The pause until ask_at_ ends with this term.
     Instant ask_at_{};
     bool has_left_ = false;
 };

@@ -241,6 +241,20 @@ TEST_CASE("member records: no step is taken that a dead voter would have to comm
     scene.await([&] { return scene.leading().membership().voters() == 2; });
 }
 
+TEST_CASE("member records: a leader that has just handed over does so again in its next term") {
+    ChangingScene scene(3, 1);
+    const int first = scene.serving();
+    scene.add_voter(3);
+    scene.await([&] { return scene.serving() != raft::kNobody && scene.serving() != first; });
+    scene.await([&] { return scene.ask(OperatorVerb::kTransfer, first).has_value(); });
+    scene.await([&] { return scene.serving() == first; });
+    scene.await([&] { return scene.ask(OperatorVerb::kDemote, 3).has_value(); });
+    const raft::Node& node = scene.member(first).consensus();
+    const raft::Term term = node.term();
+    scene.await([&] { return node.role() != raft::Role::kLeader; });
+    CHECK(node.term() > term);  // One that only steps down stays in its term until an election begins.
+}
+
 TEST_CASE("member records: a dead voter is removed although every voter must acknowledge") {
     ChangingScene scene(3, 0, raft::Durability::kAll);
     scene.connect();
