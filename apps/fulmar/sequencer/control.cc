@@ -1,5 +1,7 @@
 // fulmar sequencer continue, halt, promote, retire, skip, snapshot and switch: what operators do to writers
 // by way of the log.
+#include "apps/fulmar/sequencer/control.h"
+
 #include <chrono>
 #include <fmt/format.h>
 #include <memory>
@@ -246,6 +248,11 @@ Run run_control(std::shared_ptr<ControlOptions> options, ControlVerb asked, std:
 }
 
 }  // namespace
+
+CallResult<ControlOutcome> give_sequencer_command(
+    const Common& common, const MemberLogin& login, const ControlCommand& command) {
+    return give_command_once({common, login, command});
+}
 
 Run add_sequencer_continue(CLI::App& sequencer) {
     auto* verb = sequencer.add_subcommand("continue",

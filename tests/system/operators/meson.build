@@ -1,7 +1,7 @@
 # Operators' commands, and what the status tells them.
 foreach name : ['lost_disks', 'lost_ingress', 'member_commands', 'reloading', 'remote_commands', 'remote_status',
     'secure_folder', 'sequencer_commands', 'site_certificates', 'site_deploying', 'site_description', 'site_folder', 'supervised',
-    'two_clusters']
+    'two_clusters', 'zone_moves']
     test('system operators ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env,
         depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, fulmar_archive_exe, sequencer_peer],
