@@ -244,7 +244,7 @@ void Visitor::Core::on_members(std::span<const std::byte> bytes) {
         }
     }
     *known_ = {known_->changes + 1, told->get<"term">(), told->get<"position">(), *std::move(members),
-        std::move(known_->survey)};
+        std::move(known_->survey), {}, known_->own_learner};
     for (const MemberEndpoint& learner : learners ? *learners : std::vector<MemberEndpoint>()) {
         known_->note(learner, options_.members);
     }

@@ -103,6 +103,15 @@ std::string MoveView::unreadiness(const ZoneStatus& target) const {
             : stands == cluster::Standing::kOtherDisk ? "has lost its disk: replace it, or remove it"
                                                       : "has not caught up: wait until it has");
     }
+    // A leader does not know the zone of a member that it has never heard.
+    for (const MoveMember& member : members_) {
+        if (!member.has_vote && !zone_of_.contains(member.id) && !answers(member.id) &&
+            std::ssize(target.members) < health_.voters && !has_all_votes()) {
+            return fmt::format(
+                "member {} does not answer, and zone '{}' would have fewer voters without it: start it, or remove it",
+                member.id, name_);
+        }
+    }
     if (target.is_behind) {
         return fmt::format("zone '{}' lags behind the leader: wait until it has caught up", name_);
     }

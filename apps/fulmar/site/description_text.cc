@@ -33,6 +33,7 @@ void member_keys(auto& keys, auto& member) {
     keys.key("zone", member.zone);
     keys.key("standby", member.is_standby);
     keys.key("learner", member.is_learner);
+    keys.key("newcomer", member.is_newcomer);
     keys.key("removed", member.is_removed);
     keys.key("to-deny", member.to_deny);
     keys.key("settings", member.settings);
@@ -224,6 +225,9 @@ Result<Description> described_by(const Settings& keys) {
             reader.in("member").refuse(id, "names no member: write an id from 0 to 1023, as in [member.0]");
         }
         member_keys(reader.in("member." + id), member);
+    }
+    for (Member& member : site.members) {
+        member.is_newcomer = member.is_newcomer && member.is_learner;
     }
     std::ranges::sort(site.members, {}, &Member::id);
     for (const std::string& application : reader.tables_in("application")) {

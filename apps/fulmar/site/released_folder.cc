@@ -64,7 +64,8 @@ Status gather_member(
                 "{} has no address of member {}: add it below [members], or move {} out of the folder",
                 folder.shown(file), id, part));
     }
-    site.members.push_back({.id = id, .host = *host, .is_learner = !first.has(key)});
+    site.members.push_back(
+        {.id = id, .host = *host, .is_learner = !first.has(key), .is_newcomer = !first.has(key)});
     return Done{};
 }
 

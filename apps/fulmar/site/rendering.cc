@@ -263,10 +263,9 @@ class Renderer {
             settings.set("may-found", "false");
         }
         seal(settings, installed(member.folder()));
-        // Members found a cluster with all that they list, and the voters learn of the others through the
-        // log.
+        // Members found a cluster with all that they list, so the voters leave newcomers out.
         for (const Member* other : site_.hosts()) {
-            if (member.is_learner || !other->is_learner) {
+            if (member.is_learner || !other->is_newcomer) {
                 settings.set(fmt::format("members.{}", other->id), other->host.address());
             }
         }

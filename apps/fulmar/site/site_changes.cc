@@ -105,7 +105,7 @@ Result<int> Site::add_host(Member member) {
         member.is_standby = member.is_standby || (other->is_standby && other->zone == member.zone);
     }
     member.id = site_.members.back().id + 1;
-    member.is_learner = true;
+    member.is_learner = member.is_newcomer = true;
     site_.members.push_back(std::move(member));
     FULMAR_TRY_VOID(check(site_));
     return site_.members.back().id;

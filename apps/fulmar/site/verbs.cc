@@ -38,7 +38,8 @@ Result<SiteOutcome> change_site(const SiteOptions& options, SiteChange change) {
     FULMAR_TRY_VOID(opened.save(present_author()));
     outcome.text += opened.description().is_sealed() ? missing_certificates(opened.keyring()) : "";
     FULMAR_TRY_VOID(folder.commit());
-    outcome.next.insert(outcome.next.begin(), options.word("deploy"));
+    outcome.next.insert(
+        outcome.next.begin(), options.word("deploy") + (options.hosts.empty() ? "" : " --restart"));
     return outcome;
 }
 
@@ -111,11 +112,9 @@ Result<SiteOutcome> add_gateway(site::Site& site, const SiteOptions& options) {
 Result<SiteOutcome> add_standby(site::Site& site, const SiteOptions& options) {
     FULMAR_TRY(members, members_on(options.hosts, options.machines, options.host));
     FULMAR_TRY_VOID(site.add_standby(std::move(members), kFirstZone));
-    return SiteOutcome{
-        fmt::format(
-            "The zone {} is to follow without a vote. The other members take their zone and election-timeout by a restart",
-            options.host.zone),
-        {options.word("deploy") + " --restart"}};
+    return SiteOutcome{fmt::format(
+        "The zone {} is to follow without a vote. The other members take their zone and election-timeout by a restart",
+        options.host.zone)};
 }
 
 Result<SiteOutcome> remove_from_site(site::Site& site, const SiteOptions& options) {

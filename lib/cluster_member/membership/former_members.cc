@@ -3,6 +3,7 @@
 #include <string>
 
 #include "cluster/export_advice.h"
+#include "cluster_member/membership/return_advice.h"
 #include "fulmar/sbe/dispatch.h"
 #include "raft/given_up_disks.h"
 
@@ -54,8 +55,8 @@ bool FormerMembers::hears(raft::MemberId member, const raft::DiskId& disk) {
             "member " + std::to_string(member) +
                 " came back with a disk that was given up, and is refused: " + export_first() +
                 "empty its directory, and take it in "
-                "with `fulmar cluster replace " +
-                std::to_string(member) + "`"});
+                "with `" +
+                return_command(options_, member) + "`"});
     }
     refused_[member] = disk;
     send_disk<DiskGivenUp>(links_, member, disk);

@@ -11,6 +11,7 @@
 #include "cluster/visit_schema.h"
 #include "cluster_member/consensus_links.h"
 #include "cluster_member/membership/former_members.h"
+#include "cluster_member/membership/return_advice.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -49,12 +50,11 @@ std::string stranger_text(raft::MemberId member, bool has_majority) {
                          : "either of the two may be the wrong one, so check `dir` and [members] on both");
 }
 
-std::string left_behind_text(raft::MemberId recovered, raft::MemberId own, std::int64_t branch) {
+std::string left_behind_text(raft::MemberId recovered, const MemberOptions& own, std::int64_t branch) {
     return "member " + std::to_string(recovered) +
            " was recovered without this member, and is not heard: " + export_first(branch) +
-           "start this one with an empty directory, and run "
-           "`fulmar cluster replace " +
-           std::to_string(own) + " --dir DRIVER-DIR` on the leader's host";
+           "start this one with an empty directory, and run `" + return_command(own, own.id) +
+           " --dir DRIVER-DIR` on the leader's host";
 }
 
 std::string kept_in_vain_text(raft::MemberId member, std::int64_t branch) {
@@ -77,7 +77,7 @@ bool would_cut_committed(
         return false;
     }
     const raft::TermTable::Reach own = node.terms().reach(reply->log_term, node.log_end());
-    return own.term > reply->log_term || own.end < used_until;
+    return own.term > reply->log_term || own.end < std::max(used_until, node.commit());
 }
 
 }  // namespace
@@ -251,7 +251,7 @@ std::string PeerHistories::difference_text(
     const Lineage& other = reports_.at(member).lineage;
     if (is_recovered_from(other, lineage)) {
         return left_behind_text(
-            member, parts_.options.id, recovered_at(other.history, lineage.history.id()).value_or(0));
+            member, parts_.options, recovered_at(other.history, lineage.history.id()).value_or(0));
     }
     const std::optional<std::int64_t> branch = recovered_at(lineage.history, other.history.id());
     const raft::Member* listed = parts_.node.membership().find(member);

@@ -5,6 +5,7 @@
 
 #include "cluster/export_advice.h"
 #include "cluster/state_machine.h"
+#include "cluster_member/membership/return_advice.h"
 #include "raft/given_up_disks.h"
 
 namespace fulmar::cluster {
@@ -181,10 +182,10 @@ void Supersession::end_if_outlasted(raft::MemberId by) {
 }
 
 void Supersession::end(raft::MemberId by) {
-    error_ = {ErrorCode::kGeneric,
-        given_up_text(by) + ": " + export_first(recovery_of(by).value_or(0)) +
-            "empty this member's directory, start it, and take it in with `fulmar cluster replace " +
-            std::to_string(parts_.options.id) + " --dir DRIVER-DIR` on the leader's host"};
+    error_ = {ErrorCode::kGeneric, given_up_text(by) + ": " + export_first(recovery_of(by).value_or(0)) +
+                                       "empty this member's directory, start it, and take it in with `" +
+                                       return_command(parts_.options, parts_.options.id) +
+                                       " --dir DRIVER-DIR` on the leader's host"};
 }
 
 }  // namespace fulmar::cluster

@@ -45,6 +45,11 @@ class Standby(Described):
         units = [(self.site / f'host{member}/units/fulmar-replica@prod.bank.v1.service').read_text() for member in range(6)]
         self.assertEqual(['--standby-until-vote' in unit for unit in units], [False] * 3 + [True] * 3)
 
+    def test_the_voters_keep_listing_a_founder_that_has_lost_its_vote(self):
+        replace_in(self.description, '[member.2]\n', '[member.2]\nlearner = true\n')
+        self.render()
+        self.assertIn('2', self.settings(0)['members'], 'the log has no address of a founder')
+
     def test_a_zone_needs_its_own_hosts_and_name(self):
         before = files_in(self.site)
         self.assert_refused(self.attempt('site standby', HOSTS[0]), 1, 'its own hosts')

@@ -149,7 +149,7 @@ class Deployment {
         const Target* const contact = now_.contact();
         const auto is_asked = [&](const Target& each) {
             const Part* const host = now_.host_on(each);
-            return &each == contact || (each.answers() && host != nullptr && host->has_zone &&
+            return &each == contact || (each.answers() && host != nullptr && !host->zone.empty() &&
                                            host->state != Part::State::kDenied && each.found().member.leads);
         };
         survey(is_asked, true);

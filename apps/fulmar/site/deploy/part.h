@@ -28,7 +28,7 @@ struct Part {
     // The description has these.
     Words machines{};
     bool is_learner = false;
-    bool has_zone = false;
+    std::string zone{};
     bool was_deployed = false;  ///< Otherwise only its own `install` may have put it somewhere.
 };
 

@@ -35,6 +35,7 @@ class Planner {
         if (now_.wanted.copies) {
             each_machine([this](const Target& target) { remove_former_member(target); });
         }
+        await_takeover(now_, plan_);
         const bool is_steady = plan_restore(now_, plan_);
         each_service(Service::Kind::kMember,
             [this](const Target& target, const Service& member) { put(target, member); });

@@ -62,6 +62,8 @@ void judge_machines(const Situation& now, Plan& plan);
 bool plan_restore(const Situation& now, Plan& plan);
 /// Finds the members that a takeover has left behind, which must not run again.
 void judge_zones(const Situation& now, Plan& plan);
+/// Only a leader can say which members a takeover has given up.
+void await_takeover(const Situation& now, Plan& plan);
 /// Adds the members that have a zone to the cluster, as learners.
 void plan_joining(const Situation& now, Plan& plan);
 /// Takes the members in that a restore has left empty.

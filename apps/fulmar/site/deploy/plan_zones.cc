@@ -20,6 +20,32 @@ bool is_left_to_restore(const Situation& now, const Part& host) {
     return now.wanted.copies || (now.wanted.restore && contains(now.wanted.restore->waiting, host.name));
 }
 
+/// Returns the hosts whose logs were read, and name their members.
+std::vector<const Target*> joined_hosts(const Situation& now) {
+    std::vector<const Target*> hosts;
+    for (const Target& target : now.targets) {
+        if (now.needs_log_of(target) && !joined_history(target).empty() &&
+            !is_left_to_restore(now, *now.host_on(target)) && !now.has_former_member(target)) {
+            hosts.push_back(&target);
+        }
+    }
+    return hosts;
+}
+
+/// Returns an empty text if a host of each zone answers.
+std::string silent_zone(const Situation& now) {
+    for (const Part& part :
+        now.wanted.is_whole_site ? std::span(now.wanted.parts) : std::span<const Part>()) {
+        const auto answers = [&](const Part& other) {
+            return other.zone == part.zone && now.target_of(other.member.value_or(-1)) != nullptr;
+        };
+        if (!part.zone.empty() && std::ranges::none_of(now.wanted.parts, answers)) {
+            return part.zone;
+        }
+    }
+    return "";
+}
+
 void judge_left_behind(const Target& target, const Part& host, Plan& plan) {
     const Service& member = host.services.front();
     const bool runs = target.runs(member.unit);
@@ -41,31 +67,39 @@ void judge_zones(const Situation& now, Plan& plan) {
             fmt::join(now.rivals, " and ")));
         return;
     }
-    std::set<std::string> histories;
-    for (const Target& target : now.targets) {
-        const Part* const host = now.host_on(target);
-        if (!now.needs_log_of(target) || joined_history(target).empty() || is_left_to_restore(now, *host) ||
-            now.has_former_member(target)) {
-            continue;
-        }
-        histories.insert(joined_history(target));
-        if (now.cluster && joined_history(target) != now.cluster->history) {
-            judge_left_behind(target, *host, plan);
+    for (const Target* target : joined_hosts(now)) {
+        const Part& host = *now.host_on(*target);
+        if (now.cluster && joined_history(*target) != now.cluster->history) {
+            judge_left_behind(*target, host, plan);
+        } else if (const std::string zone = silent_zone(now); !now.cluster && !zone.empty() &&
+                                                              now.options.waits &&
+                                                              !target->runs(host.services.front().unit)) {
+            plan.refusals.push_back(fmt::format(
+                "no host of the zone {} answers, and it may have taken over: if it has not, deploy with --no-wait, which starts the stopped members",
+                zone));
+            return;
         }
     }
-    if (!now.cluster && histories.size() > 1) {
-        plan.refusals.emplace_back(
-            "the members have different histories and no leader, as in the middle of a takeover: start the recovered member "
-            "and the kept ones with systemctl, and deploy again");
+}
+
+void await_takeover(const Situation& now, Plan& plan) {
+    std::set<std::string> histories;
+    for (const Target* target : now.cluster ? std::vector<const Target*>() : joined_hosts(now)) {
+        histories.insert(joined_history(*target));
+    }
+    if (histories.size() > 1) {
+        plan.wait(
+            "the members have different histories and no leader, as before a takeover's members are started");
     }
 }
 
 void plan_joining(const Situation& now, Plan& plan) {
     for (const Target& target : now.targets) {
         const Part* const host = target.answers() ? now.host_on(target) : nullptr;
-        if (host == nullptr || !host->has_zone || !host->is_learner || host->state != Part::State::kSound ||
-            !now.is_in_scope(host->name) || contains(plan.skipped, target.machine) ||
-            is_left_to_restore(now, *host) || now.has_former_member(target)) {
+        if (host == nullptr || host->zone.empty() || !host->is_learner ||
+            host->state != Part::State::kSound || !now.is_in_scope(host->name) ||
+            contains(plan.skipped, target.machine) || is_left_to_restore(now, *host) ||
+            now.has_former_member(target)) {
             continue;
         }
         const int id = host->member.value_or(0);

@@ -59,7 +59,7 @@ const Target* Situation::contact() const {
 
 bool Situation::needs_log_of(const Target& target) const {
     const Part* const host = host_on(target);
-    if (host == nullptr || !host->has_zone || !target.answers()) {
+    if (host == nullptr || host->zone.empty() || !target.answers()) {
         return false;
     }
     const auto has_stopped_member = [this](const Target& each) {

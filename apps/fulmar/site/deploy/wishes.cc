@@ -88,7 +88,7 @@ Status Wishes::read(Situation& now) {
                     folder_.shown(name), part.name, part.cluster));
         }
         part.machines = site.machines_of(name);
-        part.has_zone = part.member && !site.member_of(name)->zone.empty();
+        part.zone = part.member ? site.member_of(name)->zone : "";
         part.was_deployed = folder_.has(name + kDeployedFile);
         part.is_learner = part.member && site.member_of(name)->is_learner;
         wanted.parts.push_back(std::move(part));
@@ -188,6 +188,7 @@ Result<bool> Wishes::learn_membership(const Situation& now) {
         if (const bool is_learner = seen == nullptr || !seen->is_voter;
             is_known && is_settled && !member.is_removed && member.is_learner != is_learner) {
             member.is_learner = is_learner;
+            member.is_newcomer = member.is_newcomer && is_learner;
             has_changed = true;
         }
         if (!member.to_deny.empty() && (is_restoring || has_no_cluster || (is_known && seen == nullptr))) {
@@ -240,6 +241,7 @@ Status Wishes::note_restore(Situation& now, const std::optional<Restore>& restor
     if (const std::optional<Copies> copies = now.wanted.copies; copies && restore && restore->is_placed) {
         for (Member& member : site.members) {
             member.is_learner = !member.is_removed && std::ranges::count(copies->log.voters, member.id) == 0;
+            member.is_newcomer = member.is_newcomer && member.is_learner;
         }
         drop_copies();
         now.wanted.copies.reset();

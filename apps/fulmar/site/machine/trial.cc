@@ -1,5 +1,6 @@
 #include "apps/fulmar/site/machine/trial.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
@@ -101,7 +102,17 @@ Status try_settings(const Service& service, const std::string& scratch) {
     return end.status == 0 ? Status(Done{}) : fail(ErrorCode::kGeneric, replaced(end.reason(), scratch, ""));
 }
 
-Status try_build(const Item& build, const std::string& scratch) {
+constexpr std::string_view kStandbyOption = "--standby-until-vote";
+
+bool is_standby(const Service& replica) {
+    return std::ranges::any_of(replica.items, [&](const Item& item) {
+        return item.path == main_file_of(replica.unit) && item.files.contains("") &&
+               item.files.at("").content.bytes->find(kStandbyOption) != std::string::npos;
+    });
+}
+
+Status try_build(const Service& replica, const std::string& scratch) {
+    const Item& build = replica.items.front();
     constexpr Account kUsualNobody{65534, 65534};
     FULMAR_TRY_VOID(copy_item(build, scratch, write));
     (void)::chmod(scratch.c_str(), 0711);  // It has no secrets.
@@ -109,10 +120,19 @@ Status try_build(const Item& build, const std::string& scratch) {
     const std::string name = copy.filename();
     const std::filesystem::path program = build.files.contains("") ? copy : copy / name;
     const auto nobody = find_account("nobody");
-    const ProgramEnd end = run_program({.words = {program.string(), "--identify"},
-        .inherits_variables = false,
-        .folder = program.parent_path(),
-        .account = nobody ? *nobody : kUsualNobody});
+    const auto run_with = [&](const char* option) {
+        return run_program({.words = {program.string(), option},
+            .inherits_variables = false,
+            .folder = program.parent_path(),
+            .account = nobody ? *nobody : kUsualNobody});
+    };
+    const ProgramEnd end = run_with("--identify");
+    if (end.status == 0 && is_standby(replica) &&
+        run_with("--help").output.find(kStandbyOption) == std::string::npos) {
+        return fail(ErrorCode::kGeneric,
+            name +
+                " is too old for a standby zone: build it with this release, and add it again by `fulmar site application`");
+    }
     if (end.status == 0) {
         return Done{};
     }
@@ -130,7 +150,7 @@ Status try_out(const Service& service) {
     }
     FULMAR_TRY_VOID(service.kind == Service::Kind::kMember ? check_own_address(service) : Done{});
     FULMAR_TRY(scratch, make_scratch());
-    Status tried = service.kind == Service::Kind::kReplica ? try_build(service.items.front(), scratch)
+    Status tried = service.kind == Service::Kind::kReplica ? try_build(service, scratch)
                                                            : try_settings(service, scratch);
     std::error_code ignored;  // The trial's result says more.
     std::filesystem::remove_all(scratch, ignored);

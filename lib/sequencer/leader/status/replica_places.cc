@@ -27,6 +27,11 @@ std::vector<PlacedReplica> placed_replicas(
     const RegisteredReplicas& replicas = retention->replicas();
     const Instant now = retention->current_inputs().now;
     for (const ClaimedApplication& application : retention->claims().applications()) {
+        // A move promotes the standbys that are listed, which would end a halt.
+        if (const SourceState* source = applied.find(application.name);
+            source != nullptr && source->is_halted) {
+            continue;
+        }
         for (const RegisteredReplica& replica : replicas.of(application.id)) {
             const ReplicaHeartbeat& said = replica.said;
             const bool is_standby = said.role == ReplicaRole::kStandby;
