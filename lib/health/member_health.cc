@@ -197,6 +197,14 @@ class MemberJudge {
         std::ranges::sort(found_.begin() + first, found_.end(), {}, &health::Trouble::kind);
     }
 
+    [[nodiscard]] std::string address_of(raft::MemberId member) const {
+        const std::string list = "," + of_.addresses;
+        const std::string start = "," + std::to_string(member) + "=";
+        const std::size_t at = list.find(start);
+        const std::size_t begin = at + start.size();
+        return at == std::string::npos ? "ADDRESS" : list.substr(begin, list.find(',', begin) - begin);
+    }
+
     void judge_standing(raft::MemberId member, Standing standing) {
         switch (standing) {
             case Standing::kVoter:
@@ -217,7 +225,7 @@ class MemberJudge {
                 add(Kind::kRemoved, member)
                     .with("export", of_.needs_recovery ? "" : export_advice())
                     .when("own", member == of_.id)
-                    .when("zones", !of_.zones.empty())
+                    .with("address", of_.zones.empty() ? "" : address_of(member))
                     .when("mild", member != of_.id);
                 break;
         }

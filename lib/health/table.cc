@@ -141,7 +141,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "[[to take it in, {export}start it with an empty directory, and once the voters have a leader, run "
         "|see <cluster status>]]"
         "[[{?export}{?own}<cluster replace {subject} --dir DRIVER-DIR> with the `driver-dir` of another "
-        "member|{?export}{?zones}<cluster add {subject} ADDRESS>|{?export}<cluster replace {subject}>]]"
+        "member|{?export}{?address}<cluster add {subject} {address}>|{?export}<cluster replace {subject}>]]"
         "[[{?export}; if it has left for good, stop it and delete it from [members] on each member]]"},
     {Kind::kCatchingUp, "catching_up", kWarning, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} [[{?learner}has no vote until it has caught up|{?unheard}does not follow the leader's log yet|"

@@ -280,7 +280,7 @@ Status recover(const RecoverOptions& options) {
     if (is_meant && named != fates.lost) {
         return fail(ErrorCode::kGeneric,
             fmt::format(
-                "--give-up names members {}, and going on from member {}{} gives up {}: nothing was changed",
+                "--give-up names members {}, and going on from member {}{} gives up {}: nothing was changed; name each other member in --give-up, or in --keep if its disk is sound",
                 list_of(named), fates.own, fates.kept.empty() ? "" : " with --keep " + list_of(fates.kept),
                 list_of(fates.lost)));
     }

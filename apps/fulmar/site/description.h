@@ -39,7 +39,7 @@ struct Member {
     std::string zone{};
     /// Its replicas write only once it has a vote.
     bool is_standby = false;
-    /// It was added, and has never had a vote. The log has its address, so the others need not list it.
+    /// It was added, and no deploy has seen it in the cluster yet.
     bool is_newcomer = false;
 
     [[nodiscard]] std::string folder() const { return host_folder(id); }

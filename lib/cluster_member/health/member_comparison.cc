@@ -326,7 +326,7 @@ void MemberComparison::describe_states(std::vector<std::string>& lines) const {
                         ": all members go on, and what clients are told depends on who leads");
     }
     for (const MemberAddress& member : options_.members) {
-        if (const auto differs = hashes_.differs_since(member.id)) {
+        if (const auto differs = hashes_.differs_since(member.id); differs && !is_outside(member.id)) {
             lines.push_back("the state of " + name(member.id) +
                             " differs from this member's since log position " + std::to_string(*differs) +
                             ": its services compute different results from the same log");

@@ -54,7 +54,8 @@ std::string left_behind_text(raft::MemberId recovered, const MemberOptions& own,
     return "member " + std::to_string(recovered) +
            " was recovered without this member, and is not heard: " + export_first(branch) +
            "start this one with an empty directory, and run `" + return_command(own, own.id) +
-           " --dir DRIVER-DIR` on the leader's host";
+           " --dir DRIVER-DIR` on the leader's host" +
+           (own.zone.empty() ? "" : ", or `replace` in place of `add` if the recovery has kept it");
 }
 
 std::string kept_in_vain_text(raft::MemberId member, std::int64_t branch) {

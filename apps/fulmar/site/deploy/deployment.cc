@@ -271,6 +271,12 @@ class Deployment {
             fleet_.tell(planned.machine, planned.text);
             waiting_since_ = Instant::never();
         }
+        if (repeats == 2 && planned.step.is_command()) {
+            fleet_.tell(
+                "", fmt::format(
+                        "waiting, because the leader has not done that yet: check that it reaches member {}",
+                        planned.step.member));
+        }
         look_ = Look::kNone;
         if (planned.action == Planned::Action::kNoteRestore) {
             now_.progress.awaited = planned.awaits;

@@ -287,7 +287,11 @@ class Planner {
     /// them.
     [[nodiscard]] std::string why_replicas_are_needed(int member, const std::string& only = "") const {
         const std::string own = host_folder(member);
-        if (!now_.cluster || now_.cluster->members.size() < 2) {
+        const Part* const host = now_.wanted.part(own);
+        // The replicas of another zone only stand by.
+        if (!now_.cluster || now_.cluster->members.size() < 2 ||
+            (host != nullptr && !host->zone.empty() &&
+                std::ranges::count(now_.cluster->members, true, &ClusterView::Member::is_voter) < 2)) {
             return "";
         }
         for (const ClusterView::Application& application : now_.cluster->applications) {

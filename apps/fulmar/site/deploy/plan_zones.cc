@@ -51,7 +51,7 @@ void judge_left_behind(const Target& target, const Part& host, Plan& plan) {
     const bool runs = target.runs(member.unit);
     (runs ? plan.refusals : plan.failures)
         .push_back(fmt::format(
-            "{0}: a takeover has given member {1} up: {2}export what only it has by `fulmar sequencer log --member-dir {3}`, "
+            "{0}: a takeover has given member {1} up: {2}export what only it has by `fulmar sequencer log --member-dir {3} --json`, "
             "move that directory aside, and deploy again",
             target.machine, host.member.value_or(0), runs ? "stop " + member.unit + ", " : "",
             member.data_dir));

@@ -23,6 +23,9 @@ void add_settings(const std::string& path, const Blob& content, Fingerprint& tex
         texts.start += content.hash;
         return;
     }
+    // A member that has started with only itself in its list could found a second cluster.
+    const Settings members = settings->below("members");
+    texts.start += settings->has("id") && std::distance(members.begin(), members.end()) == 1 ? "alone\n" : "";
     for (const auto& [name, values] : std::map<std::string, Words>(settings->begin(), settings->end())) {
         const bool is_reloaded = contains({"admins", "backup-clients", "sequencer.applications"}, name) ||
                                  is_within(name, "sequencer.logins");

@@ -188,7 +188,10 @@ Result<bool> Wishes::learn_membership(const Situation& now) {
         if (const bool is_learner = seen == nullptr || !seen->is_voter;
             is_known && is_settled && !member.is_removed && member.is_learner != is_learner) {
             member.is_learner = is_learner;
-            member.is_newcomer = member.is_newcomer && is_learner;
+
+            has_changed = true;
+        }
+        if (seen != nullptr && std::exchange(member.is_newcomer, false)) {
             has_changed = true;
         }
         if (!member.to_deny.empty() && (is_restoring || has_no_cluster || (is_known && seen == nullptr))) {
