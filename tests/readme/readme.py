@@ -105,7 +105,8 @@ class Text(unittest.TestCase):
                              f'{page}: remove the block\'s language, or put "<!-- not run: REASON -->" before it')
 
     def test_every_page_with_commands_has_a_test(self):
-        tested = {*STREAM_GUIDE, *GUIDE, *re.findall(r"run_page\('(.*?)'", text_of('tests/readme/readme.py'))}
+        tested = {*STREAM_GUIDE, *GUIDE, *re.findall(r"run_page\('(.*?)'", text_of('tests/readme/readme.py')),
+                  *re.findall(r"^PAGE = '(.*?)'", text_of('tests/lab/zones_site.py'), re.M)}
         self.assertEqual({page for page in all_pages() if blocks(page)} - RECORDS, tested)
 
 
