@@ -148,11 +148,11 @@ pinned_seeds = [
     # A learner's promotion completes a quorum whose services differ from the leader's.
     ['sequencer', 'apart_after_promotion', '920', 'disk_lost,catch_up'],
     # A client drops its stream to a silent member during the handshake.
-    ['sequencer', 'stream_dropped_while_connecting', '354', 'replica_killed,stall,parted'],
+    ['sequencer', 'stream_dropped_while_connecting', '2', 'replica_killed,stall,parted'],
     # A member joins at a snapshot that ends a leadership term.
     ['sequencer', 'joins_at_term', '21', 'member_replaced,log_purged'],
     # A restore cuts the history while a gateway opens.
-    ['sequencer', 'cut_while_opening', '13', 'restored,bookmark_cut'],
+    ['sequencer', 'cut_while_opening', '9', 'restored,bookmark_cut'],
     # A reader needs purged log while removed members keep running.
     ['together', 'purged_beside_removed', '94', 'read_beside_removed,log_purged'],
     # A zone takes over from its worst log, so a kept member is refused. The old zone returns and gets the votes.

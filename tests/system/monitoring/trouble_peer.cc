@@ -189,7 +189,9 @@ std::set<std::string> commands_of(const health::KindRow& row, const std::string&
             const bool is_optional = row.remedy.find("[[") < at;
             for (std::size_t each = 0, count = choices.size(); each < count; ++each) {
                 (is_optional ? choices.emplace_back(health::Trouble(choices[each])) : choices[each])
-                    .with(figure, figure == "members" ? "MEMBERS" : "1");
+                    .with(figure, figure == "members"   ? "MEMBERS"
+                                  : figure == "address" ? "127.0.0.1:1"
+                                                        : "1");
             }
         }
     }
