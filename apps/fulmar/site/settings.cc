@@ -25,9 +25,9 @@ bool Settings::has(std::string_view name) const {
 }
 
 const Words& Settings::list(std::string_view name) const {
-    static const Words kNone;
+    static const Words none;
     const auto found = std::ranges::find(entries_, name, &Entry::first);
-    return found == entries_.end() ? kNone : found->second;
+    return found == entries_.end() ? none : found->second;
 }
 
 std::string Settings::text(std::string_view name) const {

@@ -296,14 +296,14 @@ void plan_rejoining(const Situation& now, Plan& plan) {
         const Target* const target = host != nullptr ? now.target_of(id) : nullptr;
         const bool is_listed = now.cluster && now.cluster->member(id) != nullptr;
         const ClusterView::Presence presence = now.presence_of(id);
-        if (host == nullptr || host->state == Part::State::kDenied) {
-            std::erase(rest.waiting, name);
-        } else if (target == nullptr || contains(plan.skipped, target->machine) ||
-                   host->state != Part::State::kSound || !now.is_in_scope(name) ||
-                   now.has_former_member(*target)) {
+        const bool is_gone = host == nullptr || host->state == Part::State::kDenied;
+        if (!is_gone && (target == nullptr || contains(plan.skipped, target->machine) ||
+                            host->state != Part::State::kSound || !now.is_in_scope(name) ||
+                            now.has_former_member(*target))) {
             continue;
-        } else if (presence >= ClusterView::Presence::kCatchingUp &&
-                   holding_of(target->found().log, rest) != Holding::kOld) {
+        }
+        if (is_gone || (presence >= ClusterView::Presence::kCatchingUp &&
+                           holding_of(target->found().log, rest) != Holding::kOld)) {
             std::erase(rest.waiting, name);
         } else {
             const bool is_added = now.cluster ? !is_listed : host->is_learner;
