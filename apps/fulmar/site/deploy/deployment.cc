@@ -317,7 +317,7 @@ class Deployment {
         return ending_.empty();
     }
 
-    /// What a check or a restart has shown would happen on the next machine too.
+    /// A failed check or restart ends the deploy, since it would fail on the next host too.
     bool note_failure(const Planned& planned, Target& target, const Error& error) {
         const std::string text = fmt::format("cannot {}: {}", planned.text, error.message);
         const bool is_overtaken =

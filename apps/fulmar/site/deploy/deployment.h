@@ -11,7 +11,7 @@ namespace fulmar::site {
 inline constexpr const char* kThisMachine = "this machine";
 
 struct DeployReport {
-    /// What is left to do. Its failures include what has ended the deploy early.
+    /// The last plan. Its failures include the reason for an early end.
     Plan rest;
     int steps_taken = 0;
 

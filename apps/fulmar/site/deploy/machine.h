@@ -1,4 +1,4 @@
-/// What the installer needs of the machine on which it runs. The simulator has a model of it.
+/// The installer's interface to a machine's files, users and services. The simulator has a model of it.
 /// threads: one; blocks.  errors: kGeneric, one line.
 #pragma once
 
@@ -35,7 +35,7 @@ class Machine {
     /// Runs `work` while no other deploy of the cluster looks at the machine or changes it.
     [[nodiscard]] virtual Status locked(const std::string& cluster, const std::function<Status()>& work) = 0;
 
-    /// Returns the sorted names in a folder, or nothing if the path is none.
+    /// Returns the sorted names in a folder, or nothing if the path is no folder.
     [[nodiscard]] virtual std::optional<Words> names_in(const std::string& path) = 0;
     /// Returns a file without its bytes, or nothing if the path does not exist. A folder has no hash, and
     /// counts as executable for everybody if its owner and mode are right.

@@ -41,7 +41,7 @@ struct Plan {
     std::vector<Planned> steps;
     /// With any of these, only denials are sent.
     Words refusals;
-    /// What is left undone. The deploy goes on, and ends with status 1.
+    /// The deploy goes on after these, and ends with status 1.
     Words failures;
     Words restarts_due;
     Words notes;

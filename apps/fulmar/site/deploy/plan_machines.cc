@@ -84,7 +84,7 @@ std::string why_not_resolved(const Situation& now, const Target& target, const P
     return "";
 }
 
-/// What runs already needs no new judgement, and must not keep a change from the others.
+/// A service that runs with its wanted settings is not checked, so it blocks no other change.
 void judge_services(const Situation& now, const Target& target, Words& obstacles, Plan& plan) {
     for (const Service& service : target.services) {
         const ServiceFacts& facts = target.facts_of(service);
@@ -145,7 +145,7 @@ void judge_machines(const Situation& now, Plan& plan) {
             why_other_generation(now, target), host != nullptr ? why_other_member(now, target, *host) : ""};
         judge_services(now, target, obstacles, plan);
         std::erase(obstacles, "");
-        // Whoever has a gateway's machine cannot hold up the rest.
+        // An obstacle on a gateway's machine affects only that machine.
         Words& verdicts = host != nullptr || !now.options.machine.empty() || !now.wanted.is_whole_site
                               ? plan.refusals
                           : target.parts.empty() ? plan.notes
