@@ -3,8 +3,10 @@
 /// threads: values and pure functions.
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "fulmar/time.h"
 #include "health/trouble.h"
@@ -20,9 +22,17 @@ struct Cause {
     bool operator==(const Cause&) const = default;
 };
 
+/// A trouble that ends when another one does, or cannot be judged until then.
+struct Consequence {
+    Trouble trouble;
+    std::size_t root = 0;  ///< 0 stands for Verdict::cause, and 1 for the first of Verdict::others.
+};
+
 struct Verdict {
     std::optional<Cause> cause{};
     Troubles others{};  ///< the troubles that no other one explains, the most severe first
+    std::vector<Consequence> consequences{};
+
 
     [[nodiscard]] bool is_stopped() const { return cause && cause->stops; }
 };

@@ -236,8 +236,9 @@ class SequencerLayer final : public OrderLayer {
             case StatusTopic::kUnchecked:
                 return encode_unchecked(claims(), retention_handler_.switches(), question, buffer);
             case StatusTopic::kPlacements: return encode_placements(leader_, question, buffer);
-            case StatusTopic::kMember:  // The member answers these two itself.
+            case StatusTopic::kMember:  // The member answers these three itself.
             case StatusTopic::kZones:
+            case StatusTopic::kMembers:
             case StatusTopic::kSources: break;
         }
         return encode_status(status_view(now), question, buffer);

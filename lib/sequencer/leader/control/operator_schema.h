@@ -2,7 +2,9 @@
 /// threads: plain values, with no shared state.
 #pragma once
 
+#include <array>
 #include <cstdint>
+#include <string_view>
 
 #include "cluster/operator_schema.h"
 #include "sequencer/order/canary.h"
@@ -172,5 +174,28 @@ struct PlacementsAnswer
           sbe::Group<"writers", 2, sbe::Field<"placement", 3, std::int32_t>,
               sbe::Data<"name", 4, sbe::VarAscii>, sbe::Data<"replica", 5, sbe::VarAscii>>,
           sbe::Since<10>> {};
+
+/// The parts of the time from a request's append to the commit of its first answer, and the whole.
+enum class LatencyPart : std::uint8_t { kTotal = 0, kRequestCommit = 1, kHandling = 2, kAnswerCommit = 3 };
+/// The names of the parts in metrics and in JSON.
+inline constexpr auto kLatencyPartNames =
+    std::to_array<std::string_view>({"total", "request_commit", "handling", "answer_commit"});
+
+/// Tells an operator each application's latency during the last `window`, as many as fit into one answer.
+/// unanswered: samples whose request got no answer.  held: the time in which gateways were held.
+/// part: a LatencyPart. One without samples is left out. `samples` includes the estimate for stalls.
+/// units: ns
+struct LatencyAnswer
+    : sbe::Message<cluster::OperatorSchema, "LatencyAnswer", 48, sbe::Field<"correlationId", 1, std::int64_t>,
+          sbe::Field<"window", 2, std::int64_t>,
+          sbe::Group<"applications", 3, sbe::Field<"unanswered", 4, std::int64_t>,
+              sbe::Field<"held", 5, std::int64_t>,
+              sbe::Group<"parts", 6, sbe::Field<"samples", 7, std::int64_t>,
+                  sbe::Field<"p50", 8, std::int64_t>, sbe::Field<"p90", 9, std::int64_t>,
+                  sbe::Field<"p99", 10, std::int64_t>, sbe::Field<"p999", 11, std::int64_t>,
+                  sbe::Field<"part", 12, std::uint8_t>>,
+              sbe::Data<"name", 13, sbe::VarAscii>>,
+          sbe::Since<10>> {};
+
 
 }  // namespace fulmar::sequencer

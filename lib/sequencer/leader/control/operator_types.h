@@ -56,6 +56,8 @@ enum class StatusTopic : std::uint8_t {
     kUnchecked,   ///< UncheckedAnswer; a member declines below Level::kFast, and unless it leads
     kPlacements,  ///< PlacementsAnswer; a member declines unless it leads
     kZones,       ///< ZonesAnswer (cluster/zones_schema.h); an older member sends its StatusAnswer
+    kMembers,     ///< MembersAnswer (cluster/view_schema.h); an older member sends its StatusAnswer
+    kLatency,     ///< LatencyAnswer; a member declines unless it leads
 };
 
 struct StatusQuestion {
@@ -63,6 +65,8 @@ struct StatusQuestion {
     /// kSources, kRetention: A long answer comes in parts. This is the first source or item of the part.
     std::int32_t first = 0;
     std::int64_t correlation_id = 0;  ///< The answer repeats it.
+    bool is_for_leader = false;       ///< See ForLeader in cluster/view_schema.h.
+
 
     bool operator==(const StatusQuestion&) const = default;
 };

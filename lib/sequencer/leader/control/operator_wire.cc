@@ -6,6 +6,7 @@
 #include <array>
 #include <charconv>
 
+#include "cluster/view_schema.h"
 #include "cluster/visit_schema.h"
 #include "cluster/zones_schema.h"
 #include "sequencer/retention/wording.h"
@@ -38,6 +39,8 @@ constexpr std::array kTopicEncodings{
     TopicEncoding{StatusTopic::kUnchecked, cluster::OperatorVerb::kStandbys, -8},
     TopicEncoding{StatusTopic::kPlacements, cluster::OperatorVerb::kStandbys, -9},
     TopicEncoding{StatusTopic::kZones, cluster::OperatorVerb::kStatus, cluster::kAskForZones},
+    TopicEncoding{StatusTopic::kMembers, cluster::OperatorVerb::kStatus, cluster::kAskForMembers},
+    TopicEncoding{StatusTopic::kLatency, cluster::OperatorVerb::kStandbys, -10},
 };
 
 std::string replica_field_of(const ControlCommand& command) {
