@@ -150,6 +150,7 @@ Result<Invocation> read_invocation(const Program& program, int argc, const char*
     }
     FULMAR_TRY_VOID(take_extras(program, app, line, loader));
     FULMAR_TRY_VOID(apply(line, environment, loader));
+    invocation.config_file = line.toml_file;
     invocation.prints_config =
         line.prints_config || loader.origin(kPrintConfig).layer == config::SettingLayer::kCommandLine;
     return invocation;

@@ -22,6 +22,7 @@ struct Program {
 struct Invocation {
     std::optional<int> exit_code;  ///< help or version was printed; leave with it
     bool prints_config = false;    ///< --print-config was given: print, and do not start
+    std::string config_file{};     ///< the value of --config
 };
 
 /// Adds `timestamps`. The daemon passes its value to drivers::stamp_lines().

@@ -2,6 +2,7 @@
 #include <atomic>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <sys/prctl.h>
 
 #include "apps/daemon/supervisor.h"
@@ -152,6 +153,13 @@ void print_secure_variables() {
     }
 }
 
+/// The packages' units and a site folder call a member's configuration fulmar-node-NAME.toml.
+std::string cluster_name_in(const std::filesystem::path& config_file) {
+    constexpr std::string_view kPrefix = "fulmar-node-";
+    const std::string stem = config_file.stem();
+    return stem.starts_with(kPrefix) ? stem.substr(kPrefix.size()) : "";
+}
+
 int main_of(int argc, char** argv) {
     Reloader reloader(argc, argv);
     drivers::start_output();
@@ -182,6 +190,11 @@ int main_of(int argc, char** argv) {
         const Status sound = drivers::Node::check(std::move(options));
         return sound ? 0 : report(sound.error(), kExitUsage);
     }
+    if (options.member.cluster_name.empty()) {
+        options.member.cluster_name = cluster_name_in(invocation->config_file);
+    }
+    const std::string version = drivers::version_text();
+    options.member.release = version.substr(0, version.find(' '));
     const std::vector<std::string> settings = public_settings(loader, options);
     return run(std::move(options), http, loader.unused(), settings, reloader);
 }

@@ -51,7 +51,7 @@ struct ElectionTimeout : Time {
     }
 };
 
-struct ZoneName : Text {
+struct ShortName : Text {
     [[nodiscard]] Result<std::string> parse(std::string_view text) const {
         if (!text.empty() && !cluster::is_zone_name(text)) {
             return fail(ErrorCode::kGeneric, "must be a name of at most 40 letters, digits, - and _");
@@ -201,6 +201,10 @@ void add_identity(SettingTable& table, NodeOptions& o) {
             "Directory of this member's log and votes. Never share it or restore it from a copy: start "
             "with an empty one and run `fulmar cluster replace`")
         .defaults_to("needed");
+    table
+        .add({"cluster-name"}, m.cluster_name, ShortName{},
+            "The name under which pages and `fulmar status` show the cluster")
+        .defaults_to("NAME if the --config file is fulmar-node-NAME.toml");
     table.add({"cluster-id"}, m.cluster_id, Count{}, "Distinguishes clusters that share a network");
     table.add_list({"services"}, o.services, "echo, kv, or /path/service.so?settings; in this order");
     table.add({"durability"}, m.durability, Words<Durability>{kDurabilityWords},
@@ -244,7 +248,7 @@ void add_identity(SettingTable& table, NodeOptions& o) {
 void add_behaviour(SettingTable& table, NodeOptions& o) {
     MemberOptions& m = o.member;
     table
-        .add({"zone"}, m.zone, ZoneName{},
+        .add({"zone"}, m.zone, ShortName{},
             "The data centre in which this member runs. The leader reports each zone's lag, and whether it could take over")
         .defaults_to("none");
     table.add({"election-timeout"}, m.election_timeout, ElectionTimeout{kInterval},

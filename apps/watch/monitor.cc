@@ -31,12 +31,20 @@ std::optional<health::Verdict> verdict_at(const metrics::Look& look) {
     if (service.clusters.empty()) {
         return std::nullopt;
     }
-    health::Troubles troubles;
-    service.for_each_trouble(
-        [&](const health::Trouble& each, const auto& /*row*/) { troubles.push_back(each); });
     const std::vector<metrics::MemberReading> members = metrics::read_members(look);
     const auto working =
         std::ranges::find_if(members, [](const auto& each) { return !each.silence && each.id; });
+    // A follower's own counters must not overrule its leader.
+    if (working->health.has_leaders_verdict) {
+        return health::Verdict{working->cause};
+    }
+    health::Troubles troubles;
+    service.for_each_trouble([&](const health::Trouble& each, const auto& row) {
+        // Only a leader hears from applications and gateways.
+        if (working->leads() || row.kAbout != health::About::kApplication) {
+            troubles.push_back(each);
+        }
+    });
     return verdict_of(std::move(troubles), working->cause);
 }
 

@@ -1,5 +1,5 @@
-/// The messages that give every member the leader's view of the service (lib/decisions/0143). Older builds are
-/// not sent those between members (ProtocolVersion).
+/// The messages that give every member the leader's view of the service (lib/decisions/0143). Older builds
+/// are not sent those between members (ProtocolVersion).
 /// threads: plain values, with no shared state.
 #pragma once
 
@@ -16,7 +16,8 @@ namespace fulmar::cluster {
 /// OperatorAnswer if it gets none. An older member ignores this, and answers itself.
 struct ForLeader : sbe::Message<OperatorSchema, "ForLeader", 46> {};
 
-/// OperatorVerb::kStatus with this memberId asks for a MembersAnswer. An older member answers with its status.
+/// OperatorVerb::kStatus with this memberId asks for a MembersAnswer. An older member answers with its
+/// status.
 inline constexpr std::int32_t kAskForMembers = -3;
 
 /// Describes the members of the membership. A text is empty, and a number 0, where it is not known.
@@ -44,9 +45,10 @@ struct MemberReport
           sbe::Field<"certificateExpiry", 4, std::int64_t>, sbe::Data<"ports", 5, sbe::VarUtf8>,
           sbe::Data<"release", 6, sbe::VarUtf8>, sbe::Data<"troubles", 7, sbe::VarBytes>> {};
 
-/// The leader tells its followers regularly. `cause` is encoded as in health/trouble_list.h.
+/// The leader tells its followers regularly. `cause` is encoded as in health/cause_label.h, and is empty if
+/// there is none.  units: ns
 struct LeadersVerdict : sbe::Message<ViewSchema, "LeadersVerdict", 2, ClusterIdField, FromField, ToField,
-                            sbe::Data<"cause", 4, sbe::VarBytes>> {};
+                            sbe::Field<"age", 4, std::int64_t>, sbe::Data<"cause", 5, sbe::VarUtf8>> {};
 
 /// A follower passes on an operator's question. The fields are those of the OperatorRequest.
 struct RelayedQuestion
@@ -55,9 +57,8 @@ struct RelayedQuestion
           sbe::Field<"verb", 6, OperatorVerbType>> {};
 
 /// A piece of the answer to a RelayedQuestion. The whole answer has `length` bytes.
-struct AnswerPiece
-    : sbe::Message<ViewSchema, "AnswerPiece", 4, ClusterIdField, FromField, ToField,
-          sbe::Field<"correlationId", 4, std::int64_t>, sbe::Field<"offset", 5, std::uint32_t>,
-          sbe::Field<"length", 6, std::uint32_t>, sbe::Data<"bytes", 7, sbe::VarBytes>> {};
+struct AnswerPiece : sbe::Message<ViewSchema, "AnswerPiece", 4, ClusterIdField, FromField, ToField,
+                         sbe::Field<"correlationId", 4, std::int64_t>, sbe::Field<"offset", 5, std::uint32_t>,
+                         sbe::Field<"length", 6, std::uint32_t>, sbe::Data<"bytes", 7, sbe::VarBytes>> {};
 
 }  // namespace fulmar::cluster

@@ -119,7 +119,7 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
                        health_, clients_.leadership(), clients_.sessions(), appender_, links_,
                        requests_.server().tickets(), seed_of(derive(init.draw, "layer"))})
                  : nullptr),
-      desk_(client_, {options_, links_, clients_.leadership(), appender_, layer_.get()}),
+      desk_(client_, node_, {options_, links_, clients_.leadership(), appender_, layer_.get()}),
       counters_(options_, client_) {
     health_.facts().ran_in_memory = opening.log().ran_in_memory();
     const auto notice = [this] { return membership_.notice(is_serving() || health().has_leader, now_); };
@@ -428,8 +428,8 @@ bool Member::on_comparison(const Direction& way, std::span<const std::byte> mess
     // A member that refuses this one is of another cluster, so its health and its state count for nothing.
     if (former_.on_message(way, message) || membership_.histories.on_message(way, message, now_) ||
         former_.is_refused_by(way.from) || comparison_.on_message(way, message) ||
-        health_.on_message(way, message) || desk_.on_message(way, message) ||
-        succession_.on_message(way, message) ||
+        views_.on_message(way, message, now_) || health_.on_message(way, message) ||
+        desk_.on_message(way, message) || succession_.on_message(way, message) ||
         (hears(way.from) &&
             (snapshots_.on_message(way, message) || membership_.book.on_message(way, message, now_) ||
                 membership_.supersession.on_message(way, message)))) {

@@ -22,8 +22,10 @@
 #include "cluster_member/consensus_links.h"
 #include "cluster_member/health/cause_watch.h"
 #include "cluster_member/health/commit_watch.h"
+#include "cluster_member/health/driver_watch.h"
 #include "cluster_member/health/health_watch.h"
 #include "cluster_member/health/member_comparison.h"
+#include "cluster_member/health/view_exchange.h"
 #include "cluster_member/health/zone_watch.h"
 #include "cluster_member/layer.h"
 #include "cluster_member/leader_transfer.h"
@@ -179,11 +181,16 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     [[nodiscard]] Status on_verb(OperatorVerb verb, std::int32_t member) override;
     [[nodiscard]] Status on_add(
         std::int32_t member, std::string_view address, std::string_view ingress) override;
-    [[nodiscard]] health::Troubles own_troubles() const;
-    [[nodiscard]] health::Troubles all_troubles() const;
-    void find_cause();
+    [[nodiscard]] std::string link_names() const;
     void tell_history(sbe::Encoder<StatusAnswer>& answer) const;
     [[nodiscard]] std::string why_not_serving() const;
+
+    // member_view.cc
+    void find_cause();
+    [[nodiscard]] health::Troubles own_troubles() const;
+    void add_followers_troubles(health::Troubles& troubles) const;
+    [[nodiscard]] std::string certificate_name(raft::MemberId member) const;
+    void on_members(sbe::Encoder<MembersAnswer>& answer) override;
 
     // member_zones.cc
     void watch_zones();
@@ -236,6 +243,8 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     bool is_state_held_ = false;  // by a snapshot; valid while messages are applied
 
     HealthWatch health_;
+    DriverWatch driver_watch_{client_.counters()};
+    ViewExchange views_{options_, node_, links_};
     CauseWatch cause_{options_, client_};
     CommitWatch commits_;
     ZoneWatch zones_;

@@ -1,11 +1,9 @@
 // What a member tells its operators, and does for them.
 #include <algorithm>
 
-#include "client/link_state.h"
 #include "cluster/history_entries.h"
 #include "cluster_member/member.h"
 #include "health/member_status.h"
-#include "health/path_troubles.h"
 #include "health/trouble_list.h"
 #include "raft/given_up_disks.h"
 
@@ -57,19 +55,6 @@ std::vector<std::byte> cause_for_tools(std::optional<health::Cause> cause, const
     }
     cause->trouble.when("admins", !options.admins.empty()).when("remote", options.remote_commands);
     return encode_cause(*cause);
-}
-
-std::string link_names(const MemberOptions& options, const ConsensusLinks& links, const Client& client) {
-    constexpr std::size_t kNamesBytesMax = 1024;
-    std::string lines;
-    for (const MemberAddress& member : options.members) {
-        const std::string name = member.id == options.id ? client::own_link_name(client.counters())
-                                                         : std::string(links.name_of(member.id));
-        if (!name.empty() && lines.size() < kNamesBytesMax) {
-            lines += std::to_string(member.id) + " " + name + "\n";
-        }
-    }
-    return lines;
 }
 
 bool is_peer(const MemberHealth& health, raft::MemberId member, Standing standing) {
@@ -131,7 +116,11 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
     current.set_snapshot_age(clock_ns());
     encode_health(answer, current, is_apart());
     answer.data<"directory">(client_.dir());
-    const health::Troubles troubles = all_troubles();
+    find_cause();
+    health::Troubles troubles = own_troubles();
+    if (node_.role() == raft::Role::kLeader) {
+        add_followers_troubles(troubles);
+    }
     answer.data<"layerTrouble">(line_for_older_tools(troubles, client_.dir()));
     tell_history(answer);
     // The claim that a restore has made stands for no backup yet.
@@ -141,8 +130,7 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
     });
     const auto backups = encode_backup_claims(claims);
     answer.data<"backups">(backups);
-    find_cause();
-    const std::string names = link_names(options_, links_, client_);
+    const std::string names = link_names();
     const std::size_t left =
         kListsBytesMax -
         std::min(kDifferencesBytesMax - room + backups.size() + names.size(), kListsBytesMax);
@@ -154,40 +142,16 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
     answer.data<"linkNames">(names);
 }
 
-void Member::find_cause() {
-    health::Troubles troubles = own_troubles();
-    // A member that catches up has the applications of an earlier time.
-    if (layer_ && health().is_current()) {
-        std::ranges::move(layer_->derived_troubles(now_), std::back_inserter(troubles));
-    }
-    if (health().has_leader && health().peer(node_.leader()).has(kSignStopped)) {
-        troubles.emplace_back().with("leader", node_.leader());
-    }
-    cause_.look(now_, std::move(troubles));
-    health_.facts().is_stopped =
-        node_.role() == raft::Role::kLeader && cause_.cause() && cause_.cause()->stops;
-}
-
-health::Troubles Member::own_troubles() const {
-    health::Troubles troubles = troubles_of(health());
-    std::ranges::move(health_.link_troubles(now_), std::back_inserter(troubles));
-    if (layer_) {
-        std::ranges::move(layer_->troubles(), std::back_inserter(troubles));
-    }
-    for (health::Trouble& trouble : troubles) {
-        trouble.when("login", options_.authenticator != nullptr && trouble.figures.contains("members"));
-    }
-    return troubles;
-}
-
-health::Troubles Member::all_troubles() const {
-    health::Troubles troubles = own_troubles();
-    client_.counters().for_each([&troubles](const auto& counter) {
-        if (const auto trouble = health::path_trouble(counter.type_id, counter.value)) {
-            troubles.push_back(*trouble);
+std::string Member::link_names() const {
+    constexpr std::size_t kNamesBytesMax = 1024;
+    std::string lines;
+    for (const MemberAddress& member : options_.members) {
+        const std::string name = certificate_name(member.id);
+        if (!name.empty() && lines.size() < kNamesBytesMax) {
+            lines += std::to_string(member.id) + " " + name + "\n";
         }
-    });
-    return troubles;
+    }
+    return lines;
 }
 
 void Member::tell_history(sbe::Encoder<StatusAnswer>& answer) const {

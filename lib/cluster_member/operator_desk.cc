@@ -9,7 +9,7 @@ constexpr int kRequestsMax = 4;
 
 }  // namespace
 
-OperatorDesk::OperatorDesk(Client& client, const Parts& parts)
+OperatorDesk::OperatorDesk(Client& client, const raft::Node& node, const Parts& parts)
     : encoder_(parts.layer),
       commands_(parts,
           [this](std::int64_t correlation_id, const CommandOutcome& outcome) {
@@ -17,6 +17,7 @@ OperatorDesk::OperatorDesk(Client& client, const Parts& parts)
                   send(encoder_.outcome(correlation_id, outcome));
               }
           }),
+      questions_(node, parts.links, encoder_, [this](std::span<const std::byte> answer) { send(answer); }),
       server_(parts.options, client, encoder_, commands_) {
     check(requests_.ask(client, kOperatorChannel, kOperatorRequestStream));
     check(answers_.ask(client, kOperatorChannel, kOperatorAnswerStream));
@@ -35,18 +36,23 @@ int OperatorDesk::poll(Instant now, OperatorHandler& handler) {
         return 0;
     }
     const int work = requests_->poll(
-        [&](std::span<const std::byte> message, const Header& /*header*/) {
-            const auto request = sbe::Decoder<OperatorRequest>::decode(message);
-            if (request && is_question(request->get<"verb">())) {
-                send(encoder_.status(handler,
-                    {request->get<"verb">(), request->get<"correlationId">(), request->get<"memberId">()},
-                    now));
-            } else {
-                commands_.take(message, now, handler);
-            }
-        },
+        [&](std::span<const std::byte> message, const Header& /*header*/) { take(message, now, handler); },
         kRequestsMax);
-    return work + commands_.poll(now, handler) + server_.poll(now, handler);
+    return work + commands_.poll(now, handler) + questions_.poll(now, handler) + server_.poll(now, handler);
+}
+
+void OperatorDesk::take(std::span<const std::byte> message, Instant now, OperatorHandler& handler) {
+    const auto request = sbe::Decoder<OperatorRequest>::decode(message);
+    if (!request || !is_question(request->get<"verb">())) {
+        return commands_.take(message, now, handler);
+    }
+    const OperatorQuestion question{
+        request->get<"verb">(), request->get<"correlationId">(), request->get<"memberId">()};
+    const bool is_for_leader =
+        sbe::Decoder<ForLeader>::decode(message.subspan(request->encoded_length())).has_value();
+    if (!is_for_leader || !questions_.take(question)) {
+        send(encoder_.status(handler, question, now));
+    }
 }
 
 void OperatorDesk::send(std::span<const std::byte> answer) {

@@ -11,6 +11,7 @@
 #include "cluster_member/operators/operator_answers.h"
 #include "cluster_member/operators/operator_commands.h"
 #include "cluster_member/operators/operator_handler.h"
+#include "cluster_member/operators/question_relay.h"
 #include "cluster_member/operators/remote_status.h"
 #include "fulmar/client.h"
 
@@ -20,12 +21,12 @@ class OperatorDesk {
   public:
     using Parts = OperatorCommands::Parts;
 
-    OperatorDesk(Client& client, const Parts& parts);
+    OperatorDesk(Client& client, const raft::Node& node, const Parts& parts);
 
     int poll(Instant now, OperatorHandler& handler);
-    /// Takes a message of another member. Returns false if it is not about an operator's command.
+    /// Takes a message of another member. Returns false if it is not about an operator's request.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message) {
-        return commands_.on_message(way, message);
+        return commands_.on_message(way, message) || questions_.on_message(way, message);
     }
     [[nodiscard]] bool is_open() const { return is_listening() && server_.is_open(); }
     [[nodiscard]] const std::optional<Error>& error() const { return error_ ? error_ : server_.error(); }
@@ -33,12 +34,14 @@ class OperatorDesk {
   private:
     [[nodiscard]] bool is_listening() const { return requests_ != nullptr && answers_ != nullptr; }
     void check(const Status& status);
+    void take(std::span<const std::byte> message, Instant now, OperatorHandler& handler);
     void send(std::span<const std::byte> answer);
 
     client::Requested<Subscription> requests_;
     client::Requested<ExclusivePublication> answers_;
     OperatorAnswers encoder_;
     OperatorCommands commands_;
+    QuestionRelay questions_;
     RemoteStatus server_;
     std::optional<Error> error_;
 };

@@ -79,6 +79,9 @@ struct MemberOptions {
     /// Where this member listens besides: on point-to-point devices each peer has an address of its own.
     std::vector<MemberAddress> further_own;
 
+    /// The view of the service shows these two. They may be empty.
+    std::string cluster_name{};
+    std::string release{};
     /// The data centre in which it runs (is_zone_name()). It may be empty.
     std::string zone{};
 

@@ -165,7 +165,9 @@ struct MemberHealth {
     bool is_sought = false;  ///< This member does not lead, and clients look for a leader here.
     /// This member leads, and its clients have fallen silent while they look for a leader at another member.
     bool is_out_of_reach = false;
-    bool is_stopped = false;       ///< This member leads, and has found a cause that stops the service.
+    bool is_stopped = false;  ///< This member leads, and has found a cause that stops the service.
+    bool has_leaders_verdict =
+        false;  ///< This member follows, and its cause is the one that its leader has told.
     std::uint8_t layer_state = 0;  ///< See Layer::state_for_peers().
     /// How much of the committed log it lacks, or 0 if the lag is only brief.  units: bytes
     std::int64_t behind = 0;
@@ -335,6 +337,8 @@ inline constexpr auto kHealthFacts = std::to_array<HealthFact>({
         {.trouble = health::Kind::kSessionsFull, .add_figures = add_session_limit}},
     {&MemberHealth::is_feed_full, 7564, "Cluster feed full", "fulmar_cluster_feed_full",
         "1 while a member's feed refuses readers because it has 256.", {.trouble = health::Kind::kFeedFull}},
+    {&MemberHealth::has_leaders_verdict, 7565, "Cluster leader's verdict",
+        "fulmar_cluster_has_leaders_verdict", "1 while a follower shows the verdict of its leader."},
 });
 
 /// Returns the type id of a field's counter. It does not compile for a field without a row.

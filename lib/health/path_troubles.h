@@ -16,6 +16,12 @@ namespace fulmar::health {
 /// The type of a counter that is 1 while a member or an archive could not read its configuration again.
 inline constexpr std::int32_t kReloadFailedType = 7408;
 
+[[nodiscard]] constexpr bool is_path_counter(std::int32_t type) {
+    using namespace layout::counter_type;
+    return type == kWindowLimit || type == kLongPacketsLost || type == kSteadyLoss ||
+           type == kPortAddressConflict || type == kReloadFailedType;
+}
+
 /// Returns nothing for a counter that is fine, or of another type.
 [[nodiscard]] inline std::optional<Trouble> path_trouble(std::int32_t type, std::int64_t value) {
     constexpr std::int64_t kAdvisedMin = std::int64_t{4} << 20;

@@ -40,6 +40,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "aside, keep it, and start again|if no member leads, <cluster status> says how to recover]]"},
     {Kind::kNoQuorum, "no_quorum", kCritical, kCluster, "fulmar_cluster_failures_bearable",
         "FulmarClusterWithoutQuorum",
+        "[[member {leaderless} reaches no leader, and ]]"
         "[[{?all}nothing is committed, because durability `all` waits for a missing voter|"
         "too few members are left to go on]][[, since {missing} cannot be reached]]",
         "[[{?all}start that member, or remove it|{?missing}start what is down, or check the network|"

@@ -136,6 +136,17 @@ class FormFiller {
     const Reader& reader_;
 };
 
+/// The commands for a trouble that only one member can see have to go to that member.
+Reader reader_at(const Trouble& trouble, Reader reader) {
+    const auto at = trouble.figures.find("at");
+    const auto dir = trouble.figures.find("dir");
+    if (at != trouble.figures.end() && dir != trouble.figures.end()) {
+        reader.dir = dir->second;
+        reader.where = " on the machine of member " + base::printable(at->second);
+    }
+    return reader;
+}
+
 }  // namespace
 
 Trouble& Trouble::with(std::string_view figure, std::string_view value) {
@@ -164,8 +175,13 @@ Words words_for(const Trouble& trouble, const Reader& reader) {
         const std::string text = config::with_directory(said, reader.dir);
         return {text == said || reader.where.empty() ? text : text + "; run that" + reader.where};
     }
-    const FormFiller filler(trouble, reader);
+    const Reader local = reader_at(trouble, reader);
+    const FormFiller filler(trouble, local);
     Words words;
+    if (const auto at = trouble.figures.find("at");
+        at != trouble.figures.end() && row_of(trouble.kind).about == About::kProcess) {
+        words.text = "on member " + base::printable(at->second) + ", ";
+    }
     filler.fill(row_of(trouble.kind).sentence, words);
     const std::size_t sentence_length = words.text.size();
     filler.fill(row_of(trouble.kind).remedy, words);

@@ -106,7 +106,8 @@ bool explains(const Trouble& cause, const Trouble& other) {
             return (is_same_subject && other.kind == kUnreachable) ||
                    (cause.figures.contains("stops") && is_one_of(other, {kNoQuorum, kNoLeader}));
         case kNoQuorum: return needs_leader || is_one_of(other, {kNoLeader, kUnreachable});
-        case kNoLeader: return needs_leader;
+        // Only a leader hears from applications and gateways.
+        case kNoLeader: return needs_leader || row_of(other.kind).about == About::kApplication;
         // A member that is behind may be the reason, so it stays.
         case kNoCommits: return needs_leader && !is_one_of(other, {kCatchingUp, kMemberBehind});
         case kAnswersLost: return other.kind == kClientsLost;
@@ -129,6 +130,9 @@ bool explains(const Trouble& cause, const Trouble& other) {
                    (is_one_of(other, {kCatchingUp, kMemberBehind}) && lists_member(cause, "learners", other));
         case kCatchingUp:
             return other.kind == kNoSpareVoter || (is_same_subject && other.kind == kMemberBehind);
+        case kSnapshotFailing:
+            return other.kind == kSnapshotFailing && cause.figures.contains("at") &&
+                   !other.figures.contains("at");
         case kRemoved: return other.kind == kNoSpareVoter;
         case kDiskAtReserve: return is_one_of(other, {kDiskLow, kRetentionShortened});
         case kLogFull:
@@ -180,6 +184,28 @@ void put_first(Trouble told, Troubles& troubles) {
     troubles.insert(troubles.begin(), std::move(told));
 }
 
+using Suspects = std::vector<std::reference_wrapper<const Trouble>>;
+
+/// Returns null for a root.
+const Trouble* explanation_of(const Trouble& trouble, const Suspects& suspects) {
+    const auto found =
+        std::ranges::find_if(suspects, [&trouble](const Trouble& each) { return explains(each, trouble); });
+    return found == suspects.end() ? nullptr : &found->get();
+}
+
+/// Returns Consequence::root. What no listed trouble explains belongs to the cause.
+std::size_t root_of(const Trouble& trouble, const Suspects& suspects, const Verdict& verdict) {
+    constexpr int kStepsMax = 4;
+    const Trouble* root = &trouble;
+    for (int step = 0; step < kStepsMax; ++step) {
+        const Trouble* const next = explanation_of(*root, suspects);
+        root = next != nullptr ? next : root;
+    }
+    const auto other = std::ranges::find_if(verdict.others,
+        [root](const Trouble& each) { return each.kind == root->kind && each.subject == root->subject; });
+    return other == verdict.others.end() ? 0 : static_cast<std::size_t>(other - verdict.others.begin()) + 1;
+}
+
 }  // namespace
 
 Verdict verdict_of(Troubles troubles, const std::optional<Cause>& told) {
@@ -188,20 +214,28 @@ Verdict verdict_of(Troubles troubles, const std::optional<Cause>& told) {
     }
     const bool are_inputs_stopped = std::ranges::any_of(troubles, is_about_inputs);
     const std::string missing = unreachable_in(troubles);
+    const auto leaderless = std::ranges::find(troubles, Kind::kNoLeader, &Trouble::kind);
     // Thousands of gateways may lack the feed at once. That explains nothing, so they are not compared.
-    std::vector<std::reference_wrapper<const Trouble>> suspects;
+    Suspects suspects;
     std::ranges::copy_if(troubles, std::back_inserter(suspects),
         [](const Trouble& each) { return each.kind != Kind::kNoFeed; });
     std::vector<Cause> roots;
+    Troubles explained;
     for (const Trouble& each : troubles) {
         const bool is_told = told && &each == &troubles.front();
         const bool stops = is_told ? told->stops : does_stop(each, are_inputs_stopped);
-        if ((stops || each.severity() >= Severity::kWarning) &&
-            std::ranges::none_of(suspects, [&each](const Trouble& other) { return explains(other, each); })) {
-            roots.push_back({each, stops, is_told ? told->age : std::nullopt});
-            roots.back()
-                .trouble.when("root", true)
-                .with("missing", each.kind == Kind::kNoQuorum ? missing : "");
+        if (!stops && each.severity() < Severity::kWarning) {
+            continue;
+        }
+        if (explanation_of(each, suspects) != nullptr) {
+            explained.push_back(each);
+            continue;
+        }
+        Trouble& root = roots.emplace_back(Cause{each, stops, is_told ? told->age : std::nullopt}).trouble;
+        root.when("root", true);
+        if (each.kind == Kind::kNoQuorum) {
+            root.with("missing", missing)
+                .with("leaderless", leaderless == troubles.end() ? "" : leaderless->subject);
         }
     }
     std::ranges::stable_sort(roots, {}, [](const Cause& each) {
@@ -215,8 +249,15 @@ Verdict verdict_of(Troubles troubles, const std::optional<Cause>& told) {
             verdict.cause = std::move(each);
         } else if (!is_about_inputs(each.trouble) && !each.trouble.figures.contains("leader")) {
             verdict.others.push_back(std::move(each.trouble));
+        } else {
+            explained.push_back(std::move(each.trouble));
         }
     }
+    for (Trouble& each : explained) {
+        const std::size_t root = root_of(each, suspects, verdict);
+        verdict.consequences.push_back({std::move(each), root});
+    }
+
     return verdict;
 }
 

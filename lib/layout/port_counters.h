@@ -2,7 +2,9 @@
 /// <statistic>`.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 namespace fulmar::layout::counter_type {
 
@@ -39,3 +41,14 @@ inline constexpr std::int32_t kPortSendErrno = 7131;
 inline constexpr std::int32_t kPortExceededMtu = 7132;  ///< the path's MTU while that is EMSGSIZE, else 0
 
 }  // namespace fulmar::layout::counter_type
+
+namespace fulmar::layout {
+
+/// Returns the device in a label of the form `port DEVICE STATISTIC`.
+[[nodiscard]] inline std::string_view port_of(std::string_view label) {
+    const std::size_t begin = label.find(' ');
+    const std::size_t end = label.rfind(' ');
+    return begin == std::string_view::npos || begin == end ? "" : label.substr(begin + 1, end - begin - 1);
+}
+
+}  // namespace fulmar::layout

@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "base/bytes.h"
+#include "layout/port_counters.h"
 
 namespace fulmar::metrics {
 
@@ -31,12 +32,7 @@ template <class T>
     return key.size() < offset + sizeof(T) ? T{-1} : base::load_le<T>(key.data(), offset);
 }
 
-/// Returns the device in a label of the form `port DEVICE STATISTIC`.
-[[nodiscard]] inline std::string_view port_of(std::string_view label) {
-    const std::size_t begin = label.find(' ');
-    const std::size_t end = label.rfind(' ');
-    return begin == std::string_view::npos || begin == end ? "" : label.substr(begin + 1, end - begin - 1);
-}
+using layout::port_of;
 
 /// The values of counters, by their type. Aeron's members and those of older builds lack most types.
 class CounterValues {

@@ -1,6 +1,7 @@
 #include "operator_client/calls.h"
 
 #include "cluster/member_record_schema.h"
+#include "cluster/view_schema.h"
 #include "cluster/visit_schema.h"
 #include "sequencer/leader/control/operator_wire.h"
 
@@ -8,7 +9,12 @@ namespace fulmar::operator_client {
 
 Request request_for(const sequencer::StatusQuestion& question) {
     const cluster::OperatorQuestion encoded = sequencer::encode_question(question);
-    return {encoded.verb, encoded.argument};
+    Request request{encoded.verb, encoded.argument};
+    if (question.is_for_leader) {
+        request.rest.resize(sbe::encoded_length<cluster::ForLeader>);
+        (void)sbe::Encoder<cluster::ForLeader>(request.rest).finish();
+    }
+    return request;
 }
 
 Request request_for(const ClusterCommand& command) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/command_record.h"
+#include "cluster/view_schema.h"
 #include "operator_client/remote_connection.h"
 #include "operator_client/sequencer_calls.h"
 #include "tests/scenario/sequencer_stage.h"
@@ -73,6 +74,13 @@ class OperatorScene : public SequencerStage {
     auto run(Call&& call, Duration bound = seconds(12)) {
         return poll_for(bound, [&call](Instant time) { return call.poll(time); });
     }
+    operator_client::AnswerBytes ask_leader(
+        operator_client::Connection& connection, sequencer::StatusTopic topic) {
+        const auto request = operator_client::request_for({.topic = topic, .is_for_leader = true});
+        return run(operator_client::RequestCall(connection, request))
+            .value()
+            .value_or(operator_client::AnswerBytes{});
+    }
     [[nodiscard]] Instant client_time() const { return client_->now(); }
 
   private:
@@ -93,6 +101,34 @@ TEST_CASE_FIXTURE(OperatorScene, "operator: a follower passes a command on to it
     REQUIRE(status.has_value());
     CHECK((*status)->get<"memberId">() == follower());
     CHECK((*status)->get<"isSuspended">() != 0);
+}
+
+TEST_CASE_FIXTURE(OperatorScene, "operator: a follower returns its leader's answers") {
+    auto& connection = open_local(follower());
+    const auto status =
+        operator_client::MemberStatus::read(ask_leader(connection, sequencer::StatusTopic::kMember));
+    CHECK(status.value()->get<"memberId">() == leader());
+
+    const auto members = operator_client::MemberAnswer<cluster::MembersAnswer>::read(
+        ask_leader(connection, sequencer::StatusTopic::kMembers));
+    int count = 0;
+    for (const auto each : members.value()->group<"members">()) {
+        CHECK(each.data<"address">() == member_options().find(each.get<"id">())->consensus);
+        ++count;
+    }
+    CHECK(count == kMembers);
+}
+
+TEST_CASE_FIXTURE(OperatorScene, "operator: a follower refuses in time if its leader is silent") {
+    const int asked = follower();
+    auto& connection = open_local(asked);
+    for (const int other : {(asked + 1) % kMembers, (asked + 2) % kMembers}) {
+        silence(other, seconds(20));
+    }
+    const Instant begin = client_time();
+    const auto bytes = ask_leader(connection, sequencer::StatusTopic::kMember);
+    CHECK(sbe::Decoder<cluster::OperatorAnswer>::decode(bytes).value().get<"isTransient">() == 1);
+    CHECK(client_time() - begin < seconds(1));
 }
 
 TEST_CASE_FIXTURE(OperatorScene, "operator: the command in a refusal reaches the member that was asked") {

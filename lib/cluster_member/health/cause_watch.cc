@@ -14,21 +14,37 @@ constexpr std::size_t kCauseInLabelMax = layout::kCounterLabelMax - 60;
 }  // namespace
 
 void CauseWatch::look(Instant now, health::Troubles troubles) {
-    look_at_ = now + kCauseInterval;
     const Onsets before = std::exchange(onsets_, {});
     for (const health::Trouble& each : troubles) {
         const auto known = before.find({each.kind, each.subject});
         onsets_[{each.kind, each.subject}] = known == before.end() ? now : known->second;
     }
-    cause_ = health::verdict_of(std::move(troubles)).cause;
+    std::optional<health::Cause> cause = health::verdict_of(std::move(troubles)).cause;
+    if (cause) {
+        cause->age = now - onsets_[{cause->trouble.kind, cause->trouble.subject}];
+    }
+    set(now, std::move(cause));
+}
+
+void CauseWatch::adopt(Instant now, std::optional<health::Cause> cause) {
+    onsets_.clear();
+    // The cause keeps its age if this member leads next.
+    if (cause) {
+        onsets_[{cause->trouble.kind, cause->trouble.subject}] = now - cause->age.value_or(Duration{});
+    }
+    set(now, std::move(cause));
+}
+
+void CauseWatch::set(Instant now, std::optional<health::Cause> cause) {
+    look_at_ = now + kCauseInterval;
+    cause_ = std::move(cause);
     if (!cause_) {
         label_.clear();
         counter_ = {};
         successor_ = {};
         return;
     }
-    since_ = onsets_[{cause_->trouble.kind, cause_->trouble.subject}];
-    cause_->age = now - since_;
+    since_ = now - cause_->age.value_or(Duration{});
     if (std::string label = label_of(*cause_, kCauseInLabelMax); label != label_) {
         label_ = std::move(label);
         successor_ =

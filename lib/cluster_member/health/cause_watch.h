@@ -20,6 +20,8 @@ class CauseWatch {
 
     [[nodiscard]] bool is_due(Instant now) const { return now >= look_at_; }
     void look(Instant now, health::Troubles troubles);
+    /// A follower takes its leader's cause instead of looking itself.
+    void adopt(Instant now, std::optional<health::Cause> cause);
     /// Writes the cause's age to the counter. It is called more often than look().
     void publish(Instant now);
 
@@ -27,6 +29,8 @@ class CauseWatch {
 
   private:
     using Onsets = std::map<std::pair<health::Kind, std::string>, Instant>;  // by kind and subject
+
+    void set(Instant now, std::optional<health::Cause> cause);
 
     const MemberOptions& options_;
     Client& client_;

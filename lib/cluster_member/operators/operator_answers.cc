@@ -12,6 +12,14 @@ std::span<const std::byte> OperatorAnswers::status(
         const auto bytes = answer.finish();
         return bytes ? *bytes : outcome(id, {"the list of zones is longer than 8 KiB: run fewer standbys"});
     }
+    if (question.verb == OperatorVerb::kStatus && question.argument == kAskForMembers) {
+        sbe::Encoder<MembersAnswer> answer(buffer_);
+        answer.set<"correlationId">(id);
+        handler.on_members(answer);
+        const auto bytes = answer.finish();
+        return bytes ? *bytes
+                     : outcome(id, {"the list of members is longer than 8 KiB: give them shorter addresses"});
+    }
     if (question.verb == OperatorVerb::kStatus) {
         sbe::Encoder<StatusAnswer> answer(buffer_);
         answer.set<"correlationId">(id);

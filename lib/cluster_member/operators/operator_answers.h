@@ -15,6 +15,9 @@ namespace fulmar::cluster {
 
 class OperatorAnswers {
   public:
+    /// A stream of kOperatorChannel takes no longer message.
+    static constexpr std::size_t kAnswerMax = std::size_t{8} * 1024;
+
     /// The layer may be null. It outlives this object.
     explicit OperatorAnswers(Layer* layer) : layer_(layer) {}
 
@@ -25,9 +28,6 @@ class OperatorAnswers {
         std::int64_t correlation_id, const CommandOutcome& outcome);
 
   private:
-    /// A stream of kOperatorChannel takes no longer message.
-    static constexpr std::size_t kAnswerMax = 8 * 1024;
-
     Layer* layer_;
     std::vector<std::byte> buffer_ = std::vector<std::byte>(kAnswerMax);
 };

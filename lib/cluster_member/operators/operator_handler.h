@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "cluster/operator_schema.h"
+#include "cluster/view_schema.h"
 #include "cluster/zones_schema.h"
 #include "fulmar/result.h"
 #include "fulmar/sbe/encoder.h"
@@ -23,6 +24,7 @@ namespace fulmar::cluster {
 class OperatorHandler {
   public:
     virtual void on_status(sbe::Encoder<StatusAnswer>& answer) = 0;
+    virtual void on_members(sbe::Encoder<MembersAnswer>& answer) = 0;
     virtual void on_zones(sbe::Encoder<ZonesAnswer>& answer) = 0;
     /// errors: one line saying why not; kResourceTemporarilyUnavailable if it may succeed in a moment.
     [[nodiscard]] virtual Status on_verb(OperatorVerb verb, std::int32_t member) = 0;

@@ -77,7 +77,7 @@ class Verdict(BookTest):
 
         second.kill()
         cause = f'too few members are left to go on, since members {first.id} and {second.id} cannot be reached'
-        screen = self.await_line(f'Stopped for AGE: {cause}', 1)
+        screen = self.await_line(f'Stopped for AGE: member {self.leader.id} reaches no leader, and {cause}', 1)
         self.assertNotIn('also', screen)
         self.await_probe(self.leader, 503, cause)
         for where in (['--dir', self.leader.driver_dir], self.remote):
@@ -109,7 +109,7 @@ class Verdict(BookTest):
         for replica in replicas:
             replica.child.send_signal(signal.SIGSTOP)
         self.await_probe(self.leader, 503, "'book' has stopped handling messages")
-        self.await_probe(self.followers[0], 503, f'member {self.leader.id} leads, and reports that the service has stopped')
+        self.await_probe(self.followers[0], 503, "'book' has stopped handling messages")
         self.assertEqual(read(f'http://{self.pages[self.leader.id]}/readyz')[0], 200)
         for replica in replicas:
             replica.child.send_signal(signal.SIGCONT)

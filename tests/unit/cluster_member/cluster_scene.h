@@ -136,6 +136,7 @@ class ClusterScene {
     }
 
     [[nodiscard]] Member& member(int id) { return *host(id).process->member; }
+    [[nodiscard]] Client& client_of(int id) { return *host(id).process->client; }
     [[nodiscard]] const drivers::MemoryDisk& disk(int id) { return host(id).disk; }
     [[nodiscard]] agent::DriverCore& driver(int id) { return *host(id).process->driver; }
     /// Returns the running member that serves clients, or raft::kNobody.

@@ -1,5 +1,6 @@
 // The verdict asks whether work gets done, and a leader that cannot replicate passes the lead on.
 #include "cluster/messages.h"
+#include "health/path_troubles.h"
 #include "tests/unit/cluster_member/cluster_scene.h"
 
 namespace fulmar::cluster::test {
@@ -155,6 +156,39 @@ TEST_CASE_FIXTURE(Outcome, "outcome: a leader without its ingress is stopped, an
     member(leader).set_ingress_lost(true);
     watch(seconds(1));
     CHECK(verdict(leader).starts_with("Stopped"));
+}
+
+TEST_CASE_FIXTURE(Outcome, "outcome: followers have the leader's cause and its age") {
+    watch(seconds(1));
+    const int leader = serving();
+
+    const int follower = (leader + 1) % 3;
+    member(follower).set_ingress_lost(true);
+    watch(seconds(3));
+    for (int id = 0; id < 3; ++id) {
+        CHECK(member(id).health().has_leaders_verdict == (id != leader));
+        CHECK(member(id).cause().value_or(health::Cause{}).trouble.subject == std::to_string(follower));
+        CHECK(member(id).cause().value_or(health::Cause{}).age > seconds(2));
+    }
+    member(follower).set_ingress_lost(false);
+    watch(seconds(1));
+    CHECK(verdict(follower) == "No problems");
+}
+
+TEST_CASE("outcome: the leader names a trouble of a follower's driver, and where it is") {
+    ClusterScene scene(3);
+    const int follower = (scene.await_leader() + 1) % 3;
+    auto counter = client::PendingCounter(
+        scene.client_of(follower), {.type_id = health::kReloadFailedType, .key = {}, .label = "reload"});
+    scene.await([&counter] { return counter.poll(); });
+    counter.set(1);
+    scene.run(seconds(2));
+    for (int id = 0; id < 3; ++id) {
+        const std::string line = line_of(health::Verdict{scene.member(id).cause()}, {.dir = "/elsewhere"});
+        CAPTURE(line);
+        CHECK(line.find("on member " + std::to_string(follower) + ", the last reload") != std::string::npos);
+        CHECK(line.find("--dir " + scene.client_of(follower).dir() + "`") != std::string::npos);
+    }
 }
 
 TEST_CASE("outcome: a pause of the process and slow progress are no stall") {

@@ -20,10 +20,29 @@ TEST_CASE("verdict: a lost quorum is one cause that names the missing members") 
     const Verdict verdict = verdict_of(found);
     CHECK(
         line_of(verdict, {}) ==
-        "Stopped: too few members are left to go on, since members 1 and 2 cannot be reached: start what is "
-        "down, or check the network");
+        "Stopped: member 0 reaches no leader, and too few members are left to go on, since members 1 and 2 cannot "
+        "be reached: start what is down, or check the network");
     REQUIRE(verdict.others.size() == 1);
     CHECK(verdict.others.front().kind == Kind::kRingMissing);
+}
+
+TEST_CASE("verdict: a member without a leader advises nothing about applications") {
+    const Verdict verdict =
+        verdict_of({{Kind::kNoLeader, "1"}, {Kind::kHalted, "bank"}, {Kind::kThrows, "book"}});
+    CHECK(line_of(verdict, {}).starts_with("Stopped: member 1 knows no leader"));
+    CHECK(verdict.others.empty());
+}
+
+TEST_CASE("verdict: each consequence points to the trouble that explains it") {
+    const Verdict verdict = verdict_of({{Kind::kNoSpareVoter}, {Kind::kInputsRefused}, {Kind::kAway, "bank"},
+        {Kind::kUnreachable, "2"}, {Kind::kThrows, "bank"}});
+    REQUIRE(verdict.others.size() == 1);
+    std::map<Kind, std::size_t> roots;
+    for (const Consequence& each : verdict.consequences) {
+        roots[each.trouble.kind] = each.root;
+    }
+    CHECK(roots ==
+          std::map<Kind, std::size_t>{{Kind::kNoSpareVoter, 1}, {Kind::kInputsRefused, 0}, {Kind::kAway, 0}});
 }
 
 TEST_CASE("verdict: what only endangers the service does not stop it") {

@@ -1,0 +1,110 @@
+// Gathers a member's troubles, finds their cause, and describes the members (lib/decisions/0143).
+#include <algorithm>
+#include <array>
+#include <iterator>
+
+#include "client/link_state.h"
+#include "cluster_member/member.h"
+#include "raft/given_up_disks.h"
+
+namespace fulmar::cluster {
+namespace {
+
+/// A leader cannot see these in a follower. Nor can it see the troubles of a follower's driver.
+constexpr std::array kKnownOnlyToItself{health::Kind::kRingMissing, health::Kind::kMayFoundAlone,
+    health::Kind::kSequencerDisabled, health::Kind::kSnapshotFailing, health::Kind::kMemberBehind};
+
+}  // namespace
+
+void Member::find_cause() {
+    driver_watch_.search();
+    health::Troubles troubles = own_troubles();
+    health::Troubles unseen;
+    std::ranges::copy_if(troubles, std::back_inserter(unseen),
+        [](const health::Trouble& each) { return each.figures.contains("at"); });
+    views_.tell_report(driver_watch_.certificate_expiry(), driver_watch_.ports(), unseen);
+
+    MemberHealth& facts = health_.facts();
+    const bool leads = node_.role() == raft::Role::kLeader;
+    const auto told = leads ? std::nullopt : views_.leaders_verdict(now_);
+    facts.has_leaders_verdict = told.has_value();
+    facts.is_stopped = false;
+    if (told) {
+        return cause_.adopt(now_, told->cause);
+    }
+    if (leads) {
+        add_followers_troubles(troubles);
+    } else if (health().has_leader && health().peer(node_.leader()).has(kSignStopped)) {
+        troubles.emplace_back().with("leader", node_.leader());
+    }
+    // Only a leader hears from the replicas. One that catches up has the applications of an earlier time.
+    if (leads && layer_ && health().is_current()) {
+        std::ranges::move(layer_->derived_troubles(now_), std::back_inserter(troubles));
+    }
+    cause_.look(now_, std::move(troubles));
+    if (leads) {
+        facts.is_stopped = cause_.cause() && cause_.cause()->stops;
+        views_.tell_cause(cause_.cause(), now_);
+    }
+}
+
+health::Troubles Member::own_troubles() const {
+    health::Troubles troubles = troubles_of(health());
+    std::ranges::move(health_.link_troubles(now_), std::back_inserter(troubles));
+    if (layer_) {
+        std::ranges::move(layer_->troubles(), std::back_inserter(troubles));
+    }
+    const std::string id = std::to_string(options_.id);
+    // A leader only passes on that a follower's snapshot has failed.
+    const auto is_own = [&](const health::Trouble& trouble) {
+        return trouble.subject == id && std::ranges::count(kKnownOnlyToItself, trouble.kind) > 0 &&
+               (trouble.kind != health::Kind::kSnapshotFailing || !snapshots_.failure().empty());
+    };
+    for (health::Trouble& trouble : troubles) {
+        trouble.when("login", options_.authenticator != nullptr && trouble.figures.contains("members"));
+        if (is_own(trouble)) {
+            trouble.with("at", id).with("dir", client_.dir());
+        }
+    }
+    for (health::Trouble& trouble : driver_watch_.troubles()) {
+        troubles.push_back(trouble.with("at", id).with("dir", client_.dir()));
+    }
+    return troubles;
+}
+
+void Member::add_followers_troubles(health::Troubles& troubles) const {
+    for (health::Trouble& told : views_.followers_troubles(now_)) {
+        const auto is_same = [&told](const health::Trouble& each) {
+            return each.kind == told.kind && each.subject == told.subject;
+        };
+        if (told.subject.empty() || std::ranges::none_of(troubles, is_same)) {
+            troubles.push_back(std::move(told));
+        }
+    }
+}
+
+std::string Member::certificate_name(raft::MemberId member) const {
+    return member == options_.id ? client::own_link_name(client_.counters())
+                                 : std::string(links_.name_of(member));
+}
+
+void Member::on_members(sbe::Encoder<MembersAnswer>& answer) {
+    auto members = answer.group<"members">();
+    for (const raft::Member& member : node_.membership().members) {
+        if (raft::stands_for_given_up(member)) {
+            continue;
+        }
+        const MemberAddress* address = options_.find(member.id);
+        const ViewExchange::Report report = views_.report_of(member.id);
+        auto entry = members.add();
+        entry.set<"certificateExpiry">(report.certificate_expiry).set<"id">(member.id);
+        entry.data<"address">(address != nullptr ? std::string_view(address->consensus) : std::string_view());
+        entry.data<"zone">(comparison_.settings().zone_of(member.id));
+        entry.data<"ports">(report.ports);
+        entry.data<"release">(report.release);
+        entry.data<"certificateName">(certificate_name(member.id));
+    }
+    answer.data<"clusterName">(options_.cluster_name);
+}
+
+}  // namespace fulmar::cluster
