@@ -9,6 +9,7 @@
 
 #include <doctest/doctest.h>
 
+#include "fulmar/sequencer.h"
 #include "sequencer/leader/options.h"
 #include "sequencer/order/feed.h"
 #include "tests/sim/cluster_host.h"
