@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "apps/fulmar/backup/verbs.h"
+#include "apps/fulmar/cluster/member_search.h"
 #include "apps/fulmar/cluster_option.h"
 #include "apps/fulmar/command.h"
 #include "apps/fulmar/site/verbs.h"
@@ -145,6 +146,7 @@ int main(int argc, char** argv) {
     app.set_version_flag("--version", "fulmar " FULMAR_VERSION);
     const Verbs verbs = add_verbs(app);
     add_cluster_options(app);
+    add_member_search(app);
     expand_home_in_paths(app);
     fulmar::drivers::read_counts_alike(app);
     try {
@@ -156,6 +158,9 @@ int main(int argc, char** argv) {
         if (added->parsed()) {
             const std::string verb = level_of(app).command.substr(std::string_view("fulmar ").size());
             announce_cluster(verb);
+            if (const int status = search_member(app, verb); status != kExitPass) {
+                return status;
+            }
             // A running backup outlasts the reader of its lines.
             return verb == "backup run" ? run() : run_and_check_output(verb, run);
         }

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "apps/fulmar/cluster/await_call.h"
+#include "apps/fulmar/cluster/member_search.h"
 #include "apps/fulmar/cluster/operator_line.h"
 #include "apps/fulmar/cluster/remote_line.h"
 #include "apps/fulmar/cluster_option.h"
@@ -37,11 +38,7 @@ CallResult<std::unique_ptr<MemberLine>> open_line(const StatusOptions& options, 
     if (options.is_remote()) {
         return open_remote_line(options.common, verb, options.login);
     }
-    Common common = options.common;
-    if (const auto others = other_member_directories(common.dir); others.size() == 1) {
-        common.dir = others.front();
-        fmt::print(stderr, "fulmar {}: asking this machine's member in {}\n", verb, shell_word(common.dir));
-    }
+    const Common common{search_member_again(options.common.dir), options.common.json};
     FULMAR_TRY(line, OperatorLine::open(common, verb, options.login.timeout()));
     return std::unique_ptr<MemberLine>(std::move(line));
 }

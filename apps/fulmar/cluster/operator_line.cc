@@ -108,20 +108,22 @@ bool is_member_running(const std::string& dir) {
     return is_member;
 }
 
-std::vector<std::string> other_member_directories(const std::string& dir) {
+std::vector<std::string> shared_directories(bool (*is_wanted)(const std::string& dir)) {
     std::vector<std::string> found;
-    if (dir != default_directory() || is_member_running(dir)) {
-        return found;
-    }
     std::error_code error;
     for (std::filesystem::directory_iterator entry("/dev/shm", error), end; !error && entry != end;
          entry.increment(error)) {
-        if (has_trusted_owner(entry->path()) && is_member_running(entry->path())) {
+        if (has_trusted_owner(entry->path()) && is_wanted(entry->path())) {
             found.push_back(entry->path());
         }
     }
     std::ranges::sort(found);
     return found;
+}
+
+std::vector<std::string> other_member_directories(const std::string& dir) {
+    return dir != default_directory() || is_member_running(dir) ? std::vector<std::string>()
+                                                                : shared_directories(is_member_running);
 }
 
 CallResult<std::unique_ptr<OperatorLine>> OperatorLine::open(

@@ -14,6 +14,8 @@ namespace fulmar::cli {
 
 /// Whether a member runs with this driver directory now.
 [[nodiscard]] bool is_member_running(const std::string& dir);
+/// Returns the wanted directories in /dev/shm, in order. Those of a user who is not trusted are left out.
+[[nodiscard]] std::vector<std::string> shared_directories(bool (*is_wanted)(const std::string& dir));
 /// If `dir` is only the default and has no member, returns the directories in /dev/shm that have one.
 [[nodiscard]] std::vector<std::string> other_member_directories(const std::string& dir);
 

@@ -1,11 +1,12 @@
 """The commands of `fulmar cluster` work at any member's directory, and say what they did."""
+import glob
 import json
 import os
 import shutil
 import tempfile
 
 from advice import follow
-from harness import FULMAR, await_that, main, run
+from harness import FULMAR, IS_ROOT, await_that, main, run
 from harness.cluster_rig import MEMBERS, ClusterTest
 
 
@@ -74,6 +75,75 @@ class MemberCommands(ClusterTest):
         def advice():
             return run([FULMAR, 'cluster', 'resume'], env={'FULMAR_DIR': f'{self.scratch}/none'}).stderr
         await_that(lambda: f'--dir {directory}' in advice(), "the member's directory in the error", 30)
+
+
+class FindingTheMember(ClusterTest):
+    def setUp(self):
+        super().setUp()
+        if glob.glob('/dev/shm/*/member-errors.dat') or glob.glob('/dev/shm/fulmar-node*'):
+            self.skipTest('this machine has another member')
+        user = os.path.basename(self.scratch)
+        self.env = {'USER': user}
+        self.default = f'/dev/shm/aeron-{user}'
+        self.addCleanup(shutil.rmtree, self.default, ignore_errors=True)
+
+    def shared_directory(self):
+        directory = tempfile.mkdtemp(prefix='fulmar-node-', dir='/dev/shm')
+        self.addCleanup(shutil.rmtree, directory, ignore_errors=True)
+        return directory
+
+    def start_alone(self, number):
+        member = self.cluster.members[number]
+        member.driver_dir = self.shared_directory()
+        self.launch(number, members=[number], idle='sleep').await_line('leads', 30)
+        return member
+
+    def tool(self, words, **variables):
+        return run([FULMAR, *words.split()], env={**self.env, **variables})
+
+    def assert_finds(self, member, *verbs, remark=''):
+        for words in verbs:
+            done = self.tool(words)
+            self.assertEqual(done.returncode, 0, done.output())
+            self.assert_one_line(done, f"asking this machine's member in {member.driver_dir}{remark}\n")
+
+    def test_verbs_that_read_find_the_only_member(self):
+        self.assert_refused(self.tool('cluster log'), 2, 'DIR is required')
+        waiting = self.start([FULMAR, 'status', '--wait'], env=self.env)
+        member = self.start_alone(0)
+        self.assert_finds(member, 'status', 'cluster status', 'top --once', 'stat', 'streams', 'channels', 'metrics', 'errors',
+                          'loss', 'history', 'cluster log', f'report {self.scratch}/report')
+        self.assertIn(member.driver_dir, self.tool('doctor').stdout)
+        self.assert_refused(self.tool('secure status'), 2, member.driver_dir, 'no `secure-dir`')
+        self.assert_refused(self.tool('cluster suspend'), 1, f'--dir {member.driver_dir}')
+        self.assert_refused(self.tool(f'stat --dir {self.default}'), 1, f'no driver in {self.default}')
+        self.assert_refused(self.tool('stat', FULMAR_DIR=self.dir), 1, f'no driver in {self.dir}')
+        self.assertEqual(waiting.wait(), 0, waiting.output())
+        self.assertEqual(waiting.stderr.count('asking'), 1, waiting.stderr)
+
+        driver = self.driver(directory=self.default)
+        self.assertEqual(self.tool('stat').stderr, '')
+        self.assert_finds(member, 'status')
+        driver.stop()
+        self.assert_one_line(self.tool('errors'), f'{self.default} is not running', f'--dir {member.driver_dir}')
+        shutil.rmtree(self.default)
+
+        other = self.start_alone(1)
+        for words in ('status', 'errors'):
+            self.assert_refused(self.tool(words), 1, f'--dir {member.driver_dir}', f'--dir {other.driver_dir}')
+        other.kill()
+        self.assert_finds(member, 'errors')
+        shutil.rmtree(other.driver_dir)
+        member.kill()
+        self.assert_finds(member, 'errors', 'history', remark=', which is not running')
+        self.assert_refused(self.tool('stat'), 1, f'no driver in {self.default}')
+
+    def test_a_member_that_is_closed_to_the_user_is_named(self):
+        directory = self.shared_directory()
+        os.chmod(directory, 0)
+        self.addCleanup(os.chmod, directory, 0o700)
+        powerless = ['setpriv', '--bounding-set=-all', '--inh-caps=-all'] if IS_ROOT else []
+        self.assert_refused(run([*powerless, FULMAR, 'errors'], env=self.env), 1, f'{directory} is closed to this user')
 
 
 if __name__ == '__main__':
