@@ -1,14 +1,17 @@
 #!/usr/bin/env python3
 """Brings about troubles on real processes, one at a time. Each has to show in `fulmar top` and on the live page, and to fire an
 alert rule, within 10 s after the timeout that defines it. `top` and the page have to be green within 30 s of its end.
-On another host, `fulmar status --check` has to name the cause in its first line, and to fail only if that stops the service."""
+On another host, `fulmar status --check` has to name the cause in its first line, and to fail only if that stops the service.
+Within 3 s of the leader, every member has to give the same verdict and remedy. One without a leader has to say that instead."""
 import contextlib
 import os
 import shutil
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import lab
+from alarms_agreement import await_agreement
 from alarms_host import OtherHost
 from alarms_recorder import Recorder
 from alarms_troubles import TROUBLES
@@ -75,6 +78,15 @@ def await_verdict(host, world, trouble, since, seconds):
         assert not is_late, f'the status does not say {start!r} and {stops or endangers!r}: {done.output()}'
 
 
+def await_shown_and_agreed(operator, world, trouble, since, seconds):
+    """The members' 3 s begin with the leader's verdict, however late the page is. Without a cause, they begin with the page."""
+    if not trouble.stops and not trouble.endangers:
+        return operator.await_trouble(trouble.words, since, seconds), await_agreement(world, trouble, since + seconds)
+    with ThreadPoolExecutor(1) as beside:
+        agreement = beside.submit(await_agreement, world, trouble, since + seconds)
+        return operator.await_trouble(trouble.words, since, seconds), agreement.result()
+
+
 def try_trouble(trouble, browser, host):
     with World(host.network) as world:
         steps = trouble.steps(world)
@@ -89,7 +101,7 @@ def try_trouble(trouble, browser, host):
             next(steps)
             began = time.monotonic()
             allowed = trouble.timeout + limit(SHOWN_WITHIN)
-            shown = operator.await_trouble(trouble.words, began, allowed)
+            shown, agreed = await_shown_and_agreed(operator, world, trouble, began, allowed)
             verdict = await_verdict(host, world, trouble, began, allowed)
             browser.screenshot(trouble.name)
             fired = recorder.await_alert(trouble.alert, calm_until, began + allowed) - began
@@ -98,7 +110,7 @@ def try_trouble(trouble, browser, host):
         world.await_no_problems(GREEN_WITHIN)
         await_verdict(host, world, None, time.monotonic(), limit(GREEN_WITHIN))
     return {'top_s': shown['top'], 'page_s': shown['page'], 'alert': trouble.alert, 'alert_s': round(fired, 1),
-            'green_s': max(green.values()), 'status': verdict}
+            'green_s': max(green.values()), 'status': verdict, 'agreed_s': agreed}
 
 
 def play(this_run):
@@ -115,7 +127,9 @@ def play(this_run):
                 result.update({'pass': False, 'why': str(error)[-3000:]})
             this_run.say(', '.join(f'{key} {value}' for key, value in result.items()))
             results.append(result)
-    return {'test': 'alarms', 'pass': all(result['pass'] for result in results), 'troubles': results}
+    agreements = [result['agreed_s'] for result in results if result.get('agreed_s') is not None]
+    return {'test': 'alarms', 'pass': all(result['pass'] for result in results),
+            'slowest_agreement_s': max(agreements, default=None), 'troubles': results}
 
 
 if __name__ == '__main__':

@@ -38,7 +38,7 @@ def trouble(alert, *words, timeout=0, stops=None, endangers=None):
     return register
 
 
-@trouble('FulmarClusterMemberUnreachable', 'it cannot be reached', timeout=ELECTION_TIMEOUT, endangers='cannot be reached')
+@trouble('FulmarClusterMemberUnreachable', 'cannot be reached', timeout=ELECTION_TIMEOUT, endangers='cannot be reached')
 def dead_member(world):
     yield world.start_cluster()
     world.followers[0].kill()
@@ -46,7 +46,7 @@ def dead_member(world):
     world.start_members(world.followers[0])
 
 
-@trouble('FulmarClusterWithoutLeader', 'it knows no leader', timeout=2 * ELECTION_TIMEOUT,
+@trouble('FulmarClusterWithoutLeader', 'knows no leader', 'too few members are left', timeout=2 * ELECTION_TIMEOUT,
          stops='too few members are left to go on, since members')
 def lost_quorum(world):
     world.start_cluster()
@@ -75,7 +75,7 @@ def all_dead(world):
     world.start_members(*world.cluster.members)
 
 
-@trouble('FulmarClusterMemberLostDisk', 'it has lost its disk', timeout=ELECTION_TIMEOUT, endangers='has lost its disk')
+@trouble('FulmarClusterMemberLostDisk', 'has lost its disk', timeout=ELECTION_TIMEOUT, endangers='has lost its disk')
 def emptied_member(world):
     yield world.start_service()
     emptied = world.followers[0]
@@ -86,7 +86,8 @@ def emptied_member(world):
     world.command('cluster', 'replace', emptied.id)
 
 
-@trouble('FulmarClusterMemberBehind', 'it is behind the committed log', timeout=BEHIND_AFTER, endangers='cannot be reached')
+@trouble('FulmarClusterMemberBehind', 'is behind the committed log', 'cannot be reached', timeout=BEHIND_AFTER,
+         endangers='cannot be reached')
 def frozen_member(world):
     leader = world.start_service()
     world.peer('ask', '--name', 'busy', '--count', 0, '--window', 1).await_line('open', 30)
@@ -96,7 +97,7 @@ def frozen_member(world):
     world.followers[0].send_signal(signal.SIGCONT)
 
 
-@trouble('FulmarClusterSuspended', 'it is suspended', stops='the cluster is suspended')
+@trouble('FulmarClusterSuspended', 'is suspended', stops='the cluster is suspended')
 def suspended_cluster(world):
     yield world.start_service()
     world.command('cluster', 'suspend')
@@ -104,7 +105,7 @@ def suspended_cluster(world):
     world.command('cluster', 'resume')
 
 
-@trouble('FulmarClusterClockWrong', 'its clock is wrong', endangers='clock is wrong')
+@trouble('FulmarClusterClockWrong', 'clock is wrong', endangers='clock is wrong')
 def wrong_clock(world):
     world.set_clock(0, 0)
     yield world.start_cluster()
@@ -113,7 +114,7 @@ def wrong_clock(world):
     world.set_clock(world.followers[0].id, 0)
 
 
-@trouble('FulmarClusterTimeAhead', "its time is ahead of the members' clocks", endangers='time is ahead')
+@trouble('FulmarClusterTimeAhead', "time is ahead of the members' clocks", endangers='time is ahead')
 def clocks_set_back(world):
     def set_clocks(seconds_ahead):
         for member_id in range(3):
@@ -125,7 +126,7 @@ def clocks_set_back(world):
     set_clocks(600)
 
 
-@trouble('FulmarClusterDiskLow', 'its disk is nearly full', endangers='has only its reserve left')
+@trouble('FulmarClusterDiskLow', 'disk is nearly full', 'has only its reserve left', endangers='has only its reserve left')
 def full_member_disk(world):
     disk = world.small_disk()
     world.start_cluster(disk)
@@ -136,7 +137,8 @@ def full_member_disk(world):
     world.leave_room(disk, 1024)
 
 
-@trouble('FulmarSequencerRefusing', "gateways' messages are refused", timeout=AWAY_MAX, stops="'counter' has no live replica")
+@trouble('FulmarSequencerRefusing', "gateways' messages are refused", 'has no live replica', timeout=AWAY_MAX,
+         stops="'counter' has no live replica")
 def refusing_sequencer(world):
     yield world.start_service()
     world.replica.stop()
@@ -144,7 +146,7 @@ def refusing_sequencer(world):
     world.start_replica('a')
 
 
-@trouble('FulmarApplicationStalled', 'it has stopped handling messages', timeout=STALLED_AFTER,
+@trouble('FulmarApplicationStalled', 'has stopped handling messages', timeout=STALLED_AFTER,
          stops="'counter' has stopped handling messages")
 def stuck_application(world):
     yield world.start_service()
@@ -172,7 +174,7 @@ def diverged_replica(world):
     world.command('sequencer', 'continue', 'counter')
 
 
-@trouble('FulmarApplicationHeld', 'it is held because its replicas disagree', stops="'counter' is held")
+@trouble('FulmarApplicationHeld', 'is held because its replicas disagree', stops="'counter' is held")
 def held_application(world):
     yield world.start_service()
     wrong = start_wrong_replicas(world, 'b', 'c')
