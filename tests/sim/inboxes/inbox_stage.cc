@@ -38,12 +38,12 @@ bool has_bytes(std::span<const std::byte> packet, std::span<const std::byte> wan
 }
 
 bool has_fetch(std::span<const std::byte> packet) {
-    static const auto kRequest = [] {
+    static const auto fetch = [] {
         std::array<std::byte, sbe::encoded_length<sequencer::ReadInbox>> request{};
         sbe::Encoder<sequencer::ReadInbox>(request).set<"after">(0);
         return request;
     }();
-    return has_bytes(packet, std::span(kRequest).first(sbe::header_length<sequencer::ReadInbox>));
+    return has_bytes(packet, std::span(fetch).first(sbe::header_length<sequencer::ReadInbox>));
 }
 
 /// The only replica of the application, which has no state.

@@ -306,6 +306,7 @@ class InboxWorld {
     /// the check of its history can end it.
     void lose_tail() {
         std::vector<drivers::MemoryDisk> disks;
+        disks.reserve(kMembers);
         for (int id = 0; id < kMembers; ++id) {
             disks.push_back(stage_.member(id).disk());
         }

@@ -125,9 +125,9 @@ std::optional<ClusterView> Cluster::view_from(Computer& host) {
     }
     view.applications.push_back({kApplication, order->active_build, false, replicas(*order)});
     for (Computer& each : computers) {
-        if (each.state_of(kSite.backup_unit()).is_running &&
+        if (each.state_of(places().backup_unit()).is_running &&
             each.history_of_backup(kBackupDir) == view.history) {
-            view.backups.push_back(kSite.cluster);
+            view.backups.push_back(places().cluster);
         }
     }
     return view;

@@ -14,10 +14,10 @@
 
 namespace fulmar::site::model {
 
-inline const std::string kApplication = "bank";
-inline const std::string kHostNetwork = "10.0.1.";
+inline constexpr const char* kApplication = "bank";
+inline constexpr const char* kHostNetwork = "10.0.1.";
 /// ssh reaches a host with a DPDK port here, under the same last number.
-inline const std::string kSshNetwork = "10.0.3.";
+inline constexpr const char* kSshNetwork = "10.0.3.";
 
 struct Seat {
     std::string address;

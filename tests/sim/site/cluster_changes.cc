@@ -82,13 +82,13 @@ void Cluster::lead(std::size_t index) {
 /// A backup of another history ends, and systemd does not start it again.
 void Cluster::back_up(Computer& machine) {
     const Order* const order = serving();
-    if (order == nullptr || machine.systemd.process_of(kSite.backup_unit()) == nullptr) {
+    if (order == nullptr || machine.systemd.process_of(places().backup_unit()) == nullptr) {
         return;
     }
     if (const std::string own = machine.history_of_backup(kBackupDir); own.empty()) {
-        machine.disk.put_synced(kBackupDir + kHistoryFile, order->histories.back());
+        machine.disk.put_synced(std::string(kBackupDir) + kHistoryFile, order->histories.back());
     } else if (own != order->histories.back()) {
-        must(machine.systemd.control(Control::kStop, kSite.backup_unit()));
+        must(machine.systemd.control(Control::kStop, places().backup_unit()));
     }
 }
 

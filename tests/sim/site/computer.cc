@@ -33,17 +33,17 @@ void Computer::switch_on() {
 }
 
 Log* Computer::log() {
-    Node* const node = disk.find(kLogDir + kLogFile);
+    Node* const node = disk.find(std::string(kLogDir) + kLogFile);
     return node != nullptr && node->log ? &*node->log : nullptr;
 }
 
 Generations Computer::generations() {
-    return Generations::parse(read(kSite.etc() + "/" + kGenerationsFile));
+    return Generations::parse(read(places().etc() + "/" + kGenerationsFile));
 }
 
 std::map<std::string, Denials> Computer::denials() {
     std::map<std::string, Denials> all;
-    for (const auto& [path, node] : disk.below(kSite.etc())) {
+    for (const auto& [path, node] : disk.below(places().etc())) {
         if (path.ends_with(".secure/roles")) {
             all[path] = denials_in(*node.file.content.bytes);
         }
@@ -86,7 +86,7 @@ Status Computer::write(const std::string& path, const std::string& bytes, const 
 
 Status Computer::write_like(const std::string& path, const std::string& bytes, const std::string& model) {
     const Node like = *disk.find(model);
-    const Status written = write(path, bytes, like.file.access);
+    Status written = write(path, bytes, like.file.access);
     if (Node* const node = disk.find(path)) {
         node->is_damaged = like.is_damaged;
     }
@@ -156,7 +156,7 @@ Status Computer::add_user(const std::string& user) {
 
 Status Computer::control(Control what, const std::string& unit) {
     FULMAR_TRY_VOID(begin_change());
-    const Status done = systemd.control(what, unit);
+    Status done = systemd.control(what, unit);
     cluster_.notice_ends();
     return done;
 }

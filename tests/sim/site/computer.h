@@ -34,7 +34,7 @@ class Computer final : public Machine {
     void switch_on();
     /// Returns null if the member's directory has none.
     [[nodiscard]] Log* log();
-    [[nodiscard]] Process* member() { return systemd.process_of(kSite.member_unit()); }
+    [[nodiscard]] Process* member() { return systemd.process_of(places().member_unit()); }
     [[nodiscard]] Generations generations();
     /// Returns the denials of each secure-dir, by its file `roles`.
     [[nodiscard]] std::map<std::string, Denials> denials();

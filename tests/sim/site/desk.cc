@@ -20,7 +20,7 @@ Settings settings_in(const Folder& folder, const std::string& file) {
 }  // namespace
 
 std::string settings_file_of(const Member& member) {
-    return fmt::format("{}/etc/fulmar-node-{}.toml", member.folder(), kSite.cluster);
+    return fmt::format("{}/etc/fulmar-node-{}.toml", member.folder(), places().cluster);
 }
 
 std::string address_of_host(int number) {
@@ -42,7 +42,7 @@ Desk::Desk(Run& run, Description description) : run_(&run) {
     for (const Build& build : builds) {
         must(site.put_build(build, {{"", Blob::of("first", true)}}));
     }
-    must(site.save(kAuthor));
+    must(site.save(desk_author()));
     must(folder.commit());
     check_rendering(site.description());
 }
@@ -63,7 +63,7 @@ bool Desk::change(const std::string& what, const std::function<Status(Site&)>& v
         return false;
     }
     Status done = verb(*site);
-    done = done ? site->save(kAuthor) : done;
+    done = done ? site->save(desk_author()) : done;
     run_->note("> " + what, done ? "" : done.error().message);
     if (done) {
         run_->count("verb");

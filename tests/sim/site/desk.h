@@ -11,7 +11,9 @@
 
 namespace fulmar::site::model {
 
-inline const Author kAuthor{"ann", "today"};
+[[nodiscard]] inline Author desk_author() {
+    return {"ann", "today"};
+}
 
 /// A copy of the object is a copy of the folder.
 class Desk {

@@ -44,8 +44,8 @@ Words DeployOracle::machines_asked(const std::string& part) const {
 
 std::map<std::string, Blob> DeployOracle::files_of(const std::string& part) const {
     std::map<std::string, Blob> files;
-    for (const auto& [from, to] :
-        Reading::Contents{{"/etc", "/etc/fulmar"}, {"/programs", kSite.programs()}, {"/units", kUnitFiles}}) {
+    for (const auto& [from, to] : Reading::Contents{
+             {"/etc", "/etc/fulmar"}, {"/programs", places().programs()}, {"/units", kUnitFiles}}) {
         const auto tree = site_.folder().tree(part + from);
         for (const auto& [name, content] : *tree) {
             // The package may have these.
@@ -59,11 +59,11 @@ std::map<std::string, Blob> DeployOracle::files_of(const std::string& part) cons
 
 Words DeployOracle::units_of(const std::string& part) const {
     if (!is_host_folder(part)) {
-        return {part == "backup" ? kSite.backup_unit() : kSite.gateway_unit(part)};
+        return {part == "backup" ? places().backup_unit() : places().gateway_unit(part)};
     }
-    Words units{kSite.member_unit()};
+    Words units{places().member_unit()};
     for (const Build& build : site_.description().builds) {
-        units.push_back(kSite.replica_unit(build.name()));
+        units.push_back(places().replica_unit(build.name()));
     }
     return units;
 }

@@ -47,8 +47,8 @@ void StepOracle::check_nothing_went_back(const Denials& ended) const {
 /// The replicas are in the group of the package's user.
 void StepOracle::check_secrets() const {
     std::map<std::string, std::string> owners;  // by reader
-    for (const auto& [path, node] : computer_.disk.below(kSite.etc())) {
-        const std::string owner = owner_of_secret(path.substr(kSite.etc().size() + 1));
+    for (const auto& [path, node] : computer_.disk.below(places().etc())) {
+        const std::string owner = owner_of_secret(path.substr(places().etc().size() + 1));
         const Access& access = node.file.access;
         if (!owner.empty() && !node.is_damaged &&
             (access.readers == Access::Readers::kEverybody ||

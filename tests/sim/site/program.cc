@@ -11,7 +11,7 @@ class Starter {
     Result<Reading> read(Disk& units) && {
         using enum Service::Kind;
         FULMAR_TRY_VOID(read_units(units));
-        const std::string application = kSite.etc() + "/" + name_.substr(0, name_.find('.'));
+        const std::string application = places().etc() + "/" + name_.substr(0, name_.find('.'));
         FULMAR_TRY_VOID(read_own_settings(kind_ == kReplica ? application + ".toml" : main_file_of(unit_)));
         for (const char* key : {"secure-dir", "FULMAR_SECURE_DIR"}) {
             Reading::Contents followed;  // A driver takes these up at once.
@@ -23,7 +23,7 @@ class Starter {
                                 ? take(read_.settings.text(key), read_.at_reload)
                                 : Done{});
         }
-        FULMAR_TRY_VOID(kind_ == kBackup ? take(kSite.etc() + "/backup.login", read_.at_start) : Done{});
+        FULMAR_TRY_VOID(kind_ == kBackup ? take(places().etc() + "/backup.login", read_.at_start) : Done{});
         FULMAR_TRY_VOID(kind_ == kReplica ? take(application + ".login", read_.at_start) : Done{});
         FULMAR_TRY_VOID(kind_ == kReplica ? read_build() : Done{});
         return std::move(read_);
@@ -70,7 +70,7 @@ class Starter {
     }
 
     Status read_build() {
-        const std::string place = kSite.programs() + "/" + name_;
+        const std::string place = places().programs() + "/" + name_;
         const std::string program = disk_.names_in(place) ? place + "/" + name_ : place;
         FULMAR_TRY_VOID(take(program, read_.at_start));
         for (const auto& [file, node] : disk_.below(place)) {

@@ -9,15 +9,18 @@
 
 namespace fulmar::site::model {
 
-inline const Places kSite{"prod"};
-inline const std::string kUnitFiles = "/etc/systemd/system";
-inline const std::string kPackageUnits = "/usr/lib/systemd/system/";
-inline const std::string kLogDir = "/var/lib/fulmar/fulmar-node-prod/log";
-inline const std::string kBackupDir = "/var/lib/fulmar/fulmar-backup-prod/current";
+[[nodiscard]] inline Places places() {
+    return {"prod"};
+}
+
+inline constexpr const char* kUnitFiles = "/etc/systemd/system";
+inline constexpr const char* kPackageUnits = "/usr/lib/systemd/system/";
+inline constexpr const char* kLogDir = "/var/lib/fulmar/fulmar-node-prod/log";
+inline constexpr const char* kBackupDir = "/var/lib/fulmar/fulmar-backup-prod/current";
 /// A log has these two files, and a backup has one with its history.
-inline const std::string kLogFile = "/log";
-inline const std::string kSegmentFile = "/segment";
-inline const std::string kHistoryFile = "/history";
+inline constexpr const char* kLogFile = "/log";
+inline constexpr const char* kSegmentFile = "/segment";
+inline constexpr const char* kHistoryFile = "/history";
 
 /// A build or a setting with this word fails its trial, and does not start.
 inline constexpr const char* kBroken = "broken";

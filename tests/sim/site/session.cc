@@ -22,7 +22,7 @@ std::string Session::state() {
 }
 
 DeployReport Session::note_outcome(Result<DeployReport> outcome) {
-    const DeployReport report = outcome ? *outcome : DeployReport{{.refusals = {outcome.error().message}}};
+    DeployReport report = outcome ? *outcome : DeployReport{{.refusals = {outcome.error().message}}};
     for (const auto& [kind, lines] : std::map<std::string, Words>{{"  refusal:", report.rest.refusals},
              {"  failure:", report.rest.failures}, {"  due:", report.rest.restarts_due}}) {
         for (const std::string& line : lines) {
@@ -51,7 +51,7 @@ DeployReport Session::deploy() {
     const Denials denials = site->denials();
     auto outcome = site::deploy(*site, *this, options_);
     const bool has_run = outcome && !folder_at_kill_ && !options_.is_dry_run;
-    const DeployReport report = note_outcome(std::move(outcome));
+    DeployReport report = note_outcome(std::move(outcome));
     const DeployOracle oracle(run_, cluster_, *site, options_);
     if (has_run && report.passes()) {
         desk_.check_rendering(site->description());

@@ -45,7 +45,7 @@ class Session final : public Fleet {
     Result<LogFacts> read_copy(const Folder& folder, const std::string& path) override;
     Status each_piece(
         const Folder& folder, const std::string& path, const std::function<Status(Piece)>& take) override;
-    Author author() override { return kAuthor; }
+    Author author() override { return desk_author(); }
     Instant now() override { return now_; }
     bool pause() override;
     void show(const Plan& /*plan*/) override {}

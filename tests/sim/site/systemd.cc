@@ -68,7 +68,7 @@ Status Systemd::start(const std::string& unit) {
         return Done{};
     }
     FULMAR_TRY(read, read_as(unit, disk_, loaded_));
-    FULMAR_TRY_VOID(unit == kSite.member_unit() ? open_log(read.user) : Done{});
+    FULMAR_TRY_VOID(unit == places().member_unit() ? open_log(read.user) : Done{});
     units_[unit].process = {run_.serial(), std::move(read), run_.moment() + 1 + run_.up_to(1)};
     return Done{};
 }
@@ -76,11 +76,11 @@ Status Systemd::start(const std::string& unit) {
 Status Systemd::open_log(const std::string& user) {
     if (disk_.find(kLogDir) == nullptr) {
         disk_.put(kLogDir, {.is_folder = true, .owner = user});
-        disk_.put_synced(kLogDir + kLogFile, "").log = Log{run_.serial()};
-        disk_.put_synced(kLogDir + kSegmentFile, "entries");
+        disk_.put_synced(std::string(kLogDir) + kLogFile, "").log = Log{run_.serial()};
+        disk_.put_synced(std::string(kLogDir) + kSegmentFile, "entries");
     }
-    const Node* const head = disk_.find(kLogDir + kLogFile);
-    run_.require(head != nullptr && head->log && !disk_.text_of(kLogDir + kSegmentFile).empty(),
+    const Node* const head = disk_.find(std::string(kLogDir) + kLogFile);
+    run_.require(head != nullptr && head->log && !disk_.text_of(std::string(kLogDir) + kSegmentFile).empty(),
         "a member starts from a part of a log");
     return disk_.find(kLogDir)->owner == user && !run_.has_failed()
                ? Status(Done{})

@@ -9,7 +9,7 @@ namespace {
 
 /// Certificates take most of a sealed site's time, so most sites are plain.
 Description draw_site(Run& run) {
-    Description site{.name = kSite.cluster,
+    Description site{.name = places().cluster,
         .round = run.chance(0.25) ? layout::LinkMode::kRequire : layout::LinkMode::kOff};
     const bool has_ports = run.chance(0.25);
     for (int id = 0, hosts = run.one_of(std::array{1, 3, 3, 3, 3, 3, 3, 3, 3, 5}); id < hosts; ++id) {
@@ -181,9 +181,9 @@ void Walk::decide() {
             return &cluster_.computer(machine) == &computer;
         };
         if (!wanted.empty() && std::ranges::none_of(wanted, is_it) &&
-            computer.state_of(kSite.backup_unit()).is_running) {
+            computer.state_of(places().backup_unit()).is_running) {
             run_.note("> stop the former backup on " + computer.name);
-            must(computer.control(Control::kStop, kSite.backup_unit()));
+            must(computer.control(Control::kStop, places().backup_unit()));
         }
     }
 }

@@ -20,7 +20,7 @@ void Walk::take_away(Computer& computer) {
 
 void Walk::damage(Computer& computer) {
     Words files;
-    for (const std::string& folder : {std::string("/etc/fulmar"), kUnitFiles, kSite.programs()}) {
+    for (const std::string& folder : Words{"/etc/fulmar", kUnitFiles, places().programs()}) {
         for (const auto& [path, node] : computer.disk.below(folder)) {
             const bool is_installed =
                 !node.is_folder && !path.ends_with(kGenerationsFile) && path.find("/.") == std::string::npos;

@@ -167,14 +167,16 @@ class FleetOverSsh final : public RealFleet {
                 auto answer = each.second->advance();
                 if (!answer) {
                     each.second->add_events(events);
-                } else if (*answer && (*answer)->error) {
+                    return false;
+                }
+                if (*answer && (*answer)->error) {
                     answers[each.first] =
                         fail((*answer)->lacks_space ? ErrorCode::kStorageSpace : ErrorCode::kGeneric,
                             *(*answer)->error);
                 } else {
                     answers[each.first] = *std::move(answer);
                 }
-                return answer.has_value();
+                return true;
             });
             (void)::poll(events.data(), events.size(), answered > 0 ? 0 : kPollMs);
             leave_if_interrupted();
