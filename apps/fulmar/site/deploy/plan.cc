@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "apps/fulmar/site/deploy/restart_gates.h"
 #include "apps/fulmar/site/plant.h"
 
 namespace fulmar::site {
@@ -11,8 +12,6 @@ namespace {
 
 using Presence = ClusterView::Presence;
 using Work = ClusterView::Work;
-
-constexpr const char* kNoLeader = "the cluster has no leader";
 
 bool is_of_host(Service::Kind kind) {
     return kind == Service::Kind::kMember || kind == Service::Kind::kReplica;
@@ -283,55 +282,6 @@ class Planner {
         wait_for(awaited);
     }
 
-    /// Returns why the cluster cannot do without the live replicas of this host, or without `only` among
-    /// them.
-    [[nodiscard]] std::string why_replicas_are_needed(int member, const std::string& only = "") const {
-        const std::string own = host_folder(member);
-        const Part* const host = now_.wanted.part(own);
-        // The replicas of another zone only stand by.
-        if (!now_.cluster || now_.cluster->members.size() < 2 ||
-            (host != nullptr && !host->zone.empty() &&
-                std::ranges::count(now_.cluster->members, true, &ClusterView::Member::is_voter) < 2)) {
-            return "";
-        }
-        for (const ClusterView::Application& application : now_.cluster->applications) {
-            std::array<int, 2> live{};  // elsewhere, and here
-            for (const auto& [name, work] : application.replicas) {
-                live.at((only.empty() ? is_within(name, own) : name == only) ? 1 : 0) +=
-                    work == Work::kLive ? 1 : 0;
-            }
-            if (live[0] == 0 && live[1] > 0 && !application.is_halted) {
-                return fmt::format("'{}' has no live replica but that of {}", application.name, own);
-            }
-        }
-        return "";
-    }
-
-    /// One or two voters cannot be restarted without a pause.
-    [[nodiscard]] std::string why_member_is_needed(int member) const {
-        if (!now_.cluster) {
-            return kNoLeader;
-        }
-        std::vector<int> missing;
-        std::size_t voters = 0;
-        bool counts = false;
-        for (const ClusterView::Member& each : now_.cluster->members) {
-            const Presence presence = now_.presence_of(each.id);
-            voters += each.is_voter ? 1 : 0;
-            counts = counts || (each.id == member && each.is_voter && presence >= Presence::kCatchingUp);
-            missing.insert(missing.end(),
-                each.is_voter && each.id != member && presence != Presence::kPresent ? 1 : 0, each.id);
-        }
-        if (counts && !missing.empty() && 2 * (voters - 1 - missing.size()) <= voters) {
-            return fmt::format("member {} {}, so the cluster needs member {}", missing.front(),
-                now_.presence_of(missing.front()) == Presence::kOtherDisk
-                    ? "waits for `fulmar cluster replace`"
-                    : "is missing or behind",
-                member);
-        }
-        return why_replicas_are_needed(member);
-    }
-
     /// Members that are missing go first, since they cost nothing. The leader goes last.
     void restart_members() {
         std::multimap<int, std::pair<const Target*, const Service*>> in_turn;
@@ -355,7 +305,7 @@ class Planner {
             const int id = id_on(*target);
             Planned& planned = restart(*target, *member);
             planned.needs_look = true;
-            planned.waits_for = is_cautious() ? why_member_is_needed(id) : "";
+            planned.waits_for = is_cautious() ? why_member_is_needed(now_, id) : "";
             if (!is_cautious() || now_.presence_of(id) < Presence::kCatchingUp) {
                 continue;
             }
@@ -400,7 +350,7 @@ class Planner {
             each.needs_look = true;
             each.waits_for = !is_cautious()  ? ""
                              : !now_.cluster ? kNoLeader
-                                             : why_replicas_are_needed(id_on(target), replica.replica);
+                                             : why_replicas_are_needed(now_, id_on(target), replica.replica);
         }
     }
 
@@ -452,7 +402,7 @@ class Planner {
                     now_.host_on(*contact)->services.front().with_only({}));
                 command.step.member = id;
                 command.needs_look = true;
-                command.waits_for = is_cautious() ? why_replicas_are_needed(id) : "";
+                command.waits_for = is_cautious() ? why_replicas_are_needed(now_, id) : "";
             }
         }
     }
