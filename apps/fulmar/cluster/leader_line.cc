@@ -6,6 +6,7 @@
 #include "apps/fulmar/cluster/operator_line.h"
 #include "apps/fulmar/cluster/remote_line.h"
 #include "apps/fulmar/sequencer/control.h"
+#include "apps/fulmar/sequencer/retention.h"
 #include "fulmar/client.h"
 
 namespace fulmar::cli {
@@ -35,6 +36,19 @@ CallResult<LeaderLine::View> view_over_network(std::unique_ptr<MemberLine>& line
         line.reset();
     }
     return view;
+}
+
+CallResult<std::optional<OrderStatus>> order_of_member(MemberLine& line) {
+    FULMAR_TRY(bytes, line.ask({StatusTopic::kSources}));
+    if (!sbe::Decoder<sequencer::SequencerAnswer>::decode(bytes)) {
+        return std::optional<OrderStatus>();
+    }
+    FULMAR_TRY(order, view_order(line, false));
+    // A member at level 1 has none, and the advice does without it.
+    if (auto retention = view_retention(line)) {
+        order.retention = *std::move(retention);
+    }
+    return std::optional(std::move(order));
 }
 
 }  // namespace
@@ -88,6 +102,15 @@ CallResult<LeaderLine::View> LeaderLine::look_beyond(const MemberStatus& own) {
         questions_ = std::move(remote);
     }
     return view_over_network(questions_);
+}
+
+CallResult<std::optional<OrderStatus>> LeaderLine::order() {
+    FULMAR_TRY_VOID(open());
+    FULMAR_TRY(own, order_of_member(*line_));
+    if (own && !own->is_serving && questions_ != nullptr) {
+        return order_of_member(*questions_);
+    }
+    return own;
 }
 
 CallResult<Done> LeaderLine::command(const operator_client::ClusterCommand& command) {

@@ -8,6 +8,7 @@
 
 #include "apps/fulmar/cluster/member_line.h"
 #include "apps/fulmar/cluster/zones.h"
+#include "apps/fulmar/sequencer/view.h"
 
 namespace fulmar::cli {
 
@@ -24,6 +25,8 @@ class LeaderLine {
 
     /// Returns the leader's view if it can be had, and otherwise another member's.  errors: the line's.
     [[nodiscard]] CallResult<View> look();
+    /// Asks the leader if it can, as look() does. A cluster that is no sequencer has no order.
+    [[nodiscard]] CallResult<std::optional<OrderStatus>> order();
     /// errors: why the command was not carried out.
     [[nodiscard]] CallResult<Done> command(const operator_client::ClusterCommand& command);
     [[nodiscard]] CallResult<sequencer::ControlOutcome> control(const sequencer::ControlCommand& command);

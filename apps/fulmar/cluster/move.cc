@@ -81,6 +81,7 @@ class ZoneMove {
     [[nodiscard]] Progress give(const MoveStep& step);
     [[nodiscard]] Progress finish(const MemberStatus& status);
     [[nodiscard]] Progress promote_standbys();
+    [[nodiscard]] Progress await_writers(const MemberStatus& status);
     Progress keep_waiting(std::string obstacle);
     [[nodiscard]] Progress refuse(std::string obstacle);
     [[nodiscard]] Progress on_failure(const operator_client::CallError& error, Duration given_at);
@@ -94,15 +95,17 @@ class ZoneMove {
 
     std::optional<std::int64_t> first_term_;
     std::int64_t term_ = 0;
-    bool is_cleared_ = false;        // The zone was ready once, so the move goes on whatever it lacks later.
-    bool may_have_changed_ = false;  // A command was taken, or its answer was lost.
-    std::string obstacle_;           // why the move is not finished
+    bool is_cleared_ = false;         // The zone was ready once, so the move goes on whatever it lacks later.
+    bool may_have_changed_ = false;   // A command was taken, or its answer was lost.
+    std::string obstacle_;            // why the move is not finished
+    bool lacks_only_writer_ = false;  // The obstacle is an application without a live writer.
     std::optional<Duration> refused_since_;
     MoveStep last_step_;
     Duration last_step_at_{};
     std::optional<Arrival> arrival_;
     // Those that any leader has listed, by application and name. The last leader may not know them yet.
     std::set<std::pair<std::string, std::string>> standbys_;
+    std::set<std::pair<std::string, std::string>> promoted_;
     bool are_standbys_stale_ = false;
     nlohmann::ordered_json steps_ = nlohmann::ordered_json::array();
 };
@@ -212,7 +215,8 @@ ZoneMove::Progress ZoneMove::finish(const MemberStatus& status) {
         zone != nullptr && !zone->lack.empty() && waited < kMovePatience) {
         return keep_waiting(fmt::format("the zone has the votes, but is not ready, because {}", zone->lack));
     }
-    return promote_standbys();
+    const Progress progress = promote_standbys();
+    return progress == Progress::kFinished ? await_writers(status) : progress;
 }
 
 /// The leader answers at once for a replica that writes already.
@@ -228,16 +232,45 @@ ZoneMove::Progress ZoneMove::promote_standbys() {
         }
         may_have_changed_ = true;
         standbys_.erase(standbys_.begin());
-        show(fmt::format("replica '{}' of '{}' writes", replica, application),
-            {{"step", "promote_standby"}, {"application", application}, {"replica", replica}});
+        if (promoted_.emplace(application, replica).second) {
+            show(fmt::format("replica '{}' of '{}' writes", replica, application),
+                {{"step", "promote_standby"}, {"application", application}, {"replica", replica}});
+        }
     }
     return Progress::kFinished;
+}
+
+ZoneMove::Progress ZoneMove::await_writers(const MemberStatus& status) {
+    const auto order = line_.order();
+    if (!order) {
+        return keep_waiting(order.error().message);
+    }
+    if (!*order) {
+        return Progress::kFinished;
+    }
+    if (!(*order)->is_serving) {
+        return keep_waiting(
+            "the zone has the votes, but its leader has not said whether the applications run");
+    }
+    const StatusOptions asker{options_.common, options_.login};
+    health::Reader reader = reader_of(asker, status);
+    if (!asker.is_remote() && !options_.common.dir.empty()) {
+        reader.dir = options_.common.dir;  // The leader may be on another machine.
+    }
+    std::string lack = lack_of_writer(**order, status, reader);
+    if (lack.empty()) {
+        return Progress::kFinished;
+    }
+    const Progress progress = refuse(std::move(lack));
+    lacks_only_writer_ = true;
+    return progress;
 }
 
 ZoneMove::Progress ZoneMove::keep_waiting(std::string obstacle) {
     // The error of an interrupted call says less than what the move was waiting for.
     if (obstacle_.empty() || !stop_requested()) {
         obstacle_ = std::move(obstacle);
+        lacks_only_writer_ = false;
     }
     refused_since_.reset();
     return Progress::kGoesOn;
@@ -245,6 +278,7 @@ ZoneMove::Progress ZoneMove::keep_waiting(std::string obstacle) {
 
 ZoneMove::Progress ZoneMove::refuse(std::string obstacle) {
     obstacle_ = std::move(obstacle);
+    lacks_only_writer_ = false;
     refused_since_ = refused_since_.value_or(elapsed());
     return elapsed() - *refused_since_ >= kMovePatience ? Progress::kRefused : Progress::kGoesOn;
 }
@@ -278,6 +312,8 @@ int ZoneMove::conclude(bool is_finished) const {
                                : fmt::format(", after {} term{} and {:.1f} s", terms, terms == 1 ? "" : "s",
                                      taken_s)) +
                view_.warnings();
+    } else if (lacks_only_writer_) {
+        text = fmt::format("zone '{}' has the votes and the lead, but {}", options_.zone, obstacle_);
     } else if (refused_since_ && !may_have_changed_) {
         text = obstacle_ + "; nothing was changed";
     } else {
@@ -286,7 +322,7 @@ int ZoneMove::conclude(bool is_finished) const {
             options_.zone, obstacle_);
     }
     if (options_.common.json) {
-        print_json({{"pass", is_finished}, {"finished", is_finished}, {"outcome", text},
+        print_json({{"pass", is_finished}, {"finished", is_finished || lacks_only_writer_}, {"outcome", text},
             {"zone", options_.zone}, {"steps", steps_}, {"terms", terms}, {"seconds", taken_s}});
     } else if (is_finished) {
         print_outcome(options_.common, text);

@@ -1,9 +1,11 @@
 #include "apps/fulmar/cluster/move_view.h"
 
 #include <algorithm>
+#include <array>
 #include <fmt/format.h>
 
 #include "apps/fulmar/cluster/member_troubles.h"
+#include "apps/fulmar/sequencer/order_troubles.h"
 
 namespace fulmar::cli {
 
@@ -17,6 +19,11 @@ bool is_losing_vote(const health::Troubles& troubles, std::int32_t member) {
         return trouble.kind == health::Kind::kVoterLeaving && named != trouble.figures.end() &&
                named->second == std::to_string(member);
     });
+}
+
+bool is_required_without_writer(const SourceStatus& source) {
+    return source.is_group && !(source.versions && source.versions->is_optional) &&
+           (source.is_halted || (source.counts && source.counts->live == 0));
 }
 
 }  // namespace
@@ -160,6 +167,24 @@ std::string MoveView::warnings() const {
         text += "; " + words_for(*even).text;
     }
     return text;
+}
+
+std::string lack_of_writer(
+    const OrderStatus& order, const MemberStatus& status, const health::Reader& reader) {
+    using health::Kind;
+    constexpr std::array kReasons{Kind::kHalted, Kind::kThrows, Kind::kCannotLoad, Kind::kHangs, Kind::kHeld,
+        Kind::kAway, Kind::kStarting};
+    const auto application = std::ranges::find_if(order.sources, is_required_without_writer);
+    if (application == order.sources.end()) {
+        return "";
+    }
+    const health::Troubles troubles = order_troubles(order, troubles_in(status));
+    const auto reason = std::ranges::find_if(troubles, [&](const health::Trouble& each) {
+        return each.subject == application->name && std::ranges::count(kReasons, each.kind) > 0;
+    });
+    return words_for(
+        reason != troubles.end() ? *reason : health::Trouble{Kind::kAway, application->name}, reader)
+        .text;
 }
 
 }  // namespace fulmar::cli

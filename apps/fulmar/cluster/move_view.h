@@ -61,4 +61,9 @@ class MoveView {
     std::vector<operator_client::MoveMember> members_;
 };
 
+/// Says which required application has no live writer, and what helps. It is empty if each has one. `order`
+/// and `status` must be a leader's.
+[[nodiscard]] std::string lack_of_writer(
+    const OrderStatus& order, const MemberStatus& status, const health::Reader& reader);
+
 }  // namespace fulmar::cli

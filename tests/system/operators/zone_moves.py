@@ -63,6 +63,19 @@ class ZoneMoves(SequencerTest):
         self.assert_refused(refused, 1, f'member {dead.id}', 'does not answer', 'nothing was changed')
         self.assertEqual(self.voters(), EAST)
 
+    def test_a_move_fails_if_an_application_has_no_writer(self):
+        self.members(zone='east', idle='sleep')
+        self.peer('count', '--replica', 'a').await_line('live at index', 30)
+        await_that(lambda: (self.source('counter') or {}).get('live') == 1, 'a live writer', 30)
+        self.assert_done(self.on_leader('move', '--to', 'east'))
+
+        self.assert_done(run([FULMAR, 'sequencer', 'halt', 'counter', '--dir', self.leader.driver_dir, '--timeout', 30], 60))
+        answer = self.on_leader('move', '--to', 'east', '--json')
+        ending = json.loads(answer.stdout)
+        self.assertEqual((answer.returncode, ending['pass'], ending['finished']), (1, False, True), answer.output())
+        for words in ("zone 'east' has the votes and the lead, but", "'counter' is halted", 'restart its replicas'):
+            self.assertIn(words, ending['outcome'])
+
 
 if __name__ == '__main__':
     main()
