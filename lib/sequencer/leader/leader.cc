@@ -269,9 +269,12 @@ ControlledAction Leader::on_report(std::span<const std::byte> message) {
         const SourceState& source = *applied_.find(report->get<"source">());
         session->is_of_service = true;
         const ReplicaReport told{session->id, report->get<"applied">(), report->get<"deadline">()};
-        versions().judge(source, session->id) == VersionGate::Verdict::kDrop
-            ? on_inactive_report(source, told)
-            : reports_.take(told);
+        if (versions().judge(source, session->id) == VersionGate::Verdict::kDrop) {
+            on_inactive_report(source, told);
+        } else {
+            reports_.take(told);
+            latency_.on_report(source.id, session->id, told.applied, last_taken(source));
+        }
         return ControlledAction::kContinue;
     }
     // The replica has missed that another one took its name. It will open again, and one of the two is
@@ -358,6 +361,9 @@ int Leader::poll(Instant now, const cluster::Leadership& leadership) {
     }
     FULMAR_SIM_ASSERT(order_->index() >= applied_.index() && order_->time_ns() >= applied_.time_ns(),
         "the leader has appended everything that is applied in its term");
+    if (latency_.wants_commit(applied_.index())) [[unlikely]] {
+        latency_.on_commit(applied_.index(), now);
+    }
     if (!scheduled_.empty() && now >= progress_due_) {
         progress_due_ = now + kProgressInterval;
         send_scheduled_progress();
@@ -368,6 +374,7 @@ int Leader::poll(Instant now, const cluster::Leadership& leadership) {
         eager_.maintain();
         loops_.check(now);
         feeds_.check(now, applied_);
+        observe_latency(now);
         absences_.clear();
     }
     admission_.poll(now);
@@ -417,6 +424,7 @@ void Leader::begin_leading(Instant now) {
     stalls_.on_elected();
     loops_.clear();
     feeds_ = {};
+    latency_.restart(now);
     // All gateways wait for the replicas, so their streams come first.
     for (const SourceState& application : applied_.applications()) {
         for (const Writer& replica : application.writers) {

@@ -28,6 +28,7 @@
 #include "sequencer/leader/replica_reports.h"
 #include "sequencer/leader/status/dispute_warnings.h"
 #include "sequencer/leader/status/feed_watch.h"
+#include "sequencer/leader/status/latency_sampler.h"
 #include "sequencer/leader/status/loop_watch.h"
 #include "sequencer/leader/status/replica_roster.h"
 #include "sequencer/leader/status/stall_watch.h"
@@ -135,6 +136,12 @@ class Leader {
     [[nodiscard]] const StallWatch& stalls() const { return stalls_; }
     [[nodiscard]] const LoopWatch& loops() const { return loops_; }
     [[nodiscard]] const FeedWatch& feeds() const { return feeds_; }
+    [[nodiscard]] const LatencySampler& latency() const { return latency_; }
+    /// Returns nothing unless this member leads, and the application has written and is not halted.
+    [[nodiscard]] std::optional<LatencySampler::Summary> latency_of(
+        const SourceState& application, Instant now) const;
+    /// A suspension counts as time in which gateways are held.
+    void set_suspended(bool is_suspended) { is_suspended_ = is_suspended; }
     /// Returns what that writer has told of layout/placement.h, or 0.
     [[nodiscard]] std::int32_t placement_of(cluster::SessionId id) const {
         const cluster::ClientSessions::Session* session = sessions_.find(id);
@@ -247,6 +254,11 @@ class Leader {
     /// Returns the `awaited` of a Refused event.
     [[nodiscard]] std::string_view awaited_text(SourceId to, RefusalReason reason);
 
+    // ---- leader_latency.cc
+
+    /// Tells the sampler which applications are away, and whose requests are held.
+    void observe_latency(Instant now);
+
     // ---- leader_names.cc
 
     /// Whether the OpenFor in `tail` lets this leader pick the gateway's name.
@@ -296,6 +308,7 @@ class Leader {
     const cluster::History* history_ = nullptr;
     const Claims* claims_ = nullptr;
     bool is_superseded_ = false;
+    bool is_suspended_ = false;
     bool owes_tick_ = false;                  ///< An entry without an index waits for its Tick.
     bool has_left_ = false;                   ///< A message has stayed in its stream since the last poll.
     std::uint64_t ticked_records_ = 0;        ///< So many records of commands have their Tick.
@@ -309,6 +322,7 @@ class Leader {
     StallWatch stalls_;
     FeedWatch feeds_;
     LoopWatch loops_{applied_, reports_};
+    LatencySampler latency_;
     std::map<SourceId, std::string> absences_;  ///< what awaited_text() has returned in the last milliseconds
     EagerReplicas eager_{sessions_, log_, applied_};
     Openings openings_;

@@ -30,6 +30,11 @@ std::uint32_t skip_known(
     return sum;
 }
 
+bool is_from_timers(std::span<const std::byte> batch) {
+    constexpr std::size_t kMarksAt = sbe::offset_of<SequencerSchema::Header, "version">;
+    return (base::load_le<std::uint16_t>(batch.data(), kMarksAt) & kOfTimers) != 0;
+}
+
 /// Returns the `awaited` of RefusalReason::kTooLong.
 [[gnu::cold]] std::string describe_long(std::span<const std::byte> batch) {
     const auto answer = long_answer_of(batch);
@@ -164,6 +169,14 @@ inline ControlledAction Leader::append_batch(const Request& batch, std::span<con
                                  order_->time_ns(), batch.get<"cause">(), reader.rest()},
                 now_);
         }
+        if (latency_.wants_output(source.id, answered) && last_offset) [[unlikely]] {
+            latency_.on_output(
+                {source.id, order_->index(), batch.get<"cause">(), reader.rest(), is_from_timers(message),
+                    eager_.reads_ahead(batch.get<"clusterSessionId">())},
+                now_);
+        }
+    } else if (latency_.wants_requests(first_recipient(message), now_) && last_offset) [[unlikely]] {
+        latency_.on_requests(reader.rest(), order_->index() - taken + 1, now_);
     }
     schedule_progress(source.id);
     ++counts_.batches;

@@ -9,7 +9,8 @@ sequencer_leader_sources = files(
     'status/service_warnings.cc', 'status/status.cc', 'leader_versions.cc', 'control/switch_checks.cc', 'control/switch_commands.cc',
     'control/switch_handler.cc', 'status/switch_status.cc', 'version_gate.cc', 'control/fault_verdict.cc', 'control/hand_over_vote.cc',
     'status/service_troubles.cc', 'control/switch_faults.cc', 'control/switch_ways_out.cc', 'status/unchecked.cc',
-    'control/ways_out.cc', 'control/given_command.cc', 'control/operator_wire.cc')
+    'control/ways_out.cc', 'control/given_command.cc', 'control/operator_wire.cc',
+    'leader_latency.cc', 'status/latency_sampler.cc', 'status/latency_status.cc', 'status/monitor_latency.cc')
 
 # All of the sequencer that runs in a member is one library, because its folders include the same headers.
 sequencer_layer_sources = [sequencer_state_sources, sequencer_snapshots_sources, sequencer_places_sources, sequencer_retention_sources,

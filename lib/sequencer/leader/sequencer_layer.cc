@@ -23,6 +23,7 @@
 #include "sequencer/leader/options.h"
 #include "sequencer/leader/order_layer.h"
 #include "sequencer/leader/retention_handler.h"
+#include "sequencer/leader/status/latency_status.h"
 #include "sequencer/leader/status/monitor.h"
 #include "sequencer/leader/status/placements.h"
 #include "sequencer/leader/status/replica_places.h"
@@ -187,6 +188,7 @@ class SequencerLayer final : public OrderLayer {
     void update_counters(Instant now) override {
         if (monitor_.is_due(now, leads())) {
             leader_.set_superseded(member_.health.health().is_superseded);
+            leader_.set_suspended(member_.state.is_suspended());
             retention_handler_.canaries().forget_silent(now);
             monitor_.update(now, {leads(), member_.state.is_suspended(), log_extent(), &claims(),
                                      retention_handler_.canaries().all(),
@@ -236,6 +238,7 @@ class SequencerLayer final : public OrderLayer {
             case StatusTopic::kUnchecked:
                 return encode_unchecked(claims(), retention_handler_.switches(), question, buffer);
             case StatusTopic::kPlacements: return encode_placements(leader_, question, buffer);
+            case StatusTopic::kLatency: return encode_latency(leader_, now, question, buffer);
             case StatusTopic::kMember:  // The member answers these three itself.
             case StatusTopic::kZones:
             case StatusTopic::kMembers:
@@ -292,7 +295,8 @@ class SequencerLayer final : public OrderLayer {
         switch (topic) {
             case StatusTopic::kVersions: return has_rules();
             case StatusTopic::kUnchecked: return has_rules() && leader_.is_leading();
-            case StatusTopic::kPlacements: return leader_.is_leading();
+            case StatusTopic::kPlacements:
+            case StatusTopic::kLatency: return leader_.is_leading();
             default: return true;
         }
     }

@@ -181,21 +181,20 @@ enum class LatencyPart : std::uint8_t { kTotal = 0, kRequestCommit = 1, kHandlin
 inline constexpr auto kLatencyPartNames =
     std::to_array<std::string_view>({"total", "request_commit", "handling", "answer_commit"});
 
+using LatencyGroup = sbe::Group<"applications", 3, sbe::Field<"unanswered", 4, std::int64_t>,
+    sbe::Field<"held", 5, std::int64_t>,
+    sbe::Group<"parts", 6, sbe::Field<"samples", 7, std::int64_t>, sbe::Field<"p50", 8, std::int64_t>,
+        sbe::Field<"p90", 9, std::int64_t>, sbe::Field<"p99", 10, std::int64_t>,
+        sbe::Field<"p999", 11, std::int64_t>, sbe::Field<"part", 12, std::uint8_t>>,
+    sbe::Data<"name", 13, sbe::VarAscii>>;
+
 /// Tells an operator each application's latency during the last `window`, as many as fit into one answer.
+/// An application that has never written, or is halted, is left out.
 /// unanswered: samples whose request got no answer.  held: the time in which gateways were held.
 /// part: a LatencyPart. One without samples is left out. `samples` includes the estimate for stalls.
 /// units: ns
 struct LatencyAnswer
     : sbe::Message<cluster::OperatorSchema, "LatencyAnswer", 48, sbe::Field<"correlationId", 1, std::int64_t>,
-          sbe::Field<"window", 2, std::int64_t>,
-          sbe::Group<"applications", 3, sbe::Field<"unanswered", 4, std::int64_t>,
-              sbe::Field<"held", 5, std::int64_t>,
-              sbe::Group<"parts", 6, sbe::Field<"samples", 7, std::int64_t>,
-                  sbe::Field<"p50", 8, std::int64_t>, sbe::Field<"p90", 9, std::int64_t>,
-                  sbe::Field<"p99", 10, std::int64_t>, sbe::Field<"p999", 11, std::int64_t>,
-                  sbe::Field<"part", 12, std::uint8_t>>,
-              sbe::Data<"name", 13, sbe::VarAscii>>,
-          sbe::Since<10>> {};
-
+          sbe::Field<"window", 2, std::int64_t>, LatencyGroup, sbe::Since<10>> {};
 
 }  // namespace fulmar::sequencer

@@ -10,6 +10,7 @@
 /// bounds: kApplicationsShownMax, kGatewaysShownMax and kHoldersShownMax.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -106,7 +107,23 @@ inline constexpr std::int32_t kClaimBytes = 7310;
 inline constexpr std::int32_t kClaimState = 7311;      ///< a ClaimState
 inline constexpr std::int32_t kSnapshotsState = 7312;  ///< a SnapshotsState
 inline constexpr std::int32_t kSnapshotBytes = 7313;   ///< the length of its newest snapshot, or -1
+
+// Only the leader has these counters, for each application that answers. They begin at 0 with its leadership.
+inline constexpr std::int32_t kLatencyUnanswered = 7600;  ///< samples whose request got no answer
+inline constexpr std::int32_t kLatencyHeld = 7601;        ///< nanoseconds in which its requests were held
+inline constexpr std::int32_t kLatencyFirst = 7610;       ///< Up to 7633: see latency_counter_type().
 }  // namespace counter_type
+
+/// One for each LatencyPart.
+inline constexpr std::size_t kLatencyParts = 4;
+inline constexpr std::array kLatencyQuantiles{0.5, 0.9, 0.99, 0.999};
+/// A part has a counter for each quantile, which is 0 without recent samples. The sum of all its samples and
+/// their count follow.  units: ns
+inline constexpr std::size_t kLatencyFigures = kLatencyQuantiles.size() + 2;
+
+[[nodiscard]] constexpr std::int32_t latency_counter_type(std::size_t part, std::size_t figure) {
+    return counter_type::kLatencyFirst + static_cast<std::int32_t>(part * kLatencyFigures + figure);
+}
 
 /// Returns what stands between the first two backquotes. A fault's sentence has none.
 [[nodiscard]] inline std::string_view fault_in_label(std::string_view label) {

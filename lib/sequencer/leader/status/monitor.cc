@@ -82,6 +82,7 @@ void Monitor::update(Instant now, const Facts& facts) {
         update_retention(*facts.log.retention);
     }
     update_canaries(facts.canaries.first(leads_ ? facts.canaries.size() : 0));
+    update_latencies(now);
     if (leads_) {
         update_sources(now, facts.log);
     } else {

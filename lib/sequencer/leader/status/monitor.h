@@ -13,6 +13,7 @@
 #include "sequencer/leader/control/switch_handler.h"
 #include "sequencer/leader/status/application_health.h"
 #include "sequencer/leader/status/canary_roster.h"
+#include "sequencer/leader/status/latency_sampler.h"
 #include "sequencer/leader/status/service_warnings.h"
 #include "sequencer/order/claims.h"
 #include "sequencer/places/gap_counts.h"
@@ -67,6 +68,9 @@ class Monitor {
     void update_retention(const RetentionView& view);
     void update_canaries(std::span<const CanaryRoster::Entry> canaries);
     void update_sources(Instant now, const LogExtent& log);
+    /// A member that does not lead has none of these counters.
+    void update_latencies(Instant now);
+    void set_latency(Subject& subject, const LatencySampler::Summary& summary);
     /// Sets the values that only a leader knows to -1, and shows the problems that the log reveals.
     void update_as_follower();
     /// Removes the counters of a retired source. Returns whether it is one.
@@ -93,7 +97,9 @@ class Monitor {
     std::map<std::string, Subject> holders_;
     std::map<std::string, Subject> backups_;
     std::map<std::string, Subject> rehearsed_;
+    std::map<SourceId, Subject> latencies_;
     Instant update_due_;
+    Instant latencies_due_;
     Instant running_at_;  ///< when the cluster was last seen not suspended
     bool leads_ = false;
 };
