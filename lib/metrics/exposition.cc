@@ -96,6 +96,11 @@ std::string labels_of(const Family& family, const observe::CounterView& counter)
                    (counter.type_id == sequencer::counter_type::kFault
                            ? "," + label("fault", place_of_fault(counter.label))
                            : "");
+        case Family::By::kApplication:
+            return member_labels(counter.key) + "," +
+                   label("application", layout::channel_in_key(counter.key, sequencer::kNameLengthInKey)) +
+                   (family.part.empty() ? "" : "," + label("part", family.part)) +
+                   (family.quantile.empty() ? "" : "," + label("quantile", family.quantile));
         case Family::By::kZone:
             return member_labels(counter.key) + "," +
                    label("zone", layout::channel_in_key(counter.key, cluster::kBackupNameInKey));
@@ -120,8 +125,13 @@ bool is_renewed_by_client(Family::By by) {
 }
 
 std::string_view type_of(Family::Kind kind) {
-    const bool is_histogram = kind == Family::Kind::kBucket || kind == Family::Kind::kSum;
-    return is_histogram ? "histogram" : kind == Family::Kind::kCounter ? "counter" : "gauge";
+    switch (kind) {
+        case Family::Kind::kCounter: return "counter";
+        case Family::Kind::kBucket:
+        case Family::Kind::kSum: return "histogram";
+        case Family::Kind::kSummary: return "summary";
+        default: return "gauge";
+    }
 }
 
 constexpr Family kClientUp{.name = "fulmar_client_up",
@@ -154,6 +164,11 @@ void Exposition::add(const observe::CounterView& counter) {
         case Family::Kind::kGauge: break;
         case Family::Kind::kGaugeIfKnown:
             if (counter.value < 0) {
+                return;
+            }
+            break;
+        case Family::Kind::kSummary:
+            if (!family.quantile.empty() && counter.value <= 0) {
                 return;
             }
             break;
@@ -215,14 +230,15 @@ std::string Exposition::Histogram::lines(const Family& family, const std::string
 
 void Exposition::add(const Family& family, double value, std::string labels) {
     Samples& samples = families_[family.name];
-    if (samples.labels.contains(labels)) {
+    if (samples.labels.contains(std::string(family.suffix) + labels)) {
         return;
     }
     samples.family = &family;
     samples.lines += family.name;
+    samples.lines += family.suffix;
     samples.lines += labels.empty() ? "" : "{" + labels + "}";
     samples.lines += " " + number(value) + "\n";
-    samples.labels.insert(std::move(labels));
+    samples.labels.insert(std::string(family.suffix) + std::move(labels));
 }
 
 std::string Exposition::text() const {

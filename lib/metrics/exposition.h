@@ -40,7 +40,7 @@ class Exposition {
     struct Samples {
         const Family* family = nullptr;
         std::string lines;
-        std::set<std::string> labels;
+        std::set<std::string> labels;                 // each after its sample's suffix
         std::map<std::string, Histogram> histograms;  // by labels
     };
 

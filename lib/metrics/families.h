@@ -18,9 +18,10 @@ struct Family {
         kCounter,
         kGauge,
         kGaugeIfKnown,  ///< A negative value means that it is not known, and makes no sample.
-        kStates,  ///< There is a sample for each of `states`. The current one is 1, and the others are 0.
-        kBucket,  ///< of a histogram of nanoseconds
-        kSum,     ///< of a histogram
+        kStates,   ///< There is a sample for each of `states`. The current one is 1, and the others are 0.
+        kBucket,   ///< of a histogram of nanoseconds
+        kSum,      ///< of a histogram
+        kSummary,  ///< A quantile of 0 is not known, and makes no sample.
     };
     /// Which labels tell the samples of a family apart.
     enum class By : std::uint8_t {
@@ -31,8 +32,9 @@ struct Family {
         kRecording,
         kCluster,
         kMember,
-        kSource,  ///< cluster, member, and the name of an application or a gateway
-        kZone,    ///< cluster, member, and the name of a zone
+        kSource,       ///< cluster, member, and the name of an application or a gateway
+        kApplication,  ///< cluster, member, and the label `application`
+        kZone,         ///< cluster, member, and the name of a zone
         kProcess,
         kClient,
         kChannel,
@@ -48,6 +50,9 @@ struct Family {
     double unit = 1;           ///< what a value is multiplied by
     std::string_view agent{};  ///< the label `agent`, in a family that has a sample per agent
     std::span<const std::string_view> states{};  ///< label `state`, by the counter's value
+    std::string_view part{};                     ///< the label `part`
+    std::string_view quantile{};                 ///< the label `quantile` of a summary
+    std::string_view suffix{};                   ///< `_sum` or `_count` of a summary
 };
 
 /// The family of the counters of one type.

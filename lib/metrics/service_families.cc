@@ -4,6 +4,7 @@
 #include "cluster_member/member_counters.h"
 #include "health/member_health.h"
 #include "metrics/families.h"
+#include "sequencer/leader/control/operator_schema.h"
 #include "sequencer/leader/status/counters.h"
 
 namespace fulmar::metrics {
@@ -55,6 +56,28 @@ constexpr Typed commit_time(std::int32_t type, Family::Kind part) {
 constexpr Typed sync_time(std::int32_t type, Family::Kind part) {
     return per_member(type, part, "fulmar_cluster_sync_seconds",
         "Sampled time from the log's arrival until a member's disk has it.");
+}
+
+constexpr Typed application_total(
+    std::int32_t type, std::string_view name, std::string_view help, double unit = 1) {
+    return {type, {name, help, Family::Kind::kCounter, Family::By::kApplication, unit}};
+}
+
+/// Returns the family of one figure of one part (sequencer::latency_counter_type).
+constexpr Typed latency_figure(std::size_t part, std::size_t figure) {
+    constexpr std::array<std::string_view, sequencer::kLatencyFigures> kQuantiles{
+        "0.5", "0.9", "0.99", "0.999"};
+    constexpr std::array<std::string_view, sequencer::kLatencyFigures> kSuffixes{
+        "", "", "", "", "_sum", "_count"};
+    return {sequencer::latency_counter_type(part, figure),
+        {.name = "fulmar_sequencer_latency_seconds",
+            .help = "Sampled time from the append of a request to the commit of its first answer, by `part`.",
+            .kind = Family::Kind::kSummary,
+            .by = Family::By::kApplication,
+            .unit = kSuffixes[figure] == "_count" ? 1 : kNanoseconds,
+            .part = sequencer::kLatencyPartNames[part],
+            .quantile = kQuantiles[figure],
+            .suffix = kSuffixes[figure]}};
 }
 
 /// By Prometheus' conventions, the end of a metric's name tells its type and its unit.
@@ -189,6 +212,11 @@ constexpr std::array kListedFamilies{
         "Outputs that the canary with the most differences has compared."),
     source_gauge(of_sequencer::kCanaryDifferences, "fulmar_sequencer_canary_differences",
         "Most differences that one of an application's canaries has found."),
+    application_total(of_sequencer::kLatencyUnanswered, "fulmar_sequencer_latency_unanswered_total",
+        "Sampled requests that an application did not answer."),
+    application_total(of_sequencer::kLatencyHeld, "fulmar_sequencer_latency_held_seconds_total",
+        "Time in which the leader has held an application's requests, which its latency leaves out.",
+        kNanoseconds),
     one_of(of_sequencer::kGatewayState, kGatewayStates, "fulmar_sequencer_gateway_state",
         "Whether a gateway is connected.", Family::By::kSource),
 
@@ -215,9 +243,15 @@ constexpr std::array kListedFamilies{
 };
 
 constexpr auto kServiceFamilies = [] {
-    std::array<Typed, kListedFamilies.size() + cluster::kHealthFacts.size()> all{};
-    std::ranges::transform(
-        cluster::kHealthFacts, std::ranges::copy(kListedFamilies, all.begin()).out, family_of_fact);
+    constexpr std::size_t kOfLatency = sequencer::kLatencyParts * sequencer::kLatencyFigures;
+    std::array<Typed, kListedFamilies.size() + cluster::kHealthFacts.size() + kOfLatency> all{};
+    auto next = std::ranges::copy(kListedFamilies, all.begin()).out;
+    next = std::ranges::transform(cluster::kHealthFacts, next, family_of_fact).out;
+    for (std::size_t part = 0; part < sequencer::kLatencyParts; ++part) {
+        for (std::size_t figure = 0; figure < sequencer::kLatencyFigures; ++figure) {
+            *next++ = latency_figure(part, figure);
+        }
+    }
     return all;
 }();
 

@@ -17,7 +17,7 @@ def samples(text):
         elif not line.startswith('# HELP '):
             sample = SAMPLE.fullmatch(line)
             assert sample and sample.group(1, 2) not in found, line
-            assert sample[1] in types or types.get(sample[1].rpartition('_')[0]) == 'histogram', line
+            assert sample[1] in types or types.get(sample[1].rpartition('_')[0]) in ('histogram', 'summary'), line
             found[sample.group(1, 2)] = float(sample[3])
     return found
 

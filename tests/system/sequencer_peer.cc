@@ -8,10 +8,12 @@
 // `miscount FLAGS` is a replica of the counter that counts one too many from the tenth message on.
 // `slip COUNT FLAGS` counts one too many in that one answer.
 // `build OLDEST,NEWEST[,MEGABYTES[,POISON]] FLAGS` is a replica of versioned_counter.h.
+// `slow MILLISECONDS FLAGS` waits so long before each answer.
 // `empty FLAGS` is a build of the counter that does nothing.
 #include <array>
 #include <cerrno>
 #include <charconv>
+#include <chrono>
 #include <cstdint>
 #include <cstdio>
 #include <cstring>
@@ -19,6 +21,7 @@
 #include <string>
 #include <string_view>
 #include <system_error>
+#include <thread>
 
 #include "apps/examples/example.h"
 #include "drivers/secret_file/credentials.h"
@@ -86,7 +89,10 @@ class CountingApplication final : public Application {
     CountingApplication(Told& told, std::uint64_t wrong_from, std::uint64_t wrong_to = UINT64_MAX)
         : told_(told), wrong_from_(wrong_from), wrong_to_(wrong_to) {}
 
+    void set_delay(std::chrono::milliseconds delay) { delay_ = delay; }
+
     void on_message(const Sequenced& message, Turn& turn) override {
+        std::this_thread::sleep_for(delay_);
         told_.add(message);
         if (count_ == 0) {
             // It is not due in any test, but snapshots have it.
@@ -116,6 +122,7 @@ class CountingApplication final : public Application {
     Told& told_;
     const std::uint64_t wrong_from_;
     const std::uint64_t wrong_to_;
+    std::chrono::milliseconds delay_{0};
     std::uint64_t count_ = 0;
 };
 
@@ -298,6 +305,12 @@ int main(int argc, char** argv) {
         CountingApplication counter(told, wrong, wrong);
         return follow("counter", 1, counter, argc - 2, argv + 2);
     }
+    if (role == "slow" && argc > 2) {
+        Told told;
+        CountingApplication counter(told, UINT64_MAX);
+        counter.set_delay(std::chrono::milliseconds(numbers<1>(as_bytes(argv[2]))[0]));
+        return follow("counter", 1, counter, argc - 2, argv + 2);
+    }
     if (role == "count" || role == "miscount") {
         Told told;
         const bool is_kept = argc > 3 && std::string_view(argv[2]) == "--told";
@@ -309,6 +322,6 @@ int main(int argc, char** argv) {
         return follow("counter", 1, counter, argc - skipped, argv + skipped);
     }
     std::fprintf(stderr,
-        "usage: sequencer_peer ask --help | count [--told FILE] --help | miscount --help | slip COUNT --help | build 1,2 --help | empty --help | witness --help\n");
+        "usage: sequencer_peer ask --help | count [--told FILE] --help | miscount --help | slip COUNT --help | slow MILLISECONDS --help | build 1,2 --help | empty --help | witness --help\n");
     return 2;
 }

@@ -1,5 +1,6 @@
 """What `fulmar top` and the metrics say about members and about a driver that is dead."""
 import contextlib
+import json
 import os
 import re
 import select
@@ -9,9 +10,9 @@ import subprocess
 import termios
 import time
 
-from harness import FULMAR, await_that, json_lines, limit, main, run
-from harness.metrics import samples
-from harness.sequencer_rig import SequencerTest
+from harness import FULMAR, await_that, json_lines, limit, main, run, udp_port
+from harness.metrics import read, samples
+from harness.sequencer_rig import PEER, SequencerTest
 
 STYLE = re.compile(r'\033\[[\d;]*m')
 CLEAR = '\033[H\033[2J'
@@ -98,6 +99,28 @@ class ServiceView(SequencerTest):
         replica.child.send_signal(signal.SIGCONT)
         self.assertEqual(gateway.wait(60), 0, gateway.output())
         await_that(lambda: self.source('counter')['state'] == 'running', 'it runs again')
+
+    def test_a_handlers_delay_shows_in_its_part_of_the_latency(self):
+        address = f'127.0.0.1:{udp_port()}'
+        self.members(1, http=address)
+        replica = self.start([PEER, 'slow', 20, '--dir', self.leader.driver_dir, '--members', self.cluster.ingress()])
+        replica.await_line('live at index', 30)
+        gateway = self.peer('ask', '--count', 0, '--window', 1)
+        handling = '{cluster="0",member="0",application="counter",part="handling"'
+
+        def in_metrics():
+            metrics = samples(read(f'http://{address}/metrics')[1])
+            return metrics.get(('fulmar_sequencer_latency_seconds', handling + ',quantile="0.5"}'), 0)
+
+        def in_view():
+            status, text = read(f'http://{address}/api/service')
+            view = json.loads(text) if status == 200 else None
+            parts = [each['latency']['handling'] for each in (view or {}).get('applications') or [] if each['latency']]
+            return parts[0]['p50_ns'] / 1e9 if parts and parts[0] else 0
+
+        # A busy machine adds to the delay, so the first samples may be too long.
+        await_that(lambda: 0.016 < in_metrics() < 0.024, 'a median of 20 ms in the metrics', 60, gateway)
+        await_that(lambda: 0.016 < in_view() < 0.024, "a median of 20 ms in the service's view", 60, gateway)
 
     def assert_shown(self, words, metric):
         """The leader's `top` has the words, and its metric is 1."""

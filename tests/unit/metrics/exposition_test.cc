@@ -102,6 +102,19 @@ fulmar_cluster_sync_seconds_count{cluster="0",member="1"} 8
 )"));
 }
 
+TEST_CASE("exposition: latency is a summary, without the quantiles of a part that has no recent samples") {
+    const auto bank = key_with_name("bank");
+    const auto handling = [](std::size_t figure) { return sequencer::latency_counter_type(2, figure); };
+    const std::string text = Looks<Calling<text_of_look>>().next(
+        {{handling(3), 2'000'000'000, "", bank}, {handling(4), 4'000'000'000, "", bank},
+            {handling(5), 7, "", bank}, {sequencer::latency_counter_type(1, 0), 0, "", bank}});
+    CHECK(text.ends_with(R"(# TYPE fulmar_sequencer_latency_seconds summary
+fulmar_sequencer_latency_seconds{cluster="0",member="1",application="bank",part="handling",quantile="0.999"} 2
+fulmar_sequencer_latency_seconds_sum{cluster="0",member="1",application="bank",part="handling"} 4
+fulmar_sequencer_latency_seconds_count{cluster="0",member="1",application="bank",part="handling"} 7
+)"));
+}
+
 TEST_CASE("exposition: what a silent client counts itself is left out") {
     const std::vector<MadeCounter> counters{
         {cluster::counter_type::kNodeRole, 2}, {types::kSubscriberPosition, 64, "", {0, 0, 5, 1001, 0}}};
