@@ -14,3 +14,4 @@ watch_lib = static_library('fulmar_watch',
     dependencies: watch_deps,
     override_options: lightly_optimized)
 watch_dep = declare_dependency(link_with: watch_lib, include_directories: [lib_inc, root_inc], dependencies: watch_deps)
+subdir('service')

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "apps/fulmar/cluster/member_line.h"
-#include "apps/fulmar/cluster/zones.h"
 #include "apps/fulmar/sequencer/view.h"
+#include "apps/watch/service/zones.h"
 
 namespace fulmar::cli {
 

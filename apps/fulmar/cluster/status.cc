@@ -12,7 +12,7 @@
 
 #include "apps/fulmar/cluster/member_troubles.h"
 #include "apps/fulmar/cluster/status_history.h"
-#include "apps/fulmar/cluster/zones.h"
+#include "apps/watch/service/zones.h"
 #include "base/units.h"
 #include "config/advice_text.h"
 #include "raft/types.h"

@@ -1,10 +1,7 @@
-/// Something that answers an operator's questions at once: a line to a member, or a simulated member.
+/// The names that the tool's questions to a member use.
 #pragma once
 
-#include <utility>
-
-#include "operator_client/call_result.h"
-#include "sequencer/leader/control/operator_types.h"
+#include "apps/watch/service/status_source.h"
 
 namespace fulmar::cli {
 
@@ -14,20 +11,6 @@ using operator_client::kHealthVersion;
 using operator_client::MemberAnswer;
 using operator_client::MemberStatus;
 using sequencer::StatusTopic;
-
-class StatusSource {
-  public:
-    /// Waits for the answer, and returns it as it came.  errors: nobody answers in time, or a signal came.
-    [[nodiscard]] virtual CallResult<operator_client::AnswerBytes> ask(
-        const sequencer::StatusQuestion& question) = 0;
-
-    [[nodiscard]] CallResult<MemberStatus> status() {
-        FULMAR_TRY(bytes, ask({StatusTopic::kMember}));
-        return MemberStatus::read(std::move(bytes));
-    }
-
-  protected:
-    ~StatusSource() = default;
-};
+using watch::StatusSource;
 
 }  // namespace fulmar::cli

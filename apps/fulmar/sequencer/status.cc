@@ -12,7 +12,7 @@
 
 #include "apps/fulmar/cluster/member_troubles.h"
 #include "apps/fulmar/cluster/status_history.h"
-#include "apps/fulmar/sequencer/order_troubles.h"
+#include "apps/watch/service/order_troubles.h"
 #include "apps/fulmar/sequencer/retention.h"
 #include "apps/fulmar/sequencer/verbs.h"
 #include "apps/fulmar/sequencer/versions.h"

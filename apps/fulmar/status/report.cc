@@ -15,7 +15,7 @@
 
 #include "apps/fulmar/cluster_option.h"
 #include "apps/fulmar/status/redaction.h"
-#include "apps/fulmar/status/service_json.h"
+#include "apps/watch/service/service_json.h"
 #include "apps/fulmar/status/verbs.h"
 #include "apps/watch/driver_errors.h"
 #include "apps/watch/member_record.h"

@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "apps/fulmar/status/service_json.h"
+#include "apps/watch/service/service_json.h"
 #include "apps/fulmar/top_screen.h"
 #include "base/units.h"
 

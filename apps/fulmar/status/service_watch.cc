@@ -7,7 +7,7 @@
 #include "apps/fulmar/cluster/remote_line.h"
 #include "apps/fulmar/cluster/tool_client.h"
 #include "apps/fulmar/cluster_option.h"
-#include "apps/fulmar/sequencer/order_troubles.h"
+#include "apps/watch/service/order_troubles.h"
 #include "apps/watch/monitor.h"
 #include "client/link_state.h"
 #include "fulmar/client.h"

@@ -7,15 +7,12 @@
 #include <string>
 
 #include "apps/fulmar/cluster/member_line.h"
-#include "apps/fulmar/cluster/zones.h"
 #include "apps/fulmar/sequencer/view.h"
-#include "apps/fulmar/status/parties.h"
-#include "health/verdict.h"
+#include "apps/watch/service/service_view.h"
 
 namespace fulmar::cli {
 
-struct ServiceView {
-    health::Verdict verdict{};
+using watch::ServiceView;
     health::Reader reader{};
     std::optional<MemberStatus> member{};  ///< It is empty if no member answers.
     std::optional<OrderStatus> order{};    ///< It is empty for a plain cluster too.

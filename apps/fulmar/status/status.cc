@@ -9,7 +9,7 @@
 #include "apps/fulmar/cluster/tool_client.h"
 #include "apps/fulmar/cluster_option.h"
 #include "apps/fulmar/site/secure_status.h"
-#include "apps/fulmar/status/service_json.h"
+#include "apps/watch/service/service_json.h"
 #include "apps/fulmar/status/service_screen.h"
 #include "apps/fulmar/status/verbs.h"
 #include "apps/watch/driver_view.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "apps/fulmar/command.h"
-#include "apps/fulmar/sequencer/order_troubles.h"
+#include "apps/watch/service/order_troubles.h"
 #include "cluster_member/operators/operator_answers.h"
 #include "health/trouble_list.h"
 #include "sequencer/leader/control/operator_wire.h"

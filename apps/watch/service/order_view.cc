@@ -1,11 +1,11 @@
-#include "apps/fulmar/sequencer/view.h"
+#include "apps/watch/service/order_view.h"
 
 #include <utility>
 
 #include "apps/fulmar/command.h"
 #include "sequencer/leader/control/operator_wire.h"
 
-namespace fulmar::cli {
+namespace fulmar::watch {
 
 namespace {
 
@@ -203,4 +203,4 @@ CallResult<OrderStatus> view_order(StatusSource& line, bool measures_rate) {
     return status;
 }
 
-}  // namespace fulmar::cli
+}  // namespace fulmar::watch

@@ -1,14 +1,14 @@
 /// Decides which troubles `fulmar sequencer status` shows.
 #pragma once
 
-#include "apps/fulmar/sequencer/view.h"
+#include "apps/watch/service/order_view.h"
 #include "health/trouble.h"
 
-namespace fulmar::cli {
+namespace fulmar::watch {
 
 /// found: those that the member lists.
 [[nodiscard]] health::Troubles order_troubles(const OrderStatus& status, health::Troubles found);
 /// A member names the parked replicas only in its troubles.
 void mark_parked(OrderStatus& status, const health::Troubles& listed);
 
-}  // namespace fulmar::cli
+}  // namespace fulmar::watch

@@ -1,9 +1,9 @@
-#include "apps/fulmar/sequencer/order_troubles.h"
+#include "apps/watch/service/order_troubles.h"
 
 #include <algorithm>
 #include <iterator>
 
-namespace fulmar::cli {
+namespace fulmar::watch {
 
 using sequencer::ApplicationState;
 using sequencer::InputVerdict;
@@ -134,4 +134,4 @@ health::Troubles order_troubles(const OrderStatus& status, health::Troubles foun
     return found;
 }
 
-}  // namespace fulmar::cli
+}  // namespace fulmar::watch

@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "apps/fulmar/cluster/status_source.h"
+#include "apps/watch/service/status_source.h"
 #include "fulmar/time.h"
 
-namespace fulmar::cli {
+namespace fulmar::watch {
 
 struct ZoneStatus {
     struct Standby {
@@ -48,4 +48,4 @@ struct Zones {
 [[nodiscard]] nlohmann::ordered_json zones_json(const std::vector<ZoneStatus>& zones);
 [[nodiscard]] std::string zone_line(const ZoneStatus& zone);
 
-}  // namespace fulmar::cli
+}  // namespace fulmar::watch

@@ -1,4 +1,4 @@
-#include "apps/fulmar/status/parties.h"
+#include "apps/watch/service/parties.h"
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -9,9 +9,9 @@
 #include "health/placement_words.h"
 #include "sequencer/leader/control/operator_schema.h"
 
-namespace fulmar::cli {
+namespace fulmar::watch {
 
-Result<std::vector<Party>> ask_for_parties(MemberLine& line, const MemberStatus& status, bool is_sequencer) {
+Result<std::vector<Party>> ask_for_parties(StatusSource& line, const MemberStatus& status, bool is_sequencer) {
     std::vector<Party> parties;
     const auto add = [&parties](const char* kind, const std::string& name, std::int32_t told) {
         if (const auto placement = layout::Placement::decode(told)) {
@@ -75,4 +75,4 @@ std::vector<std::string> parties_lines(const std::vector<Party>& parties) {
     return lines;
 }
 
-}  // namespace fulmar::cli
+}  // namespace fulmar::watch

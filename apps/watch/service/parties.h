@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "apps/fulmar/cluster/member_line.h"
+#include "apps/watch/service/status_source.h"
 #include "layout/placement.h"
 
-namespace fulmar::cli {
+namespace fulmar::watch {
 
 struct Party {
     std::string kind;  ///< `member`, `replica` or `gateway`
@@ -18,10 +18,10 @@ struct Party {
 
 /// It leaves out those that tell nothing, such as programs of older releases.  errors: the line's.
 [[nodiscard]] Result<std::vector<Party>> ask_for_parties(
-    MemberLine& line, const MemberStatus& status, bool is_sequencer);
+    StatusSource& line, const MemberStatus& status, bool is_sequencer);
 
 [[nodiscard]] nlohmann::ordered_json parties_json(const std::vector<Party>& parties);
 /// Parties that are alike share a line.
 [[nodiscard]] std::vector<std::string> parties_lines(const std::vector<Party>& parties);
 
-}  // namespace fulmar::cli
+}  // namespace fulmar::watch

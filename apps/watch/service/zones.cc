@@ -1,4 +1,4 @@
-#include "apps/fulmar/cluster/zones.h"
+#include "apps/watch/service/zones.h"
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -10,7 +10,7 @@
 #include "base/units.h"
 #include "cluster/zones_schema.h"
 
-namespace fulmar::cli {
+namespace fulmar::watch {
 namespace {
 
 std::optional<Duration> zone_time(std::int64_t ns) {
@@ -94,4 +94,4 @@ std::string zone_line(const ZoneStatus& zone) {
         zone.lack.empty() ? "ready" : "not ready, because " + zone.lack);
 }
 
-}  // namespace fulmar::cli
+}  // namespace fulmar::watch

@@ -1,4 +1,4 @@
-#include "apps/fulmar/status/service_json.h"
+#include "apps/watch/service/service_json.h"
 
 #include <algorithm>
 #include <cmath>
@@ -10,7 +10,7 @@
 #include "apps/watch/overview.h"
 #include "metrics/families.h"
 
-namespace fulmar::cli {
+namespace fulmar::watch {
 namespace {
 
 using nlohmann::ordered_json;
@@ -105,4 +105,4 @@ nlohmann::ordered_json service_json(const ServiceView& view) {
     return all;
 }
 
-}  // namespace fulmar::cli
+}  // namespace fulmar::watch
