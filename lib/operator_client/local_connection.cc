@@ -9,6 +9,8 @@ namespace fulmar::operator_client {
 namespace {
 
 constexpr int kAnswerFragmentsMax = 64;
+/// A member drops an answer while another tool on its driver does not read the stream of answers.
+constexpr Duration kRepeatQuestionAfter = seconds(1);
 
 }  // namespace
 
@@ -35,6 +37,7 @@ void LocalConnection::begin(const Request& request) {
     if (!cluster::is_question(request.verb)) {
         append_author(bytes);
     }
+    question_ = cluster::is_question(request.verb) ? bytes : std::vector<std::byte>();
     request_ = {correlation_id, std::move(bytes)};
 }
 
@@ -58,11 +61,17 @@ bool LocalConnection::send(Exchange& exchange) {
     return exchange.unsent.empty();
 }
 
-CallProgress<AnswerBytes> LocalConnection::poll(Instant /*now*/) {
-    if (send(command_)) {
-        send(request_);
+CallProgress<AnswerBytes> LocalConnection::poll(Instant now) {
+    if (request_.unsent.empty() && now >= repeat_at_) {
+        request_.unsent = question_;
+    }
+    if (send(command_) && !request_.unsent.empty() && send(request_)) {
+        repeat_at_ = now + kRepeatQuestionAfter;
     }
     (void)streams_.answers->poll(assembler_, kAnswerFragmentsMax);
+    if (request_.answer) {
+        question_.clear();
+    }
     return std::exchange(request_.answer, std::nullopt);
 }
 

@@ -68,6 +68,8 @@ class LocalConnection final : public Connection {
     FragmentAssembler<OnAnswer> assembler_{OnAnswer{this}};
     Exchange request_;
     Exchange command_;
+    std::vector<std::byte> question_;  // the open request if it is a question, which may be repeated
+    Instant repeat_at_;
 };
 
 }  // namespace fulmar::operator_client
