@@ -10,7 +10,7 @@
 #include "apps/fulmar-node/public_settings.h"
 #include "apps/fulmar-node/reloader.h"
 #include "apps/watch/member_record.h"
-#include "apps/watch/status_pages.h"
+#include "apps/watch/service/service_pages.h"
 #include "config/advice_text.h"
 #include "drivers/driver_runtime/privileges.h"
 #include "drivers/driver_runtime/signals.h"
@@ -123,8 +123,8 @@ int run(drivers::NodeOptions options, const watch::HttpOptions& http, const std:
         drivers::print_line(line);
     }
     std::atomic<const char*> why_not_ready = kNoLeader;
-    const auto pages =
-        watch::serve_pages(http, (*node)->driver_dir(), [&why_not_ready] { return why_not_ready.load(); });
+    const auto pages = watch::serve_member_pages(
+        http, (*node)->driver_dir(), [&why_not_ready] { return why_not_ready.load(); });
     if (!pages) {
         return report(pages.error(), kExitFailed);
     }

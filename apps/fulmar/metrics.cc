@@ -6,7 +6,7 @@
 #include "apps/fulmar/command.h"
 #include "apps/watch/driver_view.h"
 #include "apps/watch/monitor.h"
-#include "apps/watch/status_pages.h"
+#include "apps/watch/service/service_pages.h"
 
 namespace fulmar::cli {
 
@@ -21,7 +21,7 @@ Status serve(MetricsOptions& options) {
     FULMAR_TRY_VOID(watch::read_token(options.http));
     watch_signals();
     drivers::PageSecurity security = watch::page_security(options.dir);
-    FULMAR_TRY(server, watch::serve_pages(options.http, options.dir));
+    FULMAR_TRY(server, watch::serve_member_pages(options.http, options.dir));
     // The driver may come later, or restart in another round. While it is away, nothing changes.
     while (wait_seconds(1)) {
         const auto driver = watch::DriverView::open(options.dir);
@@ -29,7 +29,7 @@ Status serve(MetricsOptions& options) {
             watch::page_security(driver->counters()) != security) {
             security = watch::page_security(driver->counters());
             server.reset();
-            FULMAR_TRY(next, watch::serve_pages(options.http, options.dir));
+            FULMAR_TRY(next, watch::serve_member_pages(options.http, options.dir));
             server = std::move(next);
         }
     }

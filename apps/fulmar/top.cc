@@ -11,10 +11,10 @@
 #include <unistd.h>
 
 #include "apps/fulmar/command.h"
-#include "apps/watch/service/service_json.h"
 #include "apps/fulmar/status/service_screen.h"
 #include "apps/fulmar/top_screen.h"
 #include "apps/watch/monitor.h"
+#include "apps/watch/service/service_json.h"
 
 namespace fulmar::cli {
 

@@ -78,16 +78,14 @@ StatusPage readiness_of(const metrics::Look& look, const WhyNotReady& why_not_re
     return why.empty() ? StatusPage{.text = "ready\n"} : StatusPage{.status = 503, .text = why + "\n"};
 }
 
-/// Answers with one list of the overview, or with all of it if `list` is null.
-StatusPage api_page(Monitor& monitor, const char* list) {
+/// Answers with what `select` makes of the overview, unless the driver is dead.
+StatusPage api_page(
+    Monitor& monitor, const std::function<nlohmann::ordered_json(nlohmann::ordered_json)>& select) {
     const auto overview = monitor.look();
     if (!overview) {
         return {.status = 503, .text = overview.error().message + "\n"};
     }
-    const nlohmann::ordered_json all = to_json(**overview);
-    return {.type = "application/json",
-        .text = (list == nullptr ? all : all[list])
-                    .dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace)};
+    return json_page(select(to_json(**overview)));
 }
 
 /// A trouble of a process or a device has no subject, since its row names that.
@@ -220,17 +218,29 @@ std::string metrics_text(Monitor& monitor) {
     return exposition.text();
 }
 
+StatusPage json_page(const nlohmann::ordered_json& json) {
+    return {.type = "application/json",
+        .text = json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace)};
+}
+
 Result<std::unique_ptr<drivers::StatusServer>> serve_pages(
-    const HttpOptions& options, const std::string& dir, WhyNotReady why_not_ready) {
+    const HttpOptions& options, const std::string& dir, WhyNotReady why_not_ready, MorePages more) {
     if (options.address.empty()) {
         return std::unique_ptr<drivers::StatusServer>();
     }
     const auto monitor = std::make_shared<Monitor>(dir);
     const drivers::PageSecurity security = usable(page_security(dir));
+    const auto with_service = [service = std::move(more.service),
+                                  has_messages = more.pages.contains("/api/messages")](
+                                  nlohmann::ordered_json all) {
+        all["service"] = service ? service() : nlohmann::ordered_json();
+        all["has_messages"] = has_messages;
+        return all;
+    };
     drivers::StatusServer::Pages pages{
         {"/",
             [] { return StatusPage{.type = "text/html; charset=utf-8", .text = std::string(watch_page())}; }},
-        {"/api/overview", [monitor] { return api_page(*monitor, nullptr); }},
+        {"/api/overview", [monitor, with_service] { return api_page(*monitor, with_service); }},
         {"/metrics",
             [monitor] {
                 return StatusPage{.type = std::string(kTextFormat), .text = metrics_text(*monitor)};
@@ -245,8 +255,11 @@ Result<std::unique_ptr<drivers::StatusServer>> serve_pages(
                  dir, [has_token](const metrics::Look& look) { return verdict_page(look, has_token); });
          }}};
     for (const char* list : kOverviewLists) {
-        pages[std::string("/api/") + list] = [monitor, list] { return api_page(*monitor, list); };
+        pages[std::string("/api/") + list] = [monitor, list] {
+            return api_page(*monitor, [list](nlohmann::ordered_json all) { return std::move(all[list]); });
+        };
     }
+    pages.merge(more.pages);
     const drivers::StatusServerOptions settings{.address = options.address,
         .token = options.token,
         .open_paths = {"/", "/healthz", "/readyz", "/statusz"},

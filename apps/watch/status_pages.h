@@ -1,10 +1,11 @@
 /// Serves a page for people and counters for monitoring systems over HTTP, both about one driver.
 /// threads: pages are made on the server's threads. They read the files that the driver shares with its
-/// clients, and wait for no agent.
+/// clients. Only what a program adds by MorePages may wait for an agent.
 #pragma once
 
 #include <functional>
 #include <memory>
+#include <nlohmann/json_fwd.hpp>
 #include <string>
 
 #include "config/setting_table.h"
@@ -38,11 +39,21 @@ void add_settings(config::SettingTable& table, HttpOptions& options);
 /// Why a process cannot serve its clients although its driver lives; empty: it can. Any thread.
 using WhyNotReady = std::function<std::string()>;
 
+/// What a program adds to the pages of its driver.
+struct MorePages {
+    drivers::StatusServer::Pages pages{};
+    /// Returns the overview's key `service`. Without this function the key is null.
+    std::function<nlohmann::ordered_json()> service{};
+};
+
+/// Bytes that are no UTF-8 are replaced.
+[[nodiscard]] drivers::StatusPage json_page(const nlohmann::ordered_json& json);
+
 /// Returns without a server where nobody asked for one, and else prints where it is.
 /// dir: the driver's
 /// errors: kGeneric, one line: the address cannot be had, or the certificate cannot be used.
 [[nodiscard]] Result<std::unique_ptr<drivers::StatusServer>> serve_pages(
-    const HttpOptions& options, const std::string& dir, WhyNotReady why_not_ready = {});
+    const HttpOptions& options, const std::string& dir, WhyNotReady why_not_ready = {}, MorePages more = {});
 
 /// The answer to `/metrics`.
 [[nodiscard]] std::string metrics_text(Monitor& monitor);

@@ -49,9 +49,9 @@ sim_inboxes = static_library('sim_inboxes',
     override_options: lightly_optimized)
 # The simulated operator reads the status with the tool's own code.
 sim_status = static_library('sim_status',
-    'bugs/bugs_status.cc', '../../apps/fulmar/sequencer/order_troubles.cc', '../../apps/fulmar/sequencer/view.cc',
+    'bugs/bugs_status.cc', '../../apps/watch/service/order_troubles.cc', '../../apps/watch/service/order_view.cc',
     include_directories: [lib_inc, root_inc],
-    dependencies: [sim_deps, cli11_dep, json_dep],
+    dependencies: sim_deps,
     override_options: lightly_optimized)
 sim_site = static_library('sim_site',
     'site/cluster.cc', 'site/cluster_changes.cc', 'site/computer.cc', 'site/desk.cc', 'site/desk_draws.cc', 'site/disk.cc',

@@ -14,7 +14,7 @@ unit_groups = {}
 foreach module : ['base', 'ring', 'sbe', 'wire', 'layout', 'port', 'config', 'observe', 'net', 'term', 'transport', 'client', 'agent',
         'drivers', 'archive', 'raft', 'cluster', 'cluster_services', 'archive_client', 'cluster_client', 'archive_server',
         'cluster_log', 'cluster_member', 'exchange', 'sequencer', 'sequencer_leader', 'sequencer_places', 'sequencer_retention',
-        'sequencer_client', 'sequencer_snapshots', 'restore', 'health', 'metrics', 'backup', 'doctor', 'secure']
+        'sequencer_client', 'sequencer_snapshots', 'restore', 'health', 'metrics', 'backup', 'doctor', 'secure', 'watch']
     subdir(module)
 endforeach
 
@@ -30,7 +30,7 @@ unit_programs = {
     'cluster_member': ['cluster_member whole', 'cluster_member'],
     'sequencer_leader': ['sequencer_leader', 'sequencer_retention', 'sequencer_places', 'sequencer_snapshots', 'cluster_log'],
     'sequencer_client': ['cluster_client', 'sequencer_client'],
-    'backup': ['health', 'metrics', 'backup', 'restore', 'export'],
+    'backup': ['health', 'metrics', 'backup', 'restore', 'export', 'watch'],
     'threads': ['agent threads', 'drivers threads', 'drivers handles', 'drivers output', 'drivers workers', 'ring threads', 'client threads', 'observe threads'],
     'steady': ['base steady', 'cluster steady', 'cluster_log steady', 'client steady'],
     'sequencer_steady': ['sequencer steady', 'exchange steady'],

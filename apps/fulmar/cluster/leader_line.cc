@@ -43,7 +43,7 @@ CallResult<std::optional<OrderStatus>> order_of_member(MemberLine& line) {
     if (!sbe::Decoder<sequencer::SequencerAnswer>::decode(bytes)) {
         return std::optional<OrderStatus>();
     }
-    FULMAR_TRY(order, view_order(line, false));
+    FULMAR_TRY(order, view_order(line));
     // A member at level 1 has none, and the advice does without it.
     if (auto retention = view_retention(line)) {
         order.retention = *std::move(retention);

@@ -6,20 +6,8 @@
 #include <set>
 
 #include "apps/watch/overview.h"
-#include "health/trouble_list.h"
 
 namespace fulmar::cli {
-
-health::Troubles troubles_in(const MemberStatus& status) {
-    if (const auto list = status->data<"troubles">(); !list.empty()) {
-        return health::decode_troubles(list);
-    }
-    health::Troubles troubles = troubles_of(health_in(status));
-    if (const std::string_view text = status->data<"layerTrouble">(); !text.empty()) {
-        troubles.emplace_back().with("text", text);
-    }
-    return troubles;
-}
 
 nlohmann::ordered_json troubles_json(const health::Troubles& troubles, const health::Reader& reader) {
     // Scripts take an empty `advice` for a sound service, also during a rolling restart.

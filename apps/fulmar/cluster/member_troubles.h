@@ -1,17 +1,15 @@
-/// The troubles in a member's status, and how both status verbs show them.
+/// Shows the troubles in a member's status, for both status verbs.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
 
 #include "apps/fulmar/cluster/member_line.h"
-#include "health/member_status.h"
+#include "apps/watch/service/member_facts.h"
 
 namespace fulmar::cli {
 
-[[nodiscard]] inline cluster::MemberHealth health_in(const MemberStatus& status) {
-    return cluster::decode_health(*status);
-}
-[[nodiscard]] health::Troubles troubles_in(const MemberStatus& status);
+using watch::health_in;
+using watch::troubles_in;
 
 /// Returns an object with the keys `advice` and `troubles`.
 [[nodiscard]] nlohmann::ordered_json troubles_json(

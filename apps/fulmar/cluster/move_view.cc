@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "apps/fulmar/cluster/member_troubles.h"
-#include "apps/fulmar/sequencer/order_troubles.h"
+#include "apps/watch/service/order_troubles.h"
 
 namespace fulmar::cli {
 

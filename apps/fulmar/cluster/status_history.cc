@@ -1,12 +1,11 @@
 #include "apps/fulmar/cluster/status_history.h"
 
-#include <algorithm>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <fmt/std.h>
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "apps/watch/service/member_facts.h"
 #include "base/printable.h"
 #include "base/units.h"
 #include "cluster/history_entries.h"
@@ -21,27 +20,6 @@ cluster::Branch present_branch(const MemberStatus& status) {
     return {.id = {status->get<"historyHigh">().value_or(0), status->get<"historyLow">().value_or(0)},
         .cause = static_cast<cluster::BranchCause>(status->get<"branchCause">().value_or(0)),
         .position = status->get<"branchPosition">().value_or(0)};
-}
-
-struct BackupStanding {
-    std::string name;
-    std::int64_t position = 0;
-    std::int64_t bytes_behind = 0;
-    std::int64_t report_age_ns = 0;
-    std::string head;
-};
-
-std::vector<BackupStanding> backup_standings(const MemberStatus& status) {
-    std::vector<BackupStanding> standings;
-    for (const cluster::BackupClaim& claim : cluster::decode_backup_claims(status->data<"backups">())) {
-        standings.push_back({.name = claim.name,
-            .position = claim.position,
-            .bytes_behind = std::max<std::int64_t>(status->get<"commitPosition">() - claim.position, 0),
-            .report_age_ns =
-                std::max<std::int64_t>(status->get<"clusterTime">().value_or(0) - claim.time_ns, 0),
-            .head = fmt::format("{:02x}", fmt::join(claim.head, ""))});
-    }
-    return standings;
 }
 
 void print_level(const MemberStatus& status, const health::Reader& reader) {
@@ -71,12 +49,6 @@ void print_level(const MemberStatus& status, const health::Reader& reader) {
 nlohmann::ordered_json history_json(const MemberStatus& status) {
     const int level = status->get<"level">().value_or(1);
     const cluster::Branch branch = present_branch(status);
-    Json backups = Json::array();
-    for (const BackupStanding& backup : backup_standings(status)) {
-        backups.push_back(
-            {{"name", backup.name}, {"position", backup.position}, {"bytes_behind", backup.bytes_behind},
-                {"report_age_ns", backup.report_age_ns}, {"head", backup.head}});
-    }
     return {{"level", level == 0 ? nullptr : Json(level)},
         {"newest_level", status->get<"newestLevel">().value_or(1)},
         {"upgrade_waits_for", status->data<"upgradeObstacles">()},
@@ -84,7 +56,8 @@ nlohmann::ordered_json history_json(const MemberStatus& status) {
         {"branch", branch.id.is_set()
                        ? Json{{"cause", to_string(branch.cause)}, {"position", branch.position}}
                        : Json(nullptr)},
-        {"open_replays", status->get<"areReplaysOpen">().value_or(0) != 0}, {"backups", std::move(backups)}};
+        {"open_replays", status->get<"areReplaysOpen">().value_or(0) != 0},
+        {"backups", watch::backups_json(status)}};
 }
 
 void print_history(const MemberStatus& status, const health::Reader& reader) {
@@ -92,9 +65,9 @@ void print_history(const MemberStatus& status, const health::Reader& reader) {
     if (status->get<"areReplaysOpen">().value_or(0) != 0) {
         fmt::print("readers may replay the log without a login (`open-replays`)\n");
     }
-    for (const BackupStanding& backup : backup_standings(status)) {
-        fmt::print("backup {} has the log up to {} ({} behind, reported {} ago), head {}\n",
-            base::printable(backup.name), backup.position, base::size_text(backup.bytes_behind),
+    for (const watch::BackupStanding& backup : watch::backup_standings(status)) {
+        fmt::print("backup {} has the log up to {} ({} behind, reported {} ago), head {}\n", backup.name,
+            backup.position, base::size_text(backup.bytes_behind),
             base::duration_text(nanoseconds(backup.report_age_ns)), backup.head);
     }
 }

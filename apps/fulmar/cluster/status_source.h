@@ -2,6 +2,7 @@
 #pragma once
 
 #include "apps/watch/service/status_source.h"
+#include "apps/watch/service/zones.h"
 
 namespace fulmar::cli {
 
@@ -12,5 +13,7 @@ using operator_client::MemberAnswer;
 using operator_client::MemberStatus;
 using sequencer::StatusTopic;
 using watch::StatusSource;
+using watch::Zones;
+using watch::ZoneStatus;
 
 }  // namespace fulmar::cli

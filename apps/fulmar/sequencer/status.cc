@@ -12,11 +12,11 @@
 
 #include "apps/fulmar/cluster/member_troubles.h"
 #include "apps/fulmar/cluster/status_history.h"
-#include "apps/watch/service/order_troubles.h"
 #include "apps/fulmar/sequencer/retention.h"
 #include "apps/fulmar/sequencer/verbs.h"
 #include "apps/fulmar/sequencer/versions.h"
 #include "apps/fulmar/sequencer/view.h"
+#include "apps/watch/service/order_troubles.h"
 #include "base/printable.h"
 #include "base/units.h"
 #include "cluster/history.h"
@@ -27,6 +27,7 @@ namespace {
 
 using sequencer::ApplicationState;
 using sequencer::InputVerdict;
+using watch::inputs_word;
 
 std::string_view state_word(sequencer::ApplicationState state) {
     switch (state) {
@@ -39,16 +40,6 @@ std::string_view state_word(sequencer::ApplicationState state) {
         case sequencer::ApplicationState::kStalled: return "stalled";
     }
     return "unknown";
-}
-
-std::string_view inputs_word(InputVerdict inputs, const cluster::MemberHealth& member) {
-    if (!member.has_leader) {
-        return "unknown";
-    }
-    if (inputs == InputVerdict::kTaken && member.failures_bearable < 0) {
-        return "held";  // The leader admits them, but nothing is committed.
-    }
-    return inputs == InputVerdict::kTaken ? "taken" : inputs == InputVerdict::kHeld ? "held" : "refused";
 }
 
 /// Returns the name of a gateway's application. The status does not list a retired one.
@@ -269,7 +260,8 @@ void point_to_leader(const MemberStatus& member) {
 
 Status show_order(const StatusOptions& options) {
     FULMAR_TRY(line, open_line(options, "sequencer"));
-    FULMAR_TRY(status, view_order(*line));
+    watch::RateMeter rate = tool_rate_meter();
+    FULMAR_TRY(status, view_order(*line, &rate));
     FULMAR_TRY(member, line->status());
     mark_parked(status, troubles_in(member));
     if (member->get<"level">().value_or(0) >= static_cast<int>(cluster::Level::kHistory)) {

@@ -218,7 +218,7 @@ class DevCluster {
             auto opened = OperatorLine::open({.dir = folder_->driver_dir_of(asked_)}, "dev", seconds(2));
             line_ = opened ? *std::move(opened) : nullptr;
         }
-        const auto order = line_ == nullptr ? OrderStatus{} : view_order(*line_, false);
+        const auto order = line_ == nullptr ? OrderStatus{} : view_order(*line_);
         if (!order || !order->is_serving) {
             if (order && order->leader >= 0 && order->leader < folder_->size() && order->leader != asked_) {
                 line_.reset();

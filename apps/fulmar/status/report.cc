@@ -15,11 +15,11 @@
 
 #include "apps/fulmar/cluster_option.h"
 #include "apps/fulmar/status/redaction.h"
-#include "apps/watch/service/service_json.h"
 #include "apps/fulmar/status/verbs.h"
 #include "apps/watch/driver_errors.h"
 #include "apps/watch/member_record.h"
 #include "apps/watch/monitor.h"
+#include "apps/watch/service/service_json.h"
 #include "cluster_member/member_counters.h"
 #include "drivers/driver_runtime/version.h"
 #include "drivers/memory_map/system_clock.h"

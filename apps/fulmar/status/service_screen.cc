@@ -5,8 +5,8 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "apps/watch/service/service_json.h"
 #include "apps/fulmar/top_screen.h"
+#include "apps/watch/service/service_json.h"
 #include "base/units.h"
 
 namespace fulmar::cli {

@@ -13,12 +13,6 @@
 namespace fulmar::cli {
 
 using watch::ServiceView;
-    health::Reader reader{};
-    std::optional<MemberStatus> member{};  ///< It is empty if no member answers.
-    std::optional<OrderStatus> order{};    ///< It is empty for a plain cluster too.
-    std::vector<Party> parties{};
-    std::vector<ZoneStatus> zones{};
-};
 
 class ServiceWatch {
   public:
@@ -35,7 +29,8 @@ class ServiceWatch {
     const StatusOptions options_;
     const CLI::App& verb_;
     std::unique_ptr<MemberLine> line_;
-    std::string local_dir_;  // of the member that --dir leads to
+    watch::LocalMember local_;  // the one that --dir leads to
+    watch::RateMeter rate_ = tool_rate_meter();
     bool is_leader_closed_ = false;
 };
 

@@ -6,10 +6,12 @@
 #include <map>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "apps/watch/service/status_source.h"
 #include "health/member_status.h"
+#include "sequencer/leader/control/operator_schema.h"
 
 namespace fulmar::watch {
 
@@ -17,6 +19,14 @@ namespace fulmar::watch {
     return cluster::decode_health(*status);
 }
 [[nodiscard]] health::Troubles troubles_in(const MemberStatus& status);
+
+[[nodiscard]] bool is_led_by_another(const MemberStatus& status);
+/// Whether the member follows a leader, and both are new enough to pass on a question.
+[[nodiscard]] bool relays_questions(const MemberStatus& status);
+
+/// Returns `taken`, `held` or `refused`, and `unknown` without a leader.
+[[nodiscard]] std::string_view inputs_word(
+    sequencer::InputVerdict inputs, const cluster::MemberHealth& member);
 
 struct BackupStanding {
     std::string name;  ///< It is printable.

@@ -1,4 +1,4 @@
-/// Decides which troubles `fulmar sequencer status` shows.
+/// Decides which troubles a sequencer's order has, from what one member says about it.
 #pragma once
 
 #include "apps/watch/service/order_view.h"

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "apps/fulmar/command.h"
 #include "sequencer/leader/control/operator_wire.h"
 
 namespace fulmar::watch {
@@ -11,8 +10,8 @@ namespace {
 
 using sequencer::SequencerAnswer;
 
-/// Between the two looks that make a rate.
-constexpr double kRateSeconds = 0.25;
+/// The least time between the two looks that make a rate.
+constexpr Duration kRateTime = milliseconds(250);
 
 /// A member says -1 for none, and an older one says nothing.
 std::optional<std::int64_t> if_told(std::optional<std::int64_t> value) {
@@ -147,6 +146,31 @@ CallResult<MemberAnswer<SequencerAnswer>> ask_for_sources(StatusSource& line, st
     return MemberAnswer<SequencerAnswer>::read(std::move(bytes));
 }
 
+RateMeter::Mark mark_of(const sbe::Decoder<SequencerAnswer>& answer) {
+    return {answer.get<"memberId">(), answer.get<"index">(), answer.get<"clock">()};
+}
+
+/// Asks for the first sources. If the meter has no look to compare with, it pauses and asks again.
+CallResult<MemberAnswer<SequencerAnswer>> ask_for_first_sources(StatusSource& line, RateMeter* meter) {
+    FULMAR_TRY(answer, ask_for_sources(line, 0));
+    const RateMeter::Mark mark = mark_of(*answer);
+    if (meter == nullptr || (meter->last && meter->last->member == mark.member &&
+                                mark.clock_ns - meter->last->clock_ns >= kRateTime.ns)) {
+        return answer;
+    }
+    meter->last = mark;
+    if (!meter->pause(kRateTime)) {
+        return fail(ErrorCode::kGeneric, "interrupted");
+    }
+    return ask_for_sources(line, 0);
+}
+
+double take_rate(RateMeter& meter, const RateMeter::Mark& now) {
+    const RateMeter::Mark before = std::exchange(meter.last, now).value_or(now);
+    return static_cast<double>(now.index - std::min(before.index, now.index)) * 1e9 /
+           static_cast<double>(std::max(now.clock_ns - before.clock_ns, std::int64_t{1}));
+}
+
 }  // namespace
 
 const sequencer::RuleChange* open_hand_over(const VersionStatus& versions) {
@@ -165,14 +189,8 @@ const SourceStatus* OrderStatus::log_holder() const {
     return holder;
 }
 
-CallResult<OrderStatus> view_order(StatusSource& line, bool measures_rate) {
-    FULMAR_TRY(before, ask_for_sources(line, 0));
-    if (measures_rate && !wait_seconds(kRateSeconds)) {
-        return fail(ErrorCode::kGeneric, "interrupted");
-    }
-    FULMAR_TRY(answer, ask_for_sources(line, 0));
-    const std::int64_t elapsed_ns =
-        std::max(answer->get<"clock">() - before->get<"clock">(), std::int64_t{1});
+CallResult<OrderStatus> view_order(StatusSource& line, RateMeter* meter) {
+    FULMAR_TRY(answer, ask_for_first_sources(line, meter));
     OrderStatus status{.member = answer->get<"memberId">(),
         .leader = answer->get<"leaderId">(),
         .is_serving = answer->get<"isServing">() != 0,
@@ -185,8 +203,7 @@ CallResult<OrderStatus> view_order(StatusSource& line, bool measures_rate) {
         .refused = answer->get<"refused">().value_or(0),
         .log_begin = answer->get<"beginPosition">().value_or(0),
         .log_end = answer->get<"endPosition">().value_or(0)};
-    status.rate =
-        static_cast<double>(status.behind(before->get<"index">())) * 1e9 / static_cast<double>(elapsed_ns);
+    status.rate = meter != nullptr ? take_rate(*meter, mark_of(*answer)) : 0;
     take_sources(*answer, status);
     for (std::int32_t next = answer->get<"nextSource">(); next != 0;) {
         FULMAR_TRY(more, ask_for_sources(line, next));

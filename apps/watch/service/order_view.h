@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -96,8 +97,20 @@ struct OrderStatus {
     [[nodiscard]] const SourceStatus* log_holder() const;
 };
 
-/// It takes a quarter of a second if it measures the rate.  errors: the line's, or the cluster is no
-/// sequencer.
-[[nodiscard]] CallResult<OrderStatus> view_order(StatusSource& line, bool measures_rate = true);
+/// A rate comes from two looks at one member. This remembers the last look for the next one.
+struct RateMeter {
+    struct Mark {
+        std::int32_t member = 0;
+        std::uint64_t index = 0;
+        std::int64_t clock_ns = 0;
+    };
+
+    /// It is called if there is no earlier look to compare with. It returns false if it is interrupted.
+    std::function<bool(Duration)> pause;
+    std::optional<Mark> last{};
+};
+
+/// Without a meter the rate is 0.  errors: the line's, or the cluster is no sequencer.
+[[nodiscard]] CallResult<OrderStatus> view_order(StatusSource& line, RateMeter* meter = nullptr);
 
 }  // namespace fulmar::watch

@@ -11,7 +11,8 @@
 
 namespace fulmar::watch {
 
-Result<std::vector<Party>> ask_for_parties(StatusSource& line, const MemberStatus& status, bool is_sequencer) {
+CallResult<std::vector<Party>> ask_for_parties(
+    StatusSource& line, const MemberStatus& status, bool is_sequencer) {
     std::vector<Party> parties;
     const auto add = [&parties](const char* kind, const std::string& name, std::int32_t told) {
         if (const auto placement = layout::Placement::decode(told)) {

@@ -17,7 +17,7 @@ struct Party {
 };
 
 /// It leaves out those that tell nothing, such as programs of older releases.  errors: the line's.
-[[nodiscard]] Result<std::vector<Party>> ask_for_parties(
+[[nodiscard]] CallResult<std::vector<Party>> ask_for_parties(
     StatusSource& line, const MemberStatus& status, bool is_sequencer);
 
 [[nodiscard]] nlohmann::ordered_json parties_json(const std::vector<Party>& parties);

@@ -17,6 +17,9 @@
 
 namespace fulmar::watch {
 
+/// Of the gateways that are gone, a view keeps so many of those that wrote last.
+inline constexpr int kGoneGatewaysShown = 100;
+
 /// All of it comes from one member.
 struct ServiceView {
     health::Verdict verdict{};
@@ -29,8 +32,24 @@ struct ServiceView {
     Latencies latencies{};
     std::optional<std::int32_t> asked{};  ///< the member that got the questions, and may have passed them on
     bool is_leaders = false;
-    std::string note{};  ///< If a member answers that does not lead, this sentence says why.
+    std::string note{};  ///< This sentence says why it is not the leader's view. Silence needs none.
     Duration age{};
 };
+
+/// The member on the reader's machine.
+struct LocalMember {
+    std::int32_t id = 0;
+    std::string dir{};  ///< its driver's
+};
+
+/// Returns the leader's view, or else the own view of the line's member, which has no troubles of
+/// applications and gateways. local: null if the reader is elsewhere. Otherwise a follower passes the
+/// questions on to its leader, and remedies use this directory.
+/// errors: the line's.
+[[nodiscard]] CallResult<ServiceView> view_service(
+    StatusSource& line, RateMeter& rate, const LocalMember* local);
+
+/// text: who does not answer, and what helps.
+[[nodiscard]] health::Verdict verdict_of_silence(const std::string& text);
 
 }  // namespace fulmar::watch

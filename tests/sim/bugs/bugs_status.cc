@@ -2,25 +2,19 @@
 
 #include <algorithm>
 
-#include "apps/fulmar/command.h"
 #include "apps/watch/service/order_troubles.h"
 #include "cluster_member/operators/operator_answers.h"
 #include "health/trouble_list.h"
 #include "sequencer/leader/control/operator_wire.h"
 
-/// The tool waits only to measure a rate.
-bool fulmar::cli::wait_seconds(double /*seconds*/) {
-    return true;
-}
-
 namespace fulmar::sim {
 namespace {
 
-class DirectSource final : public cli::StatusSource {
+class DirectSource final : public watch::StatusSource {
   public:
     explicit DirectSource(ClusterHost& host) : host_(host), answers_(&layer_of(host)) {}
 
-    cli::CallResult<std::vector<std::byte>> ask(const sequencer::StatusQuestion& question) override {
+    watch::CallResult<std::vector<std::byte>> ask(const sequencer::StatusQuestion& question) override {
         const auto bytes = answers_.status(
             host_.member()->operators(), sequencer::encode_question(question), host_.node().clock().now());
         return std::vector(bytes.begin(), bytes.end());
@@ -39,11 +33,11 @@ cluster::Layer& layer_of(ClusterHost& host) {
 
 Result<health::Troubles> read_troubles(ClusterHost& host) {
     DirectSource line(host);
-    FULMAR_TRY(order, cli::view_order(line));
+    FULMAR_TRY(order, watch::view_order(line));
     FULMAR_TRY(member, line.status());
     order.retention.is_active = true;  // The member lists its alarms too.
     health::Troubles troubles =
-        cli::order_troubles(order, health::decode_troubles(member->data<"troubles">()));
+        watch::order_troubles(order, health::decode_troubles(member->data<"troubles">()));
     std::ranges::stable_sort(troubles, std::greater(), &health::Trouble::severity);
     return troubles;
 }

@@ -61,6 +61,13 @@ class Verdict(BookTest):
             return answer[0] == status and words in answer[1]
         await_that(is_so, f'{status} and {words!r} at member {member.id}', 30)
 
+    def await_service(self, member, is_wanted):
+        """Returns the first view on the member's page that `is_wanted` accepts."""
+        def look():
+            view = json.loads(read(f'http://{self.pages[member.id]}/api/service')[1])
+            return view if is_wanted(view) else None
+        return await_that(look, f'the view at member {member.id}', 30)
+
     def test_members_of_a_plain_cluster_fail_one_by_one(self):
         self.serve(3, sequencer={'enabled': False}, services=['kv'])
         self.assertRegex(self.passes('--check'), r'^No problems\n\nmember \d leads, and the cluster can bear 1 failure\n')
@@ -80,6 +87,9 @@ class Verdict(BookTest):
         screen = self.await_line(f'Stopped for AGE: member {self.leader.id} reaches no leader, and {cause}', 1)
         self.assertNotIn('also', screen)
         self.await_probe(self.leader, 503, cause)
+        alone = self.await_service(self.leader, lambda each: each['cluster'] and each['cluster']['leader'] is None)
+        self.assertEqual((alone['view']['note'], alone['verdict']['cause']['name']),
+                         (f'member {self.leader.id} reaches no leader, so this is only what it knows itself', 'no_quorum'))
         for where in (['--dir', self.leader.driver_dir], self.remote):
             top = run([FULMAR, 'top', '--once', *where]).stdout
             self.assertEqual(without_age(top).splitlines()[0], without_age(screen).splitlines()[0])
@@ -103,6 +113,17 @@ class Verdict(BookTest):
         desk = self.gateway('desk', *login)
         self.assertEqual(desk.ask(5), 'position 5')
         self.passes('--wait', '--live', 'book=2')
+        follower = self.followers[0]
+        done = run([FULMAR, 'status', '--wait', '--timeout', 30, '--live', 'book=2', '--dir', follower.driver_dir], 60)
+        self.assertEqual(done.returncode, 0, done.output())
+        view = self.await_service(follower, lambda each: each['view']['is_leaders'])
+        self.assertEqual((view['view']['of'], view['view']['asked']), (self.leader.id, follower.id))
+        self.assertEqual({each['id']: each['address'] for each in view['members']},
+                         {each.id: each.address for each in self.cluster.members})
+        self.assertEqual(sorted(each['name'] for each in view['applications'][0]['replicas']), ['a', 'b'])
+        self.assertEqual([(each['name'], each['state']) for each in view['gateways']], [('desk', 'open')])
+        overview = json.loads(read(f'http://{self.pages[follower.id]}/api/overview')[1])
+        self.assertEqual((overview['service']['view']['asked'], overview['has_messages']), (follower.id, False))
         done = run([FULMAR, 'status', '--live', 'book=3', *self.remote])
         self.assertEqual((done.returncode, done.stderr), (1, "fulmar status: 'book' has 2 of 3 live replicas\n"))
 
@@ -127,6 +148,10 @@ class Verdict(BookTest):
         self.assertTrue(without_age(top).startswith(line), top)
         self.assertRegex(top, r'\nbook +away +0 +2 ')
         self.assertEqual(len(re.findall(r'replica +[ab] +is parked', self.do('status'))), 2)
+        for member in self.cluster.members:
+            view = self.await_service(member, lambda each: each['view']['is_leaders'] and each['applications'][0]['parked'] == 2)
+            self.assertIn(f'`fulmar sequencer skip book {index} --dir {member.driver_dir}`', view['verdict']['cause']['text'])
+            self.assertEqual(view['applications'][0]['problem'], {'number': 0, 'is_consequence': False})
 
         cluster_file = pathlib.Path(self.scratch, 'my cluster.toml')
         write_config(cluster_file, {'name': 'prod', 'credentials-file': 'operator',
