@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <fmt/format.h>
+#include <numeric>
 #include <span>
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -98,6 +99,10 @@ void Table::add(std::vector<std::string> cells, metrics::Severity severity, std:
     rows_.push_back({std::move(cells), severity, cell_text(matter)});
 }
 
+void Table::add_detail(std::string_view text) {
+    rows_.back().detail = cell_text(text);
+}
+
 std::vector<std::size_t> Table::widths(const Screen& screen) const {
     constexpr std::size_t kShortest = 8;
     std::vector<std::size_t> widths(alignment_.size());
@@ -140,6 +145,7 @@ std::vector<std::string> Table::lines_of(
     if (!has_room) {
         add_wrapped(lines, row.matter, screen_width, "    ");
     }
+    add_wrapped(lines, row.detail, screen_width, "    ");
     return lines;
 }
 
@@ -158,6 +164,43 @@ std::vector<std::string> Table::lines(const Screen& screen) const {
             lines.push_back(screen.line(line, i == 0 ? "1" : Screen::style_of(rows_[i].severity)));
         }
     }
+    return lines;
+}
+
+std::vector<std::string> stacked(
+    std::vector<std::string> head, std::vector<Section> sections, const Screen& screen, bool may_close_up) {
+    std::erase_if(sections,
+        [](const Section& each) { return each.lines.empty() && (!each.table || each.table->size() == 0); });
+    const auto rows_of = [&screen](const Section& section, std::size_t height) {
+        return section.table ? section.table->lines({screen.width, height, screen.has_colour})
+                             : std::vector<std::string>();
+    };
+    std::size_t room = screen.height;
+    const auto take = [&room](std::size_t count) { room -= std::min(room, count); };
+    take(head.size());
+    std::vector<std::size_t> heights;
+    for (const Section& section : sections) {
+        take(section.lines.size());
+        heights.push_back(rows_of(section, screen.height).size());
+    }
+    const auto needed = [&heights] {
+        return std::accumulate(heights.begin(), heights.end(), std::size_t{0});
+    };
+    const std::size_t blanks = may_close_up ? room - std::min(room, needed()) : sections.size();
+    take(std::min(blanks, sections.size()));
+    while (needed() > room) {
+        --*std::max_element(heights.rbegin(), heights.rend());
+    }
+    std::vector<std::string> lines = std::move(head);
+    for (std::size_t i = 0; i < sections.size(); ++i) {
+        if (i < blanks) {
+            lines.emplace_back();
+        }
+        const std::vector<std::string> rows = rows_of(sections[i], heights[i]);
+        lines.insert(lines.end(), rows.begin(), rows.end());
+        lines.insert(lines.end(), sections[i].lines.begin(), sections[i].lines.end());
+    }
+    lines.resize(std::min(lines.size(), screen.height));
     return lines;
 }
 

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <limits>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -36,6 +37,8 @@ class Table {
 
     /// Control characters are escaped, so that a client's name cannot command the terminal.
     void add(std::vector<std::string> cells, metrics::Severity severity, std::string_view matter);
+    /// The text stands below the row that was added last.
+    void add_detail(std::string_view text);
     [[nodiscard]] std::size_t size() const { return rows_.size() - 1; }
     /// Returns the titles and as many rows as fit the screen, but at least one. A last line says how many
     /// rows were left out. A matter that does not fit beside its row stands below it.
@@ -46,6 +49,7 @@ class Table {
         std::vector<std::string> cells;
         metrics::Severity severity = metrics::Severity::kNone;
         std::string matter{};
+        std::string detail{};
     };
 
     /// A column that is left out has the width 0.
@@ -53,8 +57,20 @@ class Table {
     [[nodiscard]] std::vector<std::string> lines_of(
         const Row& row, const std::vector<std::size_t>& widths, std::size_t screen_width) const;
 
-    std::string_view alignment_;
+    std::string alignment_;
     std::vector<Row> rows_;
 };
+
+/// A part of a screen. Its lines follow its table, and fit the screen's width already.
+struct Section {
+    std::optional<Table> table{};
+    std::vector<std::string> lines{};
+};
+
+/// Returns the head and the sections that are not empty, with a blank line before each section. On a low
+/// screen the tables share the height, so that their first rows stay in view. If `may_close_up`, the blank
+/// lines give way before any row does.
+[[nodiscard]] std::vector<std::string> stacked(
+    std::vector<std::string> head, std::vector<Section> sections, const Screen& screen, bool may_close_up);
 
 }  // namespace fulmar::cli

@@ -12,9 +12,11 @@
 
 #include "apps/fulmar/command.h"
 #include "apps/fulmar/status/service_screen.h"
+#include "apps/fulmar/status/service_watch.h"
 #include "apps/fulmar/top_screen.h"
 #include "apps/watch/monitor.h"
 #include "apps/watch/service/service_json.h"
+#include "apps/watch/service/service_monitor.h"
 
 namespace fulmar::cli {
 
@@ -69,15 +71,25 @@ class Keyboard {
 };
 
 /// Every line has these keys of a stream, so that a program can read them without looking at its `kind`.
-void print_json_rows(const watch::Overview& overview) {
+void print_json_row(const nlohmann::ordered_json& row) {
+    nlohmann::ordered_json line{{"direction", ""}, {"channel", ""}, {"stream_id", 0}, {"session_id", 0},
+        {"bytes_per_s", 0.0}, {"backlog", 0}, {"losses_per_s", 0.0}};
+    line.update(row);
+    print_json(line);
+}
+
+void print_json_rows(const watch::Overview& overview, const std::optional<watch::ServiceView>& service) {
     const nlohmann::ordered_json all = watch::to_json(overview);
     for (const char* list : watch::kOverviewLists) {
         for (const auto& row : all[list]) {
-            nlohmann::ordered_json line{{"direction", ""}, {"channel", ""}, {"stream_id", 0},
-                {"session_id", 0}, {"bytes_per_s", 0.0}, {"backlog", 0}, {"losses_per_s", 0.0}};
-            line.update(row);
-            print_json(line);
+            print_json_row(row);
         }
+    }
+    if (service) {
+        // Programs that count the rows with a matter would count the verdict's cause twice.
+        nlohmann::ordered_json row{{"kind", "service"}, {"severity", "none"}, {"matter", ""}};
+        row.update(watch::service_json(*service));
+        print_json_row(row);
     }
 }
 
@@ -96,7 +108,7 @@ int paint_until_quit(const TopOptions& options, const Painter& paint) {
     watch_signals();
     const bool is_redrawn = isatty(STDOUT_FILENO) != 0 && !options.once && !options.line->common.json;
     const Keyboard keyboard(is_redrawn);
-    TopView view{.screen = {}, .shows_own_streams = options.all, .takes_keys = keyboard.is_on()};
+    TopView view{.screen = {}, .shows_all = options.all, .takes_keys = keyboard.is_on()};
     for (bool is_first = !options.is_remote();; is_first = false) {
         view.screen = Screen::of_output(is_redrawn);
         if (const Status painted = paint(view, is_first); !painted) {
@@ -109,18 +121,21 @@ int paint_until_quit(const TopOptions& options, const Painter& paint) {
             fmt::print("{}", is_redrawn ? "\n" : "");
             return kExitPass;
         }
-        view.shows_own_streams = view.shows_own_streams != (key == 'a');
+        view.shows_all = view.shows_all != (key == 'a');
     }
 }
 
 int watch_driver(const TopOptions& options) {
     watch::Monitor monitor(options.line->common.dir);
+    watch::ServiceMonitor service_monitor(options.line->common.dir);
     return paint_until_quit(options, [&](const TopView& view, bool is_first) -> Status {
         FULMAR_TRY(overview, monitor.look());
+        const bool needs_service = overview->verdict && (options.line->common.json || !view.shows_all);
+        const auto service = needs_service ? service_monitor.look() : std::nullopt;
         if (!is_first && options.line->common.json) {
-            print_json_rows(*overview);
+            print_json_rows(*overview, service);
         } else if (!is_first) {
-            print_picture(top_lines(*overview, view), view.screen);
+            print_picture(top_lines(*overview, service, view), view.screen);
         }
         return Done{};
     });
@@ -131,10 +146,14 @@ int watch_service(const TopOptions& options, const CLI::App& verb) {
     return paint_until_quit(options, [&](const TopView& view, bool /*is_first*/) -> Status {
         FULMAR_TRY(service, watch.look());
         if (options.line->common.json) {
-            print_json(service_json(service));
+            nlohmann::ordered_json line{{"kind", "service"}};
+            line.update(watch::service_json(service));
+            print_json(line);
             return Done{};
         }
-        std::vector<std::string> lines = service_lines(service, view.screen);
+        Screen above_footer = view.screen;
+        above_footer.height -= view.takes_keys ? std::size_t{1} : 0;
+        std::vector<std::string> lines = service_lines(service, above_footer, ServiceVerb::kTop);
         if (view.takes_keys) {
             lines.push_back(
                 view.screen.line("q quits. With --dir alone, top shows a driver's streams.", "2"));
@@ -152,12 +171,12 @@ Run add_top(CLI::App& app) {
         "top", "show members, applications, gateways, recordings and streams, and the problems of each");
     options->line = add_status_options(*verb);
     verb->add_flag("--once", options->once, "watch for one second, print all rows, and end");
-    verb->add_flag(
-        "--all", options->all, "also show Fulmar's own streams that have no problem; --json always does");
+    verb->add_flag("--all", options->all,
+        "show the driver's own tables and all its streams, instead of the service's view");
     verb->footer(
-        "Press q to quit, and a to show or hide Fulmar's own streams. NO_COLOR=1 switches colours off.\n"
+        "Press q to quit, and a to switch --all on or off. NO_COLOR=1 switches colours off.\n"
         "The backlog is data that is not sent yet, or that the slowest subscriber has not read. The delay is\n"
-        "how long such data has been waiting. The driver of a cluster's leader shows the most.\n"
+        "how long such data has been waiting. A member's driver shows the leader's view first.\n"
         "With --members or a cluster file, and without --all, it shows the screen of `fulmar status` instead.");
     return [options, verb] {
         return options->is_remote() ? watch_service(*options, *verb) : watch_driver(*options);

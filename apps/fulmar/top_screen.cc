@@ -1,11 +1,13 @@
 #include "apps/fulmar/top_screen.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <numeric>
 #include <optional>
+#include <utility>
 
+#include "apps/fulmar/status/service_screen.h"
 #include "base/printable.h"
 #include "base/units.h"
 #include "metrics/counter_fields.h"
@@ -14,8 +16,6 @@ namespace fulmar::cli {
 namespace {
 
 using metrics::Severity;
-
-constexpr std::string_view kFineStyle = "1;32";
 
 std::string size_cell(std::optional<std::int64_t> bytes) {
     return bytes ? base::size_text(*bytes) : "-";
@@ -200,10 +200,102 @@ Table table_of(const std::vector<metrics::StreamRow>& rows, bool shows_own) {
     return table;
 }
 
+/// Lists the troubles that the member's counters show and the verdict does not, such as notices.
+Table further_troubles_of(const watch::Overview& overview) {
+    Table table("~", {"this member also sees"});
+    const auto add = [&table](const std::string& name, const auto& row) {
+        if (!row.troubles.empty()) {
+            table.add({name}, row.severity, row.matter);
+        }
+    };
+    for (const auto& row : overview.clusters) {
+        add("the cluster", row);
+    }
+    for (const auto& row : overview.members) {
+        add("member " + number_cell(row.member), row);
+    }
+    for (const auto& row : overview.sources) {
+        add(row.name, row);
+    }
+    return table;
+}
+
+/// Says what only the counters of the member on this driver tell.
+std::string own_member_line(const std::vector<metrics::MemberRow>& rows) {
+    const auto own = std::ranges::find_if(rows, &metrics::MemberRow::is_local);
+    if (own == rows.end()) {
+        return "";
+    }
+    std::optional<std::int64_t> difference_ns;
+    for (const auto& row : rows) {
+        if (row.clock_difference) {
+            difference_ns = std::max(difference_ns.value_or(0), std::abs(row.clock_difference->ns));
+        }
+    }
+    return fmt::format("member {} (here): {}{}{}", number_cell(own->member),
+        own->disk_free ? size_cell(own->disk_free) + " of disk free, " : "",
+        own->snapshot_age ? "snapshot " + base::duration_text(*own->snapshot_age) + " old" : "no snapshot",
+        difference_ns ? ", clocks within " + base::duration_text(nanoseconds(*difference_ns)) : "");
+}
+
+/// Replaces the troubles that the head names or explains by a pointer to it. The head has the cause, and the
+/// first `others_shown` of the other troubles. A row that only follows one of them loses its colour.
+template <class Row>
+void point_to_head(
+    Row& row, const health::Verdict& verdict, std::size_t others_shown, const std::string& dir) {
+    std::vector<std::string> words;
+    row.severity = Severity::kNone;
+    for (health::Trouble& trouble : std::exchange(row.troubles, {})) {
+        const auto root = watch::root_in_row(verdict, trouble, row);
+        if (!root || *root > others_shown) {
+            words.push_back(words_for(trouble, {.dir = dir, .row = Row::kAbout}).text);
+            row.severity = std::max(row.severity, trouble.severity());
+            row.troubles.push_back(std::move(trouble));
+            continue;
+        }
+        if (std::ranges::count(words, pointer_to(*root)) == 0) {
+            words.push_back(pointer_to(*root));
+        }
+        if (trouble.kind == (*root == 0 ? verdict.cause->trouble : verdict.others[*root - 1]).kind) {
+            row.severity = std::max(row.severity, trouble.severity());
+        }
+    }
+    row.matter = fmt::format("{}", fmt::join(words, "; "));
+}
+
+void show_causes_once(watch::Overview& overview, const health::Verdict& verdict, std::size_t others_shown) {
+    const auto point_rows = [&](auto& rows) {
+        for (auto& row : rows) {
+            point_to_head(row, verdict, others_shown, overview.dir);
+        }
+    };
+    [&](auto&... lists) { (point_rows(lists), ...); }(overview.clusters, overview.members, overview.sources,
+        overview.applications, overview.archives, overview.recordings, overview.ports, overview.paths,
+        overview.links);
+    for (metrics::StreamRow& row : overview.streams) {
+        if (watch::follows_cause(verdict, row)) {
+            row.severity = Severity::kNone;
+            row.matter = pointer_to(0);
+        }
+    }
+}
+
+/// Beside the leader's view, a follower's counters add nothing about the cluster and the others.
+void drop_followers_guesses(watch::Overview& overview) {
+    overview.clusters.clear();
+    overview.sources.clear();
+    for (metrics::MemberRow& row : overview.members) {
+        if (!row.is_local) {
+            row.troubles.clear();
+        }
+    }
+}
+
 /// Without a cause in the service, it counts the problems of the driver's processes and streams.
-std::vector<std::string> head_of(const watch::Overview& overview, const Screen& screen) {
+std::vector<std::string> head_of(
+    const watch::Overview& overview, const health::Reader& reader, const Screen& screen) {
     if (overview.verdict && overview.verdict->cause) {
-        return verdict_lines(*overview.verdict, {.dir = overview.dir}, screen);
+        return verdict_lines(*overview.verdict, reader, screen);
     }
     std::size_t problems = 0;
     Severity worst = Severity::kNone;
@@ -221,58 +313,63 @@ std::vector<std::string> head_of(const watch::Overview& overview, const Screen& 
         problems == 0 ? kFineStyle : Screen::style_of(worst))};
 }
 
-/// Gives each table the height that it needs, as far as an equal share of what smaller tables leave allows.
-std::vector<std::size_t> heights_of(
-    const std::vector<Table>& tables, const Screen& screen, std::size_t room) {
-    std::vector<std::size_t> heights;
-    heights.reserve(tables.size());
-    for (const Table& table : tables) {
-        heights.push_back(table.lines(screen).size());
+std::string footer_of(
+    const watch::Overview& overview, std::size_t hidden, bool has_service, bool takes_keys) {
+    std::string footer = overview.streams.empty() ? "No client publishes or subscribes yet. " : "";
+    const char* const how = takes_keys ? "a" : "--all";
+    if (has_service) {
+        footer += fmt::format("{} shows this driver's own tables and all its streams. ", how);
+    } else if (hidden > 0) {
+        footer += fmt::format("{} of Fulmar's own streams are hidden; {} shows them. ", hidden, how);
     }
-    while (std::accumulate(heights.begin(), heights.end(), std::size_t{0}) > room) {
-        --*std::max_element(heights.rbegin(), heights.rend());
-    }
-    return heights;
+    footer += takes_keys ? "q quits. " : "";
+    return footer.substr(0, footer.size() - 1);
 }
 
 }  // namespace
 
-std::vector<std::string> verdict_lines(
-    const health::Verdict& verdict, const health::Reader& reader, const Screen& screen) {
-    return screen.wrapped(line_of(verdict, reader),
-        !verdict.cause ? kFineStyle
-                       : Screen::style_of(verdict.is_stopped() ? Severity::kCritical : Severity::kWarning));
-}
-
-std::vector<std::string> top_lines(const watch::Overview& overview, const TopView& view) {
-    const Screen& screen = view.screen;
-    std::vector tables{table_of(overview.clusters), table_of(overview.members),
-        applications_of(overview.sources), canaries_of(overview.sources), gateways_of(overview.sources),
-        table_of(overview.applications), table_of(overview.archives), table_of(overview.recordings),
-        table_of(overview.ports), table_of(overview.paths), table_of(overview.links),
-        table_of(overview.streams, view.shows_own_streams)};
-    const std::size_t folded = overview.streams.size() - tables.back().size();
-    std::erase_if(tables, [](const Table& table) { return table.size() == 0; });
-
-    std::string footer = overview.streams.empty() ? "No client publishes or subscribes yet. " : "";
-    if (folded > 0) {
-        footer += fmt::format("{} of Fulmar's own streams are hidden; {} shows them. ", folded,
-            view.takes_keys ? "a" : "--all");
+std::vector<std::string> top_lines(
+    watch::Overview overview, const std::optional<watch::ServiceView>& service, const TopView& view) {
+    // The footer has the last line.
+    const Screen screen{
+        view.screen.width, std::max(view.screen.height, std::size_t{2}) - 1, view.screen.has_colour};
+    // A service's view is of one cluster.
+    const bool has_service = service && service->member && !view.shows_all && overview.clusters.size() == 1;
+    if (has_service) {
+        overview.verdict = service->verdict;
+        if (service->is_leaders && !overview.clusters.front().is_leaders_view) {
+            drop_followers_guesses(overview);
+        }
     }
-    footer += view.takes_keys ? "q quits. " : "";
-
-    // The verdict, the footer and a blank line before each table take their part of the height.
-    std::vector<std::string> lines = head_of(overview, screen);
-    const auto heights =
-        heights_of(tables, screen, screen.height - std::min(screen.height, lines.size() + tables.size() + 1));
-    for (std::size_t i = 0; i < tables.size(); ++i) {
-        const auto of_table = tables[i].lines({screen.width, heights[i], screen.has_colour});
-        lines.emplace_back();
-        lines.insert(lines.end(), of_table.begin(), of_table.end());
+    if (overview.verdict && overview.verdict->cause && !view.shows_all) {
+        show_causes_once(overview, *overview.verdict, has_service ? overview.verdict->others.size() : 0);
     }
-    lines.resize(std::min(lines.size(), std::max(screen.height, std::size_t{2}) - 1));
+    std::vector<std::string> head =
+        head_of(overview, has_service ? service->reader : health::Reader{.dir = overview.dir}, screen);
+    std::vector<Section> sections;
+    if (has_service) {
+        const std::vector<std::string> remarks = lines_after_verdict(*service, screen);
+        head.insert(head.end(), remarks.begin(), remarks.end());
+        sections = service_sections(*service, screen, ServiceVerb::kTop);
+        sections.push_back({.lines = screen.wrapped(own_member_line(overview.members))});
+        sections.push_back({further_troubles_of(overview)});
+        sections.push_back({canaries_of(overview.sources)});
+    } else {
+        sections = {{table_of(overview.clusters)}, {table_of(overview.members)},
+            {applications_of(overview.sources)}, {canaries_of(overview.sources)},
+            {gateways_of(overview.sources)}};
+    }
+    const Table streams = table_of(overview.streams, view.shows_all);
+    for (const Table& table :
+        {table_of(overview.applications), table_of(overview.archives), table_of(overview.recordings),
+            table_of(overview.ports), table_of(overview.paths), table_of(overview.links), streams}) {
+        sections.push_back({table});
+    }
+    std::vector<std::string> lines = stacked(std::move(head), std::move(sections), screen, has_service);
+    const std::string footer =
+        footer_of(overview, overview.streams.size() - streams.size(), has_service, view.takes_keys);
     if (!footer.empty()) {
-        lines.push_back(screen.line(footer.erase(footer.size() - 1), "2"));
+        lines.push_back(screen.line(footer, "2"));
     }
     return lines;
 }

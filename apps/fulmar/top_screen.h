@@ -1,27 +1,27 @@
-/// Makes the text that `fulmar top` shows: a verdict, then the service, and then the streams.
+/// Makes the text that `fulmar top` shows: a verdict, then the service, and then the driver's own rows.
 /// threads: pure functions.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "apps/fulmar/table.h"
 #include "apps/watch/overview.h"
+#include "apps/watch/service/service_view.h"
 
 namespace fulmar::cli {
 
 struct TopView {
     Screen screen;
-    bool shows_own_streams = false;  ///< Otherwise only those of them that have a trouble are shown.
+    /// Shows the driver's own tables instead of the service's view, with every stream and every row's own
+    /// words.
+    bool shows_all = false;
     bool takes_keys = false;
 };
 
-/// Returns the verdict's line in its colour, broken to the screen's width.
-[[nodiscard]] std::vector<std::string> verdict_lines(
-    const health::Verdict& verdict, const health::Reader& reader, const Screen& screen);
-
-/// On a low screen the tables share the height, so that their first rows, which are the urgent ones, stay in
-/// view.
-[[nodiscard]] std::vector<std::string> top_lines(const watch::Overview& overview, const TopView& view);
+/// Without `service`, the tables of the cluster, its members and its sources come from the driver's counters.
+[[nodiscard]] std::vector<std::string> top_lines(
+    watch::Overview overview, const std::optional<watch::ServiceView>& service, const TopView& view);
 
 }  // namespace fulmar::cli

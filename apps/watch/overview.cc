@@ -1,6 +1,8 @@
 #include "apps/watch/overview.h"
 
+#include <algorithm>
 #include <array>
+#include <initializer_list>
 #include <nlohmann/json.hpp>
 
 #include "base/units.h"
@@ -92,20 +94,78 @@ ordered_json fields_of(const metrics::LinkRow& row) {
 }
 
 template <class Row>
-ordered_json list_of(const std::vector<Row>& rows, const std::string& dir) {
+ordered_json list_of(const std::vector<Row>& rows, const Overview& overview) {
     ordered_json list = ordered_json::array();
     for (const Row& row : rows) {
         ordered_json& fields = list.emplace_back(fields_of(row));
         fields["severity"] = to_string(row.severity);
         fields["matter"] = row.matter;
+        fields["follows_cause"] = overview.verdict && follows_cause(*overview.verdict, row);
         if constexpr (requires { row.troubles; }) {
-            fields["troubles"] = to_json(row.troubles, {.dir = dir, .row = Row::kAbout});
+            fields["troubles"] = to_json(row.troubles, {.dir = overview.dir, .row = Row::kAbout});
         }
     }
     return list;
 }
 
+bool has_kind_among(const health::Trouble& trouble, std::initializer_list<health::Kind> kinds) {
+    return std::ranges::count(kinds, trouble.kind) > 0;
+}
+
+bool is_same_trouble(const health::Trouble& one, const health::Trouble& other) {
+    return one.kind == other.kind && one.subject == other.subject;
+}
+
+/// The verdict may never have seen the trouble, since only a driver's counters show some.
+bool is_explained_by(const health::Cause& cause, const health::Trouble& trouble, std::string_view row_name) {
+    using enum health::Kind;
+    const bool is_of_application = row_of(cause.trouble.kind).about == health::About::kApplication;
+    if (has_kind_among(trouble, {kInputsRefused, kInputsHeld, kGatewayHeld, kGatewayRefused, kWriterStuck})) {
+        return cause.stops;
+    }
+    if (has_kind_among(trouble, {kReaderBehind, kReaderStopped})) {
+        return cause.stops && is_of_application && row_name.starts_with(cause.trouble.subject + "/");
+    }
+    // A follower knows only that an application is away, and its leader knows why.
+    if (trouble.kind == kAway && cause.stops && is_of_application &&
+        trouble.subject == cause.trouble.subject) {
+        return true;
+    }
+    const health::Verdict of_both = verdict_of({trouble}, cause);
+    return trouble.severity() >= health::Severity::kWarning && of_both.others.empty() && of_both.cause &&
+           is_same_trouble(of_both.cause->trouble, cause.trouble);
+}
+
 }  // namespace
+
+std::optional<std::size_t> root_of(
+    const health::Verdict& verdict, const health::Trouble& trouble, std::string_view row_name) {
+    if (!verdict.cause) {
+        return std::nullopt;
+    }
+    if (is_same_trouble(verdict.cause->trouble, trouble)) {
+        return 0;
+    }
+    for (std::size_t i = 0; i < verdict.others.size(); ++i) {
+        if (is_same_trouble(verdict.others[i], trouble)) {
+            return i + 1;
+        }
+    }
+    for (const health::Consequence& each : verdict.consequences) {
+        if (is_same_trouble(each.trouble, trouble)) {
+            return each.root;
+        }
+    }
+    return is_explained_by(*verdict.cause, trouble, row_name) ? std::optional<std::size_t>(0) : std::nullopt;
+}
+
+bool follows_cause(const health::Verdict& verdict, const metrics::StreamRow& row) {
+    using enum health::Kind;
+    return verdict.cause && !row.purpose.empty() && row.severity >= health::Severity::kWarning &&
+           (verdict.cause->stops || has_kind_among(verdict.cause->trouble,
+                                        {kUnreachable, kMemberRefused, kCatchingUp, kMemberBehind,
+                                            kReplicaParked, kHangs, kLossyPath}));
+}
 
 ordered_json to_json(const health::Troubles& troubles, const health::Reader& reader) {
     ordered_json list = ordered_json::array();
@@ -139,15 +199,12 @@ ordered_json to_json(const Overview& overview) {
         {"verdict", overview.verdict ? to_json(*overview.verdict,
                                            {.dir = overview.dir, .where = " on this member's machine"})
                                      : ordered_json()},
-        {"clusters", list_of(overview.clusters, overview.dir)},
-        {"sources", list_of(overview.sources, overview.dir)},
-        {"archives", list_of(overview.archives, overview.dir)},
-        {"members", list_of(overview.members, overview.dir)},
-        {"recordings", list_of(overview.recordings, overview.dir)},
-        {"applications", list_of(overview.applications, overview.dir)},
-        {"ports", list_of(overview.ports, overview.dir)}, {"paths", list_of(overview.paths, overview.dir)},
-        {"links", list_of(overview.links, overview.dir)},
-        {"streams", list_of(overview.streams, overview.dir)}};
+        {"clusters", list_of(overview.clusters, overview)}, {"sources", list_of(overview.sources, overview)},
+        {"archives", list_of(overview.archives, overview)}, {"members", list_of(overview.members, overview)},
+        {"recordings", list_of(overview.recordings, overview)},
+        {"applications", list_of(overview.applications, overview)},
+        {"ports", list_of(overview.ports, overview)}, {"paths", list_of(overview.paths, overview)},
+        {"links", list_of(overview.links, overview)}, {"streams", list_of(overview.streams, overview)}};
 }
 
 }  // namespace fulmar::watch

@@ -2,10 +2,13 @@
 /// threads: any.
 #pragma once
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "health/verdict.h"
@@ -51,6 +54,31 @@ struct Overview {
             clusters, members, sources, applications, archives, recordings, ports, paths, links);
     }
 };
+
+/// Says which of the verdict's troubles is this one, or explains it: 0 for the cause, and N for
+/// `others[N - 1]`. `row_name` is the name of the row that has the trouble, if it has a name.
+[[nodiscard]] std::optional<std::size_t> root_of(
+    const health::Verdict& verdict, const health::Trouble& trouble, std::string_view row_name);
+
+template <class Row>
+[[nodiscard]] std::optional<std::size_t> root_in_row(
+    const health::Verdict& verdict, const health::Trouble& trouble, const Row& row) {
+    if constexpr (requires { row.name; }) {
+        return root_of(verdict, trouble, row.name);
+    } else {
+        return root_of(verdict, trouble, "");
+    }
+}
+
+/// Whether the row has troubles, and the verdict's cause is or explains each of them.
+template <class Row>
+[[nodiscard]] bool follows_cause(const health::Verdict& verdict, const Row& row) {
+    return !row.troubles.empty() && std::ranges::all_of(row.troubles, [&](const health::Trouble& each) {
+        return root_in_row(verdict, each, row) == std::size_t{0};
+    });
+}
+/// Only Fulmar's own streams follow a cause.
+[[nodiscard]] bool follows_cause(const health::Verdict& verdict, const metrics::StreamRow& row);
 
 /// The keys of an overview's JSON that hold a list of rows.
 inline constexpr const char* kOverviewLists[] = {"streams", "members", "recordings", "applications",

@@ -70,9 +70,12 @@ std::map<std::string, unsigned> parts_by_client(const Look& look) {
 void name_own_streams(std::vector<StreamRow>& rows, const Look& look) {
     const auto parts = parts_by_client(look);
     for (StreamRow& row : rows) {
+        // Tools such as `fulmar top` itself ask the member on these streams.
+        const bool is_of_tools =
+            row.channel.starts_with("aeron:ipc") && (row.stream == 7110 || row.stream == 7111);
         const auto belongs_to = [&](unsigned wanted) {
             // An image lingers without readers for some seconds after its sender has gone.
-            if (row.clients.empty()) {
+            if (row.clients.empty() || is_of_tools) {
                 return std::ranges::any_of(
                     parts, [wanted](const auto& part) { return (part.second & wanted) != 0; });
             }

@@ -33,7 +33,7 @@ class Operator:
         browser.open(f'http://{daemon.http}/')
 
     def top(self):
-        done = run([FULMAR, 'top', '--once', '--dir', self.daemon.driver_dir])
+        done = run([FULMAR, 'top', '--once', '--all', '--dir', self.daemon.driver_dir])
         return done.stdout + done.stderr
 
     def page(self):

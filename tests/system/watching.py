@@ -114,7 +114,7 @@ class Watching(SequencerTest):
         self.await_text('#troubles p.warning', 'At risk for', f'member {slow.id} cannot be reached: start it')
         self.await_text('#members tbody tr', 'it is behind the committed log by')
         self.browser.screenshot('cluster')
-        self.assertRegex(run([FULMAR, 'top', '--dir', self.leader.driver_dir, '--once']).stdout,
+        self.assertRegex(run([FULMAR, 'top', '--dir', self.leader.driver_dir, '--once', '--all']).stdout,
                          rf'(?m)^{slow.id} .*it is behind the committed log by [\d.]+ \w?B$')
         await_that(lambda: [row['member_id'] for row in json.loads(read(f'{self.address}api/members')[1]) if row['matter']]
                    == [slow.id], 'only the slow member has a trouble')

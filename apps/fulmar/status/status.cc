@@ -10,6 +10,7 @@
 #include "apps/fulmar/cluster_option.h"
 #include "apps/fulmar/site/secure_status.h"
 #include "apps/fulmar/status/service_screen.h"
+#include "apps/fulmar/status/service_watch.h"
 #include "apps/fulmar/status/verbs.h"
 #include "apps/watch/driver_view.h"
 #include "apps/watch/service/service_json.h"
@@ -147,8 +148,9 @@ int show_status(const StatusFlags& flags, const CLI::App& verb) {
         print_json(all);
     } else {
         // The terminal breaks long lines itself, so that a command can be copied whole.
-        fmt::print("{}\n",
-            fmt::join(service_lines(*view, {.has_colour = Screen::of_output(false).has_colour}), "\n"));
+        fmt::print("{}\n", fmt::join(service_lines(*view, {.has_colour = Screen::of_output(false).has_colour},
+                                         ServiceVerb::kStatus),
+                               "\n"));
         (void)std::fflush(stdout);
     }
     const bool checks = flags.checks || flags.waits || flags.wants_whole || !flags.live.empty();

@@ -86,12 +86,12 @@ nlohmann::ordered_json zones_json(const std::vector<ZoneStatus>& zones) {
     return list;
 }
 
-std::string zone_line(const ZoneStatus& zone) {
+std::string zone_line(const ZoneStatus& zone, bool tells_lack) {
     return fmt::format("zone {} (member{} {}; {}{}): {}, and is {}", zone.name,
         zone.members.size() == 1 ? "" : "s", fmt::join(zone.members, ", "),
         base::count_text(zone.voters.size(), "voter"),
         zone.round_trip ? "; round trip " + base::duration_text(*zone.round_trip) : "", zone_lag_text(zone),
-        zone.lack.empty() ? "ready" : "not ready, because " + zone.lack);
+        zone.lack.empty() ? "ready" : "not ready" + (tells_lack ? ", because " + zone.lack : ""));
 }
 
 }  // namespace fulmar::watch

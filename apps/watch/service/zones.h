@@ -46,6 +46,6 @@ struct Zones {
 [[nodiscard]] std::vector<ZoneStatus> zones_to_show(StatusSource& line, const MemberStatus& status);
 
 [[nodiscard]] nlohmann::ordered_json zones_json(const std::vector<ZoneStatus>& zones);
-[[nodiscard]] std::string zone_line(const ZoneStatus& zone);
+[[nodiscard]] std::string zone_line(const ZoneStatus& zone, bool tells_lack = true);
 
 }  // namespace fulmar::watch

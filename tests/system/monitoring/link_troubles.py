@@ -1,6 +1,7 @@
 """Each trouble of sealed links appears at real drivers, is named to an operator on another machine, and ends."""
 import json
 import pathlib
+import re
 import socket
 
 from harness import FULMAR, SystemTest, await_that, json_lines, main, run
@@ -92,7 +93,7 @@ class LinkTroubles(SystemTest):
         for member in members:
             self.restart(member, 'send')
         self.await_troubles(*(('links_not_required', member) for member in members), words='each with `secure` at require')
-        self.assertRegex(self.status().stdout, r'\nlinks are not protected.*\n\nmember .* secure\n.* send\n')
+        self.assertRegex(self.status().stdout, r'\nlinks are not protected.*\n\nmember .* secure\n.* send\b')
 
     def test_certificates_strangers_and_refusals(self):
         members = self.cluster.members
@@ -100,6 +101,7 @@ class LinkTroubles(SystemTest):
             self.restart(member, 'require')
         self.await_troubles()
         self.assertIn('\nlinks are sealed\n', self.status().stdout)
+        await_that(lambda: re.search(r'members 0, 1, 2 are valid until \d{4}-\d\d-\d\d\n', self.status().stdout), 'a date', 30)
         leader = self.cluster.leader()
         follower, other = (member for member in members if member is not leader)
         folder = self.folders[follower]

@@ -60,7 +60,7 @@ class ServiceView(SequencerTest):
         with contextlib.closing(Terminal(self.leader.driver_dir)) as top:
             well = top.picture_with('running')
             self.assertTrue(well.startswith('\033[1;32mNo problems'), well)
-            self.assertNotIn('sequencer feed', well)
+            self.assertNotRegex(well, 'sequencer feed|7110|7111')
             self.assert_fits(well)
             replica.stop()
             troubled = top.picture_with("gateways' messages are refused")
@@ -72,7 +72,7 @@ class ServiceView(SequencerTest):
             self.assertEqual(top.child.wait(limit(10)), 0)
             self.assertEqual(termios.tcgetattr(top.terminal), top.settings)
         with contextlib.closing(Terminal(self.leader.driver_dir, NO_COLOR='1')) as top:
-            self.assertNotRegex(top.picture_with('it has no live replica'), STYLE)
+            self.assertNotRegex(top.picture_with("'counter' has no live replica"), STYLE)
 
         text = run([FULMAR, 'metrics', '--dir', self.leader.driver_dir]).stdout
         metrics, member = samples(text), 'cluster="0",member="0"'
@@ -84,6 +84,31 @@ class ServiceView(SequencerTest):
             judged = subprocess.run(['promtool', 'check', 'metrics'], input=text, capture_output=True, text=True, check=False)
             self.assertEqual((judged.returncode, judged.stderr), (0, ''))
 
+    def test_a_follower_shows_the_leaders_view_on_a_small_terminal(self):
+        self.members(3, idle='sleep')
+        self.peer('count', '--replica', 'east').await_line('live at index', 30)
+        self.peer('ask', '--count', 0, '--window', 1).await_line('open', 30)
+        follower = next(member for member in self.cluster.members if member is not self.leader)
+        with contextlib.closing(Terminal(follower.driver_dir, NO_COLOR='1')) as top:
+            picture = top.picture_with('answer commit')
+        self.assert_fits(picture)
+        text = ' '.join(picture.split())
+        self.assertRegex(text, rf"member {self.leader.id} leads, .* 1 gateway; this is the leader's view, [\d.]+ s old")
+        self.assertRegex(text, r'counter running 1 .* replicas: east \(version \d+\)')
+        for part in ('total', 'request commit', 'handling', 'answer commit'):
+            self.assertRegex(text, rf'counter {part}( [\d.]+ [num]?s){{4}} [1-9]')
+        self.assertIn("the network and gateways' queues are not included", text)
+        self.assertRegex(text, rf'member {follower.id} \(here\): [\d.]+ \w?B of disk free')
+        self.assertNotIn('unknown', text)
+
+        rows = json_lines(run([FULMAR, 'top', '--once', '--json', '--dir', follower.driver_dir]).stdout)
+        [service] = (row for row in rows if row['kind'] == 'service')
+        self.assertEqual((service['view']['of'], service['view']['asked']), (self.leader.id, follower.id))
+        self.assertEqual([row['member_id'] for row in rows if row['kind'] == 'member'], [0, 1, 2])
+        status = run([FULMAR, 'status', '--dir', follower.driver_dir]).stdout
+        self.assertIn(f'\nthis is the view of the leader, member {self.leader.id}\n', status)
+        self.assertIn('\n    replicas: east (version ', status)
+
     def test_the_leader_shows_a_stuck_replica_and_keeps_waiting_for_it(self):
         self.members(1, idle='sleep')
         replica = self.peer('count', '--replica', 'east')
@@ -92,7 +117,7 @@ class ServiceView(SequencerTest):
         replica.child.send_signal(signal.SIGSTOP)
         gateway = self.peer('ask', '--name', 'waiting', '--count', 3)
         await_that(lambda: "'counter' has stopped handling messages" in self.status(), 'the status says so')
-        self.assertIn('it has stopped handling messages', run([FULMAR, 'top', '--once', '--dir', self.leader.driver_dir]).stdout)
+        self.assertIn('has stopped handling messages', run([FULMAR, 'top', '--once', '--dir', self.leader.driver_dir]).stdout)
         metrics = samples(run([FULMAR, 'metrics', '--dir', self.leader.driver_dir]).stdout)
         labels = '{cluster="0",member="0",name="counter",state="stalled"}'
         self.assertEqual(metrics['fulmar_sequencer_application_state', labels], 1)
@@ -125,7 +150,7 @@ class ServiceView(SequencerTest):
     def assert_shown(self, words, metric):
         """The leader's `top` has the words, and its metric is 1."""
         where = ['--dir', self.leader.driver_dir]
-        await_that(lambda: words in ' '.join(run([FULMAR, 'top', '--once', *where]).stdout.split()), words, 30)
+        await_that(lambda: words in ' '.join(run([FULMAR, 'top', '--once', '--all', *where]).stdout.split()), words, 30)
         self.assertEqual(samples(run([FULMAR, 'metrics', *where]).stdout)[metric, '{cluster="0",member="0"}'], 1)
 
     def test_a_leader_that_hears_its_clients_no_more_says_so(self):

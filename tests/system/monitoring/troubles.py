@@ -49,7 +49,7 @@ class Troubles(SequencerTest):
         address = self.start([FULMAR, 'metrics', '--dir', directory, '--http', '0']).await_line('http://').split(' ')[0]
         shown = self.await_all(lambda: top(directory), [row for row in TABLE if row['name'] != 'silent'])
         told = self.await_all(lambda: status(directory), [row for row in TABLE if row['in_status']])
-        for verb, troubles in ((['top', '--once'], shown), (['cluster', 'status'], told)):
+        for verb, troubles in ((['top', '--once', '--all'], shown), (['cluster', 'status'], told)):
             text = run([FULMAR, *verb, '--dir', directory]).stdout
             self.assertEqual([name for name, each in troubles.items() if each['text'] not in text], [], text)
             self.assertNotRegex(text, r'\[\[|\]\]|[{}]')
@@ -171,7 +171,9 @@ class Troubles(SequencerTest):
         next(member for member in self.cluster.members if member is not self.leader).process.stop()
         words = [FULMAR, 'top', '--dir', self.leader.driver_dir, '--once']
         await_that(lambda: re.match(r'Stopped for .*: the cluster is suspended: .*\n(.*\n)+.*it is suspended.*; the next failure',
-                                    run(words).stdout), 'the cause, and two troubles in one row', 30)
+                                    run([*words, '--all']).stdout), 'the cause, and two troubles in one row', 30)
+        await_that(lambda: re.match(r'Stopped .*\nalso: member (\d) cannot be reached.* \[1\]\n(.*\n)+\1 .*see \[1\]\n',
+                                    run(words).stdout), 'a row that points to the other trouble', 30)
 
     def test_a_follower_knows_what_becomes_of_inputs(self):
         self.members(3, sequencer={'enabled': True, 'away-max': '200ms'})

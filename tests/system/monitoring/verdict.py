@@ -96,6 +96,8 @@ class Verdict(BookTest):
         verdict = json.loads(self.passes('--json'))['verdict']
         self.assertEqual((verdict['state'], verdict['cause']['name']), ('stopped', 'no_quorum'))
         self.assertGreater(verdict['cause']['age_s'], 1)
+        await_that(lambda: self.passes().splitlines()[1] == json.loads(self.passes('--json'))['view']['note'],
+                   'the note below the verdict', 30)
 
         self.leader.kill()
         done = run([FULMAR, 'status', '--wait', '--timeout', '500ms', *self.remote])
@@ -146,7 +148,11 @@ class Verdict(BookTest):
         self.assertNotIn('also', screen)
         top = run([FULMAR, 'top', '--once', '--dir', self.leader.driver_dir]).stdout
         self.assertTrue(without_age(top).startswith(line), top)
-        self.assertRegex(top, r'\nbook +away +0 +2 ')
+        self.assertRegex(top, r'\nbook +away +0 +2 .*see above\n +replicas: [ab], [ab] \(parked, ')
+        self.assertEqual((top.count('throws at index'), top.count('no live replica')), (1, 0), top)
+        rows = json_lines(run([FULMAR, 'top', '--once', '--json', '--dir', self.leader.driver_dir]).stdout)
+        self.assertEqual([row['follows_cause'] for row in rows if row.get('name') == 'book'], [True])
+        self.assertEqual([row['follows_cause'] for row in rows if row['kind'] == 'member'], [False] * 3)
         self.assertEqual(len(re.findall(r'replica +[ab] +is parked', self.do('status'))), 2)
         for member in self.cluster.members:
             view = self.await_service(member, lambda each: each['view']['is_leaders'] and each['applications'][0]['parked'] == 2)

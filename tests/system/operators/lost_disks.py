@@ -90,7 +90,7 @@ class LostDisks(ClusterTest):
         self.start_sound_cluster()
         for member in MEMBERS:
             self.await_trouble(member, 'disk_low', 2)
-        self.assertIn('its disk is nearly full', run([FULMAR, 'top', '--once', '--dir', f'{self.scratch}/driver0']).stdout)
+        self.assertIn("2's disk is nearly full", run([FULMAR, 'top', '--once', '--dir', f'{self.scratch}/driver0']).stdout)
 
     def test_the_status_shows_a_member_that_is_behind(self):
         leader, member, _ = self.start_sound_cluster()
