@@ -4,7 +4,11 @@
 #include <cctype>
 #include <ctime>
 #include <iomanip>
+#include <optional>
 #include <sstream>
+#include <utility>
+
+#include "base/hex.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -27,15 +31,31 @@ bool is_keyword(std::string_view text, std::string_view lower_case) {
         [](char one, char other) { return std::tolower(static_cast<unsigned char>(one)) == other; });
 }
 
-/// Returns the path of a target such as `/metrics?a` or `http://host/metrics`.
+/// Returns the path of a target such as `/metrics` or `http://host/metrics`.
 std::string_view path_of(std::string_view target) {
-    target = take_until(target, '?');
     const std::size_t scheme = target.find("://");
     if (target.starts_with('/') || scheme == std::string_view::npos) {
         return target;
     }
     const std::size_t path = target.find('/', scheme + 3);
     return path == std::string_view::npos ? "/" : target.substr(path);
+}
+
+/// Returns nothing if a percent sign lacks its two digits.
+std::optional<std::string> form_decoded(std::string_view text) {
+    std::string out;
+    for (std::size_t at = 0; at < text.size(); ++at) {
+        if (text[at] != '%') {
+            out += text[at] == '+' ? ' ' : text[at];
+            continue;
+        }
+        at += 2;
+        if (at >= text.size() || base::hex_value(text[at - 1]) < 0 || base::hex_value(text[at]) < 0) {
+            return std::nullopt;
+        }
+        out += static_cast<char>(base::hex_value(text[at - 1]) * 16 + base::hex_value(text[at]));
+    }
+    return out;
 }
 
 /// A program's locale must not change the names of days and months.
@@ -53,6 +73,7 @@ std::string_view reason_phrase(int status) {
         case 200: return "OK";
         case 400: return "Bad Request";
         case 401: return "Unauthorized";
+        case 403: return "Forbidden";
         case 404: return "Not Found";
         case 405: return "Method Not Allowed";
         case 431: return "Request Header Fields Too Large";
@@ -75,7 +96,8 @@ Result<HttpRequest> parse_request(std::string_view text) {
     }
     HttpRequest request;
     request.method = take_until(line, ' ');
-    request.path = path_of(take_until(line, ' '));
+    request.query = take_until(line, ' ');
+    request.path = path_of(take_until(request.query, '?'));
     if (request.path.empty() || !line.starts_with("HTTP/1.")) {
         return fail(ErrorCode::kGeneric, "This is not an HTTP/1 request.");
     }
@@ -87,7 +109,10 @@ Result<HttpRequest> parse_request(std::string_view text) {
         if (!has_colon || name.empty() || name.find_first_of(" \t\r") != std::string_view::npos) {
             return fail(ErrorCode::kGeneric, "A header is malformed: write `Name: value` on one line.");
         }
-        hosts += is_keyword(name, "host") ? 1 : 0;
+        if (is_keyword(name, "host")) {
+            ++hosts;
+            request.host = without_blanks(line);
+        }
         if (is_keyword(name, "authorization")) {
             line = without_blanks(line);
             request.token = is_keyword(take_until(line, ' '), "bearer") ? without_blanks(line) : "";
@@ -97,6 +122,28 @@ Result<HttpRequest> parse_request(std::string_view text) {
         return fail(ErrorCode::kGeneric, "HTTP/1.1 needs exactly one Host header.");
     }
     return request;
+}
+
+Result<std::map<std::string, std::string>> parse_query(std::string_view query) {
+    std::map<std::string, std::string> values;
+    while (!query.empty()) {
+        std::string_view pair = take_until(query, '&');
+        auto name = form_decoded(take_until(pair, '='));
+        auto value = form_decoded(pair);
+        if (!name || !value) {
+            return fail(
+                ErrorCode::kGeneric, "A % in the query lacks its two digits: write %25 for the sign.");
+        }
+        if (!name->empty() && !values.emplace(*std::move(name), *std::move(value)).second) {
+            return fail(ErrorCode::kGeneric, "The query has a parameter twice: give each one once.");
+        }
+    }
+    return values;
+}
+
+bool is_loopback_host(std::string_view host) {
+    const std::string_view name = host.substr(0, host.ends_with(']') ? host.size() : host.rfind(':'));
+    return is_keyword(name, "localhost") || name == "127.0.0.1" || name == "[::1]";
 }
 
 std::string http_answer(const StatusPage& page, bool has_body) {

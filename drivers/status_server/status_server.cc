@@ -34,9 +34,9 @@ bool is_equal(std::string_view one, std::string_view other) {
 }
 
 /// A page that fails must not end the daemon that serves it.
-StatusPage make_page(const std::function<StatusPage()>& make) {
+StatusPage make_page(const PageMaker& maker, const PageRequest& request) {
     try {
-        return make();
+        return maker.make(request);
     } catch (const std::exception& error) {
         return {.status = 500, .text = std::string("The page could not be made: ") + error.what() + "\n"};
     }
@@ -63,7 +63,8 @@ class StatusServer::Core {
   private:
     struct Job {
         Connections::Id connection = 0;
-        const std::function<StatusPage()>* make = nullptr;
+        const PageMaker* maker = nullptr;
+        PageRequest request{};
         bool has_body = true;
     };
 
@@ -88,8 +89,9 @@ class StatusServer::Core {
         const std::string token = uses_folder ? secrets_->token() : options_.token;
         const bool is_trusted = token.empty() ? !uses_folder : is_equal(request.token, token);
         const auto found = pages_.find(std::string(request.path));
+        const PageRequest asked{.query = std::string(request.query), .host = std::string(request.host)};
         if (found != pages_.end() && options_.open_paths.contains(found->first)) {
-            StatusPage page = make_page(found->second);
+            StatusPage page = make_page(found->second, asked);
             if (page.status != 200 && !is_trusted) {
                 page.text = "Send the token to read the reason.\n";
             }
@@ -104,7 +106,7 @@ class StatusServer::Core {
         }
         if (found == pages_.end()) {
             std::string paths;
-            for (const auto& [path, make] : pages_) {
+            for (const auto& [path, maker] : pages_) {
                 paths += " " + path;
             }
             return StatusPage{.status = 404, .text = "There are:" + paths + "\n"};
@@ -113,7 +115,7 @@ class StatusServer::Core {
         if (jobs_.size() == kWaitingMax) {
             return StatusPage{.status = 503, .text = "Too many readers wait for a page. Try again.\n"};
         }
-        jobs_.push_back({connection, &found->second, request.method != "HEAD"});
+        jobs_.push_back({connection, &found->second, asked, request.method != "HEAD"});
         has_jobs_.notify_one();
         return std::nullopt;
     }
@@ -121,10 +123,11 @@ class StatusServer::Core {
     void make_pages(const std::stop_token& stop) {
         std::unique_lock lock(mutex_);
         while (has_jobs_.wait(lock, stop, [this] { return !jobs_.empty(); }) && !stop.stop_requested()) {
-            const Job job = jobs_.front();
+            const Job job = std::move(jobs_.front());
             jobs_.pop_front();
             lock.unlock();
-            connections_->answer(job.connection, http_answer(make_page(*job.make), job.has_body));
+            connections_->answer(
+                job.connection, http_answer(make_page(*job.maker, job.request), job.has_body));
             lock.lock();
         }
     }

@@ -4,11 +4,13 @@
 /// bounds: see Connections. At most 16 requests wait for a page, and a further one is refused at once.
 #pragma once
 
+#include <concepts>
 #include <functional>
 #include <map>
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "drivers/status_server/http_text.h"
 #include "fulmar/result.h"
@@ -38,10 +40,28 @@ struct StatusServerOptions {
 /// errors: kGeneric, one line: the file cannot be read, others can read it, or it has not exactly one word.
 [[nodiscard]] Result<std::string> read_token_file(const std::string& path);
 
+/// What a page may know of its request. See HttpRequest.
+struct PageRequest {
+    std::string query{};
+    std::string host{};
+};
+
+/// A function that makes a page. It takes the PageRequest, or nothing.
+struct PageMaker {
+    PageMaker() = default;
+    template <std::invocable<const PageRequest&> Function>
+    PageMaker(Function function) : make(std::move(function)) {}  // NOLINT(*-explicit-*)
+    template <std::invocable Function>
+    PageMaker(Function function)  // NOLINT(*-explicit-*)
+        : make([plain = std::move(function)](const PageRequest&) { return plain(); }) {}
+
+    std::function<StatusPage(const PageRequest&)> make;
+};
+
 class StatusServer {
   public:
     /// By path, such as `/metrics`.
-    using Pages = std::map<std::string, std::function<StatusPage()>>;
+    using Pages = std::map<std::string, PageMaker>;
 
     /// errors: kGeneric, one line: the text is no address, another process listens there, or the certificate
     /// cannot be used.
