@@ -36,6 +36,8 @@ class OrderEvents::Describer {
             add("cause", message.cause);
             event_.cause = message.cause;
             event_.bytes = message.bytes;
+            event_.from = message.from;
+            event_.to = message.to;
             end();
         });
         return true;
@@ -186,6 +188,7 @@ Status OrderEvents::take(std::span<const std::byte> message, const Taker& taker)
     const sbe::Error error =
         sbe::dispatch<sequencer::LogEvents>(message, [&]<class M>(const sbe::Decoder<M>& event) {
             if constexpr (std::is_same_v<M, sequencer::Batch>) {
+                event_.is_of_timer = (header->version & sequencer::kOfTimers) != 0;
                 is_sound = describer.describe(event, message.subspan(event.encoded_length()));
             } else if constexpr (std::is_same_v<M, sequencer::StateHash>) {
                 describer.describe(event, sequencer::state_of(event, message));

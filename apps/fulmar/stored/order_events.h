@@ -34,6 +34,10 @@ struct OrderEvent {
     std::vector<Detail> details;
     std::optional<std::span<const std::byte>> bytes;  ///< Only a message has them.
     std::vector<std::string> subjects{};              ///< the names that its note or its command is about
+    /// These three are valid only for a message.
+    SourceId from = 0;
+    SourceId to = 0;
+    bool is_of_timer = false;  ///< Its cause is then only the index at which the timer was due.
 };
 
 class OrderEvents {

@@ -24,15 +24,16 @@ class OrderFormatter {
     /// Appends one line.
     void write(const OrderEvent& event, std::string& out);
 
-  private:
     /// What the schemas make of a message. Without schemas, and for other events, it is empty.
     struct Decoded {
         std::string type;
         const nlohmann::ordered_json* fields = nullptr;
         std::string failure;
     };
-
+    /// The fields last until the next call.
     [[nodiscard]] Decoded decode(const OrderEvent& event);
+
+  private:
     static void write_text(const OrderEvent& event, const Decoded& decoded, std::string& out);
     static void write_json(const OrderEvent& event, const Decoded& decoded, std::string& out);
     void write_csv(const OrderEvent& event, const Decoded& decoded, std::string& out) const;

@@ -6,6 +6,7 @@
 #include <system_error>
 #include <utility>
 
+#include "archive/sidecar_reader.h"
 #include "backup/backup_reader.h"
 #include "cluster/snapshot_file.h"
 
@@ -70,9 +71,49 @@ class StretchFeed {
     std::uint64_t messages_ = 0;
 };
 
+/// Finds the checksummed block that holds a position. It is a job for ArchiveStorage::run.
+class SidecarLookup {
+  public:
+    SidecarLookup(DirectoryLog& log, std::int64_t position)
+        : sidecar_(log.storage.hub(), log.recording.id, log.shape.segment_length),
+          position_(position),
+          recorded_(log.tail.begin) {
+        sidecar_.open(archive::segment_base(
+            log.recording.start_position, position, log.shape.term_length, log.shape.segment_length));
+    }
+
+    void poll() {
+        sidecar_.poll();
+        if (sidecar_.is_busy()) {
+            return;
+        }
+        if (next_ == Next::kWait) {
+            next_ = sidecar_.error() ? Next::kNone : sidecar_.next(position_, recorded_);
+        } else {
+            sidecar_.close();
+        }
+    }
+    [[nodiscard]] bool is_done() const {
+        return next_ != Next::kWait && sidecar_.is_closed() && !sidecar_.is_busy();
+    }
+    /// Returns where the block begins, or 0 if no block holds the position.
+    [[nodiscard]] std::int64_t block_begin() const {
+        return next_ == Next::kEntry && sidecar_.entry().position <= position_ ? sidecar_.entry().position
+                                                                               : 0;
+    }
+
+  private:
+    using Next = archive::SidecarReader::Next;
+
+    archive::SidecarReader sidecar_;
+    const std::int64_t position_;
+    const std::int64_t recorded_;
+    Next next_ = Next::kWait;
+};
+
 }  // namespace
 
-Result<DirectoryLog> DirectoryLog::open(const std::string& dir) {
+Result<DirectoryLog> DirectoryLog::open(const std::string& dir, std::optional<std::int64_t> end) {
     FULMAR_TRY(directory, ArchiveDirectory::open(dir, kMemberAdvice));
     FULMAR_TRY(recordings, directory.select({}));
     if (recordings.empty()) {
@@ -83,27 +124,37 @@ Result<DirectoryLog> DirectoryLog::open(const std::string& dir) {
     FULMAR_TRY(storage, ArchiveStorage::open(dir, true));
     FULMAR_TRY(snapshots, snapshots_in(dir));
     std::erase_if(snapshots, [&log](std::int64_t position) { return position < log.start_position; });
-    auto tail = read_log_tail(storage, directory, log, shape);
+    auto tail =
+        end ? Result<cluster::RingTail>(cluster::RingTail{.begin = std::max(*end, log.start_position)})
+            : read_log_tail(storage, directory, log, shape);
     if (!tail) {
         return unreadable_log(dir, tail.error());
     }
     return DirectoryLog{dir, std::move(storage), log, shape, *std::move(tail), std::move(snapshots)};
 }
 
-Status DirectoryLog::read(std::int64_t from, const LogTaker& taker) {
+Status DirectoryLog::read(std::int64_t from, const LogTaker& taker, std::int32_t read_length) {
     MemberMessages feed(storage.hub(),
         {.recording_id = recording.id,
             .shape = shape,
             .session_id = recording.session_id,
             .start_position = recording.start_position,
             .position = from,
-            .read_length = 1024 * 1024},
+            .read_length = read_length},
         tail, tail.end(), taker);
     storage.run(feed);
     if (const auto& error = feed.error(); error && taker.wants_more()) {
         return unreadable_log(dir, *error);
     }
     return Done{};
+}
+
+std::int64_t DirectoryLog::frame_before(std::int64_t position) {
+    SidecarLookup lookup(*this, position);
+    storage.run(lookup);
+    // Each term begins with a frame too.
+    return std::max(
+        {lookup.block_begin(), position - position % shape.term_length, recording.start_position});
 }
 
 Result<BackupDirectory> open_sequencer_backup(

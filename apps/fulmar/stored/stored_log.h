@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,9 +16,14 @@ using LogTaker = MemberMessages::Taker;
 
 /// The log in a member's directory, with what only its write-ahead ring holds. The member may be running.
 struct DirectoryLog {
-    [[nodiscard]] static Result<DirectoryLog> open(const std::string& dir);
+    /// `end` is the end of a message that the running member calls durable. The log then ends there. That
+    /// saves the search for the end, which syncs and reads the ring and the last segment.
+    [[nodiscard]] static Result<DirectoryLog> open(
+        const std::string& dir, std::optional<std::int64_t> end = {});
     /// Reads from a position to the end. Each block is checked against its checksum.
-    [[nodiscard]] Status read(std::int64_t from, const LogTaker& taker);
+    [[nodiscard]] Status read(std::int64_t from, const LogTaker& taker, std::int32_t read_length = 1 << 20);
+    /// Returns the position of a frame at or shortly before a position of the segments.
+    [[nodiscard]] std::int64_t frame_before(std::int64_t position);
 
     std::string dir;
     ArchiveStorage storage;

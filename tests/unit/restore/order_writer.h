@@ -34,11 +34,12 @@ class OrderWriter {
         return sequencer::encoded<sequencer::Tick>(0, [&](auto& event) { stamp(event, 1); });
     }
     /// With a cause, the messages answer that index and the following ones.
-    Bytes batch(std::uint16_t source, const std::vector<std::string>& messages, std::uint64_t cause = 0) {
+    Bytes batch(std::uint16_t source, const std::vector<std::string>& messages, std::uint64_t cause = 0,
+        std::uint16_t to = 0) {
         sequencer::BatchBuilder builder(64 * 1024);
         for (const std::string& message : messages) {
             REQUIRE(
-                builder.add(std::as_bytes(std::span(message)), 0, cause == 0 ? 0 : cause + builder.count()));
+                builder.add(std::as_bytes(std::span(message)), to, cause == 0 ? 0 : cause + builder.count()));
         }
         Bytes bytes = sequencer::encoded<sequencer::Batch>(0, [&](auto& event) {
             stamp(event, builder.count());
