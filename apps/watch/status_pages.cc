@@ -266,7 +266,9 @@ Result<std::unique_ptr<drivers::StatusServer>> serve_pages(
         .security = security,
         .on_warning = warn};
     FULMAR_TRY(server, drivers::StatusServer::start(settings, pages));
-    drivers::print_line(fmt::format("{0}/ has a page, {0}/metrics what Prometheus reads", server->url()));
+    if (options.is_announced) {
+        drivers::print_line(fmt::format("{0}/ has a page, {0}/metrics what Prometheus reads", server->url()));
+    }
     return server;
 }
 

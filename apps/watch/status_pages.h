@@ -18,9 +18,10 @@ namespace fulmar::watch {
 class Monitor;
 
 struct HttpOptions {
-    std::string address;     ///< host:port; empty: nobody listens
-    std::string token_file;  ///< it has the word that readers must send; empty: they need none
-    std::string token{};     ///< what is in there, after read_token
+    std::string address;       ///< host:port; empty: nobody listens
+    std::string token_file;    ///< it has the word that readers must send; empty: they need none
+    std::string token{};       ///< what is in there, after read_token
+    bool is_announced = true;  ///< whether serve_pages() prints where the pages are
 };
 
 /// The settings of daemons that have such pages.

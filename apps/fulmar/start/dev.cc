@@ -6,6 +6,7 @@
 #include "apps/fulmar/start/dev_builds.h"
 #include "apps/fulmar/start/dev_cluster.h"
 #include "apps/fulmar/start/dev_folder.h"
+#include "apps/fulmar/start/dev_page.h"
 #include "apps/fulmar/start/program.h"
 #include "apps/fulmar/start/verbs.h"
 
@@ -18,6 +19,7 @@ struct DevOptions {
     bool is_fresh = false;
     bool is_unchecked = false;
     bool is_json = false;
+    std::vector<std::string> schemas;
     std::vector<std::string> words;
 };
 
@@ -49,13 +51,14 @@ void warn_of_environment() {
 Status run_dev(const DevOptions& options) {
     watch_signals();
     FULMAR_TRY(programs, programs_in(options.words));
+    FULMAR_TRY(page, read_page_options(options.schemas));
     FULMAR_TRY(folder, DevFolder::open(options.size, options.is_fresh));
     const bool is_checked = folder->had_data() && !options.is_unchecked;
     for (const Program& program : is_checked ? programs : std::vector<Program>()) {
         FULMAR_TRY_VOID(check_against_log(program, *folder));
     }
     warn_of_environment();
-    return run_dev_cluster(std::move(folder), programs, options.is_json);
+    return run_dev_cluster(std::move(folder), programs, page, options.is_json);
 }
 
 }  // namespace
@@ -73,6 +76,9 @@ Run add_dev(CLI::App& app) {
     verb->add_flag("--fresh", options->is_fresh, "erase the data of earlier runs");
     verb->add_flag(
         "--unchecked", options->is_unchecked, "start the build without replaying earlier runs first");
+    verb->add_option("--schema", options->schemas,
+            "the live page decodes messages into fields by this SBE schema's XML; it may be repeated")
+        ->allow_extra_args(false);
     verb->add_flag("--json", options->is_json, "one JSON object per line");
     verb->footer(
         "It needs no root, and listens on free ports of 127.0.0.1. The folder .fulmar has its data, the members' output,\n"

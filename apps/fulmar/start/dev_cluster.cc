@@ -19,6 +19,7 @@
 #include "apps/fulmar/start/dev_builds.h"
 #include "apps/watch/status_pages.h"
 #include "base/printable.h"
+#include "config/advice_text.h"
 
 namespace fulmar::cli {
 
@@ -31,6 +32,8 @@ constexpr std::array kReplicaNames{"a", "b"};
 constexpr auto kRestartPause = 1000ms;
 constexpr auto kEndTimeout = 5s;
 constexpr std::size_t kEarlyLinesMax = 1000;
+/// A cluster file may have a longer name than the setting `cluster-name` takes.
+constexpr std::size_t kMemberClusterNameMax = 40;
 
 /// A program and its arguments.
 using Command = std::vector<std::string>;
@@ -68,10 +71,13 @@ void print_whole(const std::string& line) {
 
 class DevCluster {
   public:
-    DevCluster(std::unique_ptr<DevFolder> folder, bool is_json)
-        : folder_(std::move(folder)), is_json_(is_json) {}
+    DevCluster(std::unique_ptr<DevFolder> folder, DevPageOptions page, bool is_json)
+        : folder_(std::move(folder)), page_options_(std::move(page)), is_json_(is_json) {}
     ~DevCluster() {
         line_.reset();
+        for (Process& each : processes_) {
+            each.page.reset();
+        }
         for (const Role role : {Role::kReplica, Role::kMember, Role::kDriver}) {
             end_all(role);
         }
@@ -89,6 +95,7 @@ class DevCluster {
         for (int id = 0; id < folder_->size(); ++id) {
             add_daemon(Role::kMember, fmt::format("member {}", id), folder_->data_of(id) + ".log",
                 member_command(node, id));
+            processes_.back().member = id;
         }
         for (const Program& program : programs) {
             builds_.add(program);
@@ -137,11 +144,17 @@ class DevCluster {
         bool has_ended = false;
         bool is_ready = false;
         DevClock::time_point start_at{};
+        int member = -1;  ///< its id, if it is one
+        /// A member has its page from its line `ready` until it ends, so the probes mean the same as its own.
+        std::unique_ptr<drivers::StatusServer> page;
+        std::optional<DevClock::time_point> page_due_at;
+        bool has_told_of_page = false;
     };
 
     [[nodiscard]] Command member_command(const std::string& node, int id) const {
         Command words{node, "--id", std::to_string(id), "--dir", folder_->data_of(id), "--driver-dir",
-            folder_->driver_dir_of(id), "--http", folder_->address_of(id), "--sequencer.enabled", "true",
+            folder_->driver_dir_of(id), "--cluster-name",
+            folder_->cluster_name().substr(0, kMemberClusterNameMax), "--sequencer.enabled", "true",
             "--credentials-file", folder_->login_file(), "--admins", DevFolder::kLogin, "--remote-commands",
             "true", "--driver-settings", "dir-delete-on-shutdown=true",
             // A developer's machine has little room, and pauses while it compiles.
@@ -174,8 +187,10 @@ class DevCluster {
         const std::optional<int> status = process.child.reap();
         take_lines(process);
         if (!status) {
-            return Done{};
+            return tend_page(process);
         }
+        process.page.reset();
+        process.page_due_at.reset();
         if (!is_serving_ && !is_replica) {
             return fail(
                 ErrorCode::kGeneric, fmt::format("{} cannot start: {}", process.label, process.last_line));
@@ -196,6 +211,30 @@ class DevCluster {
         return Done{};
     }
 
+    /// Starts a member's page when it is due. Another program may have taken its port meanwhile.
+    Status tend_page(Process& process) {
+        if (!process.page_due_at || DevClock::now() < *process.page_due_at) {
+            return Done{};
+        }
+        auto page = serve_dev_page(*folder_, process.member, page_options_);
+        if (page) {
+            process.page = *std::move(page);
+            process.page_due_at.reset();
+            process.has_told_of_page = false;
+            return Done{};
+        }
+        const std::string why = config::without_advice(page.error().message);
+        if (!is_serving_) {
+            return fail(ErrorCode::kGeneric,
+                fmt::format("the live page of {} cannot start: {}; try again", process.label, why));
+        }
+        if (!std::exchange(process.has_told_of_page, true)) {
+            tell(process.label, fmt::format("has no live page: {}; it is tried again each second", why));
+        }
+        process.page_due_at = DevClock::now() + kRestartPause;
+        return Done{};
+    }
+
     void take_lines(Process& process) {
         for (std::string& line : process.child.take_lines()) {
             if (process.role == Role::kReplica) {
@@ -206,7 +245,12 @@ class DevCluster {
                 }
             } else {
                 process.log << line << std::endl;
-                process.is_ready = process.is_ready || line.starts_with("ready");
+                if (line.starts_with("ready")) {
+                    process.is_ready = true;
+                    if (process.role == Role::kMember) {
+                        process.page_due_at = DevClock::now();
+                    }
+                }
                 process.last_line = std::move(line);
             }
         }
@@ -293,6 +337,7 @@ class DevCluster {
 
     // The processes end before the folder removes their shared memory.
     const std::unique_ptr<DevFolder> folder_;
+    const DevPageOptions page_options_;
     const bool is_json_;
     std::list<Process> processes_;
     BuildWatch builds_;
@@ -304,9 +349,9 @@ class DevCluster {
 
 }  // namespace
 
-Status run_dev_cluster(
-    std::unique_ptr<DevFolder> folder, const std::vector<Program>& programs, bool is_json) {
-    DevCluster cluster(std::move(folder), is_json);
+Status run_dev_cluster(std::unique_ptr<DevFolder> folder, const std::vector<Program>& programs,
+    const DevPageOptions& page, bool is_json) {
+    DevCluster cluster(std::move(folder), page, is_json);
     FULMAR_TRY_VOID(cluster.plan(programs));
     return cluster.run();
 }

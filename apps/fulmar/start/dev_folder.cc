@@ -89,6 +89,11 @@ DevFolder::~DevFolder() {
     ::close(lock_);
 }
 
+std::string DevFolder::cluster_name() const {
+    const std::string project = std::filesystem::path(path_).parent_path().filename();
+    return drivers::check_name("", project) ? "dev-" + project : "dev";
+}
+
 std::string DevFolder::cluster_file() const {
     return fmt::format("{}/{}", path_, drivers::kClusterFileName);
 }
@@ -170,10 +175,7 @@ Status DevFolder::write_files() const {
         FULMAR_TRY_VOID(write_private(login_file(),
             fmt::format("{} {:08x}{:08x}{:08x}{:08x}\n", kLogin, random(), random(), random(), random())));
     }
-    const std::string project = std::filesystem::path(path_).parent_path().filename();
-    drivers::ClusterFile file{.name = drivers::check_name("", project) ? "dev-" + project : "dev",
-        .credentials_file = "login",
-        .driver_dir = driver_dir_};
+    drivers::ClusterFile file{.name = cluster_name(), .credentials_file = "login", .driver_dir = driver_dir_};
     for (int member = 0; member < size_; ++member) {
         file.members += fmt::format("{}{}={}", member == 0 ? "" : ",", member, address_of(member));
     }

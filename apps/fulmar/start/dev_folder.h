@@ -32,6 +32,8 @@ class DevFolder {
     [[nodiscard]] int size() const { return size_; }
 
     [[nodiscard]] const std::string& path() const { return path_; }
+    /// The cluster is named after the project's folder, if that has a valid name.
+    [[nodiscard]] std::string cluster_name() const;
     [[nodiscard]] std::string cluster_file() const;
     [[nodiscard]] std::string login_file() const { return path_ + "/login"; }
     [[nodiscard]] std::string data_of(int member) const { return path_ + "/member" + std::to_string(member); }

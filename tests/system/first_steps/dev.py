@@ -1,4 +1,5 @@
 """fulmar new and fulmar dev."""
+import json
 import os
 import pathlib
 import re
@@ -6,9 +7,11 @@ import shutil
 import signal
 import socket
 import sys
+import urllib.error
+import urllib.parse
 import urllib.request
 
-from harness import await_that, json_lines, main, run
+from harness import await_that, json_lines, main, run, udp_ports
 from harness.dev_rig import BANK, BOOK, TELLER, TOOL, DevTest
 
 
@@ -17,6 +20,28 @@ def is_running(pid):
         return ') Z' not in pathlib.Path(f'/proc/{pid}/stat').read_text()
     except (FileNotFoundError, ProcessLookupError):
         return False
+
+
+def fetch(url, **headers):
+    """Returns the status and the body."""
+    try:
+        with urllib.request.urlopen(urllib.request.Request(url, headers=headers)) as page:
+            return page.status, page.read()
+    except urllib.error.HTTPError as refusal:
+        with refusal:
+            return refusal.code, refusal.read()
+
+
+def messages_of(dev, **query):
+    status, body = fetch(f'{dev.ready["page"]}api/messages?{urllib.parse.urlencode(query)}')
+    assert status == 200, body
+    return json.loads(body)
+
+
+def await_answer(dev, answer):
+    """Returns the newest request, once the page has this answer to it."""
+    return await_that(lambda: [each for each in messages_of(dev)['messages'][:1]
+                               if [reply['content'] for reply in each['answers']] == [answer]], 'the answer on the page')[0]
 
 
 class New(DevTest):
@@ -47,12 +72,61 @@ class Dev(DevTest):
                 os.kill(pid, signal.SIGKILL)
         self.assertEqual(run([TELLER, 'alice -30'], 60).stdout, 'alice has 70\n')
         await_that(lambda: len(self.children_of(dev)) == 6, 'all run again')
+
+        def has_page():
+            try:
+                return b'alice has 70' in fetch(dev.ready['page'] + 'api/messages')[1]
+            except OSError:
+                return False
+        await_that(has_page, 'the page after the restart', 60)
         started = [*first, *self.children_of(dev)]
         self.assertTrue(self.shared_memory())
         dev.child.send_signal(signal.SIGINT)
         self.assertEqual((dev.wait(), dev.stderr), (0, ''))
         self.assertEqual(([pid for pid in started if is_running(pid)], self.shared_memory()), ([], []))
         self.assert_refused(self.begin_dev('--size', '1'), 1, '--size 3', '--fresh')
+
+    def test_its_page_finds_messages_and_a_member_has_none(self):
+        members = ''.join(f'<type name="{name}" primitiveType="uint16"/>'
+                          for name in ('blockLength', 'templateId', 'schemaId', 'version'))
+        schema = pathlib.Path('s.xml')
+        schema.write_text('<sbe:messageSchema xmlns:sbe="http://fixprotocol.io/2016/sbe" package="s" id="7" version="0"><types>'
+                          f'<composite name="messageHeader">{members}</composite></types>'
+                          '<sbe:message name="M" id="3"><field name="n" id="1" type="uint8"/></sbe:message></sbe:messageSchema>')
+        dev = self.dev('--schema', 's.xml', '--', BANK)
+        markup = '<img/src="x"/onerror=alert(1)>&amp;\\zoë'
+        self.send(f'{markup} 5')
+        first = await_answer(dev, f'{markup} has 5')
+        answer = first['answers'][0]
+        self.assertEqual((first['content'], first['format'], answer['from'], answer['to'], answer['cause']),
+                         (f'{markup} 5', 'text', 'bank', first['from'], first['index']))
+        self.send('--schema', 's.xml', '{"message":"M","fields":{"n":1}}')
+        second = await_answer(dev, 'expected ACCOUNT AMOUNT')
+        self.assertEqual(second['content'], {'message': 'M', 'fields': {'n': 1}})
+
+        self.assertEqual(messages_of(dev, index=answer['index'])['messages'], [first])
+        self.assertEqual(messages_of(dev, before=messages_of(dev, limit=1)['older'])['messages'], [first])
+        self.assertEqual(messages_of(dev, time='2000-01-01 01:00+01:00', limit=1)['messages'], [first])
+        self.assertEqual(messages_of(dev, **{'from': 'bank'})['messages'], [second, first])
+        self.assertEqual(messages_of(dev, to=first['from'])['messages'][-1], first)
+        self.assertIn("'nobody'", messages_of(dev, to='nobody')['note'])
+        schema.write_text(schema.read_text().replace('name="n"', 'name="count"'))
+        self.assertEqual(messages_of(dev)['messages'][0]['content']['fields'], {'count': 1})
+        schema.write_text('<')
+        broken = messages_of(dev)
+        self.assertEqual((broken['messages'][0]['content'], 's.xml' in broken['note']), ('010003000700000001', True))
+
+        page = dev.ready['page']
+        self.assertEqual(fetch(page + 'api/messages?limit=many')[0], 400)
+        for host, status in (('localhost:1', 200), ('localhost.example', 403)):
+            self.assertEqual(fetch(page + 'api/messages', Host=host)[0], status)
+        self.assertIs(json.loads(fetch(page + 'api/overview')[1])['has_messages'], True)
+        self.assertTrue(all(isinstance(each, dict) for each in json_lines(dev.stdout)))
+        node = self.start([os.environ['FULMAR_NODE'], '--id', '0', '--dir', f'{self.scratch}/log', '--driver-dir', self.dir,
+                           '--members', f'0=127.0.0.1:{udp_ports(5)}', '--sequencer.enabled', 'true', '--log-term-length', '1m',
+                           '--segment-length', '1m', '--http', '0'])
+        own_page = re.search(r'http://\S+/', node.await_line('http://', 60))[0]
+        self.assertEqual(fetch(own_page + 'api/messages')[0], 404)
 
     def test_two_in_one_folder_and_in_two(self):
         first = self.dev('--', BANK)
