@@ -1,22 +1,22 @@
 // Draws the timeline. The charts begin with one minute, and grow to the five that are remembered.
-const PLOT = {left: 66, top: 8, bottom: 120};
+const PLOT = {left: 66, right: 1, top: 8, bottom: 120};
 
-const axisLabel = (text, y) => shape('text', {x: PLOT.left - 6, y: y + 4, 'text-anchor': 'end'}, text);
-const gridLine = y => shape('line', {x1: PLOT.left, x2: '100%', y1: y, y2: y});
+const axisLabel = (text, y, plot = PLOT) => shape('text', {x: plot.left - 6, y: y + 4, 'text-anchor': 'end'}, text);
+const gridLine = (y, plot = PLOT, right = '100%') => shape('line', {x1: plot.left, x2: right, y1: y, y2: y});
 const box = (x, sample, y, height, attributes, ...children) =>
     shape('rect', {x: x(sample.since), width: x(sample.time) - x(sample.since), y, height, ...attributes}, ...children);
 
-// `draw` gets the function that places a time, and returns the shapes. `describe` returns the tooltip of a sample.
-function drawChart(id, draw, describe) {
-    const right = Math.max(at(id).clientWidth, PLOT.left + 1) - 1;
+// `shapesAt` gets the function that places a time, and returns the shapes. `describe` returns the tooltip of a sample.
+function drawChart(id, shapesAt, describe, plot = PLOT) {
+    const right = Math.max(at(id).clientWidth - plot.right, plot.left);
     const end = samples.at(-1).time;
     const span = Math.ceil((end - samples[0].since) / 60e3) * 60e3;
-    const x = time => right - (end - time) / span * (right - PLOT.left);
+    const x = time => right - (end - time) / span * (right - plot.left);
     const times = [[end - span, 'start'], [end - span / 2, 'middle'], [end, 'end']].map(([time, anchor]) =>
-        shape('text', {x: x(time), y: PLOT.bottom + 15, 'text-anchor': anchor}, clockText(time)));
-    const tooltips = samples.map(sample => box(x, sample, PLOT.top, PLOT.bottom - PLOT.top, {class: 'hover'},
+        shape('text', {x: x(time), y: plot.bottom + 15, 'text-anchor': anchor}, clockText(time)));
+    const tooltips = samples.map(sample => box(x, sample, plot.top, plot.bottom - plot.top, {class: 'hover'},
         shape('title', {}, `${clockText(sample.time)}\n${describe(sample)}`)));
-    at(id).replaceChildren(...times, ...draw(x), ...tooltips);
+    at(id).replaceChildren(...times, ...shapesAt(x), ...tooltips);
 }
 
 // Returns an axis from 0 to a round number, and the function that places a value on it.
@@ -33,7 +33,7 @@ function drawThroughput() {
     const {y, axis} = valueAxis(samples.flatMap(sample => [sample.in, sample.out]), rateText);
     drawChart('rate-chart', x => [...axis, ...['in', 'out'].map(way => shape('path', {class: way,
         d: samples.map((sample, i) => `${i > 0 && sample.joins ? 'L' : 'M'}${x(sample.time)},${y(sample[way])}h0`).join('')}))], describe);
-    at('rate-now').textContent = describe(samples.at(-1));
+    patch(at('rate-now'), describe(samples.at(-1)));
 }
 
 function drawLoss() {
@@ -41,7 +41,7 @@ function drawLoss() {
     const {y, axis} = valueAxis(samples.map(sample => sample.losses), count => `${countText(count)}/s`);
     drawChart('loss-chart', x => [...axis, ...samples.filter(sample => sample.losses > 0).map(sample =>
         box(x, sample, y(sample.losses), PLOT.bottom - y(sample.losses), {class: 'warning'}))], describe);
-    at('loss-now').textContent = describe(samples.at(-1));
+    patch(at('loss-now'), describe(samples.at(-1)));
 }
 
 function drawDelays() {
@@ -59,12 +59,12 @@ function drawDelays() {
             box(x, sample, y(band) + 1, height - 1, {class: tone(band), 'fill-opacity': strength(count)}))),
     ], sample => bandsOf(sample).reverse().map(([band, count]) => `${name(band)}: ${plural(count, 'stream')}`).join('\n'));
     const longest = samples.at(-1).longest;
-    at('delay-now').textContent = longest ? `longest ${timeText(longest)}` : '';
+    patch(at('delay-now'), longest ? `longest ${timeText(longest)}` : '');
 }
 
-function sparkline(row) {
-    const values = trends.get(keyOf(row)) ?? [0];
+function trendLine(values, direction = 'out') {
     const most = Math.max(...values, 1);
     const points = values.map((value, i) => `${(TREND_LENGTH - values.length + i) * 1.2},${15 - 14 * value / most}`);
-    return shape('svg', {'aria-hidden': true}, shape('path', {class: row.direction ?? 'out', d: `M${points.join('L')}`}));
+    return shape('svg', {class: 'trend', 'aria-hidden': true}, shape('path', {class: direction, d: `M${points.join('L')}`}));
 }
+const sparkline = row => trendLine(trends.get(keyOf(row)) ?? [0], row.direction);

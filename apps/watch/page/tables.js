@@ -1,145 +1,83 @@
-// Draws the tables. The service comes first, and the streams last.
-const column = (title, key, style, show = String) => ({title, key, style, show});
-const trend = title => column(title, null, '', (_, row) => sparkline(row));
-const CHANNEL = column('Channel', 'channel', 'channel');
-const STREAM = column('Stream', 'stream_id', 'number');
-const RATE = column('Rate', 'bytes_per_s', 'number', rateText);
-const POSITION = column('Position', 'position', 'number', countText);
-const DELAY = column('Delay', 'delay_s', 'number', timeText);
-const MATTER = column('Problem', null, 'matter', (_, row) => row.matter);
-const DISK_FREE = column('Disk free', 'disk_free', 'number', bytes => bytes === null ? '–' : sizeText(bytes));
-const SNAPSHOT_AGE = column('Snapshot age', 'snapshot_age_s', 'number', timeText);
-const STATE = column('State', 'state', '');
+// Draws a table that sorts, filters and pages. The tabs say which columns and rows it has.
+const COLLATOR = new Intl.Collator('en', {numeric: true});
+const column = (title, key, style = '', show = plainText) => ({title, key, style, show});
 const count = (title, key) => column(title, key, 'number', countText);
-const ofSequencer = each => ({...each, isShown: rows => rows.some(row => row.index !== null)});
-const ofCanaries = each => ({...each, isShown: rows => rows.some(row => row.canaries || row.canary_differences)});
-const clockDifference = seconds => seconds ? (seconds < 0 ? '−' : '+') + timeText(Math.abs(seconds)) : '–';
-const versions = (lowest, row) => lowest === null ? '–' : [...new Set([lowest, row.highest_version])].join(' to ') +
-    (lowest !== row.highest_version && Number.isInteger(row.active_version) ? ` (${row.active_version} active)` : '');
-const channelWithPurpose = (channel, row) => row.purpose ?
-    element('span', {title: channel}, element('b', {}, row.purpose), ' ', /(?:endpoint|control)=([^|]*)/.exec(channel)?.[1] ?? '') : channel;
-const sourcesWith = role => overview => overview.sources.filter(row => row.role === role);
+// An optional column is left out while no row has a value for it.
+const optional = each => ({...each, isShown: rows => rows.some(row => row[each.key]?.length ?? row[each.key])});
+const NAME = column('Name', 'name', 'name');
+const STATE = column('State', 'state');
 
-// A table shows the overview's list of the same name, unless it has a function for its rows.
-const TABLES = {
-    clusters: {title: 'Cluster', limit: 10, columns: [
-        column('Cluster', 'cluster_id', ''),
-        column('Leader', 'leader', '', id => id === null ? 'none' : `member ${id}`),
-        column('Failures it can bear', 'failures_bearable', 'number', left => countText(left && Math.max(left, 0))),
-        ...[column('Inputs', 'inputs', '', state => state || '–'), count('Index', 'index'), count('Messages/s', 'messages_per_s'),
-            trend('Last minute'), count('Refused', 'refused'), count('Open gateways', 'gateways')].map(ofSequencer), MATTER]},
-    members: {title: 'Members', limit: 20, columns: [
-        column('Member', 'member_id', '', (id, row) => `${id ?? '–'}${row.local ? ' (here)' : ''}`),
-        column('Cluster', 'cluster_id', ''),
-        column('Role', 'role', '', role => role === 'leader' ? element('b', {}, role) : role),
-        column('Standing', 'standing', '', standing => standing || '–'), count('Term', 'term'), POSITION,
-        column('Lag', 'backlog', 'number', (lag, row) => row.position === null ? '–' : sizeText(lag)),
-        trend('Last minute'), DELAY, column('Clock', 'clock_difference_s', 'number', clockDifference), DISK_FREE, SNAPSHOT_AGE,
-        MATTER]},
-    programs: {title: 'Applications', rows: sourcesWith('application'), limit: 20, columns: [
-        column('Name', 'name', 'name'), STATE, count('Live replicas', 'replicas'),
-        {...count('Parked', 'parked'), isShown: rows => rows.some(row => row.parked)}, count('Standbys', 'standbys'),
-        count('Diverged', 'diverged'), column('Version', 'lowest_version', 'number', versions), count('Messages behind', 'lag'),
-        SNAPSHOT_AGE,
-        ...[count('Canaries', 'canaries'), count('Compared', 'canary_outputs'), count('Differences', 'canary_differences')].map(ofCanaries),
-        MATTER]},
-    gateways: {title: 'Gateways', rows: sourcesWith('gateway'), limit: 5, columns: [column('Name', 'name', 'name'), STATE, MATTER]},
-    applications: {title: 'Replicas and gateways on this driver', limit: 10, columns: [
-        column('Name', 'name', 'name'),
-        column('Index', 'index', 'number', countText),
-        column('Messages/s', 'messages_per_s', 'number', countText), trend('Last minute'),
-        column('Behind for', 'delay_s', 'number', timeText),
-        column('Per message', 'service_time_s', 'number', timeText),
-        column('Waiting', 'waiting', 'number', countText), MATTER]},
-    archives: {title: 'Archive', limit: 10, columns: [
-        column('Archive', 'archive_id', ''), count('Clients', 'control_sessions'), count('Recordings', 'recordings'),
-        count('Replays', 'replays'), count('Errors', 'errors'), DISK_FREE, MATTER]},
-    recordings: {title: 'Active recordings', limit: 10, columns: [
-        column('Recording', 'recording_id', ''), CHANNEL, STREAM, POSITION, RATE, trend('Last minute'),
-        column('Unsynced', 'backlog', 'number', sizeText), DELAY, MATTER]},
-    ports: {title: 'Ports', limit: 10, columns: [
-        column('Port', 'name', 'name'), column('Link', 'link', '', isUp => isUp ? 'up' : 'down'),
-        count('Packets received', 'received'), count('Sent', 'sent'), count('Missed', 'missed'), MATTER]},
-    paths: {title: 'Network paths', limit: 10, columns: [column('Limit', 'name', 'name'), MATTER]},
-    links: {title: 'Sealed links', limit: 1, columns: [
-        column('Driver', 'name', 'name'), column('Role', 'role', '', role => role || '–'), column('Mode', 'mode', ''),
-        count('Links', 'links'), count('Plain packets', 'plain_packets'),
-        column('Certificate expires', 'expires_at_s', '', time => new Date(time ? time * 1000 : NaN).toJSON()?.split('T')[0] ?? '–'), MATTER]},
-    streams: {title: 'Streams', limit: 50, columns: [
-        column('Way', 'direction', ''), {...CHANNEL, show: channelWithPurpose}, STREAM,
-        column('Session', 'session_id', 'number quiet', id => String(id || '–')),
-        column('Clients', 'clients', 'name', names => names.join(', ')), RATE, trend('Last minute'),
-        column('Backlog', 'backlog', 'number', sizeText), DELAY,
-        column('NAKs/s', 'losses_per_s', 'number', count => countText(count || null)),
-        column('RTT', 'round_trip_s', 'number', timeText), column('Window', 'window', 'number', size => size ? sizeText(size) : '–'),
-        column('Waits for', 'waits_for', 'name'), MATTER]},
-};
-
-const needsAttention = row => row.severity === 'warning' || row.severity === 'critical';
-const isFoldable = row => Boolean(row.purpose) && !needsAttention(row);
-let areOwnStreamsShown = false;
+// What the reader has chosen in each table, by the id of its section.
+const choices = new Map();
+const filterWords = () => at('filter').value.toLowerCase().split(/\s+/).filter(Boolean);
+const turnToFirstPages = () => choices.forEach(choice => choice.page = 0);
 
 // Every word of the filter has to match. A number matches whole numbers only, so that 7 does not find stream 17.
-function matches(row, words) {
-    const text = [row.kind, row.kind === 'cluster' ? row.cluster_id : '', row.archive_id, row.channel, row.stream_id, row.session_id,
-        row.member_id, row.recording_id, row.name, row.role, row.state, row.purpose, row.clients, row.waits_for, row.matter].join(' ').toLowerCase();
+function matches(values, words) {
+    const text = values.join(' ').toLowerCase();
     return words.every(word => /^\d+$/.test(word) ? text.split(/[^\d.]+/).includes(word) : text.includes(word));
 }
 
-// Without a chosen column the server's order holds, but streams that merely lack a peer go to the end.
-function sorted(rows, by) {
-    if (!by) {
-        return [...rows].sort((a, b) => (a.severity === 'notice') - (b.severity === 'notice'));
-    }
-    return [...rows].sort((a, b) => by.style.includes('number') ? b[by.key] - a[by.key] :
-        String(a[by.key]).localeCompare(String(b[by.key]), 'en', {numeric: true}));
+// Values that are not known come last in both directions.
+function sorted(rows, {key, direction}) {
+    const isUnknown = value => value === null || value === undefined || value === '';
+    const compare = (a, b) => isUnknown(a) || isUnknown(b) ? isUnknown(a) - isUnknown(b) :
+        direction * (typeof a === 'number' ? a - b : COLLATOR.compare(a, b));
+    return key ? [...rows].sort((a, b) => compare(a[key], b[key])) : rows;
 }
 
-function headOf(id, each, redraw) {
-    const table = TABLES[id];
-    const choose = () => {
-        table.sortedBy = table.sortedBy === each ? null : each;
-        redraw();
+// The first click puts the largest number or the first name on top, the second reverses that, and the third ends the sorting.
+function sortButton(id, each, choice) {
+    const first = each.style.includes('number') ? -1 : 1;
+    return button(() => {
+        const isChosen = choice.key === each.key;
+        Object.assign(choice,
+            {page: 0, key: isChosen && choice.direction !== first ? null : each.key, direction: isChosen ? -first : first});
+        draw();
+    }, {id: `${id}-by-${each.key}`}, each.title);
+}
+
+// Without a choice the table cannot be sorted.
+function tableOf(id, columns, rows, {choice, rowKey = row => row.name} = {}) {
+    const head = each => element('th', {scope: 'col', class: each.style,
+        ...(each.key && choice?.key === each.key && {'aria-sort': choice.direction > 0 ? 'ascending' : 'descending'})},
+    each.key && choice ? sortButton(id, each, choice) : each.title);
+    const line = row => element('tr', {class: toneOf(row), 'data-key': rowKey(row)},
+        ...columns.map(each => element('td', {class: each.style}, each.show(row[each.key], row))));
+    return element('div', {class: 'scrolls'},
+        element('table', {}, element('thead', {}, element('tr', {}, ...columns.map(head))), element('tbody', {}, ...rows.map(line))));
+}
+
+// A button with the attribute `disabled` would lose the focus on the last page.
+const pageButton = (id, text, isPossible, turn) => button(() => isPossible && turn(), {id, 'aria-disabled': !isPossible}, text);
+
+function pagerOf(id, choice, size, total) {
+    const turn = step => () => {
+        choice.page += step;
+        draw();
     };
-    const order = table.sortedBy === each ? {'aria-sort': each.style.includes('number') ? 'descending' : 'ascending'} : {};
-    return element('th', {class: each.style, ...order}, each.key ? button(choose, {id: `${id}-by-${each.key}`}, each.title) : each.title);
+    const end = Math.min((choice.page + 1) * size, total);
+    return element('div', {class: 'pager'},
+        element('span', {role: 'status'}, `${countText(choice.page * size + 1)} to ${countText(end)} of ${countText(total)}`),
+        pageButton(`${id}-previous`, 'Previous', choice.page > 0, turn(-1)), pageButton(`${id}-next`, 'Next', end < total, turn(1)));
 }
 
-function foldingNote(all, redraw) {
-    const toggle = () => {
-        areOwnStreamsShown = !areOwnStreamsShown;
-        redraw();
-    };
-    return [button(toggle, {id: 'own-streams', 'aria-expanded': areOwnStreamsShown},
-        `${areOwnStreamsShown ? 'Hide' : 'Show'} ${countText(all.filter(isFoldable).length)} of Fulmar's own streams`)];
-}
-
-function drawTable(id, overview, words, redraw) {
-    const table = TABLES[id];
-    const all = table.rows?.(overview) ?? overview[id];
+// A table has a title, columns and a page's size. `searched` returns a row's values for the filter. A table without rows is hidden,
+// unless it has a sentence `ifEmpty`. Rows for which `isFolded` holds show only under a filter.
+function drawTable(id, table, all, ...notes) {
+    const {title, size = 20, ifEmpty, isFolded = () => false, rowKey} = table;
+    const choice = choices.get(id) ?? choices.set(id, {page: 0}).get(id);
+    const words = filterWords();
     const columns = table.columns.filter(each => each.isShown?.(all) ?? true);
-    const found = sorted(all.filter(row => words.length ? matches(row, words) : areOwnStreamsShown || !isFoldable(row)), table.sortedBy);
-    const rows = found.slice(0, table.limit).map(row => element('tr', {class: row.severity},
-        ...columns.map(each => element('td', {class: each.style}, each.show(row[each.key], row)))));
-    const showMore = () => {
-        table.limit *= 4;
-        redraw();
-    };
-    const notes = [];
-    if (found.length > rows.length) {
-        notes.push(`The first ${rows.length} are shown. `, button(showMore, {id: `${id}-more`}, 'Show more'));
-    } else if (all.length === 0 || (found.length === 0 && words.length)) {
-        notes.push(all.length ? 'No stream matches the filter.' : 'No client publishes or subscribes yet.');
-    } else if (id === 'clusters' && !all.some(row => row.leaders_view)) {
-        notes.push("This is a follower's view. The leader's page shows more about members, applications and gateways.");
-    }
-    if (!words.length && all.some(isFoldable)) {
-        notes.push(...foldingNote(all, redraw));
-    }
-    at(id).hidden = found.length === 0 && id !== 'streams';
-    at(id).replaceChildren(
-        element('h2', {}, table.title, element('span', {}, (words.length ? `${countText(found.length)} of ` : '') + countText(all.length))),
-        found.length ? element('table', {}, element('thead', {}, element('tr', {}, ...columns.map(each => headOf(id, each, redraw)))),
-            element('tbody', {}, ...rows)) : '',
-        element('p', {class: 'quiet'}, ...notes));
+    const searched = table.searched ?? (row => columns.filter(each => !each.style.includes('number')).map(each => row[each.key]));
+    const found = sorted(all.filter(row => words.length ? matches(searched(row), words) : !isFolded(row)), choice);
+    choice.page = Math.max(0, Math.min(choice.page, Math.ceil(found.length / size) - 1));
+    const lack = all.length === 0 ? ifEmpty ?? '' : found.length === 0 && words.length ? 'No row matches the filter.' : '';
+    at(id).hidden = found.length === 0 && !ifEmpty;
+    patch(at(id),
+        element('div', {class: 'heading'},
+            element('h2', {}, title, element('span', {}, (words.length ? `${countText(found.length)} of ` : '') + countText(all.length))),
+            found.length > size ? pagerOf(id, choice, size, found.length) : ''),
+        found.length ? tableOf(id, columns, found.slice(choice.page * size, (choice.page + 1) * size), {choice, rowKey}) : '',
+        lack || notes.some(Boolean) ? element('p', {class: 'quiet'}, lack, ...notes) : '');
 }

@@ -1,14 +1,6 @@
-// Makes elements, and writes numbers with their units. A string always becomes a text node, never markup.
-const at = id => document.getElementById(id);
-
-function fill(node, attributes, children) {
-    Object.entries(attributes).forEach(([name, value]) => node.setAttribute(name, value));
-    node.append(...children);
-    return node;
-}
-const element = (tag, attributes, ...children) => fill(document.createElement(tag), attributes, children);
-const shape = (tag, attributes, ...children) => fill(document.createElementNS('http://www.w3.org/2000/svg', tag), attributes, children);
-const button = (onclick, attributes, ...children) => Object.assign(element('button', attributes, ...children), {onclick});
+// Writes numbers with their units. A value that is not known becomes a dash.
+const orDash = show => value => value === null || value === undefined || value === '' ? '–' : show(value);
+const COUNT_FORMAT = new Intl.NumberFormat('en', {maximumFractionDigits: 0});
 
 function withUnit(value, units) {
     let unit = 0;
@@ -17,10 +9,14 @@ function withUnit(value, units) {
     }
     return `${Number(value.toFixed(unit === 0 || value >= 100 ? 0 : 1))} ${units[unit]}`;
 }
-const sizeText = bytes => withUnit(bytes, ['B', 'kB', 'MB', 'GB', 'TB']);
+const plainText = orDash(String);
+const listText = list => plainText(list?.join(', '));
+const sizeText = orDash(bytes => withUnit(bytes, ['B', 'kB', 'MB', 'GB', 'TB']));
 const rateText = bytes => `${sizeText(bytes)}/s`;
 const timeText = seconds => seconds >= 7200 ? `${(seconds / 3600).toFixed(1)} h` : seconds >= 120 ? `${(seconds / 60).toFixed(1)} min` :
     seconds ? withUnit(seconds * 1e9, ['ns', 'µs', 'ms', 's']) : '–';
-const countText = count => count === null ? '–' : Math.round(count).toLocaleString('en');
+const nanosText = orDash(nanos => nanos ? timeText(nanos / 1e9) : '0 s');
+const countText = orDash(COUNT_FORMAT.format);
 const clockText = ms => new Date(ms).toTimeString().slice(0, 8);
+const dateText = seconds => new Date(seconds ? seconds * 1000 : NaN).toJSON()?.split('T')[0] ?? '–';
 const plural = (count, noun) => `${countText(count)} ${noun}${Math.round(count) === 1 ? '' : 's'}`;

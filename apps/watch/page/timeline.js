@@ -25,8 +25,10 @@ function remember(overview) {
     }
     // A chart leaves a gap where the page was asleep or the driver was down.
     const joins = time > previous && time - previous < 5000;
+    const service = isOld(overview.service) ? null : overview.service;
     const sample = {time, joins, since: joins ? previous : time - 1000, in: 0, out: 0, losses: 0, lossy: [], longest: 0,
-        delays: DELAY_BOUNDS.map(() => 0)};
+        delays: DELAY_BOUNDS.map(() => 0), messages: service?.cluster?.messages_per_s ?? 0,
+        latencies: new Map(service?.applications.map(({name, latency}) => [name, latency]))};
     for (const stream of overview.streams) {
         sample[stream.direction] += stream.bytes_per_s;
         sample.losses += stream.losses_per_s;
