@@ -15,6 +15,8 @@ FLAGS = ['--headless', '--disable-gpu', '--disable-quic', '--no-first-run', '--d
          '--disable-component-update', '--disable-sync', '--no-proxy-server', '--remote-debugging-pipe',
          '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1', *(['--no-sandbox'] if IS_ROOT else [])]
 
+KEY_CODES = {'Tab': 9, 'Enter': 13, 'End': 35, 'Home': 36, 'ArrowLeft': 37, 'ArrowRight': 39}
+
 
 class Browser:
     def __init__(self):
@@ -64,12 +66,14 @@ class Browser:
                 self.call(f'{domain}.enable')
         self.call('Emulation.setDeviceMetricsOverride', width=width, height=height, deviceScaleFactor=1, mobile=False)
         self._events.clear()
-        self.call('Page.navigate', url=url)
+        # Nothing is loaded if only the fragment is new.
+        if 'loaderId' not in self.call('Page.navigate', url=url):
+            self.call('Page.reload')
         while not self.events('Page.loadEventFired'):
             self._events.append(self._receive())
 
     def evaluate(self, expression):
-        answer = self.call('Runtime.evaluate', expression=expression, returnByValue=True)
+        answer = self.call('Runtime.evaluate', expression=expression, returnByValue=True, awaitPromise=True)
         assert 'exceptionDetails' not in answer, f'{expression}: {answer}'
         return answer['result'].get('value')
 
@@ -85,6 +89,12 @@ class Browser:
         """Replaces what an input has."""
         self.evaluate(f'{{ const input = document.querySelector({json.dumps(selector)}); input.focus(); input.select(); }}')
         self.call('Input.insertText', text=text)
+
+    def press(self, *keys):
+        for key in keys:
+            event = {'key': key, 'windowsVirtualKeyCode': KEY_CODES[key]}
+            self.call('Input.dispatchKeyEvent', type='keyDown', text='\r' if key == 'Enter' else '', **event)
+            self.call('Input.dispatchKeyEvent', type='keyUp', **event)
 
     def screenshot(self, name):
         """Saves a picture in the folder that FULMAR_SCREENSHOTS names, if it names one."""

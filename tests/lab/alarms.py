@@ -30,14 +30,18 @@ class Operator:
     def __init__(self, browser, daemon):
         self.browser = browser
         self.daemon = daemon
-        browser.open(f'http://{daemon.http}/')
+        browser.open(f'http://{daemon.http}/#driver')
 
     def top(self):
         done = run([FULMAR, 'top', '--once', '--all', '--dir', self.daemon.driver_dir])
         return done.stdout + done.stderr
 
     def page(self):
-        return '\n'.join(self.browser.texts('#state, #troubles > *, main:not(.stale) :is(tr.warning, tr.critical)'))
+        """A row that points to the cause counts with the words that it has left out."""
+        texts = self.browser.texts('#state, #troubles > *, main:not(.stale) :is(tr.warning, tr.critical)')
+        if self.browser.texts('main:not(.stale) td a[href="#problem-0"]'):
+            texts += self.browser.evaluate('rowsOf(shown).filter(followsCause).map(row => row.matter)')
+        return '\n'.join(texts)
 
     def await_both(self, is_expected, what, since, seconds):
         """Returns after how many seconds each of the two had shown it."""

@@ -30,6 +30,9 @@ class Watching(SequencerTest):
         self.browser.open(self.address)
 
     def tearDown(self):
+        self.leave()
+
+    def leave(self):
         self.assertEqual(self.browser.events('Runtime.exceptionThrown'), [])
         asked = {event['request']['url'] for event in self.browser.events('Network.requestWillBeSent')}
         self.browser.open('about:blank')
@@ -95,11 +98,11 @@ class Watching(SequencerTest):
         gateway = self.start([os.environ['SEQUENCER_PEER'], 'ask', *beside, '--name', 'desk', '--window', 1, '--count', 0])
         gateway.await_line('open', 30)
         self.watch(self.leader.driver_dir)
+        self.await_service()
+        self.await_text('#service-members tbody tr.none', f'{self.leader.id} (here)', 'leader')
+        self.browser.click('#driver-tab')
         self.await_text('#members tbody tr.none', f'{self.leader.id} (here)', 'leader')
         self.await_text('#applications tbody tr.none', 'counter/east')
-        self.await_text('#clusters tbody tr.none', f'member {self.leader.id}\t1\ttaken')
-        self.await_text('#programs tbody tr', 'counter\trunning\t1')
-        self.await_text('#gateways tbody tr', 'desk\topen')
         self.peer('miscount', '--canary', '--from-start')
         self.await_text('#programs thead', 'Canaries', 'Differences')
         self.await_text('#programs tbody tr.notice', 'a canary that differs')
@@ -112,7 +115,13 @@ class Watching(SequencerTest):
         slow.send_signal(signal.SIGSTOP)
         self.addCleanup(slow.send_signal, signal.SIGCONT)
         self.await_text('#troubles p.warning', 'At risk for', f'member {slow.id} cannot be reached: start it')
-        self.await_text('#members tbody tr', 'it is behind the committed log by')
+        behind = 'it is behind the committed log by'
+
+        def is_lag_shown():
+            rows = [row for row in json.loads(read(f'{self.address}api/members')[1]) if behind in row['matter']]
+            words = 'See the cause' if rows and rows[0]['follows_cause'] else behind
+            return rows and any(row.startswith(f'{slow.id}\t') and words in row for row in self.browser.texts('#members tr'))
+        await_that(is_lag_shown, "the lag in the slow member's row")
         self.browser.screenshot('cluster')
         self.assertRegex(run([FULMAR, 'top', '--dir', self.leader.driver_dir, '--once', '--all']).stdout,
                          rf'(?m)^{slow.id} .*it is behind the committed log by [\d.]+ \w?B$')
@@ -123,6 +132,32 @@ class Watching(SequencerTest):
         slow.send_signal(signal.SIGCONT)
         self.assertEqual({row['name'] for row in top(self.leader.driver_dir, 'application')}, {'counter/east', 'desk'})
         await_that(lambda: len(self.browser.texts('#members tbody tr.none')) == 3, 'the member has caught up', 30)
+        self.leave()
+        self.check_each_tab_of_a_follower(next(each for each in self.cluster.members if each not in (self.leader, slow)))
+
+    def await_service(self):
+        """Every member's page has to show this."""
+        self.await_text('#figures', f'member {self.leader.id}', 'Failures it can bear\n1', 'Inputs\ntaken')
+        self.await_text('#service-applications tbody tr', 'counter\trunning')
+        self.await_text('#service-applications td:nth-child(4)', '1')
+        self.await_text('#replicas tbody tr', 'counter\teast', 'live')
+        self.browser.click('#gateways-tab')
+        self.await_text('#service-gateways tbody tr', 'desk\topen')
+        self.browser.click('#service-tab')
+
+    def check_each_tab_of_a_follower(self, follower):
+        self.watch(follower.driver_dir)
+        self.await_text('#view', f'View of leader {self.leader.id}, through member {follower.id}')
+        self.await_service()
+        self.assertEqual(self.browser.texts('[role=tab]'), ['Service', 'Latency', 'Gateways', 'This driver'])
+        self.await_text('#service-members tbody tr', f'{follower.id} (here)\tvoter')
+        self.browser.screenshot('follower')
+        self.browser.click('#latency-tab')
+        self.await_text('#latencies section', 'counter', 'Handling', 'Unanswered samples')
+        self.await_text('#latency-chart-0 .label.p999_ns')
+        self.browser.screenshot('latency')
+        self.browser.click('#driver-tab')
+        self.await_text('#members tbody tr', f'{follower.id} (here)', 'follower')
 
     def test_a_recording_behind_a_token_until_the_driver_ends(self):
         self.start([os.environ['FULMAR_ARCHIVE'], '--attach', self.clients.dir, '--archive-dir', f'{self.scratch}/archive',

@@ -11,3 +11,4 @@ test('system troubles', system_python, args: files('troubles.py'), env: system_e
 system_env.set('STEP_SERVICE', step_service.full_path())
 test('system verdict', system_python, args: files('verdict.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, book_exe, step_service], timeout: 300, kwargs: patient)
+test('system page', system_python, args: files('page.py'), env: system_env, timeout: 120, kwargs: side_by_side)

@@ -56,12 +56,12 @@ class Troubles(SequencerTest):
 
         browser = Browser()
         self.addCleanup(browser.close)
-        browser.open(address)
+        browser.open(f'{address}#driver')
 
         def is_on_page(text):
-            """A table shows only its first rows until it is filtered."""
-            browser.evaluate(f"at('filter').value = {json.dumps(text)}; drawRows()")
-            return any(text in row for row in browser.texts('tbody tr'))
+            """A table shows only its first rows until it is filtered. The filter also finds a row that points to the cause."""
+            browser.evaluate(f"at('filter').value = {json.dumps(text)}; draw()")
+            return any(text in row or row.endswith('See the cause') for row in browser.texts('tbody tr'))
         await_that(lambda: browser.texts('tbody tr'), 'the tables', 30)
         self.await_all(lambda: {name: each for name, each in shown.items() if is_on_page(each['text'])}, shown.values())
         metrics = read(f'{address}metrics')[1]
