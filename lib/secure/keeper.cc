@@ -9,7 +9,8 @@
 namespace fulmar::secure {
 namespace {
 
-/// A handshake that has not got on for so long gives way to another.
+/// Another handshake may begin beside one that has not got on for so long. Both go on, because the first may
+/// only be slow.
 constexpr Duration kHandshakeStall = milliseconds(500);
 /// A handshake keeps its place for so long among as many of other hosts.
 constexpr Duration kHandshakeGrace = seconds(1);
@@ -18,6 +19,12 @@ constexpr Duration kBacklogInterval = milliseconds(1);
 constexpr int kLettersPerPoll = 64;
 /// A finished handshake stays to acknowledge repeats. It has no TLS any more.
 constexpr std::size_t kFinishedPerOpen = 4;
+
+bool is_open_client(const Handshake& handshake, const std::pair<port::IpAddress, RunId>& claim) {
+    const Handshake::Start& start = handshake.start();
+    return !start.is_server && !handshake.is_finished() &&
+           std::pair(start.place.address.ip, start.run) == claim;
+}
 
 }  // namespace
 
@@ -112,14 +119,14 @@ void Keeper::read(Instant now, const Reach& reach) {
     if (reach.run == context_.run) {
         return link_with_self(now, reach);
     }
-    if (Handshake* own = find_own(claim)) {
-        if (own->start().place == reach.place) {
-            return own->use_cookie(reach.cookie);
+    for (const auto& [key, open] : handshakes_) {
+        if (is_open_client(*open.handshake, claim) && open.handshake->start().place == reach.place) {
+            return open.handshake->use_cookie(reach.cookie);
         }
-        if (now - own->stream().progress() < kHandshakeStall) {
-            return;
-        }
-        handshakes_.erase({own->start().number, false});
+    }
+    if (const Handshake* own = find_own(claim);
+        own != nullptr && now - own->stream().progress() < kHandshakeStall) {
+        return;
     }
     std::uint64_t number = 0;
     context_.crypto.random(std::as_writable_bytes(std::span(&number, 1)));
@@ -187,13 +194,16 @@ void Keeper::read(Instant /*now*/, const TookPlain& plain) {
                  " still sends plain packets: give it a `secure-dir` and secure=send before the last round");
 }
 
+/// Returns the one that has got on last, if this end has begun several.
 Handshake* Keeper::find_own(const Claim& claim) const {
-    const auto found = std::ranges::find_if(handshakes_, [&](const auto& each) {
-        const Handshake::Start& start = each.second.handshake->start();
-        return !start.is_server && !each.second.handshake->is_finished() &&
-               Claim{start.place.address.ip, start.run} == claim;
-    });
-    return found == handshakes_.end() ? nullptr : found->second.handshake.get();
+    Handshake* latest = nullptr;
+    for (const auto& [key, open] : handshakes_) {
+        if (is_open_client(*open.handshake, claim) &&
+            (latest == nullptr || latest->stream().progress() < open.handshake->stream().progress())) {
+            latest = open.handshake.get();
+        }
+    }
+    return latest;
 }
 
 /// The host that has the most open handshakes gives up its oldest one, so no host keeps another out.

@@ -4,6 +4,50 @@
 #include "tests/unit/secure/link_rig.h"
 
 namespace fulmar::secure::rig {
+namespace {
+
+/// Holds back each datagram that arrives at a host for the same time.
+class DelayedArrivals {
+  public:
+    DelayedArrivals(Host& host, Duration delay) : host_(host) {
+        host.tap.on_receive = [this, delay](Datagram& datagram) {
+            held_.emplace_back(host_.now + delay, datagram);
+            return false;
+        };
+    }
+
+    void deliver() {
+        for (; !held_.empty() && held_.front().first <= host_.now; held_.pop_front()) {
+            host_.tap.inject(held_.front().second);
+        }
+    }
+
+  private:
+    Host& host_;
+    std::deque<std::pair<Instant, Datagram>> held_;
+};
+
+/// Repeats a setup from two bindings of host 0 to host 1. The second begins half a round trip later, so they
+/// get their answers in turn. Returns whether a setup has arrived in time.
+bool reaches_from_two_bindings(Rig& rig, Duration delay, Duration timeout) {
+    const auto second = rig[0].open(kDialling + 1, "reader");
+    std::array<DelayedArrivals, 2> arrivals{{{rig[0], delay}, {rig[1], delay}}};
+    const Instant second_begins = rig.now + delay;
+    for (const Instant end = rig.now + timeout; rig.now < end && rig[1].opened.empty();) {
+        rig[0].send(1, "setup");
+        if (rig.now >= second_begins) {
+            (void)rig[0].queue.send(
+                rig.now, std::array{Host::packet(*second, address(1, kAnswering), "setup")});
+        }
+        std::ranges::for_each(arrivals, &DelayedArrivals::deliver);
+        rig.run(milliseconds(50), milliseconds(25));
+    }
+    rig[0].queue.remove(*second);
+    rig[0].tap.on_receive = rig[1].tap.on_receive = [](Datagram&) { return true; };
+    return !rig[1].opened.empty();
+}
+
+}  // namespace
 
 TEST_CASE("secure: a setup is held until the link is up, and arrives long before its repeat") {
     Rig rig;
@@ -57,6 +101,34 @@ TEST_CASE("secure: a link comes up whichever two packets are lost") {
             CHECK(rig[0].report.handshakes == 1);
         }
     }
+}
+
+TEST_CASE("secure: a slow handshake ends in a link although another binding waits for the same peer") {
+    for (const int delay_ms : {300, 600, 1500}) {
+        for (const bool has_restarted : {false, true}) {
+            CAPTURE(delay_ms);
+            CAPTURE(has_restarted);
+            Rig rig;
+            if (has_restarted) {
+                REQUIRE(rig.reaches(0, 1));
+                rig.start(1, {{"b.member.test"}});
+            }
+            // A question, a handshake and a setup cross the network seven times, and a stale key twice more.
+            const Duration delay = milliseconds(delay_ms);
+            CHECK(reaches_from_two_bindings(rig, delay, delay * 9 + seconds(1)));
+        }
+    }
+}
+
+TEST_CASE("secure: a handshake whose datagrams are lost holds up no other binding's") {
+    Rig rig;
+    rig[0].tap.on_send = [](Datagram& each) {
+        return each.source.port != kDialling || !each.is(LinkPacket::Type::kToServer);
+    };
+    CHECK_FALSE(rig.reaches(0, 1));
+    CHECK(reaches_from_two_bindings(rig, Duration{}, seconds(1)));
+    rig.run(Keeper::kHandshakeTimeout, milliseconds(100));
+    CHECK(rig[0].refused(LinkRefusal::kAbandoned) == 0);
 }
 
 TEST_CASE("secure: handshakes that one host leaves halfway hold up no other, and are forgotten") {
