@@ -6,6 +6,9 @@ namespace fulmar::cluster {
 namespace {
 
 constexpr int kRequestsMax = 4;
+/// All tools share the stream of answers. One that only watches is untethered, and soon left behind.
+constexpr const char* kDropsIdleViewers =
+    "|untethered-window-limit-timeout=200ms|untethered-linger-timeout=200ms|untethered-resting-timeout=200ms";
 
 }  // namespace
 
@@ -20,7 +23,7 @@ OperatorDesk::OperatorDesk(Client& client, const raft::Node& node, const Parts& 
       questions_(node, parts.links, encoder_, [this](std::span<const std::byte> answer) { send(answer); }),
       server_(parts.options, client, encoder_, commands_) {
     check(requests_.ask(client, kOperatorChannel, kOperatorRequestStream));
-    check(answers_.ask(client, kOperatorChannel, kOperatorAnswerStream));
+    check(answers_.ask(client, std::string(kOperatorChannel) + kDropsIdleViewers, kOperatorAnswerStream));
 }
 
 void OperatorDesk::check(const Status& status) {

@@ -33,7 +33,6 @@ struct Verdict {
     Troubles others{};  ///< the troubles that no other one explains, the most severe first
     std::vector<Consequence> consequences{};
 
-
     [[nodiscard]] bool is_stopped() const { return cause && cause->stops; }
 };
 

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "archive_server/counters.h"
+#include "cluster/operator_schema.h"
 #include "cluster_member/member_counters.h"
 #include "health/member_health.h"
 #include "sequencer/client/process_counters.h"
@@ -72,7 +73,8 @@ void name_own_streams(std::vector<StreamRow>& rows, const Look& look) {
     for (StreamRow& row : rows) {
         // Tools such as `fulmar top` itself ask the member on these streams.
         const bool is_of_tools =
-            row.channel.starts_with("aeron:ipc") && (row.stream == 7110 || row.stream == 7111);
+            row.channel.starts_with("aeron:ipc") &&
+            (row.stream == cluster::kOperatorRequestStream || row.stream == cluster::kOperatorAnswerStream);
         const auto belongs_to = [&](unsigned wanted) {
             // An image lingers without readers for some seconds after its sender has gone.
             if (row.clients.empty() || is_of_tools) {

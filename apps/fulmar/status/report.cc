@@ -15,6 +15,7 @@
 
 #include "apps/fulmar/cluster_option.h"
 #include "apps/fulmar/status/redaction.h"
+#include "apps/fulmar/status/service_watch.h"
 #include "apps/fulmar/status/verbs.h"
 #include "apps/watch/driver_errors.h"
 #include "apps/watch/member_record.h"

@@ -335,7 +335,8 @@ std::vector<Section> service_sections(
         closing.push_back(std::move(line));
     }
     if (verb == ServiceVerb::kStatus && all["cluster"]["leader"] == all["cluster"]["view_of"]) {
-        closing.push_back("this is the view of the leader, member " + json_cell(all["cluster"], "view_of"));
+        closing.push_back(fmt::format("this is the view of the leader, member {}, {:.1f} s old",
+            json_cell(all["cluster"], "view_of"), base::in_seconds(view.age)));
     }
     return {text_section(summary, screen), {members_table(all["members"], view.verdict, mode == "off")},
         {json_table(problems_first(all["applications"]), view.verdict, "~<>>?>>>>",

@@ -83,7 +83,9 @@ CallResult<ServiceView> ServiceWatch::ask() {
     if (line_ == nullptr) {
         FULMAR_TRY_VOID(open());
     }
+    const Instant began = line_->now();
     FULMAR_TRY(view, watch::view_service(*line_, rate_, options_.is_remote() ? nullptr : &local_));
+    view.age = line_->now() - began;
     if (const auto* const file = cluster_in_use(); file != nullptr && !file->name.empty()) {
         view.facts.name = base::printable(file->name);
     }

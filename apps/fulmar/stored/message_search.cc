@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <utility>
 
 #include "backup/utc_text.h"
 #include "base/printable.h"
+#include "config/text.h"
 
 namespace fulmar::cli {
 
@@ -80,6 +82,10 @@ class MessageSearch {
                 return note(fmt::format("The search stopped at its bound. Search from {} to go on.",
                     backup::utc_text(event->time_ns + 1)));
             }
+        }
+        if (event != nullptr) {
+            note(fmt::format(
+                "More messages follow. Search from {} to go on.", backup::utc_text(event->time_ns)));
         }
     }
 
@@ -221,8 +227,13 @@ std::optional<SourceId> SourceNames::id_of(const std::string& name) {
     if (find() == known_.end()) {
         ask_once();
     }
-    const auto found = find();
-    return found == known_.end() ? std::nullopt : std::optional(found->first);
+    if (const auto found = find(); found != known_.end()) {
+        return found->first;
+    }
+    // A retired application is shown by its number.
+    const std::int32_t number = config::parse_int32(name).value_or(0);
+    return number > 0 && std::in_range<SourceId>(number) ? std::optional(static_cast<SourceId>(number))
+                                                         : std::nullopt;
 }
 
 Result<FoundMessages> find_messages(const MessageQuery& query, OrderBlocks& blocks, SourceNames& names) {

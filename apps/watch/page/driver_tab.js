@@ -16,7 +16,9 @@ const versions = (lowest, row) => lowest === null ? '–' : [...new Set([lowest,
 const channelWithPurpose = (channel, row) => row.purpose ?
     element('span', {title: channel}, element('b', {}, row.purpose), ' ', /(?:endpoint|control)=([^|]*)/.exec(channel)?.[1] ?? '') : channel;
 // The service's view replaces this member's rows about the service, except for those that say more than it does.
-const addsToService = row => !shown.service?.cluster || row.matter || row.canaries || row.canary_differences;
+// A follower can only guess what is the matter with an application.
+const addsToService = row => !shown.service?.cluster || row.canaries || row.canary_differences ||
+    (row.matter && (row.kind !== 'source' || shown.clusters.some(cluster => cluster.leaders_view)));
 const sourcesWith = role => overview => overview.sources.filter(row => row.role === role && addsToService(row));
 // Only the leader knows the other members' clocks and lag.
 const membersKnown = overview => overview.members.filter(row =>

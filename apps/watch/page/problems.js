@@ -58,6 +58,9 @@ function verdictLines() {
 // A cause stands for the service's rows and for Fulmar's own streams. If it stops the service, it explains the others too.
 function isExplained(row) {
     const verdict = verdictShown();
+    if (row.kind === 'source' && shown.service?.cluster) {
+        return true;  // The service's view knows more.
+    }
     return verdict?.cause && (row.follows_cause || verdict.state === 'stopped' || row.purpose ||
         ['cluster', 'member', 'source', 'path', 'links'].includes(row.kind));
 }

@@ -29,8 +29,9 @@ CallResult<Done> PolledLine::connect(const std::string& dir) {
     FULMAR_TRY(client, Client::try_connect(std::move(options), {&memory_map_, &clock_}));
     client_ = std::move(client);
     waiter_ = std::make_unique<Waiter>(*client_);
-    FULMAR_TRY(answers_id,
-        client_->async_add_subscription(cluster::kOperatorChannel, cluster::kOperatorAnswerStream));
+    // A suspended `fulmar top` must not hold up the answers to other tools.
+    const std::string untethered = std::string(cluster::kOperatorChannel) + "|tether=false";
+    FULMAR_TRY(answers_id, client_->async_add_subscription(untethered, cluster::kOperatorAnswerStream));
     FULMAR_TRY(requests_id,
         client_->async_add_exclusive_publication(cluster::kOperatorChannel, cluster::kOperatorRequestStream));
     operator_client::LocalConnection::Streams streams;

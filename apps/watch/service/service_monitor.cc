@@ -22,7 +22,7 @@ constexpr Duration kRefreshPause = seconds(1);
 /// Questions then take at most a fifth of the time.
 constexpr int kPausePerBusyTime = 4;
 constexpr Duration kWantedFor = seconds(10);
-constexpr std::chrono::milliseconds kFirstViewWait{1500};
+constexpr Duration kFirstViewWait = milliseconds(1500);
 
 Instant monitor_time() {
     return drivers::SystemClock().now();
@@ -38,15 +38,15 @@ bool has_living_member(const DriverView& driver) {
     return has_member;
 }
 
-/// The first view of a large or busy service may take long. The member's counters have its verdict too.
-ServiceView view_by_counters(const DriverView& driver) {
+/// The member's counters have its verdict too.  why: a clause that says why the member's answers are missing.
+ServiceView view_by_counters(const DriverView& driver, const std::string& why) {
     const std::optional<health::Verdict> verdict = verdict_at(look_at(driver));
     if (!verdict) {
         return {.verdict = verdict_of_silence(operator_client::no_member_in(driver.dir()).message)};
     }
     return {.verdict = *verdict,
         .reader = {.dir = driver.dir()},
-        .note = "the member has not answered yet, so this is only the verdict in its counters"};
+        .note = "this is only the verdict in the member's counters, because " + why};
 }
 
 /// Makes one view after another, and keeps its line between them. It opens a new line after a failure.
@@ -60,17 +60,22 @@ class ViewMaker {
     /// A failure must not end the member in whose process this runs.
     [[nodiscard]] ServiceView make() {
         std::string failure;
+        bool is_silence = false;
         try {
             CallResult<ServiceView> view = ask();
             if (view) {
                 return *std::move(view);
             }
             failure = view.error().message;
+            is_silence = has_failed_by(view, operator_client::CallCause::kSilence);
         } catch (const std::exception& error) {
-            failure = std::string("the member could not be asked: ") + error.what();
+            failure = error.what();
         }
         line_.reset();
-        return {.verdict = verdict_of_silence(failure)};
+        // A reader that lacks rights or memory knows nothing against the service.
+        const auto driver = DriverView::open(local_.dir);
+        return is_silence || !driver ? ServiceView{.verdict = verdict_of_silence(failure)}
+                                     : view_by_counters(*driver, "it cannot be asked: " + failure);
     }
 
     /// Waits until the next view is due.
@@ -115,13 +120,17 @@ class ServiceMonitor::Core {
             return std::nullopt;
         }
         std::unique_lock lock(mutex_);
-        wanted_until_ = monitor_time() + kWantedFor;
+        const Instant now = monitor_time();
+        // Other pages wait behind this one, so all callers share one wait for the first view.
+        first_view_by_ = now < wanted_until_ ? first_view_by_ : now + kFirstViewWait;
+        wanted_until_ = now + kWantedFor;
         if (!thread_.joinable()) {
             thread_ = drivers::start_thread<std::jthread>([this](const std::stop_token& stop) { run(stop); });
         }
         has_changed_.notify_all();
-        if (!has_changed_.wait_for(lock, kFirstViewWait, [this] { return view_.has_value(); })) {
-            return view_by_counters(*driver);
+        if (!has_changed_.wait_for(lock, std::chrono::nanoseconds((first_view_by_ - now).ns),
+                [this] { return view_.has_value(); })) {
+            return view_by_counters(*driver, "it has not answered yet");
         }
         std::optional<ServiceView> view = view_;
         if (view) {
@@ -145,15 +154,17 @@ class ServiceMonitor::Core {
             if (!maker) {
                 maker.emplace(dir_, stop);
             }
-            publish(maker->make());
+            const Instant began = monitor_time();
+            publish(maker->make(), began);
             maker->rest();
         }
     }
 
-    void publish(ServiceView view) {
+    /// A view is as old as its first answer.
+    void publish(ServiceView view, Instant began) {
         const std::lock_guard lock(mutex_);
+        viewed_at_ = view.member ? began : monitor_time();
         view_ = std::move(view);
-        viewed_at_ = monitor_time();
         has_changed_.notify_all();
     }
 
@@ -161,6 +172,7 @@ class ServiceMonitor::Core {
     std::mutex mutex_;
     std::condition_variable_any has_changed_;
     Instant wanted_until_;
+    Instant first_view_by_;
     std::optional<ServiceView> view_;  // It is empty while the thread does not keep it recent.
     Instant viewed_at_;
     std::jthread thread_;  // It comes last, so that it ends before anything that it uses.

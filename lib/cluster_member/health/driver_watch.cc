@@ -10,6 +10,11 @@ namespace {
 
 constexpr int kCountersInSearchMax = 1024;
 
+/// A counter that was freed keeps its type and its registration id. No counter follows an unused one.
+bool is_unused(const CountersReader& counters, std::int32_t id) {
+    return !counters.is_allocated(id) && counters.type_id(id) == 0 && counters.registration_id(id) == 0;
+}
+
 }  // namespace
 
 bool DriverWatch::is_of_interest(std::int32_t id) const {
@@ -24,8 +29,8 @@ void DriverWatch::search() {
     for (int left = kCountersInSearchMax; left > 0; --left, ++next_) {
         if (is_of_interest(next_)) {
             found_.insert(next_);
-        } else if (counters_.type_id(next_) <= 0 && !counters_.is_allocated(next_)) {
-            next_ = 0;  // A counter that was freed keeps its type, so this one has never been used.
+        } else if (next_ >= counters_.capacity() || is_unused(counters_, next_)) {
+            next_ = 0;
             return;
         }
     }

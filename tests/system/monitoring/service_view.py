@@ -106,7 +106,7 @@ class ServiceView(SequencerTest):
         self.assertEqual((service['view']['of'], service['view']['asked']), (self.leader.id, follower.id))
         self.assertEqual([row['member_id'] for row in rows if row['kind'] == 'member'], [0, 1, 2])
         status = run([FULMAR, 'status', '--dir', follower.driver_dir]).stdout
-        self.assertIn(f'\nthis is the view of the leader, member {self.leader.id}\n', status)
+        self.assertIn(f'\nthis is the view of the leader, member {self.leader.id}, ', status)
         self.assertIn('\n    replicas: east (version ', status)
 
     def test_the_leader_shows_a_stuck_replica_and_keeps_waiting_for_it(self):

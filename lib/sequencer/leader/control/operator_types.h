@@ -67,7 +67,6 @@ struct StatusQuestion {
     std::int64_t correlation_id = 0;  ///< The answer repeats it.
     bool is_for_leader = false;       ///< See ForLeader in cluster/view_schema.h.
 
-
     bool operator==(const StatusQuestion&) const = default;
 };
 
