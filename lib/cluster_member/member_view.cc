@@ -2,8 +2,11 @@
 #include <algorithm>
 #include <array>
 #include <iterator>
+#include <string>
+#include <string_view>
 
 #include "client/link_state.h"
+#include "cluster/export_advice.h"
 #include "cluster_member/member.h"
 #include "raft/given_up_disks.h"
 
@@ -13,6 +16,44 @@ namespace {
 /// A leader cannot see these in a follower. Nor can it see the troubles of a follower's driver.
 constexpr std::array kKnownOnlyToItself{health::Kind::kRingMissing, health::Kind::kMayFoundAlone,
     health::Kind::kSequencerDisabled, health::Kind::kSnapshotFailing, health::Kind::kMemberBehind};
+
+/// Returns the other zone that has all silent voters, if no leader can be elected without them.
+std::string_view zone_that_holds_up(
+    const MemberHealth& own, const raft::Membership& membership, const PeerSettings& settings) {
+    const std::string_view own_zone = settings.zone_of(own.id);
+    std::string_view far_zone;
+    std::size_t answering = 0;
+    for (const raft::Member& member : membership.members) {
+        if (!member.is_voter) {
+            continue;
+        }
+        if (member.id == own.id || own.peer(member.id).answers) {
+            ++answering;
+            continue;
+        }
+        const std::string_view zone = settings.zone_of(member.id);
+        if (zone.empty() || zone == own_zone || (!far_zone.empty() && zone != far_zone)) {
+            return {};
+        }
+        far_zone = zone;
+    }
+    return !own_zone.empty() && answering < membership.majority() ? far_zone : std::string_view();
+}
+
+/// A member that a recovery has kept never catches up if it has gone beyond the branch.
+void mark_if_beyond_branch(
+    health::Trouble& catching_up, const MemberHealth& own, const PeerHistories& histories) {
+    for (const PeerHealth& peer : own.peers) {
+        const PeerHistories::Report* report =
+            histories.hears(peer.id) ? nullptr : histories.report_of(peer.id);
+        if (report == nullptr || catching_up.subject != std::to_string(peer.id)) {
+            continue;
+        }
+        if (const auto branch = recovered_at(histories.own_history(), report->lineage.history.id())) {
+            catching_up.when("beyond", true).with("export", export_first(*branch));
+        }
+    }
+}
 
 }  // namespace
 
@@ -64,6 +105,11 @@ health::Troubles Member::own_troubles() const {
         trouble.when("login", options_.authenticator != nullptr && trouble.figures.contains("members"));
         if (is_own(trouble)) {
             trouble.with("at", id).with("dir", client_.dir());
+        }
+        if (trouble.kind == health::Kind::kNoQuorum) {
+            trouble.with("zone", zone_that_holds_up(health(), node_.membership(), comparison_.settings()));
+        } else if (trouble.kind == health::Kind::kCatchingUp) {
+            mark_if_beyond_branch(trouble, health(), membership_.histories);
         }
     }
     for (health::Trouble& trouble : driver_watch_.troubles()) {

@@ -40,7 +40,7 @@ ZoneWatch::View Member::view_of_zones() const {
             .zone = std::string(zone),
             .is_voter = member.is_voter,
             .leads = is_own,
-            .answers = is_own || (peer.answers && peer.standing != Standing::kOtherDisk),
+            .answers = is_own || (peer.answers && peer.standing != Standing::kOtherDisk && hears(member.id)),
             .is_complete = is_own || !layer_ || layer_->is_complete(member.id),
             .position = node_.acknowledged_by(member.id),
             .round_trip = is_own ? std::optional(Duration{}) : health_.round_trip(member.id)});

@@ -43,7 +43,10 @@ constexpr auto kTable = std::to_array<KindRow>({
         "[[member {leaderless} reaches no leader, and ]]"
         "[[{?all}nothing is committed, because durability `all` waits for a missing voter|"
         "too few members are left to go on]][[, since {missing} cannot be reached]]",
-        "[[{?all}start that member, or remove it|{?missing}start what is down, or check the network|"
+        "[[{?all}start that member, or remove it|"
+        "start what is down in zone {zone}, or check the line to it; as a last resort, keep that zone stopped "
+        "and take over with `fulmar cluster recover DIR`, which loses the messages that only that zone has|"
+        "{?missing}start what is down, or check the network|"
         "{?root}<cluster status> shows who is missing]]"},
     {Kind::kNoCommits, "no_commits", kCritical, kCluster, "fulmar_cluster_stall",
         "FulmarClusterCommitsNothing",
@@ -145,9 +148,12 @@ constexpr auto kTable = std::to_array<KindRow>({
         "member|{?export}{?address}<cluster add {subject} {address}>|{?export}<cluster replace {subject}>]]"
         "[[{?export}; if it has left for good, stop it and delete it from [members] on each member]]"},
     {Kind::kCatchingUp, "catching_up", kWarning, kMember, "fulmar_troubles", "FulmarTroubleLasts",
-        "{it} [[{?learner}has no vote until it has caught up|{?unheard}does not follow the leader's log yet|"
+        "{it} [[{?beyond}has gone on in the history before the recovery, so it cannot catch up|"
+        "{?learner}has no vote until it has caught up|{?unheard}does not follow the leader's log yet|"
         "is catching up with the log]][[{?slows}, and the leader slows clients because it is too slow for their load]]",
-        "[[{?slows}check its disk and its network; <cluster demote {member}> ends the slowing, and leaves it without a vote|"
+        "[[{export}start it with an empty directory, and run <cluster replace {subject}>|"
+        "{?beyond}<cluster status> says how to take it in|"
+        "{?slows}check its disk and its network; <cluster demote {member}> ends the slowing, and leaves it without a vote|"
         "{?root}wait before you stop another member]]"},
     {Kind::kMemberBehind, "member_behind", kWarning, kMember, "fulmar_cluster_member_lag_seconds",
         "FulmarClusterMemberBehind", "{it} is behind the committed log by {size}",

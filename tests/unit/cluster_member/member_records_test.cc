@@ -1,4 +1,5 @@
 // Operators add, promote, demote and remove members while the cluster runs.
+#include "health/trouble_list.h"
 #include "raft/given_up_disks.h"
 #include "tests/unit/cluster_member/cluster_scene.h"
 
@@ -35,6 +36,18 @@ struct ChangingScene : ClusterScene {
         start(id);
         order(OperatorVerb::kAdd, id);
         order(OperatorVerb::kPromote, id);
+    }
+    /// Returns what the member's status says about its troubles.
+    std::string troubles_told_by(int id) {
+        std::vector<std::byte> bytes(std::size_t{64} * 1024);
+        sbe::Encoder<StatusAnswer> answer(bytes);
+        member(id).operators().on_status(answer);
+        const auto status = sbe::Decoder<StatusAnswer>::decode(answer.finish().value()).value();
+        std::string text;
+        for (const health::Trouble& each : health::decode_troubles(status.data<"troubles">())) {
+            text += words_for(each).text + "\n";
+        }
+        return text;
     }
     void await_log(int id) {
         await([this, id, end = leading().commit()] { return member(id).state().position() >= end; });
@@ -415,6 +428,39 @@ TEST_CASE("member records: a kept member whose log goes beyond the branch needs 
     scene.start(2);
     scene.await([&] { return scene.ask(OperatorVerb::kReplace, 2).has_value(); });
     scene.await_vote(2);
+}
+
+TEST_CASE("member records: a kept member that is refused neither catches up nor counts for its zone") {
+    StandbyScene scene;
+    scene.options.zone = "standby";
+    scene.take_over(2);
+    scene.await_leader();
+    scene.await(
+        [&] { return scene.member(1).health().has_differences && scene.member(1).health().peer(2).answers; });
+    scene.run(milliseconds(300));
+    const std::string told = scene.troubles_told_by(1);
+    CHECK_MESSAGE(told.find("so it cannot catch up: first export") != std::string::npos, told);
+    REQUIRE(scene.member(1).health().zones.size() == 1);
+    CHECK(scene.member(1).health().zones.front().lack == ZoneLack::kMembers);
+}
+
+TEST_CASE("member records: the takeover is advised only if the missing voters are in another zone") {
+    for (const std::string_view other : {"main", "far"}) {
+        ChangingScene scene(2, 0);
+        for (const int id : {0, 1}) {
+            scene.cut_power(id);
+            scene.options.zone = id == 0 ? std::string_view("main") : other;
+            scene.start(id);
+        }
+        scene.await_leader();
+        scene.run(milliseconds(300));
+        scene.set_stopped(1, true);
+        scene.await([&] {
+            return !scene.member(0).health().has_leader && !scene.member(0).health().peer(1).answers;
+        });
+        const std::string told = scene.troubles_told_by(0);
+        CHECK_MESSAGE((told.find("take over with") != std::string::npos) == (other == "far"), told);
+    }
 }
 
 TEST_CASE("member records: a kept voter that has committed only an election beyond the branch is refused") {
