@@ -73,6 +73,9 @@ std::vector<std::string> options_to_repeat(const StatusOptions& given) {
 /// Without a login, a command goes by way of this machine's member if there is one.
 health::Powers powers_of(const StatusOptions& options, const health::Trouble& told) {
     if (options.login.credentials_file.empty()) {
+        if (has_paused_member(options.common.dir, options.login)) {
+            return health::Powers::kQuestions;
+        }
         const auto local = OperatorLine::open_instead_of_login(options.common, "status", options.login);
         return local && *local != nullptr ? health::Powers::kClusterVerbs : health::Powers::kQuestions;
     }

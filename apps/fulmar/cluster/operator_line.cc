@@ -25,6 +25,8 @@ namespace {
 
 /// A member that was started a moment ago has this long to make its directory.
 constexpr double kMemberStart_s = 10;
+/// A driver that runs renews its heartbeat at least once a second.  units: ms
+constexpr std::int64_t kHeartbeatOverdue = 2'000;
 
 CallResult<Done> await_member_driver(const std::string& dir) {
     if (const auto others = other_member_directories(dir); !others.empty()) {
@@ -124,6 +126,13 @@ std::vector<std::string> shared_directories(bool (*is_wanted)(const std::string&
 std::vector<std::string> other_member_directories(const std::string& dir) {
     return dir != default_directory() || is_member_running(dir) ? std::vector<std::string>()
                                                                 : shared_directories(is_member_running);
+}
+
+bool has_paused_member(const std::string& dir, const MemberLogin& login) {
+    return std::ranges::any_of(directories_to_try(dir, login), [](const std::string& each) {
+        const auto driver = watch::DriverView::open(each);
+        return driver && driver->heartbeat_age_ms() >= kHeartbeatOverdue;
+    });
 }
 
 CallResult<std::unique_ptr<OperatorLine>> OperatorLine::open(

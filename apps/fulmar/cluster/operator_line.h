@@ -42,4 +42,8 @@ class OperatorLine final : public MemberLine {
     DriverCheck driver_check_;
 };
 
+/// Whether OperatorLine::open_instead_of_login() would try a member whose driver has stopped beating. It
+/// waits up to 10 s for each of those.
+[[nodiscard]] bool has_paused_member(const std::string& dir, const MemberLogin& login);
+
 }  // namespace fulmar::cli
