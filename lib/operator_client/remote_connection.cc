@@ -52,7 +52,7 @@ RemoteConnection::RemoteConnection(
       answers_(caller_.channel_to_subscribe(), cluster::kOperatorAnswerStream,
           [this](std::span<const std::byte> answer) { on_answer(answer); }) {}
 
-CallProgress<Done> RemoteConnection::connect(Instant now) {
+CallProgress<Done> RemoteConnection::connect(Instant now, Duration wait_for_others) {
     const auto begin_step = [&] {
         step_began_ = now;
         step_deadline_ = now + timeout();
@@ -71,7 +71,7 @@ CallProgress<Done> RemoteConnection::connect(Instant now) {
         }
         begin_step();
     }
-    return choose_best(now);
+    return choose_best(now, wait_for_others);
 }
 
 Result<bool> RemoteConnection::await_address() {
@@ -87,7 +87,7 @@ Result<bool> RemoteConnection::await_address() {
     return true;
 }
 
-CallProgress<Done> RemoteConnection::choose_best(Instant now) {
+CallProgress<Done> RemoteConnection::choose_best(Instant now, Duration wait_for_others) {
     const auto rank = [](const auto& each) {
         const MemberStatus& status = each.second;
         return std::tuple(status->get<"term">(), status->get<"isServing">(),
@@ -97,21 +97,31 @@ CallProgress<Done> RemoteConnection::choose_best(Instant now) {
         exchanges_.try_emplace(member->id, Exchange{request_for(sequencer::StatusQuestion{})});
     }
     FULMAR_TRY_VOID(poll_exchanges(now));
-    FULMAR_TRY(found, statuses());
+    auto found = statuses();
+    if (!found) {
+        // Another member's refusal does not undo the leader's answer.
+        if (const auto best = heard_.find(chosen_);
+            best != heard_.end() && best->second->get<"isServing">() != 0) {
+            return std::optional(Done{});
+        }
+        return Unexpected{found.error()};
+    }
+    heard_ = *std::move(found);
     const bool is_over = now > step_deadline_;
-    if (found.empty()) {
+    if (heard_.empty()) {
         // Most runs are answered before it is worth opening the probes.
         if (is_over || (now - step_began_.value_or(now) > kAskAgainAfter / 4 && are_members_older(now))) {
             return Unexpected{why_nobody_answers()};
         }
         return std::optional<Done>();
     }
-    step_deadline_ = std::min(step_deadline_, now + kFindLeaderTimeout);
-    const auto& [id, best] = *std::ranges::max_element(found, {}, rank);
-    if (!is_over && best->get<"isServing">() == 0 && found.size() != members_->members().size()) {
+    const auto& [id, best] = *std::ranges::max_element(heard_, {}, rank);
+    chosen_ = id;
+    step_deadline_ = std::min(
+        step_deadline_, now + (best->get<"isServing">() != 0 ? wait_for_others : kFindLeaderTimeout));
+    if (now < step_deadline_ && heard_.size() != members_->members().size()) {
         return std::optional<Done>();
     }
-    chosen_ = id;
     return std::optional(Done{});
 }
 

@@ -28,8 +28,11 @@ class RemoteConnection final : public Connection {
 
     /// Poll this until it is done, before the first request. It asks all members, and chooses the leader. If
     /// no leader answers, it chooses the member with the highest term and the longest log.
+    /// After a leader's answer, the other members have `wait_for_others` to answer too.
     /// errors: no member answers, the members are of an older version, or they refuse the credentials.
-    [[nodiscard]] CallProgress<Done> connect(Instant now);
+    [[nodiscard]] CallProgress<Done> connect(Instant now, Duration wait_for_others = {});
+    /// The statuses that connect() has chosen from, by member.
+    [[nodiscard]] const std::map<std::int32_t, MemberStatus>& heard() const { return heard_; }
 
     /// The member that gets the requests.
     [[nodiscard]] std::int32_t chosen() const { return chosen_; }
@@ -56,7 +59,7 @@ class RemoteConnection final : public Connection {
 
     /// Returns true once the driver has chosen the address to which the members answer.
     [[nodiscard]] Result<bool> await_address();
-    [[nodiscard]] CallProgress<Done> choose_best(Instant now);
+    [[nodiscard]] CallProgress<Done> choose_best(Instant now, Duration wait_for_others);
     /// Sends the requests that are due, and takes the answers that have come.
     [[nodiscard]] Status poll_exchanges(Instant now);
     [[nodiscard]] Status send(cluster_client::IngressMember& member, Exchange& exchange, Instant now);
@@ -78,6 +81,7 @@ class RemoteConnection final : public Connection {
     std::optional<Instant> step_began_;  // the present step of connect()
     Instant step_deadline_;
     std::map<std::int32_t, Exchange> exchanges_;  // by member
+    std::map<std::int32_t, MemberStatus> heard_;
     std::int32_t chosen_ = -1;
     std::optional<Error> failure_;
 };

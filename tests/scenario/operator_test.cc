@@ -41,7 +41,7 @@ class OperatorScene : public SequencerStage {
             timeout);
         return *local_;
     }
-    operator_client::RemoteConnection& open_remote() {
+    operator_client::RemoteConnection& open_remote(Duration wait_for_others = {}) {
         client_ = connect(kClients);
         ClusterClientOptions options;
         options.ingress_endpoints = options_at(kClients).members;
@@ -49,7 +49,7 @@ class OperatorScene : public SequencerStage {
         remote_ =
             operator_client::RemoteConnection::create(*client_, options, {.options = {"--members", "all"}})
                 .value();
-        REQUIRE(poll_for(seconds(12), [this](Instant time) { return remote_->connect(time); })
+        REQUIRE(poll_for(seconds(12), [&](Instant time) { return remote_->connect(time, wait_for_others); })
                     .value()
                     .has_value());
         return *remote_;
@@ -175,6 +175,14 @@ TEST_CASE_FIXTURE(
     const auto status = run(operator_client::StatusCall(connection)).value();
     REQUIRE(status.has_value());
     CHECK((*status)->get<"memberId">() == follower());
+}
+
+TEST_CASE_FIXTURE(
+    OperatorScene, "operator: a connection may hear the others too, and goes on without a silent one") {
+    silence(follower(), seconds(20));
+    auto& connection = open_remote(milliseconds(300));
+    CHECK(connection.chosen() == leader());
+    CHECK(std::ssize(connection.heard()) == kMembers - 1);
 }
 
 }  // namespace fulmar::scenario

@@ -36,7 +36,7 @@ std::shared_ptr<StatusOptions> add_status_options(CLI::App& verb) {
 
 CallResult<std::unique_ptr<MemberLine>> open_line(const StatusOptions& options, std::string_view verb) {
     if (options.is_remote()) {
-        return open_remote_line(options.common, verb, options.login);
+        return open_remote_line(options.common, verb, options.login, options.wait_for_others);
     }
     const Common common{search_member_again(options.common.dir), options.common.json};
     FULMAR_TRY(line, OperatorLine::open(common, verb, options.login.timeout()));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -31,6 +32,8 @@ class MemberLine : public StatusSource {
     [[nodiscard]] virtual Status turn_to(std::int32_t member) = 0;
     /// Returns a clause about a sealed link of the tool's driver that was refused lately, or an empty text.
     [[nodiscard]] virtual std::string link_refusal() const { return {}; }
+    /// Returns the statuses that came when a line over the network was opened, by member.
+    [[nodiscard]] virtual std::map<std::int32_t, MemberStatus> heard() const { return {}; }
     [[nodiscard]] const operator_client::Reach& reach() const { return connection_.reach(); }
     [[nodiscard]] Instant now() const { return client_.now(); }
 
@@ -49,6 +52,7 @@ class MemberLine : public StatusSource {
 struct StatusOptions {
     Common common;
     MemberLogin login{.timeout_s = 5};
+    Duration wait_for_others{};  ///< With --members, they have this long to answer after the leader.
 
     [[nodiscard]] bool is_remote() const { return !login.addresses.members.empty(); }
 };

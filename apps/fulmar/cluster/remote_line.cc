@@ -34,6 +34,7 @@ class RemoteLine final : public MemberLine {
             fmt::format("member {} does not answer: {} shows whether it runs, and where", member, lister));
     }
     [[nodiscard]] std::string link_refusal() const override { return remote_->link_refusal(); }
+    [[nodiscard]] std::map<std::int32_t, MemberStatus> heard() const override { return remote_->heard(); }
 
   private:
     // In this order: the client ends last.
@@ -43,20 +44,23 @@ class RemoteLine final : public MemberLine {
 
 struct ConnectCall {
     RemoteConnection& connection;
+    Duration wait_for_others;
 
-    [[nodiscard]] operator_client::CallProgress<Done> poll(Instant now) { return connection.connect(now); }
+    [[nodiscard]] operator_client::CallProgress<Done> poll(Instant now) {
+        return connection.connect(now, wait_for_others);
+    }
     [[nodiscard]] static Error interrupted() { return {ErrorCode::kGeneric, "interrupted"}; }
 };
 
 }  // namespace
 
 CallResult<std::unique_ptr<MemberLine>> open_remote_line(
-    const Common& common, std::string_view verb, const MemberLogin& login) {
+    const Common& common, std::string_view verb, const MemberLogin& login, Duration wait_for_others) {
     FULMAR_TRY(client, ToolClient::open(common, verb));
     FULMAR_TRY(options, login.session_options(*client, fmt::format("fulmar-{}", verb)));
     FULMAR_TRY(
         connection, RemoteConnection::create(*client, std::move(options), {.options = login.as_options()}));
-    ConnectCall call{*connection};
+    ConnectCall call{*connection, wait_for_others};
     FULMAR_TRY_VOID(await_call(*client, call, nullptr));
     return std::unique_ptr<MemberLine>(
         std::make_unique<RemoteLine>(std::move(client), std::move(connection)));

@@ -12,6 +12,6 @@ namespace fulmar::cli {
 /// with the highest term and the longest log.
 /// errors: no member answers, the members are of an older version, or they refuse the credentials.
 [[nodiscard]] CallResult<std::unique_ptr<MemberLine>> open_remote_line(
-    const Common& common, std::string_view verb, const MemberLogin& login);
+    const Common& common, std::string_view verb, const MemberLogin& login, Duration wait_for_others = {});
 
 }  // namespace fulmar::cli

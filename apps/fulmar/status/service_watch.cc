@@ -17,6 +17,8 @@ namespace {
 
 /// A follower's own view is good enough, so its leader gets little time.
 constexpr double kLeaderDetour_s = 1;
+/// A second leader may be in another zone. Only a member that is silent makes the tool wait so long.
+constexpr Duration kWaitForSecondLeader = milliseconds(300);
 
 using watch::is_led_by_another;
 
@@ -41,6 +43,7 @@ bool has_tenants_driver(const std::string& dir) {
 
 /// A cluster file's driver may be that of a member which has just ended. The tool then starts its own.
 CallResult<std::unique_ptr<MemberLine>> open_by_any_driver(StatusOptions options, std::string_view verb) {
+    options.wait_for_others = kWaitForSecondLeader;
     const auto* const file = cluster_in_use();
     if (file != nullptr && options.common.dir == file->driver_dir) {
         if (is_driver_running(file->driver_dir)) {
@@ -102,6 +105,14 @@ CallResult<ServiceView> ServiceWatch::ask() {
                 watch::verdict_of_silence("member " + leader + " leads, but does not answer here" +
                                           (refusal.empty() ? ": check the network to its address" : refusal));
         }
+    }
+    if (const auto trouble = watch::two_leaders_among(line_->heard())) {
+        if (view.verdict.cause) {
+            view.verdict.others.push_back(*trouble);
+        } else {
+            view.verdict.cause = health::Cause{*trouble};
+        }
+        line_.reset();  // The next look asks all members again.
     }
     return view;
 }

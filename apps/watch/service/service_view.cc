@@ -216,6 +216,28 @@ CallResult<ServiceView> view_service(StatusSource& line, RateMeter& rate, const 
     return view;
 }
 
+std::optional<health::Trouble> two_leaders_among(const std::map<std::int32_t, MemberStatus>& heard) {
+    std::map<std::pair<std::uint64_t, std::uint64_t>, std::int32_t> leaders;  // by history
+    for (const auto& [id, status] : heard) {
+        const std::uint64_t high = status->get<"historyHigh">().value_or(0);
+        const std::uint64_t low = status->get<"historyLow">().value_or(0);
+        if (status->get<"isServing">() != 0 && !health_in(status).is_suspended && (high != 0 || low != 0)) {
+            leaders[{high, low}] = id;
+        }
+    }
+    if (leaders.size() < 2) {
+        return std::nullopt;
+    }
+    const auto [one, other] = std::minmax(leaders.begin()->second, leaders.rbegin()->second);
+    return health::Trouble{}
+        .with("kind", "two_leaders")
+        .with("text",
+            fmt::format(
+                "members {} and {} lead different histories, and both take messages: after a "
+                "takeover, stop the old zone and export its log; otherwise correct the list of members",
+                one, other));
+}
+
 health::Verdict verdict_of_silence(const std::string& text) {
     return {health::Cause{health::Trouble{}.with("text", text).with("kind", "no_answer"), true}};
 }

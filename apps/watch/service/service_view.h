@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -48,6 +49,11 @@ struct LocalMember {
 /// errors: the line's.
 [[nodiscard]] CallResult<ServiceView> view_service(
     StatusSource& line, RateMeter& rate, const LocalMember* local);
+
+/// Returns a trouble if two of these members lead different histories, and neither is suspended. Members
+/// cannot see that while the line between them is cut.
+[[nodiscard]] std::optional<health::Trouble> two_leaders_among(
+    const std::map<std::int32_t, MemberStatus>& heard);
 
 /// text: who does not answer, and what helps.
 [[nodiscard]] health::Verdict verdict_of_silence(const std::string& text);

@@ -295,4 +295,21 @@ TEST_CASE_FIXTURE(MadeUpMember, "service view: each row points to its trouble in
 }
 
 }  // namespace
+TEST_CASE("service view: two leaders are a trouble if they take messages in different histories") {
+    const auto leading = [](std::uint64_t history, bool is_suspended = false) {
+        return MemberStatus::read(
+            made_answer<cluster::StatusAnswer>([&](sbe::Encoder<cluster::StatusAnswer>& answer) {
+                answer.set<"isServing">(1).set<"historyHigh">(history).set<"historyLow">(history);
+                answer.set<"isSuspended">(is_suspended ? 1 : 0);
+            }))
+            .value();
+    };
+    const auto found = two_leaders_among({{0, leading(9)}, {3, leading(7)}});
+    REQUIRE(found);
+    CHECK(words_for(*found).text.starts_with("members 0 and 3 lead different histories"));
+    // A deposed leader may not know of its successor yet.
+    CHECK_FALSE(two_leaders_among({{0, leading(9)}, {3, leading(9)}}));
+    CHECK_FALSE(two_leaders_among({{0, leading(9, true)}, {3, leading(7)}}));
+}
+
 }  // namespace fulmar::watch
