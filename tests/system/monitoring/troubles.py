@@ -42,11 +42,13 @@ class Troubles(SequencerTest):
 
     @unittest.skipUnless(CHROMIUM, 'chromium is missing; run scripts/setup --checks')
     def test_each_shows_in_top_the_status_the_metrics_and_the_page(self):
-        directory = self.driver('-Daeron.client.liveness.timeout=60s', '-Daeron.publication.unblock.timeout=90s',
-                                directory=f'{self.scratch}/ill').dir
+        driver = self.driver('-Daeron.client.liveness.timeout=60s', '-Daeron.publication.unblock.timeout=90s', '--http', '0',
+                             directory=f'{self.scratch}/ill')
+        directory = driver.dir
         peer = self.start([PEER, '--dir', directory])
         await_that(lambda: '\nill\n' in peer.stdout, 'the counters', 60, peer)
-        address = self.start([FULMAR, 'metrics', '--dir', directory, '--http', '0']).await_line('http://').split(' ')[0]
+        # A member's own page would leave out what this one, which has no leader, says about applications.
+        address = driver.await_line('http://').split(' ')[0]
         shown = self.await_all(lambda: top(directory), [row for row in TABLE if row['name'] != 'silent'])
         told = self.await_all(lambda: status(directory), [row for row in TABLE if row['in_status']])
         for verb, troubles in ((['top', '--once', '--all'], shown), (['cluster', 'status'], told)):
