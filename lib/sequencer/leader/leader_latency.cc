@@ -16,7 +16,8 @@ void Leader::observe_latency(Instant now) {
             latency_.observe(application.id,
                 {.is_away = state == ApplicationState::kAway || state == ApplicationState::kHeld,
                     .holds_addressed = waits(application.id),
-                    .holds_broadcast = waits(kEverybody)},
+                    .holds_broadcast = waits(kEverybody),
+                    .holds_answers = is_suspended_},
                 now);
         }
     }

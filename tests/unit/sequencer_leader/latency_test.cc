@@ -181,6 +181,7 @@ TEST_CASE_FIXTURE(SampledOrder, "latency: a sample without an answer is counted 
     commit_after(milliseconds(1));
     SUBCASE("a later request is answered") {
         answer({request + 1});
+        serve(milliseconds(5));  // It is skipped.
     }
     SUBCASE("one replica reports twice, and nothing is written in between") {
         sampler.on_report(kBank, 7, request - 1, 40);
@@ -198,6 +199,34 @@ TEST_CASE_FIXTURE(SampledOrder, "latency: a sample without an answer is counted 
     CHECK(summary().in_window.unanswered == 1);
     serve(milliseconds(1));
     CHECK(part(LatencyPart::kTotal).sum == milliseconds(4));
+}
+
+TEST_CASE_FIXTURE(SampledOrder, "latency: requests are sampled although unanswered ones always come first") {
+    for (const std::size_t notices : {1U, 3U}) {
+        pass(seconds(20));
+        for (int round = 0; round < 20; ++round) {
+            const std::uint64_t first = ask(std::vector<SourceId>(notices + 1, kBank));
+            commit_after(milliseconds(1));
+            pass(milliseconds(20));
+            answer({first + notices});
+            commit_after(milliseconds(2));
+        }
+        CHECK(part(LatencyPart::kHandling).samples >= 4);
+        CHECK(has_median(LatencyPart::kHandling, milliseconds(20)));
+    }
+}
+
+TEST_CASE_FIXTURE(SampledOrder, "latency: a suspension is not blamed on the handler") {
+    const std::uint64_t request = ask();
+    commit_after(milliseconds(1));
+    condition = {.holds_addressed = true, .holds_answers = true};
+    pass(seconds(4));
+    condition = {};
+    answer({request});
+    commit_after(milliseconds(1));
+    CHECK(part(LatencyPart::kHandling).samples == 0);
+    CHECK(summary().in_window.held == seconds(4));
+    CHECK(summary().in_window.unanswered == 0);
 }
 
 TEST_CASE_FIXTURE(SampledOrder, "latency: a hold counts for the applications whose requests it concerns") {

@@ -16,7 +16,7 @@ void OwnMember::look(Instant now, const CountersReader& counters) {
 }
 
 void OwnMember::search(const CountersReader& counters) {
-    struct Found {
+    struct MemberCounters {
         int standings = 0;
         observe::CounterView standing{};
         bool is_set = false;

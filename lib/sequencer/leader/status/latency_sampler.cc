@@ -15,6 +15,7 @@ static_assert(kLatencyPartNames.size() == kLatencyParts);
 /// An application's samples begin at least so far apart, and those of all applications on average.
 constexpr Duration kSampleGap = milliseconds(1);
 constexpr Duration kSampleGapOfAll = microseconds(100);
+constexpr int kSkipsMax = 32;
 
 constexpr std::size_t part_index(LatencyPart part) {
     return static_cast<std::size_t>(part);
@@ -38,9 +39,10 @@ void LatencySampler::on_requests(std::span<const std::byte> messages, std::uint6
                 begin(*each, index, false, now);
                 any_due_ = earlier(any_due_, each->due);
             }
-            return;
-        }
-        if (Track* track = find(message->to)) {
+            if (now < any_due_) {
+                return;
+            }
+        } else if (Track* track = find(message->to)) {
             begin(*track, index, true, now);
         }
     }
@@ -48,6 +50,10 @@ void LatencySampler::on_requests(std::span<const std::byte> messages, std::uint6
 
 void LatencySampler::begin(Track& track, std::uint64_t index, bool is_addressed, Instant now) {
     if (now < track.due) {
+        return;
+    }
+    if (track.skips > 0) {
+        --track.skips;
         return;
     }
     track.due = Instant::never();
@@ -64,9 +70,12 @@ void LatencySampler::on_output(const Output& output, Instant now) {
     for (BatchReader reader(output.messages); const auto message = reader.next();) {
         const std::uint64_t cause = output.cause + message->cause;
         if (cause > track.request) {
-            return end_unanswered(track);  // Causes never decrease.
+            // Causes never decrease.
+            track.skips = track.passed = track.passed % kSkipsMax + 1;
+            return end_unanswered(track);
         }
         if (cause == track.request && !output.is_of_timers) {
+            track.passed = 0;
             track.request = kNoIndex;
             track.commit = output.last_index;
             track.answered_at = now;
@@ -151,7 +160,9 @@ void LatencySampler::observe(SourceId application, const Condition& condition, I
         Duration& held = track->tally.omitted.held;
         held = held + (now - advanced_at_);
     }
-    if (track->request != kNoIndex && (condition.is_away || now - track->began_at >= kAnswerWaitMax)) {
+    if (track->request != kNoIndex && condition.holds_answers) {
+        end(*track);
+    } else if (track->request != kNoIndex && (condition.is_away || now - track->began_at >= kAnswerWaitMax)) {
         end_unanswered(*track);
     }
 }

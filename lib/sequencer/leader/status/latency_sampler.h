@@ -45,6 +45,7 @@ class LatencySampler {
         bool is_away = false;          ///< No answer can come.
         bool holds_addressed = false;  ///< Requests to this application alone wait.
         bool holds_broadcast = false;  ///< Requests to everybody wait.
+        bool holds_answers = false;    ///< Its answers wait too, which is not its fault.
     };
 
     struct Part {
@@ -133,6 +134,10 @@ class LatencySampler {
         Instant answered_at{};
         std::optional<Passing> passing;
         bool is_addressed = false;  ///< The last sampled request was to this application alone.
+        /// Requests that get no answer may always come first. So after the n-th sample in a row that a later
+        /// answer has passed, n requests are skipped.
+        int passed = 0;
+        int skips = 0;
         Duration last_total{};
         cluster::SamplePace pace;  ///< of the samples that were answered
         Tally tally;
