@@ -91,6 +91,15 @@ bool is_silent_zone(const Trouble& trouble) {
     return trouble.kind == Kind::kZoneNotReady && trouble.figures.contains("silent");
 }
 
+/// Whether a zone lacks a replica of an application whose replicas have failed. Another one may fail too.
+bool explains_zone(const Trouble& fault, const Trouble& zone) {
+    using enum Kind;
+    const auto application = zone.figures.find("application");
+    return zone.figures.contains("no_replica") &&
+           is_one_of(fault, {kThrows, kHangs, kCannotLoad, kReplicaParked, kHeld, kDiverged}) &&
+           (application == zone.figures.end() || application->second == fault.subject);
+}
+
 /// Whether `other` ends when `cause` does, or cannot be judged until then.
 bool explains(const Trouble& cause, const Trouble& other) {
     using enum Kind;
@@ -98,6 +107,9 @@ bool explains(const Trouble& cause, const Trouble& other) {
     const bool needs_leader =
         is_one_of(other, {kNoSpareVoter, kCatchingUp, kMemberBehind, kClientsLost, kAway, kStarting, kStalled,
                              kApplicationBehind, kNoFeed, kZoneNotReady, kZoneBehind});
+    if (explains_zone(cause, other)) {
+        return true;
+    }
     switch (cause.kind) {
         case kSuperseded: return other.kind != kSuperseded;
         case kNeedsRecovery:

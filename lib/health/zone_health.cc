@@ -45,6 +45,7 @@ health::Troubles troubles_of(const ZoneHealth& zone) {
         found.push_back(zone_trouble(health::Kind::kZoneNotReady, zone)
                             .with("lack", zone.lack_text())
                             .when("silent", zone.lack == ZoneLack::kMembers)
+                            .with("application", zone.lack == ZoneLack::kReplica ? zone.application : "")
                             .when("no_replica", zone.lack == ZoneLack::kReplica));
     }
     return found;

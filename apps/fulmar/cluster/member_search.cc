@@ -52,7 +52,7 @@ struct SearchingVerb {
 };
 
 constexpr auto kSearchingVerbs = std::to_array<SearchingVerb>({
-    {.name = "status", .sought = Sought::kMember},
+    {.name = "status", .sought = Sought::kMember, .takes_ended = true},
     {.name = "cluster status", .sought = Sought::kMember},
     {.name = "cluster members", .sought = Sought::kMember},
     {.name = "sequencer status", .sought = Sought::kMember},

@@ -87,6 +87,23 @@ bool is_cluster_of(const MemberStatus& status, const std::string& members) {
     return false;
 }
 
+CallResult<std::unique_ptr<OperatorLine>> connect_to_member(
+    const Common& common, std::string_view verb, Duration timeout) {
+    FULMAR_TRY(client, connect_for_ipc(common, verb));
+    FULMAR_TRY(answers, client->add_subscription(cluster::kOperatorChannel, cluster::kOperatorAnswerStream));
+    FULMAR_TRY(requests,
+        client->add_exclusive_publication(cluster::kOperatorChannel, cluster::kOperatorRequestStream));
+    auto connection = std::make_unique<operator_client::LocalConnection>(*client,
+        operator_client::LocalConnection::Streams{std::move(answers), std::move(requests)}, own_author,
+        timeout);
+    return std::make_unique<OperatorLine>(std::move(client), std::move(connection));
+}
+
+bool is_driver_paused(const std::string& dir) {
+    const auto driver = watch::DriverView::open(dir);
+    return driver && driver->heartbeat_age_ms() >= kHeartbeatOverdue;
+}
+
 /// Returns the directories of the members on this machine that may be meant.
 std::vector<std::string> directories_to_try(const std::string& dir, const MemberLogin& login) {
     if (login.addresses.members.empty()) {
@@ -129,23 +146,17 @@ std::vector<std::string> other_member_directories(const std::string& dir) {
 }
 
 bool has_paused_member(const std::string& dir, const MemberLogin& login) {
-    return std::ranges::any_of(directories_to_try(dir, login), [](const std::string& each) {
-        const auto driver = watch::DriverView::open(each);
-        return driver && driver->heartbeat_age_ms() >= kHeartbeatOverdue;
-    });
+    return std::ranges::any_of(directories_to_try(dir, login), is_driver_paused);
 }
 
 CallResult<std::unique_ptr<OperatorLine>> OperatorLine::open(
     const Common& common, std::string_view verb, Duration timeout) {
     FULMAR_TRY_VOID(await_member_driver(common.dir));
-    FULMAR_TRY(client, connect_for_ipc(common, verb));
-    FULMAR_TRY(answers, client->add_subscription(cluster::kOperatorChannel, cluster::kOperatorAnswerStream));
-    FULMAR_TRY(requests,
-        client->add_exclusive_publication(cluster::kOperatorChannel, cluster::kOperatorRequestStream));
-    auto connection = std::make_unique<operator_client::LocalConnection>(*client,
-        operator_client::LocalConnection::Streams{std::move(answers), std::move(requests)}, own_author,
-        timeout);
-    return std::make_unique<OperatorLine>(std::move(client), std::move(connection));
+    auto line = connect_to_member(common, verb, timeout);
+    if (!line && is_driver_paused(common.dir)) {
+        return Unexpected{operator_client::no_member_in(common.dir)};
+    }
+    return line;
 }
 
 CallResult<std::unique_ptr<OperatorLine>> OperatorLine::open_instead_of_login(

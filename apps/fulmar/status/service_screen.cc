@@ -139,10 +139,10 @@ std::string cluster_sentence(const ordered_json& cluster, const watch::ServiceVi
     std::string text = cluster["name"].is_null() ? "" : cluster["name"].get<std::string>() + ": ";
     const int bearable = cluster["failures_bearable"];
     text += cluster["leader"].is_null()
-                ? "no member leads"
+                ? "no leader is known"
                 : fmt::format("member {} leads, and the cluster can bear {}", cluster["leader"].get<int>(),
                       bearable > 0 ? base::count_text(bearable, "failure") : "no failure");
-    if (!cluster["index"].is_null()) {
+    if (!cluster["index"].is_null() && !cluster["leader"].is_null()) {
         text += fmt::format("; index {}, {} a second, {}", cluster["index"].get<std::uint64_t>(),
             base::count_text(cluster["messages_per_s"].get<std::int64_t>(), "message"),
             base::count_text(cluster["gateways"].get<int>(), "gateway"));

@@ -136,7 +136,9 @@ Result<ServiceView> ServiceWatch::look() {
         return fail(ErrorCode::kGeneric, "interrupted");
     }
     if (has_failed_by(view, CallCause::kSilence) || has_failed_by(view, CallCause::kDriverEnded)) {
-        return ServiceView{.verdict = watch::verdict_of_silence(view.error().message)};
+        const char* others =
+            options_.is_remote() ? "" : "; other members may still serve, so ask one of them";
+        return ServiceView{.verdict = watch::verdict_of_silence(view.error().message + others)};
     }
     FULMAR_TRY(seen, std::move(view));
     return seen;

@@ -71,8 +71,10 @@ function figuresOf(cluster) {
         figure('Failures it can bear', countText(bearable && Math.max(bearable, 0))),
         ...(hasSequencer() ? [
             figure('Inputs', plainText(cluster.inputs), cluster.problem ? pointerTo(cluster.problem) : ''),
-            figure('Messages/s', countText(cluster.messages_per_s), trendLine(samples.map(sample => sample.messages).slice(-TREND_LENGTH))),
-            figure('Index', countText(cluster.index)), figure('Open gateways', countText(cluster.gateways)),
+            figure('Messages/s', countText(cluster.leader === null ? null : cluster.messages_per_s),
+                trendLine(samples.map(sample => sample.messages).slice(-TREND_LENGTH))),
+            figure('Index', countText(cluster.index)),
+            figure('Open gateways', countText(cluster.leader === null ? null : cluster.gateways)),
         ] : [figure('Committed log', sizeText(cluster.commit), cluster.problem ? pointerTo(cluster.problem) : '')])];
 }
 

@@ -127,13 +127,14 @@ ordered_json certificates_part(const ClusterFacts& known, const Problems& proble
     return list;
 }
 
-/// Only a leader knows how a replica is.
+/// Only a leader knows how a replica is. A new one has not heard from those that are gone.
 ordered_json replica_row(
     const ReplicaStatus& replica, std::string_view role, bool is_live, const OrderStatus& order) {
     const std::string_view state = replica.differs_at != 0 ? "diverged"
                                    : replica.is_parked     ? "parked"
                                    : is_live               ? "live"
-                                                           : "starting";
+                                   : replica.version       ? "starting"
+                                                           : "unheard";
     return {{"name", base::printable(replica.name)}, {"role", role},
         {"state", known_if(order.is_serving, state)}, {"version", if_present(replica.version)},
         {"messages_behind", known_if(replica.applied != 0, order.behind(replica.applied))},

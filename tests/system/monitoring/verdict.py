@@ -83,8 +83,9 @@ class Verdict(BookTest):
         self.await_probe(second, 200, 'At risk')
 
         second.kill()
-        cause = f'too few members are left to go on, since members {first.id} and {second.id} cannot be reached'
-        screen = self.await_line(f'Stopped for AGE: member {self.leader.id} reaches no leader, and {cause}', 1)
+        cause = (f'member {self.leader.id} reaches no leader, and too few members for an election, '
+                 f'since members {first.id} and {second.id} cannot be reached')
+        screen = self.await_line(f'Stopped for AGE: {cause}', 1)
         self.assertNotIn('also', screen)
         self.await_probe(self.leader, 503, cause)
         alone = self.await_service(self.leader, lambda each: each['cluster'] and each['cluster']['leader'] is None)

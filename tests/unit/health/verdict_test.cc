@@ -20,7 +20,7 @@ TEST_CASE("verdict: a lost quorum is one cause that names the missing members") 
     const Verdict verdict = verdict_of(found);
     CHECK(
         line_of(verdict, {}) ==
-        "Stopped: member 0 reaches no leader, and too few members are left to go on, since members 1 and 2 cannot "
+        "Stopped: member 0 reaches no leader, and too few members for an election, since members 1 and 2 cannot "
         "be reached: start what is down, or check the network");
     REQUIRE(verdict.others.size() == 1);
     CHECK(verdict.others.front().kind == Kind::kRingMissing);
@@ -43,6 +43,18 @@ TEST_CASE("verdict: each consequence points to the trouble that explains it") {
     }
     CHECK(roots ==
           std::map<Kind, std::size_t>{{Kind::kNoSpareVoter, 1}, {Kind::kInputsRefused, 0}, {Kind::kAway, 0}});
+}
+
+TEST_CASE("verdict: an application's fault explains why a zone lacks its replica") {
+    const auto zone_without = [](const char* application) {
+        return Trouble{Kind::kZoneNotReady, "far"}.when("no_replica", true).with("application", application);
+    };
+    for (const Kind kind : {Kind::kThrows, Kind::kHangs, Kind::kDiverged}) {
+        const Verdict verdict = verdict_of({zone_without("bank"), {kind, "bank"}});
+        CHECK(verdict.cause.value_or(Cause{}).trouble.kind == kind);
+        CHECK(verdict.others.empty());
+        CHECK(verdict_of({zone_without("ledger"), {kind, "bank"}}).others.size() == 1);
+    }
 }
 
 TEST_CASE("verdict: what only endangers the service does not stop it") {
