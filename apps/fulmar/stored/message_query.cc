@@ -13,24 +13,32 @@ namespace {
 
 Status take_query_value(const std::string& name, const std::string& text, MessageQuery& query) {
     const auto refuse = [&](std::string_view wanted) {
-        return fail(
-            ErrorCode::kGeneric, fmt::format("The {} '{}' is not {}.", name, base::printable(text), wanted));
+        return fail(ErrorCode::kGeneric,
+            fmt::format("The parameter '{}' is '{}', but must be {}.", name, base::printable(text), wanted));
     };
-    const std::uint64_t number = config::parse_count(text).value_or(0);
     if (name == "limit") {
+        const std::uint64_t number = config::parse_count(text).value_or(0);
         if (number == 0 || number > MessageQuery::kLimitMax) {
             return refuse(fmt::format("a whole number from 1 to {}", MessageQuery::kLimitMax));
         }
         query.limit = number;
     } else if (name == "index" || name == "before") {
+        // The page prints an index as #7.
+        const std::uint64_t number =
+            config::parse_count(text.substr(text.starts_with('#') ? 1 : 0)).value_or(0);
         if (number == 0) {
-            return refuse("a whole number from 1 on");
+            return refuse("a whole number of at least 1");
         }
         (name == "index" ? query.index : query.before) = number;
     } else if (name == "time") {
         query.time_ns = backup::parse_utc(text);
         if (!query.time_ns) {
-            return refuse("like 2026-01-31T12:34:56Z or 2026-01-31T13:34:56.789+01:00; a URL has %2B for +");
+            const bool is_only_year_wrong =
+                backup::parse_utc(std::string(text).replace(0, 4, "2001")).has_value();
+            return refuse(
+                is_only_year_wrong
+                    ? "in the years 1678 to 2261"
+                    : "like 2026-01-31T12:34:56Z or 2026-01-31T13:34:56.789+01:00; a URL has %2B for +");
         }
     } else if (name == "from" || name == "to") {
         (name == "from" ? query.from : query.to) = text;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <set>
 #include <utility>
 
 #include "backup/utc_text.h"
@@ -33,14 +35,25 @@ class MessageSearch {
                 find_down_from(std::min(newest_, query_.before.value_or(UINT64_MAX) - 1));
             }
             add_answers();
+            note_cut_requests();
         }
         return std::move(found_);
     }
 
   private:
     void note(std::string sentence) { found_.notes.push_back(std::move(sentence)); }
-    void note_purged(std::uint64_t index) {
-        note(fmt::format("Index {} and all before it are purged from the log.", index));
+    void note_purged() {
+        if (const StoredEvent* const oldest = blocks_.first_since(INT64_MIN)) {
+            note(fmt::format(
+                "The log begins at index {}, because the earlier ones are purged.", oldest->index));
+        }
+    }
+    void note_cut_requests() {
+        if (!cut_.empty()) {
+            const bool is_one = cut_.size() == 1;
+            note(fmt::format("{} {} {} more answers than are shown: search by their sender.",
+                is_one ? "Index" : "Indexes", fmt::join(cut_, ", "), is_one ? "has" : "have"));
+        }
     }
 
     bool resolve(const std::string& name, SourceNames& names, std::optional<SourceId>& id) {
@@ -55,7 +68,7 @@ class MessageSearch {
         const StoredEvent* const event = index > newest_ ? nullptr : blocks_.at(index);
         if (event == nullptr) {
             return index > newest_ ? note(fmt::format("The order ends with index {}.", newest_))
-                                   : note_purged(index);
+                                   : note_purged();
         }
         mark_searched(index);
         if (event->is_message) {
@@ -72,7 +85,7 @@ class MessageSearch {
             return note(fmt::format("The order has nothing since {}.", backup::utc_text(time_ns)));
         }
         if (const std::uint64_t before = event->index - 1; before > 0 && blocks_.at(before) == nullptr) {
-            note_purged(before);
+            note_purged();
         } else if (before > 0) {
             found_.older = event->index;
         }
@@ -95,7 +108,7 @@ class MessageSearch {
         for (; index > 0; --index) {
             const StoredEvent* const event = blocks_.at(index);
             if (event == nullptr) {
-                return note_purged(index);
+                return note_purged();
             }
             if (!take(*event, Direction::kDown)) {
                 found_.older = index + 1;
@@ -129,6 +142,9 @@ class MessageSearch {
                 }
                 ++hits_;
                 add(request, event);
+                if (&request == &event) {
+                    matching_requests_.insert(request.index);
+                }
             }
         }
         mark_searched(event.index);
@@ -162,11 +178,19 @@ class MessageSearch {
         }
     }
 
+    /// In a search by name, a request that only came along with matching answers gets no others.
+    [[nodiscard]] bool gets_all_answers(std::uint64_t request) const {
+        return (!from_ && !to_) || matching_requests_.contains(request);
+    }
+
     /// Reads on from each request. The only request of a search by index has the whole allowance.
     void add_answers() {
         blocks_.renew();
         std::uint64_t index = 0;
         for (const auto& [request, thread] : found_.threads) {
+            if (!gets_all_answers(request)) {
+                continue;
+            }
             for (index = std::max(index, request + 1);
                  index <= newest_ &&
                  (index <= request + kAnswerReach || (query_.index && thread.answers.empty()));
@@ -183,15 +207,15 @@ class MessageSearch {
 
     void take_answer(const StoredEvent& event) {
         const auto asked = thread_of_.find(event.cause);
-        if (asked == thread_of_.end() || thread_of_.contains(event.index)) {
+        if (asked == thread_of_.end() || thread_of_.contains(event.index) ||
+            !gets_all_answers(asked->second->request->index)) {
             return;
         }
         const MessageThread& thread = *asked->second;
         if (thread.answers.size() < kPageAnswersMax / found_.threads.size()) {
             add(*thread.request, event);
-        } else if (!std::exchange(has_left_answers_out_, true)) {
-            note(fmt::format(
-                "Index {} has more answers than are shown: search by their sender.", thread.request->index));
+        } else {
+            cut_.insert(thread.request->index);
         }
     }
 
@@ -203,7 +227,8 @@ class MessageSearch {
     std::size_t hits_ = 0;
     FoundMessages found_;
     std::map<std::uint64_t, MessageThread*> thread_of_;  // by the index of each message in a thread
-    bool has_left_answers_out_ = false;
+    std::set<std::uint64_t> matching_requests_;
+    std::set<std::uint64_t> cut_;  // the requests that have more answers than are shown
 };
 
 }  // namespace

@@ -156,6 +156,19 @@ TEST_CASE("a query is decoded as a form writes it, and a wrong one is refused") 
     }
 }
 
+TEST_CASE("an index may have the page's #, and a refusal says what is wrong") {
+    const auto query = query_of("index=%237");
+    REQUIRE(query);
+    CHECK(query->index == std::uint64_t{7});
+    const auto refusal = [](std::string_view text) {
+        const auto refused = query_of(text);
+        return refused ? std::string() : refused.error().message;
+    };
+    CHECK(refusal("before=0") == "The parameter 'before' is '0', but must be a whole number of at least 1.");
+    CHECK(refusal("time=9999-01-01T00:00:00Z").ends_with("in the years 1678 to 2261."));
+    CHECK(refusal("time=2027-02-29").ends_with("%2B for +."));
+}
+
 TEST_CASE("only the names of loopback pass as its host") {
     for (const char* host : {"localhost", "LocalHost:80", "127.0.0.1:21000", "[::1]", "[::1]:80"}) {
         CHECK(drivers::is_loopback_host(host));
@@ -235,6 +248,7 @@ TEST_CASE("a search shows nothing that is uncommitted, and says what is purged")
     CHECK(page.at("older").is_null());
     CHECK(notes(page, "purged"));
     CHECK(notes(order.ask("index=" + std::to_string(purged)), "purged"));
+    CHECK(notes(order.ask("index=1"), "begins at index " + page.at("searched").at("first").dump() + ","));
     CHECK(order.ask("time=2020-01-01").at("messages") == page.at("messages"));
     // A purge may also come during a search.
     order.log_begin = 0;
@@ -262,6 +276,30 @@ TEST_CASE("answers to answers and late answers stand under their request, and a 
     CHECK(indexes_in(messages.at(2).at("answers")) == Indexes{checked, filled});
     CHECK(indexes_in(messages.at(3).at("answers")) == Indexes{late});
     CHECK(order.at(slow) == messages.at(3));
+}
+
+TEST_CASE(
+    "the note names each request whose answers are cut, and a search by their sender pages through them") {
+    StoredOrder order;
+    // The 100 requests of the page get 20 answers each.
+    const std::uint64_t first = order.write(kDesk, std::vector<std::string>(100, "order"));
+    Indexes answers;
+    for (const std::uint64_t request : {first, first + 1}) {
+        order.write(kRisk, {"checked"}, request);
+        for (int i = 0; i < 25; ++i) {
+            answers.push_back(order.write(kEngine, {"filled"}, request));
+        }
+    }
+    order.store();
+    const std::string both = std::to_string(first) + ", " + std::to_string(first + 1);
+    CHECK(notes(order.ask("limit=100"), "Indexes " + both + " have more answers"));
+    CHECK(notes(order.ask("limit=100&from=desk"), "Indexes " + both + " have more answers"));
+    Indexes listed;
+    for (const Json& request : order.walk("limit=10&from=engine")) {
+        const Indexes of_page = indexes_in(request.at("answers"));
+        listed.insert(listed.begin(), of_page.begin(), of_page.end());
+    }
+    CHECK(listed == answers);
 }
 
 TEST_CASE("a content is text, hex or fields, and a long one is cut") {
