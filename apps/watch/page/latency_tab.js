@@ -26,6 +26,13 @@ function lineLabels(newest, x, y) {
     });
 }
 
+const hasNewLeader = (sample, i) => Number.isInteger(samples[i - 1]?.leader) && sample.leader !== samples[i - 1].leader;
+
+// A new leader begins its figures anew.
+const leaderMarks = x => samples.filter(hasNewLeader).flatMap(({time, leader}) => [
+    shape('line', {class: 'mark', x1: x(time), x2: x(time), y1: LATENCY_PLOT.top, y2: LATENCY_PLOT.bottom}),
+    shape('text', {class: 'mark', x: x(time), y: LATENCY_PLOT.top - 3, 'text-anchor': 'middle'}, `new leader ${leader}`)]);
+
 function drawPercentiles(id, name, part) {
     const partIn = sample => sample?.latencies.get(name)?.[part];
     const known = samples.map(partIn).filter(Boolean);
@@ -34,11 +41,12 @@ function drawPercentiles(id, name, part) {
         return;
     }
     const {y, axis} = logarithmicAxis(known.flatMap(each => [each.p50_ns, each.p999_ns]));
+    const joins = (sample, i) => sample.joins && partIn(samples[i - 1]) && !hasNewLeader(sample, i);
     const line = (x, key) => shape('path', {class: key, d: samples.map((sample, i) => !partIn(sample) ? '' :
-        `${sample.joins && partIn(samples[i - 1]) ? 'L' : 'M'}${x(sample.time)},${y(partIn(sample)[key])}h0`).join('')});
-    const newest = samples.findLast(partIn);
-    drawChart(id, x => [...axis(x(samples.at(-1).time)), ...Object.keys(PERCENTILES).map(key => line(x, key)),
-        ...lineLabels(partIn(newest), x(newest.time), y)],
+        `${joins(sample, i) ? 'L' : 'M'}${x(sample.time)},${y(partIn(sample)[key])}h0`).join('')});
+    const newest = samples.at(-1);
+    drawChart(id, x => [...axis(x(newest.time)), ...leaderMarks(x), ...Object.keys(PERCENTILES).map(key => line(x, key)),
+        ...(partIn(newest) ? lineLabels(partIn(newest), x(newest.time), y) : [])],
     sample => Object.entries(PERCENTILES).map(([key, title]) => `${title} ${nanosText(partIn(sample)?.[key])}`).join('\n'), LATENCY_PLOT);
 }
 
@@ -48,6 +56,7 @@ function latencySection({name, latency, replicas, problem}, chartId, part) {
         problem ? pointerTo(problem) : '');
     const details = !latency ? [element('p', {class: 'quiet'}, 'This view has no samples of it.')] : [
         tableOf(chartId, PART_COLUMNS, Object.entries(PARTS).map(([key, title]) => ({name: title, ...latency[key]}))),
+        latency.total ? '' : element('p', {}, `There were no answered requests in the last ${nanosText(latency.window_ns)}.`),
         element('p', {}, 'Unanswered samples: ', bold(countText(latency.unanswered)),
             ' · Gateways held for: ', bold(nanosText(latency.held_ns))),
         replicas?.some(replica => replica.eager) ?

@@ -1,7 +1,7 @@
 // Finds messages of the order, and draws each request beside its answers.
-const FOLDED_AFTER = {characters: 240, lines: 8};
-// `pages` has the `before` of each older page that the reader has turned to.
-const search = {query: {}, pages: [], asked: 0, isWaiting: false, answer: null, error: null};
+const FOLDED_AFTER = {characters: 240, lines: 8, answers: 3};
+// `pages` has the `before` of each older page that the reader has turned to. `unfolded` has the requests that show all answers.
+const search = {query: {}, pages: [], asked: 0, isWaiting: false, answer: null, error: null, pid: null, unfolded: new Set()};
 
 // Times and 64-bit fields would lose their last digits as numbers.
 const exactly = (_, value, context) =>
@@ -25,7 +25,11 @@ async function askForMessages(isRefresh) {
 }
 
 function refreshMessages() {
-    if (!search.isWaiting && !isSearching() && !isReadingMessage()) {
+    if (search.pid !== shown.pid) {
+        // Another process may have another order, as after `fulmar dev --fresh`.
+        Object.assign(search, {pid: shown.pid, answer: null, unfolded: new Set()});
+        findMessages(search.query);
+    } else if (!search.isWaiting && !isSearching() && !isReadingMessage()) {
         askForMessages(true);
     }
 }
@@ -53,7 +57,15 @@ const fieldsOf = value => !hasFields(value) ? String(value) : Array.isArray(valu
 const inOneLine = value => hasFields(value) ? Object.entries(value).map(([name, field]) => `${name}: ${inOneLine(field)}`).join(', ') :
     String(value);
 
-function contentOf({content, format}) {
+// Each line has eight bytes in groups of two, and then their printable characters.
+function hexLines(hex) {
+    const characterOf = byte => byte >= '20' && byte < '7f' ? String.fromCharCode(parseInt(byte, 16)) : '.';
+    return (hex.match(/.{1,16}/g) ?? [])
+        .map(line => `${line.match(/.{1,4}/g).join(' ').padEnd(19)}  ${line.replace(/../g, characterOf)}`).join('\n');
+}
+
+function contentOf({content: given, format}) {
+    const content = format === 'hex' ? hexLines(given) : given;
     const whole = element('div', {class: `content ${format}`}, fieldsOf(content ?? ''));
     const lines = hasFields(content) ? whole.querySelectorAll('dt').length : whole.textContent.split('\n').length;
     return whole.textContent.length <= FOLDED_AFTER.characters && lines <= FOLDED_AFTER.lines ? whole :
@@ -73,7 +85,24 @@ function messageOf(message, request) {
         contentOf(message));
 }
 
-const answersOf = request => (request.answers ?? []).flatMap(answer => [messageOf(answer, request), ...answersOf(answer)]);
+const answersOf = request => (request.answers ?? []).flatMap(answer => [[answer, request], ...answersOf(answer)]);
+
+// Folded answers get no elements, because a request may have thousands.
+function answerList(request) {
+    const all = answersOf(request);
+    const rows = (from, to) => all.slice(from, to).map(pair => messageOf(...pair));
+    if (all.length <= FOLDED_AFTER.answers) {
+        return all.length ? rows() : [quiet('no answer')];
+    }
+    const isUnfolded = search.unfolded.has(request.index);
+    const toggle = () => {
+        search.unfolded[isUnfolded ? 'delete' : 'add'](request.index);
+        draw();
+    };
+    const title = `${isUnfolded ? 'Hide' : 'Show'} ${plural(all.length - FOLDED_AFTER.answers, 'more answer')}`;
+    return [...rows(0, FOLDED_AFTER.answers), button(toggle, {'aria-expanded': isUnfolded}, title),
+        ...(isUnfolded ? rows(FOLDED_AFTER.answers) : [])];
+}
 
 function drawMessages() {
     const {query, pages, answer, error} = search;
@@ -91,7 +120,7 @@ function drawMessages() {
         answer?.note ? element('p', {class: 'notice'}, bold('Note'), ' ', answer.note) : '',
         answer?.messages.length === 0 ? element('p', {class: 'notice'}, lack) : '');
     patch(at('message-list'), ...(answer?.messages ?? []).map(message => element('li', {'data-key': message.index}, messageOf(message),
-        element('div', {class: 'answers'}, ...answersOf(message)))));
+        element('div', {class: 'answers'}, ...answerList(message)))));
 }
 
 at('search').onsubmit = event => {

@@ -8,7 +8,8 @@ const emphasizing = word => text => text === word ? element('b', {class: 'badge 
 const daysLeft = orDash(seconds =>
     seconds * 1000 < shown.time_ms ? 'expired' : plural(Math.floor((seconds - shown.time_ms / 1000) / 86400), 'day'));
 
-const membersOf = service => placed('member', service.members, row => row.id);
+const LINKS = {off: 'plain', accept: 'round accept', send: 'round send', require: 'sealed'};
+const membersOf = service => placed('member', service.members, row => row.id).map(row => ({...row, links: LINKS[row.links] ?? row.links}));
 const applicationsOf = service => service.applications.map(row => ({...row, ...row.latency?.total}));
 
 const SERVICE_TABLES = {

@@ -28,6 +28,7 @@ function remember(overview) {
     const service = isOld(overview.service) ? null : overview.service;
     const sample = {time, joins, since: joins ? previous : time - 1000, in: 0, out: 0, losses: 0, lossy: [], longest: 0,
         delays: DELAY_BOUNDS.map(() => 0), messages: service?.cluster?.messages_per_s ?? 0,
+        leader: service?.cluster?.leader ?? samples.at(-1)?.leader ?? null,
         latencies: new Map(service?.applications.map(({name, latency}) => [name, latency]))};
     for (const stream of overview.streams) {
         sample[stream.direction] += stream.bytes_per_s;

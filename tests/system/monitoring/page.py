@@ -138,6 +138,53 @@ class Page(unittest.TestCase):
         self.browser.click('[value=handling]')
         self.assertEqual(of_chart('.label', 'each.textContent')[-1], 'p50 20 µs')
 
+    def test_latency_says_when_it_is_idle_and_marks_a_new_leader(self):
+        self.open('latency')
+        self.refresh()
+        self.assertEqual(self.texts('text.mark'), [])
+        self.assertNotIn('no answered', self.texts('[data-key=engine]')[0])
+        self.service['cluster']['leader'] = None
+        self.refresh()
+        self.service['cluster']['leader'] = 1
+        self.service['applications'][0]['latency'].update(total=None, request_commit=None, handling=None, answer_commit=None)
+        self.refresh()
+        self.assert_text('[data-key=engine]', 'There were no answered requests in the last 10 s.')
+        drawn = '[...at("latency-chart-0").querySelectorAll(".label, text.mark")].map(each => each.textContent)'
+        self.assertEqual(self.browser.evaluate(drawn), ['new leader 1'])
+
+    def test_links_are_plain_or_sealed(self):
+        for member, mode in zip(self.service['members'], ('off', 'send', 'require')):
+            member['links'] = mode
+        self.open()
+        self.assert_text('#service-members', '\tplain\t', '\tround send\t', '\tsealed\t')
+
+    def test_many_answers_are_folded_and_hex_is_grouped(self):
+        fills = [message(index, 'engine', None, 'fill', cause=7) for index in range(8, 308)]
+        self.server.messages = lambda query: found(
+            message(400, 'desk', None, '00ff3c693e207e7f41', format='hex'), message(7, 'desk', None, 'order', answers=fills))
+        self.open('messages')
+        self.await_text('[data-key="400"] .answers', 'no answer')
+        self.assertEqual(self.texts('.hex'), ['00ff 3c69 3e20 7e7f  ..<i> ~.\n41                   A'])
+        for count, title in ((3, 'Show'), (300, 'Hide'), (3, 'Show')):
+            self.assertEqual(self.browser.evaluate('document.querySelectorAll(".answers .message").length'), count)
+            self.assertEqual(self.texts('.answers > button'), [f'{title} 297 more answers'])
+            self.browser.click('.answers > button')
+
+    def test_a_new_process_replaces_the_messages_that_are_being_read(self):
+        self.server.messages = lambda query: found(message(7, 'desk', None, 'erased'))
+        self.open('messages')
+        self.await_text('li', 'erased')
+        self.browser.evaluate('document.querySelector("li .link").focus()')
+        self.server.messages = lambda query: found(message(4, 'desk', None, 'fresh'))
+        self.overview['pid'] += 1
+        self.refresh()
+        self.await_text('li', 'fresh')
+
+    def test_pause_stands_beside_the_name_on_a_phone(self):
+        self.open(width=375, height=700)
+        self.assertLess(*self.browser.evaluate('''[at("pause").offsetTop,
+            document.querySelector("h1").getBoundingClientRect().bottom]'''))
+
     def test_a_thousand_gateways_and_streams_sort_filter_and_page(self):
         self.service['gateways'] = [gateway(number) for number in range(1, 1001)]
         self.overview['streams'] = [stream(number) for number in range(1, 1001)]
