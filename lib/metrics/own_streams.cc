@@ -6,13 +6,16 @@
 #include <string>
 
 #include "archive_server/counters.h"
-#include "cluster/operator_schema.h"
 #include "cluster_member/member_counters.h"
 #include "health/member_health.h"
 #include "sequencer/client/process_counters.h"
 
 namespace fulmar::metrics {
 namespace {
+
+// The ids of cluster/operator_schema.h.
+constexpr std::int32_t kToolsRequests = 7110;
+constexpr std::int32_t kToolsAnswers = 7111;
 
 /// The kinds of clients, as bits.
 enum Part : std::uint8_t { kMemberPart = 1, kWriterPart = 2, kArchivePart = 4, kRemovedPart = 8 };
@@ -31,8 +34,8 @@ constexpr std::array kOwnStreams{
     OwnStream{106, kMemberPart, "snapshot transfer"},
     OwnStream{108, kMemberPart, "consensus"},
     OwnStream{110, kMemberPart | kWriterPart, "sequencer feed", "feed replay"},
-    OwnStream{7110, kMemberPart, "operator requests"},
-    OwnStream{7111, kMemberPart, "operator replies"},
+    OwnStream{kToolsRequests, kMemberPart, "operator requests"},
+    OwnStream{kToolsAnswers, kMemberPart, "operator replies"},
     OwnStream{7113, kMemberPart | kWriterPart, "visitor requests"},
     OwnStream{7114, kMemberPart | kWriterPart, "visitor replies"},
     OwnStream{7115, kMemberPart | kWriterPart, "visitor downloads"},
@@ -72,9 +75,8 @@ void name_own_streams(std::vector<StreamRow>& rows, const Look& look) {
     const auto parts = parts_by_client(look);
     for (StreamRow& row : rows) {
         // Tools such as `fulmar top` itself ask the member on these streams.
-        const bool is_of_tools =
-            row.channel.starts_with("aeron:ipc") &&
-            (row.stream == cluster::kOperatorRequestStream || row.stream == cluster::kOperatorAnswerStream);
+        const bool is_of_tools = row.channel.starts_with("aeron:ipc") &&
+                                 (row.stream == kToolsRequests || row.stream == kToolsAnswers);
         const auto belongs_to = [&](unsigned wanted) {
             // An image lingers without readers for some seconds after its sender has gone.
             if (row.clients.empty() || is_of_tools) {
