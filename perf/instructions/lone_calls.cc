@@ -57,6 +57,9 @@ class LoneRequests {
             await();
             measured_requester(machine_.driver(kRequester), machine_.clock.now(), client_, requester_);
         }
+        if (is_eager) {
+            outlast_former_destination();
+        }
     }
 
     void pass() {
@@ -87,6 +90,16 @@ class LoneRequests {
         members_.poll();
         if (application_ != nullptr) {
             application_->poll(machine_.clock.now());
+        }
+    }
+
+    /// A replica may ask for the feed before it finds its member's own. The feed then sends to nobody for 5
+    /// s.
+    void outlast_former_destination() {
+        for (const Instant end = machine_.clock.now() + seconds(6); machine_.clock.now() < end;) {
+            machine_.clock.advance(milliseconds(1));
+            await();
+            measured_requester(machine_.driver(kRequester), machine_.clock.now(), client_, requester_);
         }
     }
 

@@ -179,7 +179,7 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
     OperatorScene, "operator: a connection may hear the others too, and goes on without a silent one") {
-    silence(follower(), seconds(20));
+    net.cut(follower(), kClients, now() + seconds(20));
     auto& connection = open_remote(milliseconds(300));
     CHECK(connection.chosen() == leader());
     CHECK(std::ssize(connection.heard()) == kMembers - 1);

@@ -140,7 +140,8 @@ TEST_CASE("operator wire: each question keeps its verb and its field `memberId`"
              Row{{StatusTopic::kSources, 12, 7}, 8, 12}, Row{{StatusTopic::kRetention, 30, 7}, 11, 30},
              Row{{StatusTopic::kStandbys, 0, 7}, 9, -1}, Row{{StatusTopic::kCanaries, 0, 7}, 9, -2},
              Row{{StatusTopic::kVersions, 0, 7}, 9, -3}, Row{{StatusTopic::kUnchecked, 0, 7}, 9, -8},
-             Row{{StatusTopic::kPlacements, 0, 7}, 9, -9}, Row{{StatusTopic::kZones, 0, 7}, 0, -2}}) {
+             Row{{StatusTopic::kPlacements, 0, 7}, 9, -9}, Row{{StatusTopic::kZones, 0, 7}, 0, -2},
+             Row{{StatusTopic::kMembers, 0, 7}, 0, -3}, Row{{StatusTopic::kLatency, 0, 7}, 9, -10}}) {
         CAPTURE(row.member_id);
         const cluster::OperatorQuestion encoded = encode_question(row.question);
         CHECK(static_cast<int>(encoded.verb) == row.verb);
@@ -149,7 +150,7 @@ TEST_CASE("operator wire: each question keeps its verb and its field `memberId`"
               row.question);
     }
     // A later tool's topic is declined with a StandbysAnswer.
-    CHECK(decode_question({cluster::OperatorVerb::kStandbys, 7, -10}).topic == StatusTopic::kStandbys);
+    CHECK(decode_question({cluster::OperatorVerb::kStandbys, 7, -11}).topic == StatusTopic::kStandbys);
     CHECK(is_declined(cluster::encode_visit<StandbysAnswer>([](auto& /*answer*/) {})));
     CHECK_FALSE(is_declined(cluster::encode_visit<CanariesAnswer>([](auto& /*answer*/) {})));
 }
