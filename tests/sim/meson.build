@@ -144,7 +144,7 @@ pinned_seeds = [
     # A reader's first request for a feed is lost.
     ['sequencer', 'first_request_lost', '5174', 'observer_killed,packets_lost'],
     # Answers reach the leader before it has applied the entry that holds their application.
-    ['sequencer', 'answered_unapplied', '62594331', 'replica_diverged,application_held'],
+    ['sequencer', 'answered_unapplied', '2', 'replica_diverged,application_held'],
     # A learner's promotion completes a quorum whose services differ from the leader's.
     ['sequencer', 'apart_after_promotion', '920', 'disk_lost,catch_up'],
     # A client drops its stream to a silent member during the handshake.
@@ -152,13 +152,13 @@ pinned_seeds = [
     # A member joins at a snapshot that ends a leadership term.
     ['sequencer', 'joins_at_term', '21', 'member_replaced,log_purged'],
     # A restore cuts the history while a gateway opens.
-    ['sequencer', 'cut_while_opening', '9', 'restored,bookmark_cut'],
+    ['sequencer', 'cut_while_opening', '1', 'restored,bookmark_cut'],
     # A reader needs purged log while removed members keep running.
     ['together', 'purged_beside_removed', '94', 'read_beside_removed,log_purged'],
     # A zone takes over from its worst log, so a kept member is refused. The old zone returns and gets the votes.
     ['together', 'takeover', '84', 'taken_over,kept_member_refused,moved'],
     # A replica reports an index from before a restore, and a lower index is then skipped.
-    ['bugs', 'skip_after_restore', '62', 'restored,timer_skipped'],
+    ['bugs', 'skip_after_restore', '14', 'restored,timer_skipped'],
     # A replica starts from a hand-over's snapshot, and diverges in its replay.
     ['bugs', 'diverged_heir', '42', 'handed_over,answered_otherwise,divergence_accepted'],
     # A lone replica diverges and then throws in each replay.
