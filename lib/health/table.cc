@@ -41,7 +41,7 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kNoQuorum, "no_quorum", kCritical, kCluster, "fulmar_cluster_failures_bearable",
         "FulmarClusterWithoutQuorum",
         "[[{?all}nothing is committed, because durability `all` waits for a missing voter|"
-        "member {leaderless} reaches no leader, and too few members for an election|too few members are left to go on]][[, since {missing} cannot be reached]]",
+        "member {leaderless} reaches neither a leader nor enough members for an election|too few members are left to go on]][[, since {missing} cannot be reached]]",
         "[[{?all}start that member, or remove it|"
         "start what is down in zone {zone}, or check the line to it; as a last resort, keep that zone stopped "
         "and take over with `fulmar cluster recover DIR`, which loses the messages that only that zone has|"

@@ -47,7 +47,7 @@ def dead_member(world):
 
 
 @trouble('FulmarClusterWithoutLeader', 'knows no leader', 'too few members are left', timeout=2 * ELECTION_TIMEOUT,
-         stops='reaches no leader, and too few members for an election, since members')
+         stops='reaches neither a leader nor enough members for an election, since members')
 def lost_quorum(world):
     world.start_cluster()
     survivor, other = world.followers

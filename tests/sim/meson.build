@@ -160,7 +160,7 @@ pinned_seeds = [
     # A replica reports an index from before a restore, and a lower index is then skipped.
     ['bugs', 'skip_after_restore', '14', 'restored,timer_skipped'],
     # A replica starts from a hand-over's snapshot, and diverges in its replay.
-    ['bugs', 'diverged_heir', '42', 'handed_over,answered_otherwise,divergence_accepted'],
+    ['bugs', 'diverged_heir', '284', 'handed_over,answered_otherwise,divergence_accepted'],
     # A lone replica diverges and then throws in each replay.
     ['bugs', 'diverged_then_threw', '1024', 'answered_otherwise,threw,build_corrected'],
 ]

@@ -60,7 +60,8 @@ Result<MessageQuery> parse_message_query(const std::map<std::string, std::string
         }
     }
     if (query.index && (query.before || query.time_ns || !query.from.empty() || !query.to.empty())) {
-        return fail(ErrorCode::kGeneric, "An index names one message: leave out before, time, from and to.");
+        return fail(ErrorCode::kGeneric,
+            "An index names one message: leave out the time, the sender, the recipient and `before`.");
     }
     return query;
 }

@@ -186,9 +186,10 @@ class SequencerLayer final : public OrderLayer {
     }
 
     void update_counters(Instant now) override {
+        leader_.set_suspended(member_.state.is_suspended());
         if (monitor_.is_due(now, leads())) {
             leader_.set_superseded(member_.health.health().is_superseded);
-            leader_.set_suspended(member_.state.is_suspended());
+
             retention_handler_.canaries().forget_silent(now);
             monitor_.update(now, {leads(), member_.state.is_suspended(), log_extent(), &claims(),
                                      retention_handler_.canaries().all(),

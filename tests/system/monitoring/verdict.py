@@ -83,7 +83,7 @@ class Verdict(BookTest):
         self.await_probe(second, 200, 'At risk')
 
         second.kill()
-        cause = (f'member {self.leader.id} reaches no leader, and too few members for an election, '
+        cause = (f'member {self.leader.id} reaches neither a leader nor enough members for an election, '
                  f'since members {first.id} and {second.id} cannot be reached')
         screen = self.await_line(f'Stopped for AGE: {cause}', 1)
         self.assertNotIn('also', screen)

@@ -20,7 +20,7 @@ TEST_CASE("verdict: a lost quorum is one cause that names the missing members") 
     const Verdict verdict = verdict_of(found);
     CHECK(
         line_of(verdict, {}) ==
-        "Stopped: member 0 reaches no leader, and too few members for an election, since members 1 and 2 cannot "
+        "Stopped: member 0 reaches neither a leader nor enough members for an election, since members 1 and 2 cannot "
         "be reached: start what is down, or check the network");
     REQUIRE(verdict.others.size() == 1);
     CHECK(verdict.others.front().kind == Kind::kRingMissing);
