@@ -60,7 +60,7 @@ class Answer:
         """The cause is that there is no leader, and nothing is advised about an application."""
         if not self.service:
             return (self.verdict is not None and self.verdict.state == 'stopped' and not APPLICATION_ADVICE.search(self.text)
-                    and re.search('no leader|too few members are left', self.verdict.text))
+                    and re.search('knows no leader|reaches neither a leader', self.verdict.text))
         return (self.verdict.state == 'stopped' and self.verdict.name in WITHOUT_LEADER and not self.service['view']['is_leaders']
                 and not APPLICATION_ADVICE.search(json.dumps(self.service['verdict'])))
 
