@@ -217,6 +217,10 @@ bool ConsensusLinks::is_connected(raft::MemberId to) const {
     return link != nullptr && link->publication != nullptr && link->publication->is_connected();
 }
 
+std::int64_t ConsensusLinks::room(raft::MemberId to) const {
+    return is_connected(to) ? find(to)->publication->available_window() : 0;
+}
+
 bool ConsensusLinks::has_session(raft::MemberId with) const {
     const Link* link = find(with);
     return link != nullptr && link->auth.is_open() && !link->auth.is_asking();

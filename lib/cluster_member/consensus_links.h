@@ -93,6 +93,8 @@ class ConsensusLinks {
 
     /// Whether a message to this member would go out now.
     [[nodiscard]] bool is_connected(raft::MemberId to) const;
+    /// Returns how many bytes the stream to this member would take now.
+    [[nodiscard]] std::int64_t room(raft::MemberId to) const;
     /// Whether the member hears this one and answers, as far as either has asked.
     [[nodiscard]] bool has_session(raft::MemberId with) const;
     /// When the member last asked for a session or granted one.

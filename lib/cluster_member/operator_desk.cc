@@ -6,6 +6,8 @@ namespace fulmar::cluster {
 namespace {
 
 constexpr int kRequestsMax = 4;
+/// A tool that has missed its answer has to ask again.
+constexpr std::size_t kUnsentAnswersMax = 16;
 /// All tools share the stream of answers. One that only watches is untethered, and soon left behind.
 constexpr const char* kDropsIdleViewers =
     "|untethered-window-limit-timeout=200ms|untethered-linger-timeout=200ms|untethered-resting-timeout=200ms";
@@ -38,7 +40,8 @@ int OperatorDesk::poll(Instant now, OperatorHandler& handler) {
         check(answers_.look());
         return 0;
     }
-    const int work = requests_->poll(
+    int work = unsent_.empty() ? 0 : send_unsent();
+    work += requests_->poll(
         [&](std::span<const std::byte> message, const Header& /*header*/) { take(message, now, handler); },
         kRequestsMax);
     return work + commands_.poll(now, handler) + questions_.poll(now, handler) + server_.poll(now, handler);
@@ -59,10 +62,25 @@ void OperatorDesk::take(std::span<const std::byte> message, Instant now, Operato
 }
 
 void OperatorDesk::send(std::span<const std::byte> answer) {
-    if (answers_ != nullptr) {
-        // A tool that has missed its answer has to ask again.
-        (void)client::offer_again([&] { return answers_->offer(answer); });
+    if (answers_ == nullptr || (unsent_.empty() && offer(answer))) {
+        return;
     }
+    if (unsent_.size() == kUnsentAnswersMax) {
+        unsent_.pop_front();
+    }
+    unsent_.emplace_back(answer.begin(), answer.end());
+}
+
+bool OperatorDesk::offer(std::span<const std::byte> answer) {
+    return client::offer_again([&] { return answers_->offer(answer); }).is_ok() || !answers_->is_connected();
+}
+
+int OperatorDesk::send_unsent() {
+    int sent = 0;
+    for (; !unsent_.empty() && offer(unsent_.front()); ++sent) {
+        unsent_.pop_front();
+    }
+    return sent;
 }
 
 }  // namespace fulmar::cluster

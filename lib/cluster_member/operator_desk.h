@@ -4,8 +4,10 @@
 #pragma once
 
 #include <cstddef>
+#include <deque>
 #include <optional>
 #include <span>
+#include <vector>
 
 #include "client/requested.h"
 #include "cluster_member/operators/operator_answers.h"
@@ -36,9 +38,13 @@ class OperatorDesk {
     void check(const Status& status);
     void take(std::span<const std::byte> message, Instant now, OperatorHandler& handler);
     void send(std::span<const std::byte> answer);
+    /// Returns false if the stream is full.
+    [[nodiscard]] bool offer(std::span<const std::byte> answer);
+    int send_unsent();
 
     client::Requested<Subscription> requests_;
     client::Requested<ExclusivePublication> answers_;
+    std::deque<std::vector<std::byte>> unsent_;
     OperatorAnswers encoder_;
     OperatorCommands commands_;
     QuestionRelay questions_;

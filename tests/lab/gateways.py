@@ -2,8 +2,9 @@
 """What many gateways cost. Ten are busy on one thread, and the others are idle on three. Each thread has a driver.
 
 The lab fails if the bytes that the members send for an ordered message, apart from what they send at rest, differ by more than a
-tenth between the numbers of gateways. With the most gateways it then kills the leader under load. Every gateway must be served
-afterwards, and every request must end once. One more gateway is an idle Requester with a driver of its own."""
+tenth between the numbers of gateways. With the most gateways, a follower must show the leader's view promptly. The lab then
+kills the leader under load. Every gateway must be served afterwards, and every request must end once.
+One more gateway is an idle Requester with a driver of its own."""
 import contextlib
 import json
 import os
@@ -13,7 +14,7 @@ import tempfile
 import time
 
 import lab
-from harness import Process, await_that
+from harness import FULMAR, Process, await_that, limit, run as run_program
 from harness.cluster import COMMIT, PATIENT, Cluster
 from harness.driver_files import Cnc
 from harness.network import Loopback
@@ -30,6 +31,9 @@ PORT_TX_PACKETS = 7103  # lib/layout/port_counters.h
 SPREAD_MAX = 0.1
 # New streams send early heartbeats, and the members keep a visitor for four seconds.
 SETTLING_SECONDS = 5
+VIEWS = 30
+# A status measures its rate for 0.25 s. An answer that is lost between the members costs 0.5 s more.
+VIEW_SECONDS_MAX = 0.7
 
 
 class Crowd(Process):
@@ -135,6 +139,14 @@ class Site:
                 'leader': {'cpu_us_per_second': round(processor * 1e6), 'own_bytes': own_memory(self.leader.process),
                            'shared_bytes': shared_memory(self.leader.driver_dir)}}
 
+    def view_through_follower(self, gateways):
+        """Returns the seconds that the slowest of many statuses took. Each has 8 KiB of the leader's for every 80 gateways."""
+        follower = next(member for member in self.cluster.members if member is not self.leader)
+        shown = [json.loads(run_program([FULMAR, 'status', '--json', '--dir', follower.driver_dir]).stdout) for _ in range(VIEWS)]
+        for each in shown:
+            assert each['view']['is_leaders'] and len(each['gateways']) >= gateways, each['view']
+        return round(max(each['view']['age_s'] for each in shown), 2)
+
     def kill_leader(self):
         """Returns the counts of all gateways, after each has had a request ended by the new leader."""
         sent = self.busy.do('load', BURST)['sent']
@@ -165,6 +177,7 @@ def play(run):
         for gateways in run.options.gateways:
             rows.append(site.measure(gateways))
             run.say(rows[-1])
+        slowest_view = site.view_through_follower(run.options.gateways[-1])
         failover = site.kill_leader()
     first, last = rows[0], rows[-1]
     added = last['gateways'] - first['gateways']
@@ -172,11 +185,13 @@ def play(run):
     spread = max(costs) / min(costs) - 1
     faults = [why for why, is_so in (
         (f'the bytes for a message differ by {spread:.0%}', spread > SPREAD_MAX),
+        (f"a follower took {slowest_view} s for the leader's view", slowest_view > limit(VIEW_SECONDS_MAX)),
         (f'{failover["wrong"]} messages were repeated, changed or for another gateway', failover['wrong'] > 0)) if is_so]
     return {'test': 'gateways', 'pass': not faults, 'rows': rows, 'spread': round(spread, 3),
             'leader_per_idle_gateway': {key: round((value - first['leader'][key]) / added)
                                         for key, value in last['leader'].items()},
-            'lone_gateway': lone, 'failover': failover, **({'why': '; '.join(faults)} if faults else {})}
+            'lone_gateway': lone, 'slowest_view_seconds': slowest_view,
+            'failover': failover, **({'why': '; '.join(faults)} if faults else {})}
 
 
 def numbers(text):

@@ -267,6 +267,7 @@ std::vector<std::string> certificate_lines(const ordered_json& certificates) {
         }
     }
     std::vector<std::string> lines;
+    lines.reserve(by_expiry.size());
     for (const auto& [expiry, members] : by_expiry) {
         lines.push_back(members.size() == 1 ? fmt::format("the certificate of member {} is valid until {}",
                                                   members.front(), expiry)

@@ -1,12 +1,15 @@
 #include "cluster_member/operators/question_relay.h"
 
 #include <algorithm>
+#include <iterator>
 
 namespace fulmar::cluster {
 namespace {
 
 /// It fits into a message between members.  units: bytes
 constexpr std::size_t kAnswerPieceMax = 1024;
+/// A piece waits while the stream has less room, since the consensus loses what does not fit.  units: bytes
+constexpr std::int64_t kRoomForPieceMin = std::int64_t{8} * 1024;
 constexpr Duration kLeadersAnswerWithin = milliseconds(500);
 
 }  // namespace
@@ -26,7 +29,8 @@ bool QuestionRelay::take(const OperatorQuestion& question) {
 bool QuestionRelay::on_message(const Direction& way, std::span<const std::byte> message) {
     if (const auto asked = sbe::Decoder<RelayedQuestion>::decode(message);
         asked && direction_of(*asked) == way && is_question(asked->get<"verb">())) {
-        relayed_[way.from] = {asked->get<"verb">(), asked->get<"correlationId">(), asked->get<"memberId">()};
+        relayed_[way.from] = {
+            {asked->get<"verb">(), asked->get<"correlationId">(), asked->get<"memberId">()}};
         return true;
     }
     const auto piece = sbe::Decoder<AnswerPiece>::decode(message);
@@ -57,14 +61,21 @@ void QuestionRelay::on_piece(const sbe::Decoder<AnswerPiece>& piece) {
 }
 
 int QuestionRelay::poll(Instant now, OperatorHandler& handler) {
-    const int work = static_cast<int>(relayed_.size());
-    for (const auto& [member, question] : relayed_) {
-        const bool leads = node_.role() == raft::Role::kLeader;
-        send_answer(member, question.correlation_id,
-            leads ? answers_.status(handler, question, now) : refusal(question));
+    int work = waiting_.empty() ? 0 : ask_leader(now);
+    for (auto each = relayed_.begin(); each != relayed_.end();) {
+        auto& [member, relayed] = *each;
+        if (relayed.answer.empty()) {
+            const auto answer = node_.role() == raft::Role::kLeader
+                                    ? answers_.status(handler, relayed.question, now)
+                                    : refusal(relayed.question);
+            relayed.answer.assign(answer.begin(), answer.end());
+            relayed.deadline = now + kLeadersAnswerWithin;
+        }
+        work += send_pieces(member, relayed);
+        const bool is_over = relayed.sent == relayed.answer.size() || now >= relayed.deadline;
+        each = is_over ? relayed_.erase(each) : std::next(each);
     }
-    relayed_.clear();
-    return work + (waiting_.empty() ? 0 : ask_leader(now));
+    return work;
 }
 
 int QuestionRelay::ask_leader(Instant now) {
@@ -91,17 +102,21 @@ int QuestionRelay::ask_leader(Instant now) {
     return 1;
 }
 
-void QuestionRelay::send_answer(
-    raft::MemberId to, std::int64_t correlation_id, std::span<const std::byte> answer) {
-    for (std::size_t offset = 0; offset < answer.size(); offset += kAnswerPieceMax) {
+int QuestionRelay::send_pieces(raft::MemberId to, Relayed& relayed) {
+    const std::span<const std::byte> answer = relayed.answer;
+    int pieces = 0;
+    for (; relayed.sent < answer.size() && links_.room(to) >= kRoomForPieceMin; ++pieces) {
+        const auto bytes =
+            answer.subspan(relayed.sent, std::min(kAnswerPieceMax, answer.size() - relayed.sent));
         links_.send<AnswerPiece>(to, [&](auto& piece) {
-            piece.template set<"correlationId">(correlation_id)
-                .template set<"offset">(static_cast<std::uint32_t>(offset))
+            piece.template set<"correlationId">(relayed.question.correlation_id)
+                .template set<"offset">(static_cast<std::uint32_t>(relayed.sent))
                 .template set<"length">(static_cast<std::uint32_t>(answer.size()));
-            piece.template data<"bytes">(
-                answer.subspan(offset, std::min(kAnswerPieceMax, answer.size() - offset)));
+            piece.template data<"bytes">(bytes);
         });
+        relayed.sent += bytes.size();
     }
+    return pieces;
 }
 
 std::span<const std::byte> QuestionRelay::refusal(const OperatorQuestion& question) {

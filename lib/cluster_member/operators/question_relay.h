@@ -1,6 +1,7 @@
 /// Lets a follower answer an operator with its leader's view (ForLeader in cluster/view_schema.h).
 ///
-/// The answer shares a stream with the consensus, so a follower has only one question on its way at a time.
+/// The answer shares a stream with the consensus. So a follower has only one question on its way at a time,
+/// and the leader leaves room in that stream.
 /// threads: the member's thread.
 /// bounds: kWaitingMax questions wait; more are refused.
 #pragma once
@@ -37,9 +38,17 @@ class QuestionRelay {
   private:
     static constexpr std::size_t kWaitingMax = 32;
 
+    /// A follower's question at its leader. It is answered with the next chores, and then sent in pieces.
+    struct Relayed {
+        OperatorQuestion question;
+        std::vector<std::byte> answer{};
+        std::size_t sent = 0;
+        Instant deadline{};
+    };
+
     int ask_leader(Instant now);
     void on_piece(const sbe::Decoder<AnswerPiece>& piece);
-    void send_answer(raft::MemberId to, std::int64_t correlation_id, std::span<const std::byte> answer);
+    int send_pieces(raft::MemberId to, Relayed& relayed);
     [[nodiscard]] std::span<const std::byte> refusal(const OperatorQuestion& question);
 
     const raft::Node& node_;
@@ -53,7 +62,7 @@ class QuestionRelay {
     Instant deadline_;
     std::vector<std::byte> answer_;
 
-    std::map<raft::MemberId, OperatorQuestion> relayed_;  // They wait for the leader's chores.
+    std::map<raft::MemberId, Relayed> relayed_;
 };
 
 }  // namespace fulmar::cluster
