@@ -64,11 +64,12 @@ class SequencerFeed(SystemTest):
         self.cluster.start(leader)
         self.cluster.await_caught_up(leader)
 
-    def assert_all_was_read(self, reader, gateway):
+    def assert_all_was_read(self, reader, gateway, spared=None):
         """What it read is what a member's log has from there on, until after the gateway's last answer."""
         gateway.child.terminate()
         self.assertEqual(gateway.wait(60), 0, gateway.output())
-        member = self.cluster.members[0]
+        # A member that ends may have logged more than its feed has sent.
+        member = next(member for member in self.cluster.members if member is not spared)
         member.process.stop()
         log = run([FULMAR, 'cluster', 'log', member.dir, '--json', '--commands'], 60)
         self.assertEqual(log.returncode, 0, log.output())
@@ -100,7 +101,7 @@ class SequencerFeed(SystemTest):
         reader = self.subscriber(self.feed(follower))
         self.await_answers(gateway, 500)
         self.replace_leader(gateway, spared=follower)
-        self.assert_all_was_read(reader, gateway)
+        self.assert_all_was_read(reader, gateway, spared=follower)
 
 
 if __name__ == '__main__':
