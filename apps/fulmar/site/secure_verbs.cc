@@ -183,8 +183,11 @@ Result<SiteOutcome> Deployment::add_host(std::string& driver) {
         return SiteOutcome{fmt::format("{} is member {} already", host.name, id), {deploy}};
     }
     const std::string& port = site_->description().member_of(driver)->port;
+    const bool lacks_ssh = !port.empty() && port != "udp" && member.ssh.empty();
     return SiteOutcome{
-        fmt::format("{} is to be member {}{}", host.name, id, port.empty() ? "" : ", on the port " + port),
+        fmt::format("{} is to be member {}{}{}", host.name, id, port.empty() ? "" : ", on the port " + port,
+            lacks_ssh ? ". The kernel does not have that address, so first give it an `ssh` in site.toml"
+                      : ""),
         {fmt::format("{} {}", deploy, driver),
             fmt::format("fulmar cluster add {} {} --cluster {}", id, config::shell_word(host.address()),
                 options_.word()),

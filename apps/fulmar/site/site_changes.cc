@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "apps/fulmar/site/certificates.h"
 #include "apps/fulmar/site/site.h"
 #include "config/advice.h"
 #include "config/text.h"
@@ -35,9 +36,16 @@ Status inherit_placement(Member& added, const Description& site) {
         return fail(ErrorCode::kGeneric,
             "the members have different ports: give the new one's by --port, or --port udp");
     }
-    if (added.port.empty() || added.prefix == Member::kUsualPrefix) {
+    const bool is_inherited = added.port.empty();
+    if (is_inherited || added.prefix == Member::kUsualPrefix) {
         added.prefix = ports.begin()->second;
-        added.port = added.port.empty() ? ports.begin()->first : added.port;
+        added.port = is_inherited ? ports.begin()->first : added.port;
+    }
+    // Who writes addresses into the ports by hand may give the one for ssh by hand too, and afterwards.
+    const auto has_address = [](const Member* each) { return each->port.find(",ip=") != std::string::npos; };
+    if (is_inherited && added.ssh.empty() && std::ranges::all_of(site.hosts(), has_address) &&
+        is_ip_address(added.host.name) && added.host.name.find(':') == std::string::npos) {
+        added.port += fmt::format(",ip={}/{}", added.host.name, added.prefix);
     }
     added.cpus = added.cpus.empty() && cpus.size() == 1 ? *cpus.begin() : added.cpus;
     return Done{};

@@ -232,6 +232,9 @@ name=$(cat name) && echo '{{"application": "'$name'", "version": {version}}}'
             prepend(self.file_of(member), f'port = "{CARD},ip={address}/16"\n')
         self.change('secure add', 'member', '10.0.0.13', '--ssh', 'db4.example.com')
         self.assertEqual(self.settings(3)['port'], f'{CARD},ip=10.0.0.13/16')
+        self.change('secure add', 'member', '10.0.0.14')
+        self.assertEqual(self.settings(4)['port'], f'{CARD},ip=10.0.0.14/16')
+
 
     def test_what_a_card_cannot_do_is_refused(self):
         for words, *args in (('name another one for ssh', '10.0.0.10', '--port', CARD),
