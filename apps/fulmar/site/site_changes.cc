@@ -43,7 +43,7 @@ Status inherit_placement(Member& added, const Description& site) {
     }
     // Who writes addresses into the ports by hand may give the one for ssh by hand too, and afterwards.
     const auto has_address = [](const Member* each) { return each->port.find(",ip=") != std::string::npos; };
-    if (is_inherited && added.ssh.empty() && std::ranges::all_of(site.hosts(), has_address) &&
+    if (is_inherited && added.ssh.empty() && std::ranges::any_of(site.hosts(), has_address) &&
         is_ip_address(added.host.name) && added.host.name.find(':') == std::string::npos) {
         added.port += fmt::format(",ip={}/{}", added.host.name, added.prefix);
     }

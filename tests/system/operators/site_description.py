@@ -235,7 +235,6 @@ name=$(cat name) && echo '{{"application": "'$name'", "version": {version}}}'
         self.change('secure add', 'member', '10.0.0.14')
         self.assertEqual(self.settings(4)['port'], f'{CARD},ip=10.0.0.14/16')
 
-
     def test_what_a_card_cannot_do_is_refused(self):
         for words, *args in (('name another one for ssh', '10.0.0.10', '--port', CARD),
                              ('IPv4', 'fd00::10', '--port', CARD, '--ssh', 'db1'),
