@@ -29,7 +29,7 @@ namespace fulmar::cli {
 
 namespace {
 
-/// What a verb reads. If the default directory has such a thing, the verb reads that one.
+/// The kind of data that a verb reads. The default directory wins if it has such data.
 enum class Sought : std::uint8_t {
     kDriverFiles,  ///< of a driver that runs or has ended
     kDriver,       ///< one that runs

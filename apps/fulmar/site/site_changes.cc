@@ -41,7 +41,7 @@ Status inherit_placement(Member& added, const Description& site) {
         added.prefix = ports.begin()->second;
         added.port = is_inherited ? ports.begin()->first : added.port;
     }
-    // Who writes addresses into the ports by hand may give the one for ssh by hand too, and afterwards.
+    // A user who edits ports by hand may set `ssh` later. A port with its own `ip=` needs none yet.
     const auto has_address = [](const Member* each) { return each->port.find(",ip=") != std::string::npos; };
     if (is_inherited && added.ssh.empty() && std::ranges::any_of(site.hosts(), has_address) &&
         is_ip_address(added.host.name) && added.host.name.find(':') == std::string::npos) {

@@ -59,7 +59,7 @@ class MessagesRoute {
         return json;
     }
 
-    /// What the member has applied is committed, and what it calls durable is in its segments.
+    /// Returns the position up to which the log is both committed and in the member's files.
     [[nodiscard]] Result<std::int64_t> committed_end() const {
         FULMAR_TRY(driver, watch::DriverView::open(driver_dir_));
         for (const metrics::MemberReading& member : metrics::read_members(watch::look_at(driver))) {

@@ -28,7 +28,7 @@ function lineLabels(newest, x, y) {
 
 const hasNewLeader = (sample, i) => Number.isInteger(samples[i - 1]?.leader) && sample.leader !== samples[i - 1].leader;
 
-// A new leader begins its figures anew.
+// A new leader starts without samples.
 const leaderMarks = x => samples.filter(hasNewLeader).flatMap(({time, leader}) => [
     shape('line', {class: 'mark', x1: x(time), x2: x(time), y1: LATENCY_PLOT.top, y2: LATENCY_PLOT.bottom}),
     shape('text', {class: 'mark', x: x(time), y: LATENCY_PLOT.top - 3, 'text-anchor': 'middle'}, `new leader ${leader}`)]);

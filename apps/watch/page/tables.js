@@ -7,7 +7,7 @@ const optional = each => ({...each, isShown: rows => rows.some(row => row[each.k
 const NAME = column('Name', 'name', 'name');
 const STATE = column('State', 'state');
 
-// What the reader has chosen in each table, by the id of its section.
+// The reader's choices for each table, by the id of its section.
 const choices = new Map();
 const filterWords = () => at('filter').value.toLowerCase().split(/\s+/).filter(Boolean);
 const turnToFirstPages = () => choices.forEach(choice => choice.page = 0);
