@@ -1,14 +1,15 @@
 #include "net/address_claim.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace fulmar::net {
 
 AddressClaim::Step AddressClaim::next_round(Instant now, bool may_claim) {
     if (rival_ && now >= rival_until_) {
-        rival_.reset();
-        rounds_ = 0;
+        forget_rival();
     }
+    suspect_rounds_ = rival_ ? std::min(suspect_rounds_ + 1, kRounds) : 0;
     if (owes_defence_ && now >= defend_at_) {
         owes_defence_ = false;
         defend_at_ = now + kDefenceInterval;
@@ -28,7 +29,30 @@ AddressClaim::Step AddressClaim::next_round(Instant now, bool may_claim) {
     return Step::kAnnounce;
 }
 
-void AddressClaim::on_claim(Instant now, const wire::MacAddress& other) {
+void AddressClaim::forget_rival() {
+    rival_.reset();
+    rounds_ = suspect_rounds_ = 0;
+}
+
+bool AddressClaim::is_proxy(const wire::MacAddress& other) const {
+    return std::ranges::count(proxies_, std::optional(other)) > 0;
+}
+
+void AddressClaim::on_proxy(const wire::MacAddress& other) {
+    if (is_proxy(other)) {
+        return;
+    }
+    proxies_[proxies_found_++ % kProxiesMax] = other;
+    // Its answers may have hidden those of a real owner, so the probes begin again.
+    if (rival_ == other) {
+        forget_rival();
+    }
+}
+
+void AddressClaim::on_claim(Instant now, const wire::MacAddress& other, wire::ArpOperation operation) {
+    if (operation == wire::ArpOperation::kReply && is_proxy(other)) {
+        return;
+    }
     rival_ = other;
     rival_until_ = now + kMemory;
     owes_defence_ = is_claimed_;

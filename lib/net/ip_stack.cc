@@ -267,13 +267,21 @@ Verdict IpStack::on_arp(Instant now, std::span<const std::byte> frame) {
     return Verdict::kConsumed;
 }
 
+std::uint32_t IpStack::second_address() const {
+    const std::uint32_t opposite = options_.ip ^ (~mask_ | 1U);
+    return opposite == options_.gateway ? opposite ^ 2U : opposite;
+}
+
 bool IpStack::watch_address(Instant now, const wire::ArpPacket& arp, const wire::MacAddress& to) {
     const bool is_probe = arp.sender_ip == 0 && asks_us(arp);
     if (arp.sender_mac == options_.mac) {
         return is_probe || arp.sender_ip == options_.ip;
     }
     if (arp.sender_ip == options_.ip) {
-        claim_.on_claim(now, arp.sender_mac);
+        claim_.on_claim(now, arp.sender_mac, arp.operation);
+    } else if (arp.operation == wire::ArpOperation::kReply && arp.sender_ip == second_address() &&
+               arp.target_ip == 0 && arp.target_mac == options_.mac) {
+        claim_.on_proxy(arp.sender_mac);
     } else if (is_probe && to.is_group()) {
         claim_.on_probe(now, arp.sender_mac, options_.mac);
     }

@@ -248,6 +248,8 @@ class IpStack {
     [[nodiscard]] Verdict on_arp(Instant now, std::span<const std::byte> frame);
     /// Returns whether nothing more is to be done with the packet.
     bool watch_address(Instant now, const wire::ArpPacket& arp, const wire::MacAddress& to);
+    /// An address that the owner of ours is unlikely to have too. It lies at the network's other end.
+    [[nodiscard]] std::uint32_t second_address() const;
     void learn(Instant now, const wire::ArpPacket& arp);
     [[nodiscard]] bool asks_us(const wire::ArpPacket& arp) const {
         return arp.operation == wire::ArpOperation::kRequest && arp.target_ip == options_.ip;

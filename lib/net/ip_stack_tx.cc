@@ -282,12 +282,17 @@ void IpStack::tend_address(Instant now, bool may_claim) {
     if (step == AddressClaim::Step::kProbe) {
         send_arp({wire::ArpOperation::kRequest, options_.mac, 0, {}, options_.ip},
             wire::MacAddress::broadcast(), stats_.tx_arp_requests);
+        // A broadcast would look like a conflict to the owner of the second address.
+        if (const auto& suspect = claim_.suspect()) {
+            send_arp({wire::ArpOperation::kRequest, options_.mac, 0, {}, second_address()}, *suspect,
+                stats_.tx_arp_requests);
+        }
     } else if (step == AddressClaim::Step::kAnnounce) {
         announce();
     }
     std::uint64_t rival = 0;
-    if (claim_.rival()) {
-        std::memcpy(&rival, claim_.rival()->bytes.data(), claim_.rival()->bytes.size());
+    if (const auto mac = claim_.rival()) {
+        std::memcpy(&rival, mac->bytes.data(), mac->bytes.size());
         rival |= claim_.is_claimed() ? 0 : NetStats::kRivalWasFirst;
     }
     base::count(stats_.rival, rival - stats_.rival);

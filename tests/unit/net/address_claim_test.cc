@@ -13,6 +13,7 @@ struct Segment {
         explicit Machine(const IpStackOptions& options) : stack(options) {}
         IpStack stack;
         bool has_started = true;
+        bool has_had_rival = false;
         int probes = 0;
         int claims = 0;  ///< ARP packets that name it as the address's owner
 
@@ -36,7 +37,18 @@ struct Segment {
                     for (Machine& other : machines) {
                         give(other.stack, now, frame);
                     }
+                    answer_as_proxies(each, wire::load_mac(frame.data()), arp.value());
                 }
+                each.has_had_rival |= each.has_rival();
+            }
+        }
+    }
+    void answer_as_proxies(Machine& asker, const wire::MacAddress& to, const wire::ArpPacket& asked) const {
+        for (wire::MacAddress own{{2, 9, 9, 9, 9, 0}}; own.bytes.back() < proxies; ++own.bytes.back()) {
+            if (asked.operation == wire::ArpOperation::kRequest && (to.is_group() || to == own)) {
+                give(asker.stack, now,
+                    arp_frame({wire::ArpOperation::kReply, own, asked.target_ip, asked.sender_mac,
+                        asked.sender_ip}));
             }
         }
     }
@@ -46,6 +58,7 @@ struct Segment {
     }
 
     std::list<Machine> machines;
+    int proxies = 0;  ///< routers that answer for every address
     Instant now = Instant{} + seconds(1);
 };
 
@@ -124,7 +137,27 @@ TEST_CASE_FIXTURE(Segment, "address claim: a switch's lone probe is no conflict"
     give(owner.stack, now, arp_frame({wire::ArpOperation::kRequest, kPeerMac, 0, {}, kOurIp}));
     run(milliseconds(20));
     CHECK(owner.claims == 2);
-    CHECK_FALSE(owner.has_rival());
+    run(seconds(1));
+    CHECK_FALSE(owner.has_had_rival);
+}
+
+TEST_CASE_FIXTURE(Segment, "address claim: routers with proxy ARP are no rivals, and hide none") {
+    for (proxies = 1; proxies <= 2; ++proxies) {
+        CAPTURE(proxies);
+        machines.clear();
+        Machine& owner = add(2);
+        run(milliseconds(100));
+        CHECK(may_send(owner));
+        run(seconds(5));
+        CHECK_FALSE(owner.has_had_rival);
+        Machine& newcomer = add(1);
+        run(seconds(10));
+        CHECK(newcomer.has_rival());
+        CHECK(newcomer.claims == 0);
+        machines.pop_front();
+        run(seconds(4));
+        CHECK(may_send(newcomer));
+    }
 }
 
 }  // namespace fulmar::net::test
