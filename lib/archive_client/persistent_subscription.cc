@@ -12,6 +12,22 @@ namespace {
 
 /// Between questions to the archive while nothing else moves.
 constexpr Duration kAskPause = milliseconds(50);
+constexpr const char* kOtherPublication =
+    "does not match the live stream, which is another publication: go on with that one's recording, or let the publisher extend this one";
+
+/// A publisher that starts again draws another initial term id, unless its channel sets one.
+bool has_terms_of(const RecordingDescriptor& recording, const Image& image) {
+    return image.initial_term_id() == recording.initial_term_id &&
+           image.term_length() == recording.term_buffer_length;
+}
+
+/// Whether the image's positions mean the same messages as the recording's. An archive notes the session of
+/// each extension in the descriptor.
+bool continues(const RecordingDescriptor& recording, const Image& image) {
+    return has_terms_of(recording, image) &&
+           (image.session_id() == recording.session_id ||
+               (!recording.is_active() && image.join_position() >= recording.stop_position));
+}
 
 }  // namespace
 
@@ -92,26 +108,32 @@ ArchiveResult<int> PersistentSubscription::step() {
     return 0;
 }
 
-ArchiveResult<int> PersistentSubscription::describe() {
+ArchiveResult<bool> PersistentSubscription::poll_descriptor() {
     const Instant now = archive_.client().now();
     if (request_ == -1) {
-        if (now < next_ask_) {
-            return 0;
+        if (now >= next_ask_) {
+            next_ask_ = now + kAskPause;
+            FULMAR_TRY(id, archive_.async_list_recording(options_.recording_id,
+                               [this](const RecordingDescriptor& found) { descriptor_ = found; }));
+            request_ = id;
         }
-        next_ask_ = now + kAskPause;
-        descriptor_.reset();
-        FULMAR_TRY(id, archive_.async_list_recording(options_.recording_id,
-                           [this](const RecordingDescriptor& found) { descriptor_ = found; }));
-        request_ = id;
-        return 1;
+        return false;
     }
-    FULMAR_TRY(answer, archive_.find_response(request_));
-    if (!answer) {
-        return 0;
+    FULMAR_TRY(listed, archive_.find_response(request_));
+    if (!listed) {
+        return false;
     }
     request_ = -1;
-    if (!descriptor_) {
+    if (*listed == 0 || !descriptor_) {
         return failure(ArchiveErrorCode::kUnknownRecording, "is unknown to the archive");
+    }
+    return true;
+}
+
+ArchiveResult<int> PersistentSubscription::describe() {
+    FULMAR_TRY(is_described, poll_descriptor());
+    if (!is_described) {
+        return 0;
     }
     if (descriptor_->stream_id != options_.live_stream_id) {
         return failure(ArchiveErrorCode::kGeneric,
@@ -236,13 +258,25 @@ ArchiveStatus PersistentSubscription::approach_live() {
         if (!recorded || *recorded - position_ > window) {
             return Done{};
         }
+        next_ask_ = {};
     }
-    FULMAR_TRY(image, poll_live_subscription());
-    if (image != nullptr) {
-        live_image_ = image;
-        live_image_id_ = image->correlation_id();
-        live_join_position_ = image->position();
-        state_ = State::kSwitch;
+    FULMAR_TRY(images, poll_live_subscription());
+    if (images.empty() && request_ == -1) {
+        return Done{};
+    }
+    // The recording may have stopped or been extended since the replay began.
+    FULMAR_TRY(is_described, poll_descriptor());
+    for (Image* image : live_->images()) {
+        if (!continues(*descriptor_, *image)) {
+            // Its publisher would otherwise wait for this subscription.
+            (void)image->block_poll(
+                [](std::span<const std::byte>, const BlockInfo&) {}, image->term_length());
+        } else if (is_described) {
+            live_image_ = image;
+            live_image_id_ = image->correlation_id();
+            live_join_position_ = image->position();
+            state_ = State::kSwitch;
+        }
     }
     return Done{};
 }
@@ -264,12 +298,11 @@ ArchiveResult<std::optional<std::int64_t>> PersistentSubscription::poll_recorded
     return answer;
 }
 
-ArchiveResult<Image*> PersistentSubscription::poll_live_subscription() {
+ArchiveResult<std::span<Image* const>> PersistentSubscription::poll_live_subscription() {
     if (live_ == nullptr) {
         FULMAR_TRY_VOID(live_.await(archive_.client(), options_.live_channel, options_.live_stream_id));
     }
-    const auto images = live_ == nullptr ? std::span<Image* const>() : live_->images();
-    return images.empty() ? nullptr : images.front();
+    return live_ == nullptr ? std::span<Image* const>() : live_->images();
 }
 
 ArchiveResult<int> PersistentSubscription::switch_over() {
@@ -299,27 +332,35 @@ ArchiveResult<int> PersistentSubscription::switch_over() {
     return skipped;
 }
 
-ArchiveResult<int> PersistentSubscription::await_live() {
-    FULMAR_TRY(image, poll_live_subscription());
-    if (image == nullptr) {
-        if (position_ != kFromLive) {
-            // The recording may go on where the live stream does not reach us.
-            FULMAR_TRY(recorded, poll_recorded_position());
-            if (recorded && *recorded > position_) {
-                go_back_to_recording();
-                return 1;
-            }
-        }
-        return 0;
-    }
-    if (position_ != kFromLive && image->position() > position_) {
+ArchiveResult<int> PersistentSubscription::await_continuation(bool has_other_image) {
+    // The recording may go on where the live stream does not reach us.
+    FULMAR_TRY(recorded, poll_recorded_position());
+    if (recorded && *recorded > position_) {
         go_back_to_recording();
         return 1;
     }
-    if (position_ != kFromLive && image->position() < position_) {
-        return failure(ArchiveErrorCode::kInvalidPosition,
-            "does not match the live stream, which joined at " + std::to_string(image->position()));
+    if (recorded && has_other_image) {
+        return failure(ArchiveErrorCode::kInvalidPosition, kOtherPublication);
     }
+    return 0;
+}
+
+ArchiveResult<int> PersistentSubscription::await_live() {
+    FULMAR_TRY(images, poll_live_subscription());
+    const bool is_from_live = position_ == kFromLive;
+    const auto found = std::ranges::find_if(images, [&](const Image* each) {
+        return is_from_live || (continues(*descriptor_, *each) && each->position() >= position_);
+    });
+    if (found == images.end()) {
+        return is_from_live ? ArchiveResult<int>(0) : await_continuation(!images.empty());
+    }
+    Image* const image = *found;
+    if (!is_from_live && image->position() > position_) {
+        go_back_to_recording();
+        return 1;
+    }
+    // The descriptor of an active recording may be older than an extension.
+    is_live_unrecorded_ = !(descriptor_->is_active() ? has_terms_of : continues)(*descriptor_, *image);
     live_image_ = image;
     live_image_id_ = image->correlation_id();
     position_ = image->position();
@@ -334,6 +375,9 @@ ArchiveResult<int> PersistentSubscription::live() {
     go_back_to_recording();
     if (options_.on_live_left) {
         options_.on_live_left();
+    }
+    if (is_live_unrecorded_) {
+        return failure(ArchiveErrorCode::kInvalidPosition, kOtherPublication);
     }
     return 1;
 }

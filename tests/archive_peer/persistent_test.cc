@@ -146,6 +146,46 @@ TEST_CASE("archive peer: a persistent subscription may begin live, or anywhere i
     });
 }
 
+TEST_CASE(
+    "archive peer: a persistent subscription never joins another publication, and does not hold it up") {
+    Bench bench;
+    Recorded recorded = record(bench);
+    recorded.publish(bench, 10);
+    std::string channel = "aeron:ipc?term-length=" + std::to_string(recorded.publication->term_length());
+    SUBCASE("with other terms") {}
+    SUBCASE("with the same terms") {
+        const std::string initial = std::to_string(recorded.publication->initial_term_id());
+        channel += "|init-term-id=" + initial + "|term-id=" + initial + "|term-offset=0";
+    }
+    // Only the other publication is on the live channel, as after a crash that the archive has not noticed.
+    auto other = value_of(bench.client->add_exclusive_publication(channel, recorded.stream_id));
+    recorded.channel = "aeron:ipc?session-id=" + std::to_string(other->session_id());
+    Follower follower(bench, recorded, kFromStart, "aeron:ipc");
+    const std::vector<std::byte> message = Numbers::message(-1);
+    bench.await("a term of the other publication", [&] {
+        while (other->offer(message).is_ok()) {
+        }
+        follower.poll(recorded.numbers);
+        return other->position() > other->term_length();
+    });
+    CHECK(follower.stream->state() == PersistentSubscription::State::kReplay);
+    recorded.publish(bench, 10);
+    const std::int64_t end = recorded.stop(bench);
+
+    other = value_of(bench.client->add_exclusive_publication(channel, recorded.stream_id));
+    recorded.channel = "aeron:ipc?session-id=" + std::to_string(other->session_id());
+    recorded.numbers.read = 0;
+    Follower late(bench, recorded, kFromStart, "aeron:ipc");
+    bench.await("the failure", [&] {
+        late.stream->poll(recorded.numbers, 10);
+        return late.stream->has_failed();
+    });
+    CHECK(late.stream->error()->archive_code == ArchiveErrorCode::kInvalidPosition);
+    CHECK(late.stream->position() == end);
+    CHECK(recorded.numbers.read == 20);
+    CHECK(late.joined == 0);
+}
+
 TEST_CASE("archive peer: a persistent subscription that cannot be says why") {
     Bench bench;
     Recorded recorded = record(bench);

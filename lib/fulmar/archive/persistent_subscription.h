@@ -10,7 +10,10 @@
 ///     for (;;) { idle.idle((*stream)->poll(handler, 10)); }
 ///
 /// The stream goes on where it was when the recording does: a publication that continues it begins at the
-/// position where the one before ended (see ArchiveClient::extend_recording).
+/// position where the one before ended (see ArchiveClient::extend_recording). A replay is never joined to any
+/// other publication, whose positions mean other messages. The subscription fails if it finds only such a
+/// publication at the recording's end. It waits if an extension could still fill the gap. A publisher that
+/// begins again must not repeat both its session id and its initial term id, since those identify it.
 /// threads: one, that of the ArchiveClient, which it polls.
 /// errors: see error(); an archive that is gone ends it only when it is needed.
 /// source: Aeron's persistent subscription.
@@ -144,8 +147,12 @@ class PersistentSubscription {
     ArchiveResult<int> live();
     /// Asks how far the recording is, now and then; joins the live stream when it is close.
     ArchiveStatus approach_live();
-    /// The live stream's image, null while there is none.
-    ArchiveResult<Image*> poll_live_subscription();
+    /// Returns the live stream's images.
+    ArchiveResult<std::span<Image* const>> poll_live_subscription();
+    /// At the recording's end, while no image could continue it.
+    ArchiveResult<int> await_continuation(bool has_other_image);
+    /// Asks for descriptor_, now and then. Returns true when the answer has just come.
+    ArchiveResult<bool> poll_descriptor();
     /// Nothing while the archive has not answered, or need not be asked yet.
     ArchiveResult<std::optional<std::int64_t>> poll_recorded_position();
     void go_back_to_recording();
@@ -157,6 +164,7 @@ class PersistentSubscription {
     ArchiveClient& archive_;
     PersistentSubscriptionOptions options_;
     State state_ = State::kDescribe;
+    bool is_live_unrecorded_ = false;  ///< It began with kFromLive, on a publication of another recording.
     std::optional<ArchiveError> error_;
     std::int64_t position_;
     client::MessageBuilders::Builder message_;
