@@ -22,10 +22,7 @@ bool receives(const Options& given) {
 Reads reads_of(const Options& given) {
     const auto word = given.text("reads");
     if (!word) {
-        if (given.is_true("receives") || given.text("from")) {
-            return Reads::kFeed;
-        }
-        return given.text("bookmark") ? Reads::kInboxAndPublished : Reads::kInbox;
+        return receives(given) ? Reads::kFeed : Reads::kInbox;
     }
     if (*word == "feed") {
         return Reads::kFeed;
@@ -34,6 +31,12 @@ Reads reads_of(const Options& given) {
         given.refuse_value("reads", "write inbox, inbox-and-published or feed");
     }
     return *word == "inbox" ? Reads::kInbox : Reads::kInboxAndPublished;
+}
+
+/// With only a bookmark, programs of 0.2.0 count on the feed. Those of 0.3.0 may run where it cannot be had.
+bool may_take_inbox(const Options& given) {
+    return given.text("bookmark") && !given.text("reads") && !given.is_true("receives") &&
+           !given.text("from");
 }
 
 LastingGateway::Resumption resumption_of(const Options& given) {
@@ -49,7 +52,7 @@ LastingGateway::Resumption resumption_of(const Options& given) {
         raise(FULMAR_INVALID,
             "a gateway that shares its name cannot receive, since a pause may cost it that name: give it one of its own");
     }
-    return {given.count("from").value_or(0), bookmark};
+    return {given.count("from").value_or(0), bookmark, may_take_inbox(given)};
 }
 
 class GatewayObject final : public LoopObject {
@@ -208,6 +211,7 @@ class GatewayObject final : public LoopObject {
     /// A trouble before the opening is either over or the cause of its failure.
     void on_trouble(const std::string& line) {
         if (gateway_.has_opened() && std::exchange(trouble_, line) != line) {
+            place_ = gateway_.bookmark();
             batch_.add_notice(line, &place_);
         }
     }

@@ -7,7 +7,7 @@ python_test_env = {
     'PYTHONPATH': python_path, 'PYTHONDONTWRITEBYTECODE': '1',
     'WHEEL': python_wheel.full_path()}
 python_test = {'env': python_test_env, 'timeout': 300}
-foreach name : ['benches', 'gateways', 'replicas', 'sealed', 'streams']
+foreach name : ['benches', 'bookmarks', 'gateways', 'replicas', 'sealed', 'streams']
     test('bindings python ' + name, isolated, args: files('python_' + name + '.py'),
         depends: [python_package, fulmard_exe, fulmar_exe, fulmar_node_exe], kwargs: python_test + side_by_side)
 endforeach

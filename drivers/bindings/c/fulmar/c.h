@@ -173,8 +173,9 @@ typedef struct fulmar_gateway_state {
  *   bookmark     the text of an earlier run's bookmark; receive all messages after that place
  *   from         receive the messages from this index on
  *   reads        what the members send: `inbox` is only what is this gateway's own, `inbox-and-published`
- *                adds what applications publish, and `feed` is the whole order; default: feed with receives
- *                or from, inbox-and-published with only a bookmark, and otherwise inbox */
+ *                adds what applications publish, and `feed` is the whole order; default: feed with receives,
+ *                bookmark or from, and otherwise inbox; with only a bookmark, a gateway that cannot get the
+ *                feed takes inbox-and-published, and says so in a FULMAR_NOTICE */
 fulmar_status fulmar_gateway_open(
     fulmar_client* client, const char* const* options, fulmar_gateway** gateway);
 /* Closes the gateway without waiting. Messages that have no outcome yet may still enter the order. */

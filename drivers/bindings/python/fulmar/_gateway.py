@@ -90,8 +90,9 @@ class BaseGateway(abc.ABC):
         bookmark          Receive all that follows this bookmark of an earlier run.
         from_index        Receive from this index on.
         reads             What the members send: "inbox" is only what is this gateway's own, "inbox-and-published" adds what
-                          applications publish, and "feed" is the whole order. The default is "feed" with receives or
-                          from_index, "inbox-and-published" with only a bookmark, and otherwise "inbox".
+                          applications publish, and "feed" is the whole order. The default is "feed" with receives, bookmark
+                          or from_index, and otherwise "inbox". With only a bookmark, a gateway that cannot get the feed takes
+                          "inbox-and-published", and warns.
         cluster           the cluster file; default: FULMAR_CLUSTER, or that of `fulmar dev` in this folder
         credentials_file  the login for the members
         channel           where members reach this program; default: the address that reaches them

@@ -28,7 +28,8 @@ Gateway::Core::Core(Client& client, GatewayOptions options, Owner owner)
               .needs_confirmation = true,
               .application = options_.application,
               .terms = owner.terms,
-              .wants_inbox = options_.reads == Reads::kInbox || options_.reads == Reads::kInboxAndPublished},
+              .wants_inbox = options_.reads == Reads::kInbox || options_.reads == Reads::kInboxAndPublished ||
+                             owner.may_take_inbox},
           outbox_),
       visitor_(client, {.members = options_.sequencer.members,
                            .channel = options_.sequencer.channel,
@@ -74,8 +75,31 @@ bool Gateway::Core::begin(Instant now) {
         read_at_ = now;
     } else if (now >= show_at_) {
         tell_leader(now);
+        take_inbox_if_overdue(now);
     }
     return has_feed;
+}
+
+void Gateway::Core::take_inbox_if_overdue(Instant now) {
+    if (!writer_.is_open() ||
+        std::exchange(awaits_feed_in_term_, writer_.leader_term()) != writer_.leader_term()) {
+        awaits_feed_since_ = now;
+        return;
+    }
+    if (!can_take_inbox() ||
+        now - awaits_feed_since_ < std::min(kFeedTimeout, options_.sequencer.connect_timeout / 2)) {
+        return;
+    }
+    const std::string lack = client::own_lack_of_space(client_.counters());
+    why_inbox_ =
+        "'" + options_.name +
+        "' reads its inbox, and misses what other gateways send to everybody, because " +
+        (!lack.empty()
+                ? lack
+                : "the log's feed does not arrive: check `fulmar status` and the members' feed ports") +
+        "; set `reads` if the inbox is enough";
+    options_.reads = Reads::kInboxAndPublished;
+    feed_.emplace(client_, visitor_, options_, writer_, *start_, owner_.on_long_answer);
 }
 
 std::string Gateway::Core::step() const {
@@ -145,6 +169,11 @@ void Gateway::Core::show(Instant now) {
     trouble_counter_.update(now, {inbox.sequenced(), inbox.refused(), inbox.why_refused(),
                                      open_messages() == 0 ? 0 : outbox_.first()});
     tell_leader(now);
+    // A cluster that commits nothing has a silent feed too, and the inbox would not help there.
+    if (silent_intervals_ >= kSilentIntervalsMax && can_take_inbox() &&
+        (writer_.sequenced() > inbox.sequenced() || !client::own_lack_of_space(client_.counters()).empty())) {
+        writer_.end({EndReason::kTimedOut, "'" + options_.name + "' no longer gets the log's feed"});
+    }
 }
 
 void Gateway::Core::tell_leader(Instant now) {

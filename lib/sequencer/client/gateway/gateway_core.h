@@ -31,6 +31,9 @@ class Gateway::Core {
         std::function<bool(const sequencer::SourceWriter::Opening&)> on_opening;
         sequencer::Inbox::OnLongAnswer on_long_answer;
         std::shared_ptr<cluster_client::KnownMembers> known;
+        /// A gateway that cannot get the feed opens with Reads::kInboxAndPublished. One that loses the feed
+        /// later ends with kTimedOut, so that its owner opens another.
+        bool may_take_inbox;
     };
 
     Core(Client& client, GatewayOptions options, Owner owner = {});
@@ -46,6 +49,10 @@ class Gateway::Core {
     [[nodiscard]] bool begin(Instant now);
     /// Describes what begin() is waiting for.
     [[nodiscard]] std::string step() const;
+    /// Whether the members have confirmed the opening and the bookmark. begin() then only awaits a message.
+    [[nodiscard]] bool knows_start() const { return feed_.has_value(); }
+    /// The warning of a gateway that has taken its inbox for lack of the feed. It is empty otherwise.
+    [[nodiscard]] const std::string& why_inbox() const { return why_inbox_; }
     /// Explains why begin() waits, if the gateway's own driver lacks space. It is empty otherwise.
     [[nodiscard]] std::string lack_of_space() const;
 
@@ -81,7 +88,14 @@ class Gateway::Core {
     /// An idle gateway without a feed only has to keep its session alive.
     static constexpr Duration kIdleLook = milliseconds(100);
     static constexpr Duration kDeliveryTimeout = seconds(5);
+    /// A gateway that may take its inbox waits this long for the feed, or for half of connect_timeout.
+    static constexpr Duration kFeedTimeout = seconds(5);
 
+    [[nodiscard]] bool can_take_inbox() const {
+        return owner_.may_take_inbox && feed_->reads_feed() && writer_.opening()->log_term_length > 0;
+    }
+    /// Takes the inbox if one leader has served for a while, and the feed has not come.
+    void take_inbox_if_overdue(Instant now);
     /// Idles for one round of a blocking wait.
     void pause(Waiter& waiter);
     /// Updates the counter that shows held or refused messages, and calls tell_leader().
@@ -108,6 +122,9 @@ class Gateway::Core {
     std::int64_t told_term_ = -1;
     std::int64_t silent_intervals_ = 0;
     bool has_complained_ = false;
+    Instant awaits_feed_since_{};
+    std::int64_t awaits_feed_in_term_ = -1;
+    std::string why_inbox_;
     Owner owner_;
 };
 

@@ -142,7 +142,8 @@ void LastingGateway::open() {
             .on_opening = [this](const SourceWriter::Opening& opening) { return on_epoch(opening); },
             .on_long_answer = [this](
                                   SourceId from, const LongAnswer& answer) { on_long_answer(from, answer); },
-            .known = known_});
+            .known = known_,
+            .may_take_inbox = resumption_.may_take_inbox});
 }
 
 bool LastingGateway::on_epoch(const SourceWriter::Opening& opening) {
@@ -174,7 +175,11 @@ int LastingGateway::serve(Instant now) {
         }
         is_open_ = true;
         bookmark_ = gateway_->bookmark();
-        if (std::exchange(max_length_, gateway_->writer().max_length()) == 0) {
+        const bool is_first = std::exchange(max_length_, gateway_->writer().max_length()) == 0;
+        if (!gateway_->why_inbox().empty() && options_.sequencer.on_error) {
+            options_.sequencer.on_error({ErrorCode::kGeneric, gateway_->why_inbox()});
+        }
+        if (is_first) {
             return 1;  // Its owner learns of the opening, and of its place, before any message.
         }
     }

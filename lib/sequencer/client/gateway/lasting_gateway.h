@@ -24,6 +24,7 @@ class LastingGateway {
     struct Resumption {
         std::uint64_t from;
         std::optional<Bookmark> bookmark;
+        bool may_take_inbox;  ///< See Gateway::Core::Owner. on_error gets the warning.
     };
     /// What the first opening has found.
     struct Beginning {

@@ -136,8 +136,9 @@ public final class Gateway implements AutoCloseable {
         }
 
         /**
-         * Says what the members send. The default is {@code FEED} with {@link #receives} or {@link #from},
-         * {@code INBOX_AND_PUBLISHED} with only a {@link #bookmark}, and otherwise {@code INBOX}.
+         * Says what the members send. The default is {@code FEED} with {@link #receives}, {@link #bookmark} or
+         * {@link #from}, and otherwise {@code INBOX}. With only a bookmark, a gateway that cannot get the feed takes
+         * {@code INBOX_AND_PUBLISHED}, and warns.
          */
         public Builder reads(Reads reads) {
             return set(gatewayOptions, "reads", requireNonNull(reads, "reads").word);
