@@ -342,7 +342,7 @@ Status Keyring::add_first(const std::string& dir) {
     return Done{};
 }
 
-Status Keyring::add(const std::string& dir, LinkRole role, const std::vector<std::string>& addresses) {
+Status Keyring::add(const std::string& dir, LinkRole role, std::vector<std::string> addresses) {
     if (const std::vector<std::string> others = dirs(); others.empty()) {
         FULMAR_TRY_VOID(add_first(dir));
     } else {
@@ -353,9 +353,8 @@ Status Keyring::add(const std::string& dir, LinkRole role, const std::vector<std
     }
     const std::string name = new_name(dir, role);
     FULMAR_TRY_VOID(check_may_sign(name));
-    for (const std::string& address : addresses) {
-        FULMAR_TRY_VOID(check_may_sign(address));
-    }
+    // Only a page needs an address, and one beyond the authority's networks would spoil the links too.
+    std::erase_if(addresses, [this](const std::string& each) { return !check_may_sign(each); });
     FULMAR_TRY_VOID(role == LinkRole::kTenant ? grant_tenants(name) : give_token(dir));
     return folder_->has("authority/key.pem") ? issue_into(dir, {name, addresses}, kCertificateDays) : Done{};
 }

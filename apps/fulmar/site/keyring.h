@@ -67,8 +67,8 @@ class Keyring {
 
     /// The first secure-dir brings an authority. Without the authority's key, a later one gets no
     /// certificate. The first tenant brings its role's line to each `roles`, since older drivers reject it.
-    [[nodiscard]] Status add(
-        const std::string& dir, LinkRole role, const std::vector<std::string>& addresses);
+    /// The certificate lacks the addresses for which the authority may not sign.
+    [[nodiscard]] Status add(const std::string& dir, LinkRole role, std::vector<std::string> addresses);
     /// Gives one of its own secure-dirs a certificate for a page at these hosts, unless it has just that. It
     /// leaves out those for which the authority may not sign, and makes none if the link's names all.
     [[nodiscard]] Status keep_page_certificate(const std::string& dir, const std::vector<std::string>& hosts);

@@ -61,6 +61,8 @@ class Deployment {
     [[nodiscard]] Result<SiteOutcome> add_host(std::string& driver);
     [[nodiscard]] Result<SiteOutcome> add_to_site(LinkRole role);
     [[nodiscard]] Result<SiteOutcome> add_secure_dir(LinkRole role);
+    /// Warns if a new certificate cannot name this host. last_step: what the remedy needs after a rotation.
+    void warn_if_unnamed(const std::string& host, const std::string& last_step = "");
     /// Returns what the operator must know of the tenant that was added.
     [[nodiscard]] std::string tenant_advice();
     /// errors: that driver is denied, so its folder is of no use.
@@ -143,6 +145,14 @@ Status Deployment::check_not_denied(const std::string& driver) {
                   options_.word(*dir)));
 }
 
+void Deployment::warn_if_unnamed(const std::string& host, const std::string& last_step) {
+    if (const Status may_sign = keyring().check_may_sign(host); !may_sign) {
+        fmt::print(stderr,
+            "fulmar secure add: warning: the links will work, but browsers and Prometheus will refuse this host's https, because {}{}\n",
+            may_sign.error().message, last_step);
+    }
+}
+
 Result<SiteOutcome> Deployment::add_secure_dir(LinkRole role) {
     FULMAR_TRY_VOID(drivers::check_name("a driver's name", options_.name));
     const std::string dir = options_.name + std::string(site::kSecureSuffix);
@@ -150,6 +160,9 @@ Result<SiteOutcome> Deployment::add_secure_dir(LinkRole role) {
     const bool is_first = ring.dirs().empty();
     if (!folder_.has(dir)) {
         FULMAR_TRY_VOID(ring.add(dir, role, options_.addresses));
+        for (const std::string& address : options_.addresses) {
+            warn_if_unnamed(address, ", then remove " + options_.word(dir) + " and add it again");
+        }
     } else if (const auto had = ring.role_in(dir); had && *had != role) {
         return fail(ErrorCode::kGeneric, fmt::format("{} has the role {} already: choose another name",
                                              options_.name, link_role_name(*had)));
@@ -171,6 +184,7 @@ Result<SiteOutcome> Deployment::add_host(std::string& driver) {
     member.host = host;
     FULMAR_TRY(id, site_->add_host(member));
     driver = site::host_folder(id);
+    warn_if_unnamed(site_->description().member_of(driver)->page_host());
     const std::string deploy = options_.word("deploy");
     if (folder_.has(driver + site::kDeployedFile)) {
         return SiteOutcome{

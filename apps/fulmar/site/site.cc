@@ -199,7 +199,6 @@ Status Site::complete_secure_dirs() {
         const Member* const member = site_.member_of(owner);
         const Words hosts = member != nullptr ? Words{member->host.name, member->page_host()} : Words();
         if (!folder_->has(dir)) {
-            FULMAR_TRY_VOID(member != nullptr ? ring.check_may_sign(member->host.name) : Done{});
             const bool has_address = member != nullptr && is_ip_address(member->host.name);
             FULMAR_TRY_VOID(ring.add(
                 dir, role_of(owner).value_or(LinkRole::kReader), has_address ? Words{hosts[0]} : Words()));

@@ -60,24 +60,31 @@ class SiteCertificates(SystemTest):
         self.assertEqual(notes_on_certificates(status), [])
         self.assertLess({'example.net', 'member.com', '172.16.0.0/12'}, set(status['authority_signs_for']))
 
-    def test_a_host_outside_needs_a_rotation(self):
+    def assert_warns(self, process, *words):
+        self.assertEqual(process.returncode, 0, process.output())
+        self.assert_one_line(process, 'warning', *words)
+
+    def test_a_host_outside_needs_a_rotation_only_for_its_page(self):
         host = self.init('one.example.net')
-        self.assert_refused(self.attempt('add', 'member', '10.0.0.11'), 1, 'may not sign for 10.0.0.11',
-                            f'rotate-authority {self.top} --for 10.0.0.11')
+        self.assert_warns(self.attempt('add', 'member', '10.0.0.11'), 'may not sign for 10.0.0.11',
+                          f'rotate-authority {self.top} --for 10.0.0.11')
+        later = next(self.top.glob('host1/**/*.secure'))
+        self.assertTrue(self.verifies(later / 'certificate.pem', '-purpose', 'sslclient'))
+        self.assertIn('lacks the IP address 10.0.0.11', ' '.join(self.secure('status')['notes']))
         self.rotate('--for', '10.0.0.11')
-        self.secure('add', 'member', '10.0.0.11')
-        self.assertEqual(list(self.top.rglob('page-certificate.pem')), [host / 'page-certificate.pem'])
+        self.assertTrue(self.verifies(later / 'page-certificate.pem', '-verify_ip', '10.0.0.11'))
         self.assertTrue(self.verifies(host / 'page-certificate.pem', '-verify_hostname', 'one.example.net'))
 
     def test_a_renamed_hand_made_folder_keeps_its_names_and_addresses(self):
         self.secure('add', 'member', 'one', '--address', '192.0.2.7')
         self.secure('add', 'member', 'two', '--address', 'fd00::2')
-        self.assert_refused(self.attempt('add', 'member', 'three', '--address', '198.51.100.1'), 1, 'may not sign')
+        self.assert_warns(self.attempt('add', 'member', 'three', '--address', '198.51.100.1'), 'may not sign', 'add it again')
+        self.assertTrue(self.verifies(self.top / 'three.secure/certificate.pem'))
         self.top = self.top.rename(self.top.with_name('renamed'))
         self.rotate()
         self.secure('add', 'tenant', 'acme')
         self.assertEqual([each['name'] for each in self.secure('status')['drivers']],
-                         ['acme.tenant.com', 'one.member.com', 'two.member.com'])
+                         ['acme.tenant.com', 'one.member.com', 'three.member.com', 'two.member.com'])
 
     def test_a_pages_certificate_is_kept_repaired_and_removed(self):
         host = self.init('one.example.net')
