@@ -12,6 +12,7 @@
 #include "base/units.h"
 #include "client/link_state.h"
 #include "drivers/client_runtime/sealing.h"
+#include "drivers/memory_map/user_path.h"
 #include "drivers/output/output.h"
 #include "metrics/exposition.h"
 #include "metrics/member_reading.h"
@@ -70,12 +71,40 @@ StatusPage verdict_page(const metrics::Look& look, bool has_token) {
         .text = (is_brief ? headline_of(*verdict) : line_of(*verdict, {})) + "\n"};
 }
 
+/// Such a cluster still commits, since it has kept a reserve for that.
+bool has_no_room_for_messages(const metrics::MemberReading& member) {
+    return member.cause && member.cause->trouble.kind == health::Kind::kDiskAtReserve &&
+           (member.cause->stops || member.cause->trouble.figures.contains("holds"));
+}
+
 StatusPage readiness_of(const metrics::Look& look, const WhyNotReady& why_not_ready) {
     std::string why = metrics::why_member_is_not_ready(look);
     if (why.empty() && why_not_ready) {
         why = why_not_ready();
     }
+    if (why.empty() && std::ranges::any_of(metrics::read_members(look), has_no_room_for_messages)) {
+        why = "the cluster takes no messages, because a disk is full: `fulmar status` names it";
+    }
     return why.empty() ? StatusPage{.text = "ready\n"} : StatusPage{.status = 503, .text = why + "\n"};
+}
+
+/// A follower's counters have only its leader's cause. The leader's view has the other troubles.
+void add_leaders_troubles(nlohmann::ordered_json& verdict, const nlohmann::ordered_json& service) {
+    if (verdict.is_null() || verdict.at("cause").is_null() || service.is_null() ||
+        service.at("view").at("of") == service.at("view").at("asked")) {
+        return;
+    }
+    // The view may be a second older than the counters, and so have another cause.
+    nlohmann::ordered_json troubles = service.at("verdict").at("others");
+    troubles.insert(troubles.begin(), service.at("verdict").at("cause"));
+    const nlohmann::ordered_json& cause = verdict.at("cause");
+    verdict.at("others").clear();
+    for (nlohmann::ordered_json& each : troubles) {
+        if (!each.is_null() &&
+            (each.at("name") != cause.at("name") || each.at("subject") != cause.at("subject"))) {
+            verdict.at("others").push_back(std::move(each));
+        }
+    }
 }
 
 /// Answers with what `select` makes of the overview, unless the driver is dead.
@@ -168,7 +197,7 @@ void add_settings(config::SettingTable& table, HttpOptions& options) {
             "A port alone, such as 9464, listens on loopback. With a secure-dir it serves TLS")
         .defaults_to("nowhere");
     table
-        .add({"http-token-file"}, options.token_file, config::Text{},
+        .add({"http-token-file"}, options.token_file, drivers::ProtectingPath{"the pages may be open to all"},
             "File with the token that readers of these pages have to send as `Authorization: Bearer "
             "TOKEN`. The probes /healthz, /readyz and /statusz need none")
         .defaults_to("none; with a secure-dir and off loopback, its file `token`");
@@ -235,6 +264,7 @@ Result<std::unique_ptr<drivers::StatusServer>> serve_pages(
                                   nlohmann::ordered_json all) {
         all["service"] = service ? service() : nlohmann::ordered_json();
         all["has_messages"] = has_messages;
+        add_leaders_troubles(all.at("verdict"), all.at("service"));
         return all;
     };
     drivers::StatusServer::Pages pages{

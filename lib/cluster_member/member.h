@@ -243,7 +243,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     bool is_state_held_ = false;  // by a snapshot; valid while messages are applied
 
     HealthWatch health_;
-    DriverWatch driver_watch_{client_.counters()};
+    DriverWatch driver_watch_{client_.counters(), options_.ingress_stream_id};
     ViewExchange views_{options_, node_, links_};
     CauseWatch cause_{options_, client_};
     CommitWatch commits_;

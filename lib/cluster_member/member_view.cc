@@ -59,6 +59,7 @@ void mark_if_beyond_branch(
 
 void Member::find_cause() {
     driver_watch_.search();
+    driver_watch_.watch_ingress(now_, node_.log_end());
     health::Troubles troubles = own_troubles();
     health::Troubles unseen;
     std::ranges::copy_if(troubles, std::back_inserter(unseen),
@@ -112,7 +113,7 @@ health::Troubles Member::own_troubles() const {
             mark_if_beyond_branch(trouble, health(), membership_.histories);
         }
     }
-    for (health::Trouble& trouble : driver_watch_.troubles()) {
+    for (health::Trouble& trouble : driver_watch_.troubles(health().leads)) {
         troubles.push_back(trouble.with("at", id).with("dir", client_.dir()));
     }
     return troubles;

@@ -422,7 +422,8 @@ constexpr auto kTable = std::to_array<KindRow>({
         "a socket buffer of {size} bytes holds a stream's rate back, because `net.core.rmem_max` allows no more",
         "run `sysctl -w net.core.rmem_max={wanted}` as root on the driver's machine, and restart the driver or member"},
     {Kind::kPacketsTooLong, "packets_too_long", kCritical, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
-        "a stream with an MTU of {mtu} bytes loses all its long packets, although its short ones arrive",
+        "a stream with an MTU of {mtu} bytes loses all its long packets, although its short ones arrive"
+        "[[{?client}, so a client's messages do not reach the leader]]",
         "raise the path's MTU, or lower `mtu` in the sender's channel or `mtu-length` in its driver; a "
         "cluster's log keeps its MTU, so give the senders' routes the path's with `ip route change ... mtu`"},
     {Kind::kLossyPath, "lossy_path", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",

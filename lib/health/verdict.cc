@@ -37,6 +37,7 @@ constexpr auto kStops = std::to_array<Stop>({
     {Kind::kNoCommits},
     {Kind::kIngressLost, Stops::kIf, "leads"},
     {Kind::kAnswersLost},
+    {Kind::kPacketsTooLong, Stops::kIf, "client"},
     {Kind::kSuspended},
     {Kind::kSequencerDisabled, Stops::kUnless, "follows"},
     {Kind::kDiskAtReserve, Stops::kWithInputs},

@@ -75,7 +75,7 @@ def api(daemon):
 
 def status(daemon):
     done = run([FULMAR, 'status', '--json', '--dir', daemon.driver_dir])
-    return Answer(daemon, done.stdout or done.stderr)
+    return Answer(daemon, done.stdout if 'verdict' in json.loads(done.stdout or '{}') else done.stderr)
 
 
 def is_frozen(member):

@@ -4,10 +4,12 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 
 #include "fulmar/counters_reader.h"
+#include "fulmar/time.h"
 #include "health/trouble.h"
 
 namespace fulmar::cluster {
@@ -15,21 +17,30 @@ namespace fulmar::cluster {
 class DriverWatch {
   public:
     /// owner: the driver's counters outlive the watch.
-    explicit DriverWatch(const CountersReader& counters) : counters_(counters) {}
+    DriverWatch(const CountersReader& counters, std::int32_t ingress_stream_id)
+        : counters_(counters), ingress_stream_id_(ingress_stream_id) {}
 
     /// Looks for new counters of interest. A driver may have many thousands, so one call reads only a part.
     void search();
+    /// While the driver loses long packets, finds out whether they are a client's, and whether other clients
+    /// still write to the log. It then reads all counters once a second.
+    void watch_ingress(Instant now, std::int64_t log_end);
 
     /// Returns the names with commas between them.
     [[nodiscard]] std::string ports() const;
     /// Returns 0 without a certificate.  units: seconds since 1970
     [[nodiscard]] std::int64_t certificate_expiry() const;
-    [[nodiscard]] health::Troubles troubles() const;
+    [[nodiscard]] health::Troubles troubles(bool leads) const;
 
   private:
     [[nodiscard]] bool is_of_interest(std::int32_t id) const;
 
     const CountersReader counters_;
+    const std::int32_t ingress_stream_id_;
+    std::map<std::int64_t, std::int64_t> gaps_;  // where clients' images wait for a packet, by their ids
+    std::int64_t log_end_ = 0;
+    Instant watch_at_;
+    bool is_ingress_stuck_ = false;
     std::set<std::int32_t> found_;
     std::int32_t next_ = 0;
 };

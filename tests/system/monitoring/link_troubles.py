@@ -49,8 +49,8 @@ class LinkTroubles(SystemTest):
         seen = {}
 
         def look():
-            seen.update(json.loads(self.status('--json').stdout or '{}'))
-            return seen and holds(seen)
+            seen.update(json.loads(self.status('--json').stdout))
+            return 'verdict' in seen and holds(seen)
         try:
             await_that(look, what, 30)
         except AssertionError as error:

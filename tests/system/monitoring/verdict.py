@@ -9,6 +9,7 @@ import signal
 from harness import FULMAR, await_that, json_lines, main, run, udp_port
 from harness.book_rig import BookTest
 from harness.config import write_config
+from harness.hindrances import dropping, leave_room, small_disk
 from harness.metrics import read
 
 STAMP = r'\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z'
@@ -170,6 +171,40 @@ class Verdict(BookTest):
         self.await_line('Stopped for AGE: the cluster is suspended', 1)
         self.assertNotIn('--dir', self.paste(*self.remote))
         self.assertTrue(self.passes('--wait', '--live', 'book=2').startswith('No problems'))
+
+    def test_a_followers_overview_has_all_troubles(self):
+        def names_at(member):
+            verdict = json.loads(read(f'http://{self.pages[member.id]}/api/overview')[1])['verdict']
+            return [each['name'] for each in (verdict['cause'], *verdict['others']) if each]
+        self.serve(3)
+        self.followers[0].kill()
+        self.assertEqual(run([FULMAR, 'cluster', 'suspend', '--dir', self.leader.driver_dir]).returncode, 0)
+        for member in (self.leader, self.followers[1]):
+            await_that(lambda: names_at(member) == ['suspended', 'unreachable'], f'both troubles at member {member.id}', 30)
+
+    def test_a_member_is_not_ready_while_its_full_disk_holds_the_gateways(self):
+        disk = small_disk(self)
+        self.serve(1, fill=lambda directory: os.symlink(disk, f'{directory}/node0'))
+        probe = f'http://{self.pages[0]}/readyz'
+        leave_room(disk, 1)
+        await_that(lambda: 'a disk is full' in read(probe)[1], 'the reason', 30)
+        self.assertEqual(read(probe)[0], 503)
+        leave_room(disk, 1024)
+        await_that(lambda: read(probe)[0] == 200, 'readiness', 30)
+
+    def test_a_client_whose_long_packets_are_lost_stops_the_service(self):
+        self.serve(1, **{'session-timeout': '60s'})
+        self.live('a')
+        desk = self.gateway()
+        with dropping(f'udp dport {self.leader.port} udp length > 1300'):
+            request = desk.post('5' + ' ' * 5000)
+            self.await_probe(self.leader, 503, "a client's messages do not reach the leader")
+            self.await_line('Stopped for AGE: ', 1)
+            other = self.gateway('other')
+            await_that(lambda: other.ask(0) and read(f'http://{self.pages[0]}/statusz')[1].startswith('At risk'),
+                       'a service that serves others', 30)
+        self.assertEqual(desk.answer(request), 'position 5')
+        self.await_probe(self.leader, 200, '')
 
     def test_wrong_conditions_are_usage_errors(self):
         for wish in ('book', 'book=0', '=1', 'book=x'):
