@@ -157,6 +157,7 @@ std::string outcome_json(
     std::ranges::transform(
         outcome.versions, versions.begin(), [](std::uint32_t each) { return std::to_string(each); });
     json += R"(,"versions":)" + json_list(versions);
+    json += outcome.accepted == 0 ? "" : R"(,"accepted":)" + std::to_string(outcome.accepted);
     json += migration.empty() ? "" : R"(,"migration":")" + migration + '"';
     if (outcome.error) {
         json += R"(,"error":)";

@@ -62,7 +62,7 @@ void become_copy(const Launch& launch) {
     if (launch.cpus) {
         (void)::sched_setaffinity(0, sizeof *launch.cpus, &*launch.cpus);
     }
-    const rlimit none{};
+    const rlimit none{1, 1};  // With 0, Linux would still pipe a core file to a program.
     (void)::setrlimit(RLIMIT_CORE, &none);
     [[maybe_unused]] const int stays_if_gone = ::chdir(first_directory.data());
     int next = 0;

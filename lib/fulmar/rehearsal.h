@@ -84,6 +84,8 @@ struct ReplayOutcome {
     std::uint64_t cut_off = 0;
     std::optional<Error> error{};           ///< why the replay has ended early, or has compared nothing
     std::vector<std::uint32_t> versions{};  ///< the versions that the build has acted as, sorted
+    /// An operator has accepted the log's outputs up to this index, so replicas pass the differences there.
+    std::uint64_t accepted = 0;
 };
 
 /// Rehearses on a stored log, with no driver and no cluster. Pass a newly constructed `application`. When the

@@ -33,19 +33,26 @@ std::string describe_finding(const nlohmann::json& outcome) {
                                   outcome.value("/first/0/index"_json_pointer, std::uint64_t{0}));
 }
 
-}  // namespace
+struct ReplayFinding {
+    std::string why;             ///< It is empty if the build may run.
+    std::uint64_t accepted = 0;  ///< ReplayOutcome::accepted
+};
 
-Status check_against_log(const Program& program, const DevFolder& folder) {
+/// from: the first index to compare, or 0 for all.
+Result<ReplayFinding> replay_earlier_runs(
+    const Program& program, const DevFolder& folder, std::uint64_t from) {
     using std::chrono::steady_clock;
-    const std::string& name = program.name;
     std::vector<std::string> words = program.words;
     std::error_code unknown;
     words.insert(words.end(),
         {"--replay", folder.data_of(0), "--tool", std::filesystem::read_symlink("/proc/self/exe", unknown)});
+    if (from != 0) {
+        words.insert(words.end(), {"--from", std::to_string(from)});
+    }
     Child replay({std::move(words), SIGKILL});
     FULMAR_TRY_VOID(replay.start());
     std::optional<int> status;
-    std::string why;
+    ReplayFinding finding;
     for (auto tell_at = steady_clock::now() + kReplayTimeout; !status && !stop_requested();) {
         pollfd output{replay.descriptor(), POLLIN, 0};
         (void)::poll(&output, 1, 10);
@@ -53,26 +60,40 @@ Status check_against_log(const Program& program, const DevFolder& folder) {
         for (const std::string& line : replay.take_lines()) {
             if (const auto outcome = nlohmann::json::parse(line, nullptr, false);
                 outcome.contains("first") && outcome["verdict"] == "different") {
-                why = describe_finding(outcome);
+                finding = {describe_finding(outcome), outcome.value("accepted", std::uint64_t{0})};
             }
         }
         if (steady_clock::now() >= tell_at) {
             tell_at = steady_clock::time_point::max();
             (void)report("dev",
                 {ErrorCode::kGeneric,
-                    name +
+                    program.name +
                         " is still replaying the log of earlier runs; if it hangs, correct it or add --fresh"});
         }
     }
-    if (why.empty() && (!status || WIFEXITED(*status))) {
+    if (finding.why.empty() && status && !WIFEXITED(*status)) {
+        finding.why = describe_end(*status) + " on the log of earlier runs";
+    }
+    return finding;
+}
+
+}  // namespace
+
+Status check_against_log(const Program& program, const DevFolder& folder) {
+    FULMAR_TRY(finding, replay_earlier_runs(program, folder, 0));
+    if (finding.accepted != 0) {
+        FULMAR_TRY(later, replay_earlier_runs(program, folder, finding.accepted + 1));
+        finding = std::move(later);
+    }
+    if (finding.why.empty()) {
         return Done{};
     }
     return fail(ErrorCode::kGeneric,
         fmt::format(
             "{} {}: correct the build, add --fresh to begin again without that log, or add --unchecked "
-            "to skip that message or because you have accepted those answers; to keep the "
+            "to skip that message or accept those answers; to keep the "
             "state under a higher version, start `fulmar dev` with the former build, {}",
-            name, why.empty() ? describe_end(*status) + " on the log of earlier runs" : why, kHowToHandOver));
+            program.name, finding.why, kHowToHandOver));
 }
 
 void BuildWatch::add(const Program& program) {

@@ -14,7 +14,7 @@
 namespace fulmar::cli {
 
 /// Replays the earlier runs with this build. That changes nothing, whereas replicas that differ would leave
-/// their application held.
+/// their application held. Differences that an operator has accepted do not count.
 /// errors: the build cannot be started, disagrees with the log, or fails on it.
 [[nodiscard]] Status check_against_log(const Program& program, const DevFolder& folder);
 

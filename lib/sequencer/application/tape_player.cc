@@ -190,6 +190,9 @@ ReplayOutcome TapePlayer::outcome() const {
         .to = std::min(host_.index(), to_),
         .cut_off = rehearsal_.comparison().cut_off(),
         .versions = {acted_as_.begin(), acted_as_.end()}};
+    if (const RuleChange* acceptance = rules_.last(ChangeKind::kAccepted)) {
+        outcome.accepted = acceptance->index;
+    }
     if (const auto& ending = replica.error()) {
         outcome.verdict =
             ending->reason == EndReason::kApplicationFailed ? Verdict::kDifferent : Verdict::kUnknown;

@@ -7,11 +7,13 @@ import shutil
 import signal
 import socket
 import sys
+import unittest
 import urllib.error
 import urllib.parse
 import urllib.request
 
 from harness import await_that, json_lines, main, run, udp_ports
+from harness.browser import CHROMIUM, Browser
 from harness.dev_rig import BANK, BOOK, TELLER, TOOL, DevTest
 
 
@@ -85,6 +87,29 @@ class Dev(DevTest):
         self.assertEqual((dev.wait(), dev.stderr), (0, ''))
         self.assertEqual(([pid for pid in started if is_running(pid)], self.shared_memory()), ([], []))
         self.assert_refused(self.begin_dev('--size', '1'), 1, '--size 3', '--fresh')
+
+    @unittest.skipUnless(CHROMIUM, 'chromium is missing; run scripts/setup --checks')
+    def test_a_browser_shows_a_request_beside_its_answer(self):
+        dev = self.dev('--', BANK)
+        self.send('alice 5')
+        self.send('b' * 100_000 + ' 1')
+        browser = Browser()
+        self.addCleanup(browser.close)
+        browser.open(dev.ready['page'] + '#messages')
+        await_that(lambda: len(browser.texts('#message-list .answers .message')) == 2, 'two answers', 60)
+        long, short = (' '.join(text.split()) for text in browser.texts('#message-list li'))
+        self.assertIn('cut short', long)
+        shown = re.fullmatch(r'#\d+ (\S+) → bank \d{4}-\S+Z 7 B, text alice 5 '
+                             r'#(\d+) bank → \1 after [\d.]+ \S*s 11 B, text alice has 5', short)
+        self.assertTrue(shown, short)
+        self.assertRegex(browser.texts('#message-heading')[0], r'Indexes \d+ to \d+ were read')
+        browser.type('[name=index]', shown[2])
+        browser.press('Enter')
+        await_that(lambda: browser.texts('#message-list .content') == ['alice 5', 'alice has 5'], 'the search', 30)
+        self.assertEqual(browser.events('Runtime.exceptionThrown'), [])
+        # The page shows these only for a longer or a purged log.
+        found = messages_of(dev)
+        self.assertLess({'older', 'note', 'cause'}, {*found, *found['messages'][0]})
 
     def test_its_page_finds_messages_and_a_member_has_none(self):
         members = ''.join(f'<type name="{name}" primitiveType="uint16"/>'
@@ -175,9 +200,11 @@ class Dev(DevTest):
         self.assertEqual((self.send('5'), self.send('odd')[:8]), ('position 5\n', 'rejected'))
         await_that(lambda: run([TOOL, 'sequencer', 'continue', 'book'], 60).returncode == 0, 'the acceptance', 60)
         dev.stop()
-        self.assert_refused(self.begin_dev('--', BOOK, env=clock), 1, 'disagrees', '--unchecked')
-        self.dev('--unchecked', '--', BOOK, env=clock)
-        self.assertEqual(self.send('1'), 'position 6\n')
+        for position in (6, 7):
+            dev = self.dev('--', BOOK, env=clock)
+            self.assertEqual(self.send('1'), f'position {position}\n')
+            dev.stop()
+        self.assert_refused(self.begin_dev('--', BOOK, env={'BUG': 'throws-always'}), 1, 'bad request', '--unchecked')
 
     def test_a_message_can_be_skipped_after_a_stop(self):
         throws = {'BUG': 'throws'}
