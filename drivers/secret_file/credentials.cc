@@ -28,7 +28,10 @@ Result<CredentialsSupplier> read_credentials(const std::string& path) {
             path + " names " + std::to_string(lines->size()) +
                 " principals; write one line into it: PRINCIPAL SECRET, or PRINCIPAL SECRET RESPONSE");
     }
-    const config::CredentialLine line = lines->front();
+    return credentials_of(lines->front());
+}
+
+CredentialsSupplier credentials_of(const config::CredentialLine& line) {
     CredentialsSupplier supplier;
     supplier.initial = [line] { return bytes_of(line.shown); };
     if (!line.answered.empty()) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "operator_client/calls.h"
+#include "operator_client/remote_connection.h"
 
 namespace fulmar::watch {
 namespace {
@@ -65,6 +66,19 @@ CallResult<operator_client::AnswerBytes> PolledLine::ask(const sequencer::Status
             waiter_->idle(1);
             busy_ = busy_ + std::min(clock_.now() - began, kBusyPerQuestionMax);
             return *std::move(answer);
+        }
+        FULMAR_TRY_VOID(idle(Instant::never()));
+    }
+}
+
+CallResult<Done> PolledLine::turn_to_leader(ClusterClientOptions options) {
+    options.message_timeout = kAnswerTimeout;
+    FULMAR_TRY(remote, operator_client::RemoteConnection::create(*client_, std::move(options), {}));
+    for (;;) {
+        FULMAR_TRY(is_connected, remote->connect(clock_.now()));
+        if (is_connected) {
+            connection_ = std::move(remote);
+            return Done{};
         }
         FULMAR_TRY_VOID(idle(Instant::never()));
     }

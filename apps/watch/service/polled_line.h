@@ -1,5 +1,5 @@
-/// A line to the member on a driver, for a thread of a daemon. It prints nothing, takes no signal, and sleeps
-/// while it waits.
+/// A line to the member on a driver, for a thread of a daemon or a deploy. It prints nothing, takes no
+/// signal, and sleeps while it waits.
 /// threads: one owner. Another thread ends each wait within Waiter::kSleepMax by the stop token.
 #pragma once
 
@@ -12,6 +12,7 @@
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
 #include "fulmar/client.h"
+#include "fulmar/cluster/options.h"
 #include "fulmar/waiter.h"
 #include "operator_client/local_connection.h"
 
@@ -26,6 +27,10 @@ class PolledLine final : public StatusSource {
 
     [[nodiscard]] CallResult<operator_client::AnswerBytes> ask(
         const sequencer::StatusQuestion& question) override;
+    /// Sends later questions over the network, to the leader if that answers.
+    /// errors: as RemoteConnection::connect(). The line then stays as it was.
+    [[nodiscard]] CallResult<Done> turn_to_leader(ClusterClientOptions options);
+    [[nodiscard]] Client& client() const { return *client_; }
     /// Waits, and meanwhile drops the answers to other tools, which would otherwise fill the member's stream.
     /// Returns false if the thread is to stop, or the driver has ended.
     [[nodiscard]] bool pause(Duration length);
@@ -42,7 +47,7 @@ class PolledLine final : public StatusSource {
     drivers::FileMemoryMap memory_map_;
     drivers::SystemClock clock_;
     std::unique_ptr<Client> client_;
-    std::unique_ptr<operator_client::LocalConnection> connection_;
+    std::unique_ptr<operator_client::Connection> connection_;
     std::unique_ptr<Waiter> waiter_;
     Duration busy_;
 };

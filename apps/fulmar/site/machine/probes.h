@@ -21,7 +21,10 @@ namespace fulmar::site {
 // running_probes.cc
 [[nodiscard]] std::string rejection_of(const Service& service);
 [[nodiscard]] MemberFacts facts_of_member(const Service& member);
-[[nodiscard]] std::optional<ClusterView> ask_leader(const Service& member);
 [[nodiscard]] Status give_command(const Step& step);
+
+// leader_probe.cc
+/// Returns nothing unless one serving leader has answered every question.
+[[nodiscard]] std::optional<ClusterView> ask_leader(const Service& member);
 
 }  // namespace fulmar::site
