@@ -183,7 +183,7 @@ void add_recording(SettingTable& table, ArchiveOptions& o) {
 void add_sessions(SettingTable& table, ArchiveOptions& o) {
     ServerOptions& s = o.server;
     table
-        .add({"credentials-file"}, o.credentials_file, UserPath{},
+        .add({"credentials-file"}, o.credentials_file, drivers::ProtectingPath{"no client needs a login"},
             "Who may connect: lines of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]")
         .defaults_to("everybody");
     table.add({"connect-timeout", "aeron.archive.connect.timeout"}, s.connect_timeout, kTimeout,

@@ -228,11 +228,11 @@ void add_identity(SettingTable& table, NodeOptions& o) {
             "host:port of further addresses to listen on: one for each peer on point-to-point devices")
         .becomes_list([&m] { m.further_own.clear(); });
     table
-        .add({"key-file"}, o.key_file, UserPath{},
+        .add({"key-file"}, o.key_file, drivers::ProtectingPath{"this member has no key"},
             "The key by which members authenticate each other: 64 hexadecimal digits. A second key in the file is accepted too. Members that require sealed links need none")
         .defaults_to("none");
     table
-        .add({"credentials-file"}, o.credentials_file, UserPath{},
+        .add({"credentials-file"}, o.credentials_file, drivers::ProtectingPath{"no client needs a login"},
             "Clients that may connect, one per line. On a sequencer, a name belongs to the first client "
             "that writes under it")
         .defaults_to("everybody may");
@@ -388,7 +388,7 @@ void add_driver(SettingTable& table, NodeOptions& o) {
         .defaults_to("/dev/shm/fulmar-<pid>");
     table.add_list({"driver-settings"}, o.driver.settings, "NAME=VALUE each, as fulmard takes them");
     table
-        .add({"secure-dir"}, o.secure_dir, UserPath{},
+        .add({"secure-dir"}, o.secure_dir, drivers::ProtectingPath{"it seals no link"},
             "Folder with key.pem, certificate.pem, authority.pem and roles. With it, all links are authenticated and encrypted")
         .defaults_to("FULMAR_SECURE_DIR");
     table

@@ -146,7 +146,7 @@ void add_links(SettingTable& table, DriverSettings& s) {
     using layout::LinkMode;
     static constexpr std::array kModeWords{Word<LinkMode>{"accept", LinkMode::kAccept},
         Word<LinkMode>{"send", LinkMode::kSend}, Word<LinkMode>{"require", LinkMode::kRequire}};
-    table.add({"secure-dir"}, s.secure_dir, UserPath{},
+    table.add({"secure-dir"}, s.secure_dir, ProtectingPath{"it seals no link"},
         "Folder with key.pem, certificate.pem, authority.pem and roles. With it, all links are authenticated "
         "and encrypted. Changed files take effect within a second.");
     table

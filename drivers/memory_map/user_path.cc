@@ -58,4 +58,10 @@ std::string UserPath::doubt(std::string_view text, bool /*is_aerons*/) const {
     return {};
 }
 
+std::string ProtectingPath::doubt(std::string_view text, bool is_aerons) const {
+    return text.empty()
+               ? "the path is empty, so " + std::string(if_empty_) + "; give a path, or leave the setting out"
+               : UserPath::doubt(text, is_aerons);
+}
+
 }  // namespace fulmar::drivers

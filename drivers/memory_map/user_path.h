@@ -24,4 +24,16 @@ struct UserPath {
     [[nodiscard]] std::string doubt(std::string_view text, bool is_aerons) const;
 };
 
+/// A path that turns a protection on. An empty one often comes from a variable that was not set.
+class ProtectingPath : public UserPath {
+  public:
+    /// if_empty: a clause that says what is then unprotected.
+    explicit ProtectingPath(std::string_view if_empty) : if_empty_(if_empty) {}
+
+    [[nodiscard]] std::string doubt(std::string_view text, bool is_aerons) const;
+
+  private:
+    std::string_view if_empty_;
+};
+
 }  // namespace fulmar::drivers

@@ -106,6 +106,10 @@ TEST_CASE("node settings: a doubtful file is taken, with a warning") {
               .starts_with("file f:3: snapshot-interval='60': this counts bytes"));
     CHECK(said_about("id = 0\nkey-file = '$HOME/key'")
               .starts_with("file f:3: key-file='$HOME/key': variables are not"));
+    for (const std::string key : {"key-file", "credentials-file", "secure-dir"}) {
+        CHECK(said_about("id = 0\n" + key + " = ''")
+                  .starts_with("file f:3: " + key + "='': the path is empty, so"));
+    }
 }
 
 TEST_CASE("node settings: a value that cannot work is refused before anything is stored") {
