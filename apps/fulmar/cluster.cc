@@ -232,12 +232,18 @@ Status run_verb(const ClusterOptions& options, const Verb& known) {
     FULMAR_TRY(before, line->status());
     FULMAR_TRY(member, member_meant(*line, options, known, before));
     FULMAR_TRY(is_finished, carry_out(*line, known, before, member, options));
-    print_outcome(options.common,
-        fmt::format(fmt::runtime(is_finished ? known.done : known.begun), member,
-            line->reach().advised("cluster status")) +
-            warnings_after(*line, known.verb, is_finished) +
-            (known.verb == OperatorVerb::kRemove ? denial_of(before, member) : ""),
-        is_finished);
+    const std::string text = fmt::format(fmt::runtime(is_finished ? known.done : known.begun), member,
+                                 line->reach().advised("cluster status")) +
+                             warnings_after(*line, known.verb, is_finished) +
+                             (known.verb == OperatorVerb::kRemove ? denial_of(before, member) : "");
+    // The other commands take effect later. An offer of the leadership expires.
+    if (known.verb == OperatorVerb::kTransfer && !is_finished) {
+        if (options.common.json) {
+            print_json({{"pass", false}, {"finished", false}, {"outcome", text}});
+        }
+        return fail(ErrorCode::kGeneric, text);
+    }
+    print_outcome(options.common, text, is_finished);
     return Done{};
 }
 

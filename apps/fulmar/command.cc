@@ -1,6 +1,8 @@
 #include "apps/fulmar/command.h"
 
+#include <atomic>
 #include <fmt/format.h>
+#include <mutex>
 #include <nlohmann/json.hpp>
 #include <poll.h>
 #include <signal.h>
@@ -16,6 +18,9 @@ namespace fulmar::cli {
 namespace {
 
 int g_stop_fd = -1;
+std::atomic<bool> g_has_printed_json{false};
+std::mutex g_last_report_mutex;  // A client's thread reports too.
+std::string g_last_report;
 
 void on_signal(int /*signal*/) {
     const std::uint64_t one = 1;
@@ -56,12 +61,29 @@ void add_common(CLI::App& verb, Common& common) {
     verb.add_flag("--json", common.json, "one JSON object per line");
 }
 
+void warn_if_no_token(const std::string& path) {
+    if (path.empty()) {
+        fmt::print(stderr,
+            "fulmar: warning: --token-file is empty, so the pages may be open to all; give a path, or leave it out\n");
+    }
+}
+
 int report(std::string_view verb, const Error& error, int status) {
     fmt::print(stderr, "fulmar {}: {}\n", verb, base::printable(error.message));
+    const std::lock_guard lock(g_last_report_mutex);
+    g_last_report = error.message;
     return status;
 }
 
+void print_failure_json(const std::string& message) {
+    const std::lock_guard lock(g_last_report_mutex);
+    if (!g_has_printed_json && std::ferror(stdout) == 0) {
+        print_json({{"pass", false}, {"error", message.empty() ? g_last_report : message}});
+    }
+}
+
 void print_json(const nlohmann::ordered_json& object) {
+    g_has_printed_json = true;
     fmt::print("{}\n", object.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
     std::fflush(stdout);
 }

@@ -28,12 +28,16 @@ using Run = std::function<int()>;
 void add_dir(CLI::App& verb, std::string& dir);
 /// Adds --dir and --json.
 void add_common(CLI::App& verb, Common& common);
+/// Warns of an empty --token-file, which often comes from a variable that was not set.
+void warn_if_no_token(const std::string& path);
 
 /// `fulmar VERB: message` on stderr; returns the status for main.
 int report(std::string_view verb, const Error& error, int status = kExitFailed);
 
 /// One JSON object on a line of its own; bytes that are no text are replaced.
 void print_json(const nlohmann::ordered_json& object);
+/// Prints this error, or else the last of report(), unless print_json() has printed something.
+void print_failure_json(const std::string& message = "");
 
 /// Before each picture of a terminal that is drawn again and again.
 inline constexpr const char* kClearScreen = "\033[H\033[2J";

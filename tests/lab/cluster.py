@@ -165,7 +165,8 @@ class Cluster:
 
     def order(self, leader, verb, member):
         """What an operator wants of a member, said to the leader."""
-        answer = run([FULMAR, 'cluster', verb, str(member.id), '--dir', leader.driver_dir])
+        answer = run([FULMAR, 'cluster', verb, str(member.id), '--dir', leader.driver_dir,
+                      *(['--timeout', 20] if verb == 'transfer' else [])])
         assert answer.returncode == 0, answer.output()
 
     def ingress(self):

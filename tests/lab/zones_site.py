@@ -167,12 +167,12 @@ class TwoZones(contextlib.ExitStack):
     def own_status(self, member):
         """Returns what a member says through its directory, or nothing while it does not run."""
         asked = self.machine(member).attempt('fulmar cluster status --json --timeout 2 --dir /dev/shm/fulmar-node-prod')
-        return json.loads(asked.stdout) if asked.stdout else {}
+        return json.loads(asked.stdout) if asked.returncode == 0 else {}
 
     def status(self, desk='standby'):
         """Returns the leader's status, or nothing while there is no leader."""
         asked = self.attempt('fulmar', 'cluster', 'status', '--json', desk=desk)
-        status = json.loads(asked.stdout) if asked.stdout else {}
+        status = json.loads(asked.stdout) if asked.returncode == 0 else {}
         return status if status.get('serving') and status['role'] == 'leader' else {}
 
     def await_calm(self, serving):

@@ -1,4 +1,5 @@
 """What is typed wrong is refused in one line that says what to type: exit status 2, and nothing started."""
+import json
 import os
 import pathlib
 import socket
@@ -13,12 +14,23 @@ def kilobytes(path, field):
 
 
 class CommandLine(SystemTest):
-    def refused(self, args, *words, env=None, status=2):
+    def refused(self, args, *words, env=None, status=2, is_json=False):
         with self.subTest(args=' '.join(args[1:]), env=env):
             process = run(args, env=env)
             self.assertEqual(process.returncode, status, process.output())
             self.assert_one_line(process, *words)
-            self.assertEqual(process.stdout, '')
+            if is_json:
+                told = json.loads(process.stdout)
+                self.assertEqual((told['pass'], [word for word in words if word not in told['error']]), (False, []))
+            else:
+                self.assertEqual(process.stdout, '')
+
+    def test_a_refusal_is_json_too_unless_it_would_pass_for_a_row(self):
+        self.refused([FULMAR, 'status', '--json', '--dri'], '--dri', is_json=True)
+        self.refused([FULMAR, 'cluster', 'transfer', '--json'], 'MEMBER', is_json=True)
+        self.refused([FULMAR, 'secure', 'renew', self.dir, '--json'], self.dir, status=1, is_json=True)
+        self.refused([FULMAR, 'cluster', 'move', '--to', 'b', '--json', '--members', 'x=y'], 'x=y', status=1, is_json=True)
+        self.refused([FULMAR, 'stat', '--json', '--dir', self.dir], self.dir, status=1)
 
     def test_unknown_words_get_the_nearest_known_one(self):
         self.refused([FULMARD, '--threding', 'shared'], 'threding', 'threading')

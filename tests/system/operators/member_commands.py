@@ -3,6 +3,7 @@ import glob
 import json
 import os
 import shutil
+import signal
 import tempfile
 
 from advice import follow
@@ -54,6 +55,22 @@ class MemberCommands(ClusterTest):
                                 'would stop the cluster', f'cannot count on member {dead}')
         self.assert_refused(self.verb(leader, 'transfer', dead, '--timeout', 0.5), 1, 'does not answer')
         self.assert_says(self.verb(leader, 'remove', dead, '--timeout', 30), f'member {dead} is removed')
+
+    def test_a_transfer_that_is_not_taken_fails(self):
+        self.start_all(idle='sleep', **{'election-timeout': '3s'})
+        leader = self.leader()
+        heir = (leader + 1) % len(MEMBERS)
+
+        def offer():
+            """The leader refuses at once if it has noticed the pause."""
+            await_that(lambda: self.status(leader)['failures_bearable'] == 1, 'three sound voters', 30)
+            self.nodes[heir].child.send_signal(signal.SIGSTOP)
+            done = self.verb(leader, 'transfer', heir, '--timeout', 1, '--json')
+            self.nodes[heir].child.send_signal(signal.SIGCONT)
+            return done if 'finished' in done.stdout else None
+        done = await_that(offer, 'an offer', 60)
+        self.assert_refused(done, 1, 'has not taken it')
+        self.assertEqual([json.loads(done.stdout)[key] for key in ('pass', 'finished')], [False, False])
 
     def test_stored_seats_are_read_from_the_snapshot_and_the_log(self):
         shutil.unpack_archive(os.path.join(os.path.dirname(__file__), '../../golden/seats/node0.tar.xz'), self.scratch)
