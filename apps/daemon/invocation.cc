@@ -11,6 +11,7 @@
 #include "drivers/flags/flags.h"
 #include "drivers/memory_map/user_path.h"
 #include "drivers/output/output.h"
+#include "drivers/secret_file/secret_file.h"
 
 namespace fulmar::daemon {
 namespace {
@@ -132,6 +133,7 @@ void add_timestamps(config::SettingTable& table, bool& is_wanted) {
 
 Result<Invocation> read_invocation(const Program& program, int argc, const char* const* argv,
     const char* const* environment, config::SettingsLoader& loader) {
+    drivers::allow_locking_process();
     drivers::Flags app{program.description, program.name};
     CommandLine line;
     add_options(app, loader.table(), line);

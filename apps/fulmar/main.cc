@@ -1,6 +1,7 @@
 // fulmar: looks into running drivers and talks to them.
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <array>
 #include <cstdio>
 #include <fmt/format.h>
 #include <system_error>
@@ -18,6 +19,7 @@
 #include "drivers/flags/number_flags.h"
 #include "drivers/flags/typed_words.h"
 #include "drivers/memory_map/user_path.h"
+#include "drivers/secret_file/secret_file.h"
 
 namespace fulmar::cli {
 
@@ -126,12 +128,40 @@ int run_and_check_output(const std::string& name, const Run& run) {
     return status;
 }
 
+/// The readers of these verbs take each line for a row, so a failure must not add one.
+constexpr auto kVerbsWithRows =
+    std::to_array<std::string_view>({"channels", "decode", "describe", "dev", "du", "dump", "errors",
+        "history", "list", "log", "loss", "ls", "replay", "run", "stat", "streams", "sub", "top"});
+
+bool wants_json_outcome(const CLI::App& app) {
+    const CLI::App& verb = *level_of(app).app;
+    const CLI::Option* flag = verb.get_option_no_throw("--json");
+    return flag != nullptr && flag->count() > 0 && std::ranges::count(kVerbsWithRows, verb.get_name()) == 0;
+}
+
+int run_chosen_verb(CLI::App& app, const Run& run) {
+    const std::string verb = level_of(app).command.substr(std::string_view("fulmar ").size());
+    announce_cluster(verb);
+    int status = search_member(app, verb);
+    if (status == kExitPass) {
+        // A running backup outlasts the reader of its lines.
+        status = verb == "backup run" ? run() : run_and_check_output(verb, run);
+    }
+    if (status != kExitPass && wants_json_outcome(app)) {
+        print_failure_json();
+    }
+    return status;
+}
+
 int usage(const CLI::App& app, const CLI::ParseError& error) {
     const std::string command = level_of(app).command;
     const std::vector<std::string> unknown = unknown_words(app);
     const std::string what =
         unknown.empty() ? error.what() : "unknown " + config::quoted(unknown.front()) + did_you_mean(app);
     fmt::print(stderr, "{}: {}; see {} --help\n", command, what, command);
+    if (wants_json_outcome(app)) {
+        print_failure_json(what);
+    }
     return kExitUsage;
 }
 
@@ -141,6 +171,7 @@ int usage(const CLI::App& app, const CLI::ParseError& error) {
 
 int main(int argc, char** argv) {
     using namespace fulmar::cli;
+    fulmar::drivers::allow_locking_process();
     CLI::App app{"Starts, runs and inspects Fulmar's clusters, applications and streams.", "fulmar"};
     app.require_subcommand(1);
     app.set_version_flag("--version", "fulmar " FULMAR_VERSION);
@@ -156,13 +187,7 @@ int main(int argc, char** argv) {
     }
     for (const auto& [added, run] : verbs) {
         if (added->parsed()) {
-            const std::string verb = level_of(app).command.substr(std::string_view("fulmar ").size());
-            announce_cluster(verb);
-            if (const int status = search_member(app, verb); status != kExitPass) {
-                return status;
-            }
-            // A running backup outlasts the reader of its lines.
-            return verb == "backup run" ? run() : run_and_check_output(verb, run);
+            return run_chosen_verb(app, run);
         }
     }
     return kExitUsage;

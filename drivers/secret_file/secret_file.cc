@@ -1,11 +1,13 @@
 #include "drivers/secret_file/secret_file.h"
 
+#include <atomic>
 #include <cerrno>
 #include <cstddef>
 #include <cstdlib>
 #include <fcntl.h>
 #include <string_view>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -19,6 +21,8 @@ namespace fulmar::drivers {
 namespace {
 
 constexpr std::size_t kLengthMax = 1 << 20;
+
+std::atomic<bool> g_may_lock_process{false};
 
 bool is_on_read_only_mount(const Descriptor& file) {
     struct statvfs mount {};
@@ -60,13 +64,40 @@ Status check_readers(const Descriptor& file, const std::string& path, Readers re
     return Done{};
 }
 
+/// With a limit of one byte, Linux neither writes a core file nor pipes one to a program.
+bool limit_core_to_one_byte() {
+    rlimit limit{};
+    (void)::getrlimit(RLIMIT_CORE, &limit);
+    limit.rlim_cur = 1;
+    return ::setrlimit(RLIMIT_CORE, &limit) == 0;
+}
+
+bool do_cores_go_to_socket() {
+    const auto pattern = read_whole_file("/proc/sys/kernel/core_pattern");
+    return pattern && pattern->starts_with('@');
+}
+
+void keep_memory_out_of_cores() {
+    const Descriptor filter(::open("/proc/self/coredump_filter", O_WRONLY | O_CLOEXEC));
+    (void)!::write(filter.get(), "0", 1);
+}
+
 }  // namespace
+
+void allow_locking_process() {
+    g_may_lock_process = true;
+}
 
 void keep_keys_out_of_core_files() {
     // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing here sets it
     const char* const wanted = std::getenv("FULMAR_CORE_WITH_KEYS");
-    if (wanted == nullptr || std::string_view(wanted) != "1") {
+    if (wanted != nullptr && std::string_view(wanted) == "1") {
+        return;
+    }
+    if (g_may_lock_process) {
         (void)::prctl(PR_SET_DUMPABLE, 0UL);  // It fails only for an invalid argument.
+    } else if (!limit_core_to_one_byte() || do_cores_go_to_socket()) {
+        keep_memory_out_of_cores();
     }
 }
 

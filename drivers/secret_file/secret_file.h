@@ -17,6 +17,9 @@ enum class Readers : std::uint8_t { kOwner, kOwnerAndGroup, kEverybody };
 /// From now on the process writes no core file, unless FULMAR_CORE_WITH_KEYS is 1 (lib/decisions/0124). Call
 /// it before the process reads or makes a key.
 void keep_keys_out_of_core_files();
+/// Lets that function also close the process to debuggers and to readers of /proc. Only Fulmar's own programs
+/// call this, because a user's program may need both.
+void allow_locking_process();
 
 /// The whole file as UTF-8, without a byte-order mark; a pipe, such as a shell makes of a command, until its
 /// end.

@@ -1,4 +1,6 @@
 """The driver inside the C library takes part in sealed links."""
+import json
+import resource
 import sys
 
 import fulmar
@@ -15,6 +17,21 @@ class Sealed(SealedTest):
             with self.assertRaisesRegex(fulmar.Error, 'audit.reader.orders'):
                 fulmar.Gateway(name='audit', cluster=self.cluster_file('audit'), connect_timeout=10)
         self.output_of(python(f'import fulmar; fulmar.Gateway("0={self.address}", "till").close()'), env=self.variables('teller'))
+
+    def test_its_keys_stay_out_of_core_files_and_its_proc_stays_open(self):
+        def state(hard_limit='resource.getrlimit(resource.RLIMIT_CORE)[1]', **more):
+            return json.loads(self.output_of(python(f'''
+                import ctypes, fulmar, json, resource
+                resource.setrlimit(resource.RLIMIT_CORE, (0, {hard_limit}))
+                fulmar.Gateway("0={self.address}", "till", application="*", connect_timeout=30).close()
+                PR_GET_DUMPABLE = 3
+                print(json.dumps([ctypes.CDLL(None).prctl(PR_GET_DUMPABLE), resource.getrlimit(resource.RLIMIT_CORE)[0],
+                                  int(open("/proc/self/coredump_filter").read(), 16)]))
+                '''), env={**self.variables('teller'), **more}))
+        self.assertEqual(state(FULMAR_CORE_WITH_KEYS='1')[:2], [1, 0])
+        self.assertEqual(state(hard_limit=0), [1, 0, 0])
+        if resource.getrlimit(resource.RLIMIT_CORE)[1] != 0:
+            self.assertEqual(state()[:2], [1, 1])
 
     def test_a_timeout_names_the_refusal(self):
         self.start([sys.executable, ROOT / 'apps/examples/bank-python/bank.py', '--cluster', self.file])
