@@ -1,5 +1,5 @@
 project('fulmar', 'cpp', 'c',
-    version: '0.3.0',
+    version: '0.4.0',
     license: 'Apache-2.0',
     meson_version: '>=1.0.0',
     default_options: [
@@ -25,6 +25,9 @@ add_project_arguments(
 add_project_arguments('-ffile-prefix-map=' + meson.global_build_root() + '/=', language: 'cpp')
 if get_option('march') != ''
     add_project_arguments('-march=' + get_option('march'), language: 'cpp')
+endif
+if get_option('b_sanitize').contains('address')
+    add_project_arguments('-DFULMAR_SIM_ASSERTS', language: 'cpp')
 endif
 if get_option('fuzz')
     # The libraries carry the coverage counters that guide the fuzzer; only its own programs link it.

@@ -56,7 +56,8 @@ class Languages(JudgeTest):
         self.gateways = [self.open([name])[0] for name in GATEWAYS]
         self.assertNotIn(0, [gateway.previous() for gateway in self.gateways])
         self.work()
-        for language, name in (('python', f'{RELEASES["725b6284"]}/programs/calls.py'), ('java', 'Calls')):
+        for language, name in (('python', f'{RELEASES["725b6284"]}/programs/calls.py'), ('java', 'Calls'),
+                               ('python', f'{RELEASES["4d1ab0a0"]}/programs/inboxes.py'), ('java', 'Inboxes')):
             if language in LANGUAGES:
                 calls = run([*COMMANDS[language][:-1], name, self.cluster.ingress(), self.clients.dir], 120)
                 self.assertEqual(calls.returncode, 0, calls.output())

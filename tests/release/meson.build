@@ -3,9 +3,11 @@
 release_samples = meson.project_source_root() / 'tests/golden/release'
 second_samples = meson.project_source_root() / 'tests/golden/release-579fdcf'
 fourth_samples = meson.project_source_root() / 'tests/golden/release-725b6284'
+fifth_samples = meson.project_source_root() / 'tests/golden/release-4d1ab0a0'
 release_programs_exe = executable('release_programs',
     release_samples / 'programs/archive.cc', release_samples / 'programs/cluster.cc', release_samples / 'programs/state.cc', release_samples / 'programs/streams.cc',
     second_samples / 'programs/sequencer.cc', '../golden/release-f94f2fc1/programs/versions.cc', fourth_samples / 'programs/requests.cc',
+    fifth_samples / 'programs/inboxes.cc',
     dependencies: [unit_dep, archive_client_dep, cluster_client_dep, driver_runtime_dep, client_runtime_dep, sequencer_runtime_dep,
         sequencer_bench_dep])
 release_service = shared_module('release_service', release_samples / 'programs/service.cc', include_directories: lib_inc)
@@ -40,6 +42,9 @@ foreach name : ['names', 'programs', 'settings', 'stored', 'stored_sequencer', '
         suite: is_shared ? ['release', 'patient'] : ['release'], timeout: 300, is_parallel: is_shared and has_namespaces,
         priority: name == 'stored' ? 1 : 0)
 endforeach
+# It builds that release once, in the user's cache.
+test('release site upgrade', isolated, args: files('site_upgrade.py'), env: release_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, clock_shift], suite: 'long', timeout: 3600)
 
 # One application in four languages. The C program is compiled with today's header too, and `lint java` compiles the Java sources.
 release_tallies = [
@@ -60,7 +65,8 @@ endif
 if with_java
     release_tallies += fulmar_jar
     languages_env.set('TALLY_JAVA', java_exe.full_path(), '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1',
-        '-cp', ':'.join(fulmar_jar.full_path(), fourth_samples / 'classes.jar'), 'Tally', separator: '\t')
+        '-cp', ':'.join(fulmar_jar.full_path(), fourth_samples / 'classes.jar', fifth_samples / 'classes.jar'), 'Tally',
+        separator: '\t')
 endif
 test('release languages', isolated, args: files('languages.py'), env: languages_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, release_tallies],

@@ -3,6 +3,7 @@
 usage: names.py                 the test
        names.py --write DIR     the lists of the programs that the environment names
 """
+import json
 import os
 import pathlib
 import re
@@ -13,6 +14,7 @@ from surface import ARCHIVE, GOLDEN, PROGRAMS, RELEASES, SIMULATE, flags_of, jso
 from watched import Watched
 
 from harness import FULMAR, PERF, SystemTest, await_that, main, run, udp_port
+from harness.metrics import read
 
 SBE = os.path.join(os.path.dirname(GOLDEN), 'sbe')
 
@@ -126,7 +128,9 @@ class Outputs:
         inside = ['env', '-C', self.scratch, FULMAR]
         self.take('fulmar new', run([*inside, 'new', 'shop', '--json']).stdout)
         dev = start([*inside, 'dev', '--json'])
-        self.take('fulmar dev', dev.await_line('"ready"', 60))
+        ready = dev.await_line('"ready"', 60)
+        self.take('fulmar dev', ready)
+        self.take('GET /api/messages', read(json.loads(ready)['page'] + 'api/messages')[1])
         dev.stop()
 
     def measurements(self):

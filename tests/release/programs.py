@@ -40,6 +40,9 @@ class Programs(SystemTest):
     def test_requests(self):
         self.test_sequencer('requests')
 
+    def test_inboxes(self):
+        self.test_sequencer('inboxes')
+
     def test_sequencer(self, file='sequencer'):
         members = f'0=127.0.0.1:{udp_ports(5)}'
         member = self.start([NODE, '--id', 0, '--dir', os.path.join(self.scratch, 'node'), '--driver-dir', self.dir,

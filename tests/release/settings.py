@@ -107,18 +107,27 @@ class SecondSettings(Settings):
         self.golden = RELEASES['725b6284']
         self.test_every_key_of_a_member()
 
+    def test_the_keys_of_the_fifth_release(self):
+        self.golden = RELEASES['4d1ab0a0']
+        self.test_every_key_of_a_member()
+
 
 class FourthDriver(SiteTest):
     """Its secure-dir is one of the stored site's."""
+    golden = RELEASES['725b6284']
 
     def test_the_new_keys(self):
         self.unpack()
-        text = pathlib.Path(RELEASES['725b6284'], 'settings/fulmard.toml').read_text('ascii')
+        text = pathlib.Path(self.golden, 'settings/fulmard.toml').read_text('ascii')
         file = pathlib.Path(self.scratch, 'fulmard.toml')
         file.write_text(string.Template(text).substitute(dir=self.scratch), 'ascii')
         printed = self.succeed(FULMARD, '--config', file, '--print-config')
         for key in tomllib.loads(text):
             self.assertRegex(printed, rf'(?m)^{key} = .*  \(.*fulmard\.toml')
+
+
+class FifthDriver(FourthDriver):
+    golden = RELEASES['4d1ab0a0']
 
 
 if __name__ == '__main__':

@@ -123,5 +123,13 @@ class FourthCluster(StoredCluster):
     golden = RELEASES['725b6284']
 
 
+class FifthArchive(StoredArchive):
+    golden = RELEASES['4d1ab0a0']
+
+
+class FifthCluster(StoredCluster):
+    golden = RELEASES['4d1ab0a0']
+
+
 if __name__ == '__main__':
     main()

@@ -1,4 +1,4 @@
-"""The folders that `fulmar init` of the release 725b6284 wrote, changed and run by today's programs.
+"""The folders that `fulmar init` of the releases wrote, changed and run by today's programs.
 
 All programs have the clock of the day after that, so the certificates never expire."""
 import json
@@ -26,8 +26,8 @@ class SiteTest(SystemTest):
         super().setUp()
         self.top = pathlib.Path(self.scratch, 'site')
 
-    def unpack(self):
-        shutil.unpack_archive(SAMPLE, self.top)
+    def unpack(self, sample=SAMPLE):
+        shutil.unpack_archive(sample, self.top)
         shift = pathlib.Path(self.scratch, 'shift')
         shift.write_text(str(int((self.top / 'written').read_text()) + DAY - int(time.time())))
         self.enterContext(unittest.mock.patch.dict(os.environ, LD_PRELOAD=os.environ['CLOCK_SHIFT'], CLOCK_SHIFT_FILE=str(shift)))
@@ -245,6 +245,41 @@ class DescribedSite(SiteTest):
         described = meaning_of('site.toml', before['site.toml'])
         described['member']['1']['settings'] = {'max-sessions': 100}
         self.assertEqual(meaning_of('site.toml', after['site.toml']), described)
+
+
+class FifthSite(SiteTest):
+    """Sealed folders of the release 4d1ab0a0, whose authority may sign only for its own networks."""
+    SAMPLE = pathlib.Path(RELEASES['4d1ab0a0'], 'site.tar.xz')
+    program, install, assert_serves = StoredSite.program, StoredSite.install, StoredSite.assert_serves
+
+    def write_sample(self):
+        """Run this by name to write the sample; see tests/golden/README.md."""
+        self.top.mkdir()
+        (self.top / 'written').write_text(str(int(time.time())))
+        common = ['--application', self.program(1), '--gateway', 'teller', '--operator', 'ops']
+        self.succeed(FULMAR, 'init', 'prod', '127.0.0.1', '--out', self.top / 'prod', *common)
+        self.succeed(FULMAR, 'secure', 'add', self.top / 'prod', 'tenant', 'acme')
+        self.succeed(FULMAR, 'init', 'zones', *HOSTS, '--standby', '10.0.0.30', '--out', self.top / 'zones', *common)
+        pack(self.top, self.SAMPLE)
+
+    def test_it_runs_before_and_after_a_renewal(self):
+        self.unpack(self.SAMPLE)
+        port = udp_ports(5)
+        operator = self.install('prod/ops', port)
+        self.assert_serves(port, operator)
+        self.succeed(FULMAR, 'secure', 'renew', self.top / 'prod')
+        self.assert_serves(port, operator)
+
+    def test_a_verb_keeps_every_setting_and_secret(self):
+        self.unpack(self.SAMPLE)
+        for site, zone in ((self.top / 'prod', []), (self.top / 'zones', ['--zone', 'main'])):
+            before = files_in(site)
+            self.succeed(FULMAR, 'secure', 'add', site, 'gateway', 'teller')
+            after = files_in(site)
+            kept = [path for path in before if path.endswith(('.toml', '.pem', '.login')) or '/etc/' in path]
+            self.assertEqual([path for path in kept if meaning_of(path, after[path]) != meaning_of(path, before[path])], [])
+            self.succeed(FULMAR, 'secure', 'add', site, 'member', '192.0.2.1', *zone)
+            self.succeed(FULMAR, 'secure', 'status', site)
 
 
 if __name__ == '__main__':

@@ -92,5 +92,9 @@ class FourthVersions(StoredVersions):
     sample = pathlib.Path(RELEASES['725b6284'], 'versions.tar.xz')
 
 
+class FifthVersions(StoredVersions):
+    sample = pathlib.Path(RELEASES['4d1ab0a0'], 'versions.tar.xz')
+
+
 if __name__ == '__main__':
     main()

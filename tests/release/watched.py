@@ -1,4 +1,5 @@
 """What monitoring and operators' scripts read from running daemons: routes, metrics, and the JSON of a sequencer's verbs."""
+import json
 import os
 import re
 import subprocess
@@ -6,6 +7,7 @@ import urllib.request
 
 from harness import FULMAR, await_that, run, udp_port, udp_ports
 from harness.config import write_config
+from harness.metrics import read
 from samples import Archive, numbers, start
 from surface import NODE, json_keys
 
@@ -24,6 +26,10 @@ def metric_names(text):
     return found
 
 
+def page_of(daemon):
+    return re.search(r'http://[^/]+', daemon.await_line('http://'))[0]
+
+
 def raise_level(driver):
     """The names must last at the newest level too. The release has no levels."""
     if 'upgrade' in run([FULMAR, 'cluster', '--help']).stdout:
@@ -40,7 +46,7 @@ class Watched:
         self.metrics = set()
 
     def read_pages(self, daemon, driver, *more):
-        address = re.search(r'http://[^/]+', daemon.await_line('http://'))[0]
+        address = page_of(daemon)
         for route in (*ROUTES, *more):
             with urllib.request.urlopen(address + route, timeout=30) as answer:
                 self.routes.add(f'GET {route} {answer.headers.get_content_type()}')
@@ -80,6 +86,14 @@ class Watched:
         leader = await_that(lambda: next((member for member in members if 'leads' in member.stdout), None), 'a leader', 30)
         return members, ','.join(f'{number}=127.0.0.1:{port}' for number, port in enumerate(ports)), members.index(leader)
 
+    def send_until_sampled(self, leader, at):
+        """The keys of an application's latency appear with its first sample."""
+        def is_sampled():
+            self.outputs.run('send', '--to', 'counter', 'request', *at)
+            view = json.loads(read(page_of(leader) + '/api/service')[1])
+            return any(((each['latency'] or {}).get('handling') or {}).get('samples') for each in view['applications'])
+        await_that(is_sampled, 'a sample of the latency', 60)
+
     def sequencer(self):
         members, addresses, leader = self.start_members()
         driver = f'{self.scratch}/sequencer-driver{leader}'
@@ -96,9 +110,9 @@ class Watched:
         raise_level(driver)
         self.outputs.run('sequencer status', '--dir', driver)
         self.outputs.run('cluster status', '--dir', driver)
-        self.outputs.run('send', '--to', 'counter', 'request', *at)
+        self.send_until_sampled(members[leader], at)
         self.outputs.run('status', '--wait', '--whole', '--timeout', 30, '--dir', driver)
-        self.read_pages(members[leader], driver, '/statusz')
+        self.read_pages(members[leader], driver, '/statusz', '/api/service')
         self.outputs.run('sequencer promote', 'counter', 'b', *at)
         self.outputs.run('sequencer halt', 'idle', *at)
         self.outputs.run('sequencer log', '--end', '--dir', driver, '--members', addresses)
