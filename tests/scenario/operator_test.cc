@@ -7,6 +7,10 @@
 #include "cluster/view_schema.h"
 #include "operator_client/remote_connection.h"
 #include "operator_client/sequencer_calls.h"
+#include "sequencer/client/gateway/gateway_core.h"
+#include "sequencer/client/question.h"
+#include "sequencer/leader/control/operator_schema.h"
+#include "sequencer/order/heartbeat.h"
 #include "tests/scenario/sequencer_stage.h"
 
 namespace fulmar::scenario {
@@ -81,6 +85,18 @@ class OperatorScene : public SequencerStage {
             .value()
             .value_or(operator_client::AnswerBytes{});
     }
+    /// Sends the leader a replica's heartbeat, and returns whether it was taken.
+    bool tell(const sequencer::ReplicaHeartbeat& heartbeat, int machine) {
+        cluster_client::Visitor visitor(*client_, {options_at(machine).members, options_at(machine).channel});
+        sequencer::Question question(visitor);
+        question.ask(cluster_client::VisitTarget::leader(), encode_heartbeat(heartbeat));
+        const auto answer =
+            poll_for(seconds(5), [&](Instant time) -> Result<std::optional<cluster_client::VisitResult>> {
+                return question.poll(time);
+            }).value();
+        return answer && answer->is_ok();
+    }
+    [[nodiscard]] Client& client() const { return *client_; }
     [[nodiscard]] Instant client_time() const { return client_->now(); }
 
   private:
@@ -117,6 +133,32 @@ TEST_CASE_FIXTURE(OperatorScene, "operator: a follower returns its leader's answ
         ++count;
     }
     CHECK(count == kMembers);
+}
+
+TEST_CASE_FIXTURE(
+    OperatorScene, "operator: an older replica's index from before a restore hides no exception") {
+    const int machine = follower();
+    auto& connection = open_local(machine);
+    Gateway::Core gateway(client(), {.sequencer = options_at(machine), .name = "desk"});
+    REQUIRE(gateway.await_opening());  // The order has an index now.
+    const sequencer::BuildReport build{.is_told = true, .versions = {1, 1}};
+    sequencer::ReplicaHeartbeat stale{
+        .name = "engine", .replica = "a", .instance = 1, .version = 1, .build = build};
+    REQUIRE(tell(stale, machine));
+    stale.applied = 1'000'000;
+    REQUIRE(tell(stale, machine));
+    sequencer::ReplicaHeartbeat thrown{
+        .name = "engine", .replica = "b", .instance = 2, .version = 1, .build = build};
+    thrown.build.threw_at = 1;
+    REQUIRE(tell(thrown, machine));
+
+    const auto versions = operator_client::MemberAnswer<sequencer::VersionsAnswer>::read(
+        ask_leader(connection, sequencer::StatusTopic::kVersions));
+    std::uint64_t skippable = 0;
+    for (const auto each : versions.value()->group<"applications">()) {
+        skippable = each.get<"isSkippable">() != 0 ? each.get<"stoppedAt">() : 0;
+    }
+    CHECK(skippable == 1);
 }
 
 TEST_CASE_FIXTURE(OperatorScene, "operator: a follower refuses in time if its leader is silent") {

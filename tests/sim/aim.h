@@ -35,6 +35,10 @@ namespace fulmar::sim {
 [[nodiscard]] constexpr bool aims_at_history(std::uint64_t seed) {
     return seed % 4 == 1;
 }
+/// Such a sequencer is restored while its gateway opens.
+[[nodiscard]] constexpr bool aims_at_cut_opening(std::uint64_t seed) {
+    return seed % 64 == 61;
+}
 /// A sequencer plays one of the scenes that try an inbox (inbox_world.h).
 [[nodiscard]] constexpr bool aims_at_inboxes(std::uint64_t seed) {
     return seed % 8 == 4;
@@ -86,6 +90,14 @@ namespace fulmar::sim {
 /// A lone replica answers wrongly and then throws, so each replay diverges before it ends.
 [[nodiscard]] constexpr bool aims_at_diverged_throw(std::uint64_t seed) {
     return seed % 512 == 0;
+}
+/// The cluster is restored while a replica is parked at a timer, which the operator then skips.
+[[nodiscard]] constexpr bool aims_at_skip_after_restore(std::uint64_t seed) {
+    return seed % 512 == 128;
+}
+/// The version that has taken over answers differently in each replay.
+[[nodiscard]] constexpr bool aims_at_diverged_heir(std::uint64_t seed) {
+    return seed % 512 == 256;
 }
 /// A parked replica hands over, and a restore is planned to just before that.
 [[nodiscard]] constexpr bool aims_at_cut_hand_over(std::uint64_t seed) {

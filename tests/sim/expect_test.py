@@ -44,6 +44,22 @@ class Expect(unittest.TestCase):
         self.assertEqual(run.returncode, 0)
         self.assertEqual(json.loads(run.stdout)['reached_by'], [seed for seed in SEEDS if self.absent in self.seen[seed]])
 
+    def search(self, *more):
+        run = simulate('--search', '--seed', self.seed, *more)
+        return run.returncode, json.loads(run.stdout)['last_seed']
+
+    def test_a_search_ends_at_the_first_seed_with_the_count_or_at_its_bound(self):
+        self.assertEqual(self.search('--count', 9, '--expect', self.present), (0, self.seed))
+        self.assertEqual(self.search('--count', 9, '--expect', self.absent), (0, self.seed + 1))
+        self.assertEqual(self.search('--count', 1, '--expect', self.absent), (1, self.seed))
+        self.assertEqual(self.search('--count', 2, '--expect', self.absent, '--stride', 7)[1], self.seed + 7)
+
+    def test_a_search_does_not_pass_a_seed_that_fails(self):
+        found = json.loads(simulate('--check-plants').stdout.splitlines()[0])
+        run = simulate('--search', '--seed', found['seed'], '--count', 99, '--expect', self.present, '--plant', found['plant'])
+        self.assertEqual((run.returncode, json.loads(run.stdout)['seeds']), (1, 1))
+        self.assertIn(found['failure'], run.stderr)
+
     def test_an_unknown_count_is_a_usage_error(self):
         run = simulate('--expect', 'nothing')
         self.assertEqual(run.returncode, 2)

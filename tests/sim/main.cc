@@ -31,6 +31,8 @@ struct Arguments {
     std::uint64_t count = 1;
     std::string plant;
     std::vector<std::string> expected;
+    std::uint64_t stride = 1;
+    bool searches = false;
     int workers = 0;
     bool list_plants = false;
     bool check_plants = false;
@@ -120,7 +122,7 @@ void print_missed_scene(const Arguments& arguments, const Profile& profile, cons
     }
     std::fprintf(stderr,
         "simulate: seed %llu does not reach its scene, because it counts no %s: "
-        "run `simulate --profile %s --count 50 --expect %s`, and pin a seed from \"reached_by\"\n",
+        "`simulate --profile %s --search --count 50 --expect %s` looks for one that does\n",
         static_cast<unsigned long long>(arguments.seed), unmet(arguments, profile, summary.counts).c_str(),
         arguments.profile.c_str(), unmet(arguments, profile, Counts{}).c_str());
 }
@@ -204,6 +206,31 @@ int run(const Arguments& arguments) {
     return pass ? kPassed : kFailed;
 }
 
+/// Runs one seed after the other, until one has all expected counts. Each of them must pass.
+int search(const Arguments& arguments) {
+    const Profile& profile = *find_profile(arguments.profile);
+    nlohmann::ordered_json line{{"profile", arguments.profile}, {"pass", false}};
+    Summary last;
+    std::uint64_t seeds = 0;
+    bool has_arrived = false;
+    while (!has_arrived && last.failures.empty() && seeds < arguments.count) {
+        const std::uint64_t seed = arguments.seed + seeds++ * arguments.stride;
+        last = run_seeds({.profile = &profile, .first_seed = seed, .repeats = false},
+            [](const SeedResult&, std::uint64_t) {});
+        has_arrived = last.failures.empty() && unmet(arguments, profile, last.counts).empty();
+        line.update({{"pass", has_arrived}, {"seeds", seeds}, {"last_seed", seed}});
+    }
+    if (!last.failures.empty()) {
+        print_failure(arguments, last.failures.front());
+    } else if (!has_arrived) {
+        std::fprintf(stderr,
+            "simulate: none of %llu seeds has all the expected counts: let the world aim at that scene\n",
+            static_cast<unsigned long long>(seeds));
+    }
+    std::printf("%s\n", line.dump().c_str());
+    return has_arrived ? kPassed : kFailed;
+}
+
 /// Every plant must be found; that one is not is a failure.
 int check_plants(const Arguments& arguments) {
     nlohmann::ordered_json found = nlohmann::ordered_json::object();
@@ -214,7 +241,7 @@ int check_plants(const Arguments& arguments) {
         one.plant = std::string(row.name);
         one.count = kPlantSeeds;
         const Summary summary =
-            run_seeds({find_profile(one.profile), one.seed, one.count, workers_of(one), true},
+            run_seeds({find_profile(one.profile), one.seed, one.count, workers_of(one), true, false},
                 [](const SeedResult&, std::uint64_t) {});
         const bool caught = !summary.failures.empty();
         missed += caught ? 0 : 1;
@@ -265,6 +292,12 @@ int main(int argc, char** argv) {
         ->delimiter(',')
         ->option_text("COUNT[,COUNT]")
         ->excludes({"--check-plants"});
+    app.add_flag("--search", arguments.searches,
+           "End at the first seed that has the expected counts, or that fails")
+        ->needs("--expect");
+    app.add_option("--stride", arguments.stride,
+           "The distance between the seeds of a search, since a seed's remainders choose its world's aims")
+        ->needs("--search");
     app.add_flag("--json", arguments.json, "One line per seed, too");
     app.add_flag("--verbose", arguments.verbose, "With one seed: print what happens to stderr");
     if (const auto status = app.parse(argc, argv)) {
@@ -296,5 +329,5 @@ int main(int argc, char** argv) {
         }
         base::planted_bug = row->plant;
     }
-    return run(arguments);
+    return arguments.searches ? search(arguments) : run(arguments);
 }

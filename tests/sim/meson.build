@@ -110,62 +110,65 @@ foreach profile : ['transport', 'archive', 'raft', 'log', 'cluster', 'sequencer'
     test('sim shipped ' + profile, simulate_shipped, args: ['--profile', profile, '--seed', '1', '--count', '3'],
         suite: ['sim', 'sim-shipped'], timeout: 180)
 endforeach
-# Regressions: profile, name, seed, and the counts that its scene needs. A change of timing can take a seed away from its scene.
-# The counts show that only if one of them drops to zero, so read a new seed's --verbose trace before you pin it.
+# Regressions: profile, name, seed, stride, and the counts that its scene needs. A change of timing can take a seed away from its
+# scene, so a row searches on from its seed. The stride keeps the seed's aims (aim.h). Equal counts do not show that another seed
+# would find the fault, so give a new fault a scenario or a plant too.
+search_bounds = {'transport': '300', 'archive': '2000', 'log': '2000', 'sequencer': '60', 'together': '30', 'bugs': '40'}
 pinned_seeds = [
     # A group's sender runs more than a term ahead while a receiver creates its image.
-    ['transport', 'missed_start', '5', 'delivered_group,liveness_timeout,image_rejoined'],
+    ['transport', 'missed_start', '5', '1', 'delivered_group,liveness_timeout,image_rejoined'],
     # The same happens, but one packet fits into the receiver's window.
-    ['transport', 'late_by_one', '4241663895', 'delivered_group,liveness_timeout,image_rejoined'],
+    ['transport', 'late_by_one', '4241663895', '1', 'delivered_group,liveness_timeout,image_rejoined'],
     # A publication closes while a receiver creates its image, which hears of no end.
-    ['transport', 'missed_end', '5', 'publication_closed,late_join,liveness_timeout'],
+    ['transport', 'missed_end', '5', '1', 'publication_closed,late_join,liveness_timeout'],
     # A group leaves a receiver behind while its sender stands at a term's end.
-    ['transport', 'left_behind', '2492059338', 'delivered_group,padding,nak,liveness_timeout,image_rejoined'],
+    ['transport', 'left_behind', '2492059338', '1', 'delivered_group,padding,nak,liveness_timeout,image_rejoined'],
     # A client sleeps while an image comes and goes.
-    ['transport', 'slept', '1493709095', 'pause,image_created,image_ended'],
+    ['transport', 'slept', '1493709095', '1', 'pause,image_created,image_ended'],
     # A misdirected sector lies across the position where recovery cuts.
-    ['archive', 'stray_sector', '2', 'astray,cut,damage_found'],
+    ['archive', 'stray_sector', '2', '4', 'astray,cut,damage_found'],
     # An archive ends by itself while the simulator looks at it.
-    ['archive', 'ended_meanwhile', '1231738867', 'ended_by_itself'],
+    ['archive', 'ended_meanwhile', '1231738867', '2', 'ended_by_itself'],
     # A block is spoilt after a power cut, and only the next segment's sidecar says that it was synced.
-    ['archive', 'told_next_door', '3061670067', 'roll_over,power_cut,damage_found'],
+    ['archive', 'told_next_door', '3061670067', '4', 'roll_over,power_cut,damage_found'],
     # A checksum is lost before frames that were never written.
-    ['archive', 'lost_checksum', '3061670270', 'flipped,cut,damage_found'],
+    ['archive', 'lost_checksum', '3061670270', '4', 'flipped,cut,damage_found'],
     # A disk error leaves cut bytes in the next segment, and a kill follows the recording's extension.
-    ['archive', 'cut_came_back', '3103888305', 'sync_error,roll_over,extended,kill'],
+    ['archive', 'cut_came_back', '3103888305', '4', 'sync_error,roll_over,extended,kill'],
     # An archive dies while it truncates a recording, and again when it extends it.
-    ['archive', 'cut_goes_on', '4239301434', 'message_cut_back,recording_extended,killed'],
+    ['archive', 'cut_goes_on', '4239301434', '4', 'message_cut_back,recording_extended,killed'],
     # A kill interrupts a purge, and a power cut the next start.
-    ['log', 'unsynced_purge', '567', 'purged,kill,start_interrupted,power_cut'],
+    ['log', 'unsynced_purge', '567', '1', 'purged,kill,start_interrupted,power_cut'],
     # A gateway is replaced before its opening is answered.
-    ['sequencer', 'fenced_unheard', '2650776184', 'gateway_doubled,packets_lost'],
+    ['sequencer', 'fenced_unheard', '2650776184', '8', 'gateway_doubled,packets_lost'],
     # A gateway lags, and is replaced meanwhile.
-    ['sequencer', 'read_past_fence', '415', 'gateway_doubled,lagged'],
+    ['sequencer', 'read_past_fence', '415', '4', 'gateway_doubled,lagged'],
     # A reader's first request for a feed is lost.
-    ['sequencer', 'first_request_lost', '5174', 'observer_killed,packets_lost'],
+    ['sequencer', 'first_request_lost', '5174', '4', 'observer_killed,packets_lost'],
     # Answers reach the leader before it has applied the entry that holds their application.
-    ['sequencer', 'answered_unapplied', '2', 'replica_diverged,application_held'],
+    ['sequencer', 'answered_unapplied', '2', '20', 'replica_diverged,application_held'],
     # A learner's promotion completes a quorum whose services differ from the leader's.
-    ['sequencer', 'apart_after_promotion', '920', 'disk_lost,catch_up'],
+    ['sequencer', 'apart_after_promotion', '920', '8', 'disk_lost,catch_up'],
     # A client drops its stream to a silent member during the handshake.
-    ['sequencer', 'stream_dropped_while_connecting', '2', 'replica_killed,stall,parted'],
+    ['sequencer', 'stream_dropped_while_connecting', '2', '4', 'replica_killed,stall,parted'],
     # A member joins at a snapshot that ends a leadership term.
-    ['sequencer', 'joins_at_term', '21', 'member_replaced,log_purged'],
+    ['sequencer', 'joins_at_term', '21', '4', 'member_replaced,log_purged'],
     # A restore cuts the history while a gateway opens.
-    ['sequencer', 'cut_while_opening', '1', 'restored,bookmark_cut'],
+    ['sequencer', 'cut_while_opening', '61', '64', 'restored,bookmark_cut'],
     # A reader needs purged log while removed members keep running.
-    ['together', 'purged_beside_removed', '94', 'read_beside_removed,log_purged'],
+    ['together', 'purged_beside_removed', '94', '1', 'read_beside_removed,log_purged'],
     # A zone takes over from its worst log, so a kept member is refused. The old zone returns and gets the votes.
-    ['together', 'takeover', '84', 'taken_over,kept_member_refused,moved'],
+    ['together', 'takeover', '84', '300', 'taken_over,kept_member_refused,moved'],
     # A replica reports an index from before a restore, and a lower index is then skipped.
-    ['bugs', 'skip_after_restore', '14', 'restored,timer_skipped'],
+    ['bugs', 'skip_after_restore', '128', '512', 'restored,timer_skipped'],
     # A replica starts from a hand-over's snapshot, and diverges in its replay.
-    ['bugs', 'diverged_heir', '284', 'handed_over,answered_otherwise,divergence_accepted'],
+    ['bugs', 'diverged_heir', '256', '512', 'handed_over,answered_otherwise,divergence_accepted'],
     # A lone replica diverges and then throws in each replay.
-    ['bugs', 'diverged_then_threw', '1024', 'answered_otherwise,threw,build_corrected'],
+    ['bugs', 'diverged_then_threw', '1024', '512', 'answered_otherwise,threw,build_corrected'],
 ]
 foreach row : pinned_seeds
-    test('sim @0@ @1@'.format(row[0], row[1]), simulate, args: ['--profile', row[0], '--seed', row[2], '--expect', row[3]], suite: 'sim')
+    test('sim @0@ @1@'.format(row[0], row[1]), simulate, suite: 'sim', timeout: 300,
+        args: ['--profile', row[0], '--search', '--seed', row[2], '--stride', row[3], '--count', search_bounds[row[0]], '--expect', row[4]])
 endforeach
 # These seeds once found a fault of that table, but do not reach its scene now. They must still pass.
 foreach profile, seeds : {'transport': ['7700461', '1976823211', '2559304852'], 'archive': ['1976817674'], 'sequencer': ['953'],
@@ -175,9 +178,12 @@ foreach profile, seeds : {'transport': ['7700461', '1976823211', '2559304852'], 
     endforeach
 endforeach
 test('sim expect', find_program('python3'), args: [files('expect_test.py'), simulate], suite: 'sim')
+test('sim tried plants', find_program('python3'), args: ['-B', files('tried_plants.py'), simulate, meson.project_build_root()],
+    env: {'PYTHONPATH': meson.project_source_root() / 'scripts/checks'}, suite: 'sim')
 # Each as long as all the others together.
 test('sim plants', simulate, args: ['--check-plants'], suite: 'long', timeout: 300)
 test('sim cluster_plants', simulate, args: ['--profile', 'cluster', '--check-plants'], suite: 'long', timeout: 900)
+test('sim sequencer_plants', simulate, args: ['--profile', 'sequencer', '--check-plants'], suite: 'long', timeout: 3600)
 test('sim together_plants', simulate, args: ['--profile', 'together', '--check-plants'], suite: 'long', timeout: 900)
 test('sim bugs_plants', simulate, args: ['--profile', 'bugs', '--check-plants'], suite: 'long', timeout: 900)
 test('sim inboxes_plants', simulate, args: ['--profile', 'inboxes', '--check-plants'], suite: 'long', timeout: 900)

@@ -33,6 +33,7 @@ struct RunnerOptions {
     std::uint64_t count = 1;
     int workers = 1;
     bool stop_at_failure = false;
+    bool repeats = true;  ///< whether seeds run twice, as the two constants above say
 };
 
 struct Summary {

@@ -80,13 +80,7 @@ void BugsWorld::live() {
     if (draws_.chance(0.2)) {
         await_purge();
     }
-    if (aims_at_diverged_throw_) {
-        faulty_.front().home.files.has_folder = false;
-        bugs_.add({.harm = Harm::kAnswersOtherwise});
-        await_answers();
-        bugs_.add({.harm = Harm::kThrows, .spares = 5, .victims = 3});
-        endure();
-    }
+    play_aimed_scene();
     if (drifter_ != nullptr) {
         suffer_drift();
     }
@@ -96,6 +90,31 @@ void BugsWorld::live() {
     with_members(1, [this] { has_trouble_ = false; });
     restart_host();
     await_answers();
+}
+
+void BugsWorld::play_aimed_scene() {
+    if (aims_at_diverged_throw_) {
+        faulty_.front().home.files.has_folder = false;
+        bugs_.add({.harm = Harm::kAnswersOtherwise});
+        await_answers();
+        bugs_.add({.harm = Harm::kThrows, .spares = 5, .victims = 3});
+        endure();
+    } else if (aims_at_skip_after_restore(plan_.seed)) {
+        await_answers();
+        obedient_.leave_for(kForEver);
+        bugs_.add({.harm = Harm::kThrows, .callback = Callback::kTimer});
+        await("the bug strikes", [this] { return bugs_.has_struck(); });
+        has_branched_ = true;
+        with_members(1, [this] { restore(); });
+        seeker_->die(kForEver);
+        endure();
+    } else if (aims_at_diverged_heir(plan_.seed)) {
+        switch_to_other();
+        bugs_.add({.harm = Harm::kAnswersOtherwise});
+        await_answers();
+        restart_host();
+        endure();
+    }
 }
 
 Bug BugsWorld::draw_bug() {

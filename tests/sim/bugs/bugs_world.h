@@ -39,6 +39,7 @@ class BugsWorld final : public TogetherWorld {
     void disturb() override;
     [[nodiscard]] std::string missing() override;
 
+    void play_aimed_scene();
     [[nodiscard]] Bug draw_bug();
     void suffer(const Bug& bug);
     void deploy_bad_version();

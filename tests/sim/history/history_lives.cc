@@ -100,6 +100,9 @@ Status TallyLife::load_snapshot(std::span<const std::byte> record, std::uint32_t
 }
 
 int BookmarkLife::poll(Instant now) {
+    if (is_held()) {
+        return 0;
+    }
     if (!is_begun_) {
         is_begun_ = witness_.begin(now);
         if (core_.error() && (core_.writer().end_reason() == EndReason::kLogPurged ||

@@ -94,6 +94,9 @@ class BookmarkLife final : public SimProcess::Life {
     [[nodiscard]] std::string end() const override { return core_.error() ? core_.error()->message : ""; }
     void stop() override { is_stopping_ = true; }
     [[nodiscard]] bool is_done() const { return is_begun_ && core_.open_messages() == 0; }
+    /// While this is set, the gateway stands still before the last step of its opening.
+    void hold_opening(bool holds) { holds_opening_ = holds; }
+    [[nodiscard]] bool is_held() const { return holds_opening_ && core_.knows_start() && !is_begun_; }
 
   private:
     GatewayOptions& options_;
@@ -104,6 +107,7 @@ class BookmarkLife final : public SimProcess::Life {
     InboxWitness witness_{oracle_.inboxes(), core_, options_};
     bool is_begun_ = false;
     bool is_stopping_ = false;
+    bool holds_opening_ = false;
     Instant next_send_;
 };
 

@@ -442,6 +442,7 @@ void HistoryOracle::on_survived(
     const bool is_told_later =
         !survived.is_history_changed && (of_opening == of_bookmark || has_opened_after_upgrade);
     const bool is_cut = cut_index && !is_told_later;
+    has_cut_opening_ |= cut_index && is_told_later;
     if (is_cut) {
         count(HistoryCount::kBookmarkCut);
     }

@@ -116,6 +116,8 @@ class HistoryOracle {
     void on_gone(std::uint64_t wanted);
     /// `opened` is the first bookmark of the new run.
     void on_survived(const Bookmark& bookmark, const Gateway::Survived& survived, const Bookmark& opened);
+    /// Whether a gateway has opened after a cut, with the members' answers from before it.
+    [[nodiscard]] bool has_cut_opening() const { return has_cut_opening_; }
 
     [[nodiscard]] const sequencer::Claims& claims() const { return log_.state->claims(); }
     [[nodiscard]] std::uint64_t index() const { return log_.state->order().index(); }
@@ -200,6 +202,7 @@ class HistoryOracle {
     int cuts_ = 0;
     std::deque<Told> told_;
     std::deque<std::pair<std::uint64_t, sequencer::Place>> found_;
+    bool has_cut_opening_ = false;
 };
 
 }  // namespace fulmar::sim

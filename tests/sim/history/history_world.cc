@@ -3,6 +3,7 @@
 
 #include "sequencer/leader/options.h"
 #include "sequencer/order/feed.h"
+#include "tests/sim/aim.h"
 #include "tests/sim/history/history_world_inside.h"
 #include "tests/sim/sealed/sealing.h"
 
@@ -178,12 +179,13 @@ void HistoryWorld::add_processes() {
     gateway_options_.sequencer = options_of("gateway");
     gateway_options_.name = "gateway";
     gateway_ = &add("gateway", *nodes_.back(), [this](Client& client) {
-        gateway_options_.reads = reads_.next();
+        gateway_options_.reads = holds_opening_ ? Reads::kInbox : reads_.next();
         auto life =
             std::make_unique<BookmarkLife>(client, gateway_options_, shape_.thinning, draws_.next(), oracle_);
         if (is_stopping_) {
             life->stop();
         }
+        life->hold_opening(holds_opening_);
         return life;
     });
     seeker_ = &add("seeker", *nodes_.back(), [this](Client& client) {
@@ -352,7 +354,9 @@ void HistoryWorld::live() {
         replace_member();
     }
     run_for(milliseconds(draws_.between(0, 1'000)));
-    if (const double draw = draws_.unit(); draw < 0.45) {
+    if (aims_at_cut_opening(plan_.seed)) {
+        restore_during_opening();
+    } else if (const double draw = draws_.unit(); draw < 0.45) {
         restore();
     } else if (draw < 0.75) {
         recover();

@@ -229,7 +229,7 @@ backup::Catalog HistoryWorld::list_backup() {
 }
 
 /// All members' disks are lost.
-void HistoryWorld::restore() {
+void HistoryWorld::restore(const std::function<void()>& last) {
     has_trouble_ = false;
     const std::uint64_t wanted = oracle_.last_input();
     await("the backup can be restored", [&] {
@@ -240,6 +240,7 @@ void HistoryWorld::restore() {
     if (verdict_.failed()) {
         return;
     }
+    last();
     // The manual has every old member stopped. A removed one would serve the log beyond the cut.
     for (const auto& host : hosts_) {
         if (!oracle_.is_member(host->id())) {
@@ -284,6 +285,23 @@ void HistoryWorld::restore() {
         oracle_.on_restored(index, plan.begin.position, plan.cut.place.position);
         await_new_history(cluster::BranchCause::kRestored);
     }
+}
+
+void HistoryWorld::restore_during_opening() {
+    const auto gateway = [this] { return static_cast<BookmarkLife*>(gateway_->life()); };
+    restore([&] {
+        await("the gateway has a bookmark", [&] { return gateway() != nullptr && gateway()->is_done(); });
+        holds_opening_ = true;
+        gateway_->die({});
+        await("the gateway has its answers", [&] { return gateway() != nullptr && gateway()->is_held(); });
+        run_for(milliseconds(30));  // Its first delivery arrives.
+    });
+    has_trouble_ = holds_opening_ = false;
+    if (gateway() != nullptr) {
+        gateway()->hold_opening(false);
+    }
+    await("the gateway opens across the cut", [this] { return oracle_.has_cut_opening(); });
+    has_trouble_ = true;
 }
 
 }  // namespace fulmar::sim

@@ -84,7 +84,9 @@ class HistoryWorld {
     void recover();
     /// Branches the log of a stopped cluster's `survivor`, which has the committed log up to `shared`.
     void recover_from(ClusterHost& survivor, std::int64_t shared, std::span<const raft::MemberId> kept = {});
-    void restore();
+    /// `last` happens just before the members stop.
+    void restore(const std::function<void()>& last = [] {});
+    void restore_during_opening();
     /// Reads the backup's catalog as the tools do. A running backup's own does not follow the rules.
     [[nodiscard]] backup::Catalog list_backup();
     void await_new_history(cluster::BranchCause cause);
@@ -125,6 +127,7 @@ class HistoryWorld {
 
     bool has_trouble_ = false;
     bool is_stopping_ = false;
+    bool holds_opening_ = false;  // until the new history begins
     Instant check_at_;
 };
 

@@ -49,4 +49,35 @@ TEST_CASE("hosted replica: a reader that is promoted writes, unless it has diver
     }
 }
 
+TEST_CASE("hosted replica: an heir that has diverged in its replay opens its name, so that it can say so") {
+    FollowerOptions options;
+    options.writes = false;
+    options.from_start = true;
+    FollowerScene scene(options);
+    HostedReplica hosted(scene.shared, "engine", 2, scene.application);
+    ClusterWait wait;
+    hosted.prepare(scene.taker);
+    for (int polls = 0; hosted.state() != HostedReplica::State::kLoaded; ++polls) {
+        REQUIRE(polls < 10);
+        (void)hosted.load(scene.stage.now(), scene.taker, wait);
+    }
+    // It has loaded as a reader, which needs no leader. From here on it is a writer inside a hand-over.
+    scene.shared.writes = true;
+    Replica& heir = *scene.shared.host.replicas().front();
+    Rules rules;
+    rules.apply({ChangeKind::kBegun, 1, 2, 0, 32, 32});
+    heir.rules().set_application(1);
+    heir.rules().begin_under(rules, 2, 64);
+    hosted.on_feed_opened();
+    REQUIRE(hosted.state() == HostedReplica::State::kTakingOver);
+
+    heir.on_change(1, {ChangeKind::kDone, 1, 2, 0, 32, 96}, 0);
+    scene.apply(scene.log.open("engine", SourceKind::kGroup));
+    scene.apply(scene.log.batch(1, 1, {{"not its own"}}));
+    REQUIRE_FALSE(heir.may_write());
+    hosted.promote();
+    (void)hosted.write(scene.stage.now(), 1, true);
+    CHECK(hosted.writer() != nullptr);
+}
+
 }  // namespace fulmar::sequencer::test
