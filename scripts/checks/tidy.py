@@ -2,28 +2,30 @@
 """Runs clang-tidy on new lines of C and C++, tests included: new since the commit in scripts/checks/tidy_base.
 
 usage: tidy.py [--all] [BUILD_DIRECTORY]       a configured one; default: build
-With --all it reads the whole product instead, without its tests and without a limit of time.
-It begins with what was changed last, and starts nothing more after TIDY_SECONDS (200). If files are left then, the check
-is skipped, not passed. Run it with more time in that case, and then set tidy_base to the commit that has passed.
-exit status: 0 nothing found, 1 findings, 77 files were left out, or a tool or the commit is missing
+With --all it reads the whole product instead, without its tests.
+It remembers each clean file in ~/.cache/fulmar/tidy, and reads only compilations that have other files.
+A machine without that cache reads all that is new. So set tidy_base to a commit that has passed, whenever a feature is done.
+exit status: 0 nothing found, 1 findings, 77 a tool or the commit is missing
 """
 from __future__ import annotations
 
 import concurrent.futures
+import hashlib
 import json
 import os
 import pathlib
 import re
 import subprocess
 import sys
-import time
 
 import unity
-from new_lines import ROOT, Changes, Unavailable, base_commit, changes, git, need
+from new_lines import ROOT, Changes, Unavailable, changes, git, need
 
 # This base moves often. Moving lint_base with it would exempt annotated files from mypy.
 BASE = pathlib.Path(__file__).with_name('tidy_base')
-SECONDS = float(os.environ.get('TIDY_SECONDS', '200'))
+CACHE = pathlib.Path(os.environ.get('XDG_CACHE_HOME') or pathlib.Path.home() / '.cache', 'fulmar/tidy')
+# A test is one thread when it reads its environment.
+TEST_CHECKS = '--checks=-concurrency-mt-unsafe'
 
 
 def sources_of(command: dict[str, str]) -> list[str]:
@@ -37,7 +39,7 @@ def sources_of(command: dict[str, str]) -> list[str]:
 
 
 def compilations(build: pathlib.Path, changed: Changes) -> dict[str, set[str]]:
-    """The fewest that have all changed files in them, headers included, and which each has."""
+    """The fewest that have all changed files in them, headers included, and which each is read for."""
     text = {str(path.relative_to(ROOT)): path.read_text(encoding='utf-8') for folder in unity.FOLDERS
             for path in sorted((ROOT / folder).rglob('*')) if path.suffix in ('.c', '.cc', '.h')}
     headers = unity.Headers(text)
@@ -49,29 +51,37 @@ def compilations(build: pathlib.Path, changed: Changes) -> dict[str, set[str]]:
         all_of[command['file']] = set(sources).union(*(headers.of(source) for source in sources)) & set(changed)
     chosen = {}
     missing = set(changed)
-    # Those with changed sources first, as these stand in no other.
-    for file in sorted(all_of, key=lambda file: (-len(own[file]), -len(all_of[file]))):
+    # Those with changed sources come first, as these stand in no other. Among them the product's do, which have more checks.
+    for file in sorted(all_of, key=lambda file: (not own[file], file.startswith('tests/'), -len(own[file]), -len(all_of[file]))):
         if all_of[file] & missing:
-            chosen[file] = all_of[file]
+            chosen[file] = all_of[file] & missing
             missing -= all_of[file]
     if missing:
         print(f'in no compilation of {build.name}, hence not looked at: {", ".join(sorted(missing))}')
     return chosen
 
 
-def newest_first(files: dict[str, set[str]]) -> list[str]:
-    committed = git('log', '--format=', '--name-only', f'{base_commit(BASE)}..HEAD').splitlines()
-    age = {file: number for number, file in reversed(list(enumerate(committed, 1)))}
-    age.update((file, 0) for file in git('diff', '--name-only', 'HEAD').splitlines())
-    return sorted(files, key=lambda file: min(age.get(source, 0) for source in files[file]))
+def marks_of(changed: Changes) -> dict[str, pathlib.Path]:
+    """By source, the file that exists if these checks have found nothing in these lines of this content."""
+    # The version's further lines name the machine's processor.
+    version = re.findall(r'.*version.*', subprocess.check_output(['clang-tidy', '--version'], text=True))
+    checks = (version, (ROOT / '.clang-tidy').read_bytes(), TEST_CHECKS)
+    return {file: CACHE / hashlib.sha256(repr((checks, file, lines, (ROOT / file).read_bytes())).encode()).hexdigest()
+            for file, lines in changed.items()}
 
 
-def findings(build: pathlib.Path, file: str, lines: str) -> str:
-    # A test is one thread when it reads its environment.
-    checks = ['--checks=-concurrency-mt-unsafe'] if file.startswith('tests/') else []
-    result = subprocess.run(['clang-tidy', '-p', str(build), '--quiet', '--header-filter=.*', *checks,
-                             f'--line-filter={lines}', str(build / file)], capture_output=True, text=True, check=False)
-    return result.stdout if result.returncode != 0 else ''
+def read(build: pathlib.Path, unit: str, changed: Changes) -> tuple[str, set[str]]:
+    """Returns the findings in one compilation, and the files that have none."""
+    lines = json.dumps([{'name': name, 'lines': ranges} for name, ranges in changed.items()])
+    result = subprocess.run(['clang-tidy', '-p', str(build), '--quiet', '--header-filter=.*', f'--line-filter={lines}',
+                             *([TEST_CHECKS] if unit.startswith('tests/') else []), str(build / unit)],
+                            capture_output=True, text=True, check=False)
+    if result.returncode == 0:
+        return '', set(changed)
+    named = {file for file in changed if f'{file}:' in result.stdout}
+    if result.returncode < 0 or not named or '[clang-diagnostic-error]' in result.stdout:
+        return f'{result.stdout}{result.stderr}clang-tidy has not read all of {unit}', set()
+    return result.stdout, set(changed) - named
 
 
 def whole_product() -> Changes:
@@ -84,29 +94,28 @@ def tidy(build: pathlib.Path, reads_all: bool) -> int:
     if not (build / 'compile_commands.json').exists():
         raise Unavailable(f'{build} is not configured; run scripts/build')
     changed = whole_product() if reads_all else changes('.c', '.cc', '.h', base=BASE)
-    chosen = compilations(build, changed)
-    end = time.monotonic() + SECONDS
-    late = []
+    marks = marks_of(changed)
+    unread = {file: lines for file, lines in changed.items() if not marks[file].exists()}
+    chosen = compilations(build, unread) if unread else {}
+    CACHE.mkdir(parents=True, exist_ok=True)
 
-    def run(file: str) -> str:
-        if reads_all or time.monotonic() < end:
-            lines = [{'name': name, 'lines': changed[name]} for name in chosen[file]]
-            return findings(build, file, json.dumps(lines))
-        late.append(file)
-        return ''
+    def has_findings(number: int, unit: str) -> bool:
+        lines = {file: unread[file] for file in sorted(chosen[unit])}
+        findings, clean = read(build, unit, lines)
+        for file, mark in marks_of(lines).items():
+            # A file may have been edited meanwhile.
+            if file in clean and mark == marks[file]:
+                mark.touch()
+        print(f'[{number}/{len(chosen)}] {unit}\n{findings}'.strip(), flush=True)
+        return bool(findings)
 
-    files = newest_first(chosen)
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        found = [text for text in pool.map(run, files) if text]
-    print('\n'.join(found))
-    print(f'{len(changed)} files in {len(files)} compilations, {len(late)} of them left out for lack of time: '
-          f'{len(found) or "none"} with findings')
+        found = sum(pool.map(has_findings, range(1, len(chosen) + 1), chosen))
+    print(f'{len(changed) - len(unread)} of {len(changed)} files were known to be clean; '
+          f'{len(chosen)} compilations were read, {found or "none"} with findings')
     if found:
         print('.clang-tidy says what is checked; // NOLINTNEXTLINE(check): reason exempts a line')
-        return 1
-    if late:
-        raise Unavailable('skipped, because the time ran out: run it again with TIDY_SECONDS=3600')
-    return 0
+    return 1 if found else 0
 
 
 if __name__ == '__main__':
