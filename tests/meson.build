@@ -12,6 +12,8 @@ alone = {'suite': 'system', 'is_parallel': false}
 patient = {'suite': ['system', 'patient'], 'is_parallel': true}
 has_namespaces = run_command(isolated, '--possible', check: false).returncode() == 0
 side_by_side = patient + {'is_parallel': has_namespaces}
+# Such a test costs much processor time, and cheaper ones cover its promise in CI.
+costly = side_by_side + {'suite': ['system', 'patient', 'long']}
 subdir('stand_in')
 subdir('unit')
 subdir('model')

@@ -4,12 +4,14 @@ foreach name : ['basic_publisher', 'basic_subscriber', 'ping', 'pong']
     executable(name, name + '.cc', dependencies: example_deps)
 endforeach
 foreach name : ['record_publisher', 'replay_subscriber']
-    executable(name, name + '.cc', dependencies: [example_deps, archive_client_dep])
+    executable(name, name + '.cc', dependencies: [example_deps, archive_client_dep],
+        override_options: lightly_optimized)
 endforeach
 foreach name : ['gateway', 'venue']
     executable('order_' + name, 'order_entry' / name + '.cc', dependencies: example_deps)
 endforeach
-counter_client_exe = executable('counter_client', 'cluster_counter/client.cc', dependencies: [example_deps, cluster_client_dep])
+counter_client_exe = executable('counter_client', 'cluster_counter/client.cc', dependencies: [example_deps, cluster_client_dep],
+    override_options: lightly_optimized)
 # What a cluster's member loads.
 shared_module('counter_service', 'cluster_counter/service.cc', include_directories: lib_inc)
 # `fulmar new` copies these. The tests run them, and build a copy as a user does.

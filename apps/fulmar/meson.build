@@ -19,8 +19,20 @@ embedded_source = custom_target('embedded', input: embedded_files, output: 'embe
 embedded_lib = static_library('fulmar_embedded', embedded_source, include_directories: root_inc, override_options: ['unity=off'])
 subdir('stored')
 subdir('site')
-subdir('status')
-subdir('start')
+# Each unit that includes CLI11 takes long to compile, so the verbs are only two: this library and the program.
+verbs_deps = [site_machine_dep, site_core_dep, stored_dep, service_view_dep, sequencer_runtime_dep, sequencer_leader_dep, driver_runtime_dep,
+    cluster_file_dep, schema_file_dep, health_dep, cli11_dep, fmt_dep, json_dep]
+verbs_lib = static_library('fulmar_verbs',
+    'site/executable.cc', 'site/init.cc', 'site/outcome.cc', 'site/secure_status.cc', 'site/secure_verbs.cc', 'site/verbs.cc',
+    'site/machine/deploy_output.cc', 'site/machine/fleets.cc', 'site/machine/verbs.cc',
+    'start/child.cc', 'start/dev.cc', 'start/dev_builds.cc', 'start/dev_cluster.cc', 'start/dev_folder.cc', 'start/dev_page.cc',
+    'start/json_sbe.cc', 'start/new.cc', 'start/program.cc', 'start/send.cc',
+    'status/redaction.cc', 'status/report.cc', 'status/service_screen.cc', 'status/service_watch.cc', 'status/status.cc',
+    'top.cc', 'top_screen.cc',
+    include_directories: [lib_inc, root_inc],
+    dependencies: verbs_deps,
+    override_options: lightly_optimized)
+verbs_dep = declare_dependency(link_with: verbs_lib, dependencies: verbs_deps)
 fulmar_exe = executable('fulmar',
     'archive.cc', 'archive_cut.cc', 'archive_du.cc', 'archive_dump.cc', 'archive_list.cc', 'archive_ls.cc', 'archive_record.cc',
     'archive_repair.cc', 'archive_replay.cc', 'archive_replicate.cc', 'archive_session.cc', 'archive_text.cc',
@@ -38,6 +50,6 @@ fulmar_exe = executable('fulmar',
     'sequencer/tape_source.cc', 'sequencer/versions.cc',
     cpp_args: ['-DFULMAR_VERSION="' + meson.project_version() + '"'],
     include_directories: [lib_inc, root_inc],
-    dependencies: [site_dep, start_dep, status_dep, stored_dep, daemon_dep, archive_client_dep, archive_runtime_dep, cluster_log_dep, cluster_dep, sequencer_client_dep, sequencer_leader_dep, operator_client_dep, storage_file_dep, client_runtime_dep, driver_runtime_dep, client_dep, archive_dep, config_dep, net_dep, ring_dep, schema_file_dep, wire_dep, layout_dep, memory_map_dep, metrics_dep, pmd_glue_dep, cluster_file_dep, service_view_dep, cli11_dep, fmt_dep, json_dep],
+    dependencies: [verbs_dep, stored_dep, daemon_dep, archive_client_dep, archive_runtime_dep, cluster_log_dep, cluster_dep, sequencer_client_dep, sequencer_leader_dep, operator_client_dep, storage_file_dep, client_runtime_dep, driver_runtime_dep, client_dep, archive_dep, config_dep, net_dep, ring_dep, schema_file_dep, wire_dep, layout_dep, memory_map_dep, metrics_dep, pmd_glue_dep, cluster_file_dep, service_view_dep, cli11_dep, fmt_dep, json_dep],
     override_options: lightly_optimized,
     install: true)

@@ -162,9 +162,9 @@ inline Plant planted_bug = Plant::kNone;
 #define FULMAR_PLANTED(name) false
 #endif
 
-/// An assertion that is too costly for production. Only the simulator evaluates it, but every build compiles
-/// it.
-#ifdef FULMAR_PLANT
+/// An assertion that is too costly for production. Only the simulator and the address sanitizer's build
+/// evaluate it, but every build compiles it.
+#if defined(FULMAR_PLANT) || defined(FULMAR_SIM_ASSERTS)
 #define FULMAR_SIM_ASSERT(condition, why) FULMAR_ASSERT(condition, why)
 #else
 #define FULMAR_SIM_ASSERT(condition, why) (true ? static_cast<void>(0) : FULMAR_ASSERT(condition, why))

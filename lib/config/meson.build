@@ -18,6 +18,7 @@ if with_drivers
     settings_lib = static_library('fulmar_settings', 'property_lines.cc', 'settings_loader.cc',
         include_directories: lib_inc,
         dependencies: toml_keys_dep,
+        override_options: lightly_optimized,
         build_by_default: not is_part)
     settings_dep = declare_dependency(link_with: settings_lib, dependencies: toml_keys_dep)
 endif

@@ -64,12 +64,12 @@ test('system no fixed sleeps', isolated, args: files('no_fixed_sleeps.py'), env:
     depends: [fulmard_exe, fulmar_node_exe, exchange_exes, frozen_timers], timeout: 300, kwargs: side_by_side)
 # Its figures are not judged. It fails if an order is lost, no snapshot is kept, or the backup falls behind for good.
 test('system full books', isolated, args: [files('full_books.py'), '--json', '--open', '20000', '--orders', '130000', '--log-max', '64m'],
-    env: sleeps_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, exchange_exes], timeout: 300, kwargs: side_by_side)
+    env: sleeps_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, exchange_exes], timeout: 300, kwargs: costly)
 # Its figures are not judged. It fails if a party loses a message or falls behind for good.
 parties_env = members_env
 parties_env.set('PARTY_PEER', party_peer.full_path())
 test('system parties', isolated, args: [files('parties.py'), '--json', '--inputs', '20000', '--warm-up', '1000'], env: parties_env,
-    depends: [fulmar_exe, fulmar_node_exe, party_peer], timeout: 300, kwargs: side_by_side)
+    depends: [fulmar_exe, fulmar_node_exe, party_peer], timeout: 300, kwargs: costly)
 # A long life, lived by programs that know only what is installed.
 year_programs = []
 year_env = cluster_env
@@ -80,4 +80,4 @@ foreach name : ['application', 'gateway']
 endforeach
 year_env.set('FULMARD', fulmard_exe.full_path())
 test('system year', isolated, args: [files('year.py'), '--json', '--short'], env: year_env,
-    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, year_programs], timeout: 600, priority: 1, kwargs: side_by_side)
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, year_programs], timeout: 600, priority: 1, kwargs: costly)

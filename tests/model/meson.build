@@ -1,7 +1,8 @@
 # Lock-free code under an exhaustive scheduler. The programs compile the sources under test themselves: the
 # in-process rings with model atomics as template argument, shared-memory code against shadow/base/bytes.h,
 # whose atomic accesses are points where the scheduler may switch.
-model_sources = files('memory_model.cc', 'scheduler.cc', '../../lib/base/assert.cc')
+model_scheduler = static_library('model_scheduler', 'memory_model.cc', 'scheduler.cc', '../../lib/base/assert.cc',
+    include_directories: lib_inc, cpp_args: '-O2')
 model_inc = include_directories('.')
 shadow_inc = include_directories('shadow')
 
@@ -23,7 +24,7 @@ model_tests = {
 }
 foreach name, of : model_tests
     test('model ' + name,
-        executable('model_' + name + '_test', name + '_model_test.cc', model_sources, of[0],
+        executable('model_' + name + '_test', name + '_model_test.cc', of[0], link_with: model_scheduler,
             include_directories: [model_inc] + of[1], cpp_args: of[2] + ['-O2'], dependencies: [unit_dep]),
         suite: 'model', protocol: 'exitcode', timeout: 300)
 endforeach

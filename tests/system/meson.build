@@ -89,7 +89,8 @@ system_env.set('SMALL_BUFFERS', small_buffers.full_path())
 test('system routers', system_python, args: files('routers.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, small_buffers], timeout: 300, kwargs: side_by_side)
 # What operators see: fulmar top, and the live page in a browser.
-many_streams = executable('many_streams', 'many_streams.cc', dependencies: example_deps, build_by_default: false)
+many_streams = executable('many_streams', 'many_streams.cc', dependencies: example_deps, build_by_default: false,
+    override_options: lightly_optimized)
 system_env.set('MANY_STREAMS', many_streams.full_path())
 test('system watching', system_python, args: files('watching.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, sequencer_peer, many_streams],

@@ -24,13 +24,14 @@ unit_programs = {
     'transport': ['transport', 'term', 'wire'],
     'net': ['net', 'ring'],
     'client': ['client', 'cluster_member images', 'drivers', 'drivers processes'],
-    'agent': ['agent', 'settings', 'archive_client'],
+    'agent': ['agent', 'archive_client'],
     'archive': ['archive_server', 'archive'],
     'sbe': ['sbe', 'raft', 'cluster_services'],
     'cluster_member': ['cluster_member whole', 'cluster_member'],
     'sequencer_leader': ['sequencer_leader', 'sequencer_retention', 'sequencer_places', 'sequencer_snapshots', 'cluster_log'],
     'sequencer_client': ['cluster_client', 'sequencer_client'],
-    'backup': ['health', 'metrics', 'backup', 'restore', 'export', 'watch'],
+    'backup': ['backup', 'restore'],
+    'tools': ['health', 'metrics', 'export', 'watch'],
     'threads': ['agent threads', 'drivers threads', 'drivers handles', 'drivers output', 'drivers workers', 'ring threads', 'client threads', 'observe threads'],
     'steady': ['base steady', 'cluster steady', 'cluster_log steady', 'client steady'],
     'sequencer_steady': ['sequencer steady', 'exchange steady'],
@@ -50,7 +51,11 @@ foreach name, groups : unit_programs
     endforeach
 endforeach
 
-# These take half the time of all unit tests under the address sanitizer. There, only scripts/check full runs them.
+# scripts/test begins with these groups. Their programs need nothing above the media driver.
+transport_groups = unit_programs['base'] + unit_programs['transport'] + unit_programs['net'] + ['agent']
+# Under the address sanitizer, CI runs the suite `sanitized`, and scripts/check full all unit tests. CI leaves out the groups
+# that handle no packets and write no log, and the tests that take half the time of all.
+heavy_groups = unit_programs['tools'] + ['settings', 'doctor']
 heavy_tests = ['archive recovery', 'cluster_log crash', 'cluster_member flushes', 'cluster_member member records',
     'cluster_member memory restart', 'cluster_member outcome', 'cluster_member pace', 'cluster_member two clusters',
     'exchange replicas', 'restore restore', 'sequencer_leader gateway shares']
@@ -60,8 +65,9 @@ foreach group, what : unit_groups
         dependencies: [unit_dep, what['deps']])
     foreach file : what['files']
         name = group.split(' ')[0] + ' ' + fs.stem(file).replace('_test', '').replace('_', ' ')
+        suites = ['unit', name in heavy_tests or group in heavy_groups ? 'heavy' : 'sanitized'] + what.get('suites', [])
         test(name, program, args: '--source-file=*' / fs.name(fs.parent(file)) / fs.name(file),
-            suite: ['unit'] + what.get('suites', []) + (name in heavy_tests ? ['heavy'] : []), protocol: 'exitcode', timeout: 120)
+            suite: suites + (group in transport_groups ? ['transport'] : []), protocol: 'exitcode', timeout: 120)
     endforeach
 endforeach
 # What the compiler does not say of sources that are compiled as one.

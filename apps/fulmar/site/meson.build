@@ -19,13 +19,3 @@ endforeach
 site_core_dep = declare_dependency(link_with: [site_libs, embedded_lib], dependencies: site_core_deps)
 
 subdir('machine')
-
-# `fulmar init`, `fulmar site` and `fulmar secure`.
-site_deps = [site_machine_dep, site_core_dep, sequencer_runtime_dep, health_dep, cli11_dep]
-site_lib = static_library('fulmar_site',
-    'executable.cc', 'init.cc', 'outcome.cc', 'secure_status.cc', 'secure_verbs.cc', 'verbs.cc',
-    'machine/deploy_output.cc', 'machine/fleets.cc', 'machine/verbs.cc',
-    include_directories: [lib_inc, root_inc],
-    dependencies: site_deps,
-    override_options: lightly_optimized)
-site_dep = declare_dependency(link_with: site_lib, dependencies: site_deps)

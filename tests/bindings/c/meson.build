@@ -6,5 +6,6 @@ system_env.set('C_LIBRARY', fulmar_c_lib.full_path())
 test('bindings c', system_python, args: [files('c.py'), 'C'], env: system_env,
     depends: [c_tests, fulmard_exe, fulmar_exe, fulmar_node_exe], timeout: 600, kwargs: patient)
 if get_option('b_sanitize').contains('address')
-    test('bindings c sanitized', system_python, args: [files('c.py'), 'Sanitized'], env: system_env, depends: c_tests, suite: 'unit', timeout: 120)
+    test('bindings c sanitized', system_python, args: [files('c.py'), 'Sanitized'], env: system_env, depends: c_tests,
+        suite: ['unit', 'sanitized'], timeout: 120)
 endif

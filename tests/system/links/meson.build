@@ -4,7 +4,8 @@ foreach name : ['bad_datagrams', 'by_the_page', 'core_files', 'files', 'lifetime
         args: files(name + '.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, clock_shift],
         timeout: 300, kwargs: side_by_side)
 endforeach
-test('secure vectors', executable('link_vectors_test', 'vectors_test.cc', dependencies: [unit_dep, secure_dir_dep]), suite: 'unit')
+test('secure vectors', executable('link_vectors_test', 'vectors_test.cc', dependencies: [unit_dep, secure_dir_dep]),
+    suite: ['unit', 'sanitized'])
 if has_ipsec_mb
     wrong_cipher = shared_module('wrong_cipher', 'wrong_cipher.cc', name_prefix: '', gnu_symbol_visibility: 'default')
     ciphers_env = system_env

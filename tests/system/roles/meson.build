@@ -1,5 +1,6 @@
 # What members permit each role, and their sealed links to clients.
-roles_peer = executable('roles_peer', 'peer.cc', dependencies: example_deps, build_by_default: false)
+roles_peer = executable('roles_peer', 'peer.cc', dependencies: example_deps, build_by_default: false,
+    override_options: lightly_optimized)
 system_env.set('ROLES_PEER', roles_peer.full_path())
 foreach name : ['failover', 'rights', 'rounds', 'starting', 'tenants', 'through_nat']
     test('system roles ' + name.replace('_', ' '), system_python,
@@ -8,7 +9,7 @@ foreach name : ['failover', 'rights', 'rounds', 'starting', 'tenants', 'through_
         timeout: 300, kwargs: side_by_side)
 endforeach
 # Each builds its release once, in the user's cache. The first release has no sequencer.
-foreach commit : ['579fdcf', 'f94f2fc1', '725b6284']
+foreach commit : ['579fdcf', 'f94f2fc1', '725b6284', '4d1ab0a0']
     test('system roles failover with ' + commit, system_python,
         args: [files('failover.py'), commit], env: system_env,
         depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, fulmar_archive_exe, sequencer_peer, roles_peer],
