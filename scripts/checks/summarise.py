@@ -4,6 +4,8 @@
 A suite whose log is missing counts as one failure; with root, so does a skipped test of the dpdk suite.
 A doctest case that was skipped beside others counts as one more skipped test (tests/unit/skip.h).
 The end of each failed test's output is repeated, because a CI service may keep only the end of the log.
+
+usage: summarise.py RESULTS [COSTS]      with the file of timed.sh, it first prints the costliest tests
 """
 import json
 import os
@@ -11,6 +13,7 @@ import pathlib
 import re
 import sys
 
+COSTLIEST = 20
 EXCERPT_CHARACTERS = 1500
 SKIPPED_CASE = re.compile(r'^skipped case: (.*)', re.M)
 
@@ -20,7 +23,19 @@ def excerpt(output: str) -> str:
     return ''.join(f'    {line}\n' for line in output.strip()[-EXCERPT_CHARACTERS:].splitlines())
 
 
+def print_costliest(results: pathlib.Path, costs: pathlib.Path) -> None:
+    lines = re.findall(r'^(\d+) (\d+) (.*)', costs.read_text(), re.M)
+    seconds = {command: int(user) + int(system) for user, system, command in lines}
+    tests = [(seconds.get(' '.join(test['command'][2:]), 0), test['duration'], f"{path.stem}: {test['name'].split(' / ')[-1]}")
+             for path in results.glob('*.json') for test in map(json.loads, path.read_text().splitlines())]
+    print(f'{"costliest tests":<50} {"wall, s":>8} {"processor, s":>12}')
+    for processor, wall, name in sorted(tests, reverse=True)[:COSTLIEST]:
+        print(f'{name:<50} {wall:8.0f} {processor:12.0f}')
+
+
 def main() -> int:
+    if len(sys.argv) > 2:
+        print_costliest(*map(pathlib.Path, sys.argv[1:]))
     passed = failed = skipped = 0
     for path in sorted(pathlib.Path(sys.argv[1]).iterdir()):
         if path.suffix == '.missing':

@@ -2,7 +2,7 @@
 """Says which tests belong to a tier, and in which lane scripts/test runs each. tests/README.md explains both.
 
 usage: tiers.py BUILD_DIRECTORY                   checks that each test is in a tier, and that few run alone
-       tiers.py BUILD_DIRECTORY TIER targets      prints what ninja must build for the tier
+       tiers.py BUILD_DIRECTORY TIER targets      prints what ninja must build for the tier, or for a LANE that follows
        tiers.py BUILD_DIRECTORY TIER LANE         prints the names of the tier's tests in this lane
 """
 from __future__ import annotations
@@ -25,6 +25,7 @@ QUICK_TESTS = {
 OTHER_SUITES = {'dpdk', 'fuzz-corpus', 'lint', 'model', 'perf', 'proof', 'release', 'scenario', 'sim', 'system'}
 WAITING_SUITES = {'release', 'system'}
 CLOCKLESS_SUITES = {'model', 'proof', 'scenario', 'sim'}
+LANES = ('sources', 'transport', 'alone', 'waiting', 'clockless', 'computing')
 ALONE_MAX = 35
 
 
@@ -37,7 +38,10 @@ def tier_of(test: Test) -> str | None:
     return 'all' if suites & OTHER_SUITES else None
 
 
-def lane_of(test: Test) -> str:
+def lane_of(test: Test, tier: str = 'all') -> str:
+    first = 'transport' if tier == 'quick' else 'sources'
+    if first in suites_of(test):
+        return first
     if not test['is_parallel']:
         return 'alone'
     if suites_of(test) & WAITING_SUITES:
@@ -67,10 +71,11 @@ def main() -> int:
     match sys.argv[1:]:
         case [build] if not build.startswith('-'):
             return check(introspect(build, '--tests'))
-        case [build, tier, 'targets'] if tier in TIERS:
-            lines = targets_of(build, tests_of(tier, introspect(build, '--tests')))
-        case [build, tier, 'alone' | 'waiting' | 'clockless' | 'computing' as lane] if tier in TIERS:
-            lines = [test['name'] for test in tests_of(tier, introspect(build, '--tests')) if lane_of(test) == lane]
+        case [build, tier, 'targets', *lanes] if tier in TIERS:
+            tests = tests_of(tier, introspect(build, '--tests'))
+            lines = targets_of(build, [test for test in tests if lane_of(test, tier) in (lanes or LANES)])
+        case [build, tier, lane] if tier in TIERS and lane in LANES:
+            lines = [test['name'] for test in tests_of(tier, introspect(build, '--tests')) if lane_of(test, tier) == lane]
         case _:
             sys.exit(__doc__)
     print('\n'.join(lines))

@@ -22,11 +22,11 @@ WRONG = {
 }
 # What the README and the manual's written pages avoid (lib/decisions/0107).
 MANUAL = {
-    r'(?=[0-9a-f]*[a-f])(?=[0-9a-f]*\d)[0-9a-f]{7,40}': 'what the user sees, and no commit,',
     r'the\s+tests\s+(?:run|check|try)|run\s+by\s+the\s+tests': 'an HTML comment',
     r'alarms?': '"trouble" or "alert"',
 }
 ONLY_IN_UPGRADING = {
+    r'(?=[0-9a-f]*[a-f])(?=[0-9a-f]*\d)[0-9a-f]{7,40}': 'what the user sees, and no commit,',
     r'levels?|(?:older|earlier)\s+(?:releases?|members?|programs?|tools?|Fulmar)': 'a step in reference/older-releases.md',
 }
 PRODUCT = ('lib', 'drivers', 'pmd_glue', 'apps', 'perf', 'scripts')
@@ -95,8 +95,8 @@ def self_test() -> bool:
         'scripts/c.yml': '# mend\nsummary: Nothing vouches for it.\n',
         'tests/d.cc': 'check("mend");\n',
         'tests/e.md': 'Mended at level 2 by 579fdcf.\n',
-        'apps/manual/f.md': 'It defaced 1000000 bytes.\nSince 579fdcf,\nthe tests run it\nat level 2.\n',
-        'apps/manual/upgrading.md': 'At level 2,\nan alarm comes.\n',
+        'apps/manual/f.md': 'It defaced 1000000 bytes.\nThe tests run it\nsince 579fdcf\nat level 2.\n',
+        'apps/manual/upgrading.md': 'At level 2 of 579fdcf,\nan alarm comes.\n',
     }
     with tempfile.TemporaryDirectory() as directory:
         root = pathlib.Path(directory)
