@@ -119,7 +119,7 @@ class Checkout(PageTest):
 
     def test_contributing(self):
         self.link_checkout()
-        self.run_page('.github/CONTRIBUTING.md', {'stale-read': 2, 'layers: ok': 1, 'sync: ok': 1})
+        self.run_page('.github/CONTRIBUTING.md', {'stale-read': 2, 'last_seed': 1})
 
 
 class Programs(PageTest):
