@@ -39,6 +39,26 @@ TEST_CASE_FIXTURE(ImpatientScene, "inbox: a slow gateway is held back, loses no 
     CHECK(traffic.fetches == 0);
 }
 
+TEST_CASE("inbox: a gateway does not take it for lack of the feed when all members have ended") {
+    agent::DriverOptions driver = sim::base_plan(1).driver;
+    driver.client_liveness_timeout = seconds(10);
+    SequencerStage stage({}, ImpatientScene::kTimeout, {microseconds(200), milliseconds(2)}, driver);
+    const auto client = stage.connect(SequencerStage::kClients);
+    Gateway::Core gateway(*client, {.sequencer = stage.options_at(SequencerStage::kClients), .name = "desk"},
+        {.may_take_inbox = true});
+    const auto has_begun = [&] {
+        (void)client->poll();
+        return gateway.begin(client->now());
+    };
+    REQUIRE(stage.run_until([&] { return has_begun() || gateway.knows_start(); }, seconds(5)));
+    for (int id = 0; id < SequencerStage::kMembers; ++id) {
+        stage.host(id).kill(std::nullopt);
+    }
+    CHECK_FALSE(stage.run_until(has_begun, seconds(8)));
+    CHECK_FALSE(gateway.writer().is_open());
+    CHECK(gateway.why_inbox().empty());
+}
+
 TEST_CASE_FIXTURE(ImpatientScene, "inbox: a gateway that never reads delays nobody, and is declared gone") {
     Desk& hung = open({.name = "hung", .reads = Reads::kInboxAndPublished});
     Desk& busy = open({.name = "busy"});
