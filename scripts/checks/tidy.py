@@ -94,6 +94,8 @@ def tidy(build: pathlib.Path, reads_all: bool) -> int:
     if not (build / 'compile_commands.json').exists():
         raise Unavailable(f'{build} is not configured; run scripts/build')
     changed = whole_product() if reads_all else changes('.c', '.cc', '.h', base=BASE)
+    # A release's samples stay as they are.
+    changed = {file: lines for file, lines in changed.items() if not file.startswith('tests/golden/')}
     marks = marks_of(changed)
     unread = {file: lines for file, lines in changed.items() if not marks[file].exists()}
     chosen = compilations(build, unread) if unread else {}

@@ -60,7 +60,7 @@ class LoadedPath {
         const auto since = [&](Count count) {
             return static_cast<double>(world_->counts()[count] - before[count]);
         };
-        const auto room = static_cast<double>(bytes_per_s_ * length.ns / seconds(1).ns);
+        const auto room = static_cast<double>(bytes_per_s_ * length.ns) / 1e9;
         return {since(Count::delivered) * (kFrame + Bottleneck::kHeaders) / room,
             since(Count::retransmit) / std::max(since(Count::delivered), 1.0)};
     }

@@ -166,7 +166,7 @@ nlohmann::ordered_json warn_of_unchecked(ControlOptions& options) {
     if (!checked || checked->unchecked.empty()) {
         return nullptr;
     }
-    const std::string warning = "a loss of state would go unnoticed: " + checked->unchecked;
+    std::string warning = "a loss of state would go unnoticed: " + checked->unchecked;
     if (!options.common.json) {
         fmt::print("{}\n", warning);
         (void)std::fflush(stdout);
