@@ -39,12 +39,13 @@ TEST_CASE_FIXTURE(ImpatientScene, "inbox: a slow gateway is held back, loses no 
     CHECK(traffic.fetches == 0);
 }
 
-TEST_CASE("inbox: a gateway does not take it for lack of the feed when all members have ended") {
+TEST_CASE("inbox: a gateway keeps the feed if all members restart while it waits for that") {
     agent::DriverOptions driver = sim::base_plan(1).driver;
     driver.client_liveness_timeout = seconds(10);
-    SequencerStage stage({}, ImpatientScene::kTimeout, {microseconds(200), milliseconds(2)}, driver);
+    SequencerStage stage({}, seconds(10), {microseconds(200), milliseconds(2)}, driver);
     const auto client = stage.connect(SequencerStage::kClients);
-    Gateway::Core gateway(*client, {.sequencer = stage.options_at(SequencerStage::kClients), .name = "desk"},
+    Gateway::Core gateway(*client,
+        {.sequencer = stage.options_at(SequencerStage::kClients), .name = "desk", .waits_for_cluster = true},
         {.may_take_inbox = true});
     const auto has_begun = [&] {
         (void)client->poll();
@@ -54,8 +55,12 @@ TEST_CASE("inbox: a gateway does not take it for lack of the feed when all membe
     for (int id = 0; id < SequencerStage::kMembers; ++id) {
         stage.host(id).kill(std::nullopt);
     }
-    CHECK_FALSE(stage.run_until(has_begun, seconds(8)));
+    REQUIRE_FALSE(stage.run_until(has_begun, seconds(15)));
     CHECK_FALSE(gateway.writer().is_open());
+    for (int id = 0; id < SequencerStage::kMembers; ++id) {
+        stage.host(id).start();
+    }
+    CHECK(stage.run_until(has_begun, seconds(20)));
     CHECK(gateway.why_inbox().empty());
 }
 

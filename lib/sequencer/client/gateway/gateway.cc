@@ -65,6 +65,7 @@ bool Gateway::Core::begin(Instant now) {
         }
         feed_.emplace(client_, visitor_, options_, writer_, *start_, owner_.on_long_answer);
     }
+    take_inbox_if_overdue(now);
     const bool has_feed = feed_->await(now);
     if (feed_->error()) {
         writer_.end(*feed_->error());
@@ -75,15 +76,21 @@ bool Gateway::Core::begin(Instant now) {
         read_at_ = now;
     } else if (now >= show_at_) {
         tell_leader(now);
-        take_inbox_if_overdue(now);
     }
     return has_feed;
 }
 
 void Gateway::Core::take_inbox_if_overdue(Instant now) {
+    const auto begin_reading = [this](Reads reads) {
+        options_.reads = reads;
+        feed_.emplace(client_, visitor_, options_, writer_, *start_, owner_.on_long_answer);
+    };
     if (!writer_.is_open() ||
         std::exchange(awaits_feed_in_term_, writer_.leader_term()) != writer_.leader_term()) {
         awaits_feed_since_ = now;
+        if (!std::exchange(why_inbox_, {}).empty()) {
+            begin_reading(Reads::kFeed);  // The inbox has not come either, so the leader was at fault.
+        }
         return;
     }
     if (!can_take_inbox() ||
@@ -98,8 +105,7 @@ void Gateway::Core::take_inbox_if_overdue(Instant now) {
                 ? lack
                 : "the log's feed does not arrive: check `fulmar status` and the members' feed ports") +
         "; set `reads` if the inbox is enough";
-    options_.reads = Reads::kInboxAndPublished;
-    feed_.emplace(client_, visitor_, options_, writer_, *start_, owner_.on_long_answer);
+    begin_reading(Reads::kInboxAndPublished);
 }
 
 std::string Gateway::Core::step() const {
