@@ -44,7 +44,7 @@ foreach name : ['names', 'programs', 'settings', 'stored', 'stored_sequencer', '
 endforeach
 # It builds that release once, in the user's cache.
 test('release site upgrade', isolated, args: files('site_upgrade.py'), env: release_env,
-    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, clock_shift], suite: 'long', timeout: 3600)
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe], suite: 'long', timeout: 3600)
 
 # One application in four languages. The C program is compiled with today's header too, and `lint java` compiles the Java sources.
 release_tallies = [

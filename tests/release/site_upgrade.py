@@ -9,7 +9,7 @@ import sys
 from harness import FULMAR, main, release
 from harness.machines import NODE, Machines
 from harness.site_rig import HOSTS, SMALL_MEMBER, prepend, write_idle_application
-from stored_site import SiteTest
+from stored_site import SAMPLE, SiteTest
 
 DIRECTORY = sys.argv.pop() if len(sys.argv) > 1 else None
 
@@ -23,7 +23,7 @@ def install_member(machine, program):
 class SiteUpgrade(SiteTest):
     def test_the_members_restart_with_this_build(self):
         older = pathlib.Path(DIRECTORY, 'fulmar-node') if DIRECTORY else release.programs('725b6284', None)['fulmar-node']
-        self.unpack()
+        shutil.unpack_archive(SAMPLE, self.top)  # A plain site needs no shifted clock, which its services would not share.
         site = self.top / 'plain'
         machines = Machines(self, *HOSTS, are_real=True)
         for host in site.glob('host*'):
