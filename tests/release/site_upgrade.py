@@ -2,6 +2,7 @@
 
 usage: site_upgrade.py [DIRECTORY]      with that release's fulmar-node; by default, it is built"""
 import filecmp
+import json
 import pathlib
 import shutil
 import sys
@@ -41,6 +42,12 @@ class SiteUpgrade(SiteTest):
         assert_all_run(older)
         for machine in machines:
             install_member(machine, NODE)
+        # Without the leader's machine, the deploy has to log in at the leader from a follower's.
+        leader = json.loads(machines.succeed(FULMAR, 'cluster', 'status', '--cluster', site, '--json'))['leader']
+        before = machines.processes()
+        with machines.away(HOSTS[leader]):
+            partial = machines.attempt(FULMAR, 'site', 'deploy', site, '--restart')
+        self.assertNotEqual(machines.processes(), before, partial.output())
         machines.succeed(FULMAR, 'site', 'deploy', site, '--restart')
         assert_all_run(NODE)
 
