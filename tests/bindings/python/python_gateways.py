@@ -104,7 +104,8 @@ class Gateways(MemberTest):
         with fulmar.Gateway(self.members, 'herald', application='*') as herald:
             herald.send(b'mute news').result()
         self.teller.call(b'publish 1')
-        for options, wanted in (({'receives': True}, [b'mute news', b'0']), ({}, [b'0']), ({'reads': 'inbox'}, []),
+        for options, wanted in (({'receives': True}, [b'mute news', b'0']), ({}, [b'mute news', b'0']),
+                                ({'reads': 'inbox'}, []), ({'reads': 'inbox-and-published'}, [b'0']),
                                 ({'reads': 'feed'}, [b'mute news', b'0'])):
             with self.subTest(**options), self.open(bookmark=first.bookmark, **options) as gateway:
                 end = gateway.send(b'mute end').result().index
