@@ -297,12 +297,14 @@ TEST_CASE("application host: a log that was changed on its way harms nobody else
             at.log.batch(kEngine, 1, {{"a", kGate, 3}, {"b", kGate, 3}}), at.log.refused(kEngine, 3),
             at.log.open("gate", SourceKind::kGateway, 9), at.log.gone(kGate, 2), at.log.tick(),
             at.log.state_hash(kEngine, 4, 5)};
+        std::int64_t position = 1 << 20;
         for (Bytes& event : events) {
+            position += 64;
             for (std::uint64_t flips = random.below(3); flips > 0; --flips) {
                 event[random.below(event.size())] ^= static_cast<std::byte>(1U << random.below(8));
             }
             event.resize(event.size() - (random.chance(0.05) ? random.below(event.size()) : 0));
-            if (!at.host.apply(event, 64)) {
+            if (!at.host.apply(event, position)) {
                 ++refused;
                 break;
             }
