@@ -22,6 +22,11 @@ class ScriptedVisits {
     }
 
     [[nodiscard]] Visitor& visitor() { return visitor_; }
+    /// These two make a further visitor, which the members answer too.
+    [[nodiscard]] fulmar::Client& client() { return *stage_.client; }
+    [[nodiscard]] static Visitor::Options options() {
+        return {.members = kEndpoints, .channel = kVisitorChannel};
+    }
 
     /// Lets time pass until `poll` returns true.
     void run_until(const std::function<bool(Instant now)>& poll) {
@@ -55,7 +60,7 @@ class ScriptedVisits {
     Stage stage_;
     std::array<std::unique_ptr<Subscription>, kMembers> requests_;
     std::unique_ptr<ExclusivePublication> answers_;
-    Visitor visitor_{*stage_.client, {.members = kEndpoints, .channel = kVisitorChannel}};
+    Visitor visitor_{client(), options()};
 };
 
 }  // namespace fulmar::cluster_client::test

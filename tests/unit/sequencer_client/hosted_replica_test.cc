@@ -1,6 +1,9 @@
 #include "sequencer/client/replica/hosted_replica.h"
 
 #include "follower_scene.h"
+#include "sequencer/order/encoded.h"
+#include "sequencer/order/place_schema.h"
+#include "tests/unit/cluster_client/scripted_visits.h"
 
 namespace fulmar::sequencer::test {
 
@@ -12,6 +15,38 @@ TEST_CASE("hosted replica: a writer loads nothing before the leader has answered
     CHECK(hosted.load(scene.stage.now(), scene.taker, wait) == 0);
     CHECK(hosted.state() == HostedReplica::State::kRegistering);
     CHECK(hosted.describe_wait().starts_with("no answer has arrived"));
+}
+
+TEST_CASE("hosted replica: it does not begin at a first index that a restore has moved during its start") {
+    using cluster_client::test::ScriptedVisits;
+    for (const bool is_moved : {false, true}) {
+        CAPTURE(is_moved);
+        Place first{6400, 50, 0};
+        ScriptedVisits members([&](const Heard& request) {
+            if (!request.is<Locate>()) {
+                return encode_heartbeat_answer({.application = 1, .first = first});
+            }
+            first = is_moved ? Place{3200, 25, 0} : first;
+            return encoded<Found>(
+                0, [](auto& to) { to.template set<"position">(6400).template set<"index">(50U); });
+        });
+        FollowerServices shared{members.client(), {}, nullptr};
+        shared.visitor.emplace(shared.client, ScriptedVisits::options());
+        shared.bulk_visitor.emplace(shared.client, ScriptedVisits::options());
+        ProcessCounters counters{shared.client, "engine"};
+        SnapshotTaker taker{shared, counters};
+        FollowerScene::Echo application;
+        HostedReplica hosted(shared, "engine", 1, application);
+        hosted.prepare(taker);
+        ClusterWait wait;
+        members.run_until([&](Instant now) {
+            hosted.poll_heartbeat(now, {});
+            (void)hosted.load(now, taker, wait);
+            return shared.error || hosted.state() == HostedReplica::State::kLoaded;
+        });
+        CHECK((hosted.state() == HostedReplica::State::kLoaded) == !is_moved);
+        CHECK(shared.end_reason == (is_moved ? EndReason::kMustRestart : EndReason::kNone));
+    }
 }
 
 TEST_CASE("hosted replica: a reader that is promoted writes, unless it has diverged") {

@@ -73,7 +73,7 @@ int HostedReplica::load(Instant now, SnapshotTaker& taker, ClusterWait& wait) {
     } else if (start_->is_waiting()) {
         wait.reset();
         await_switch();
-    } else if (start_->is_done()) {
+    } else if (start_->is_done() && confirm_first_index()) {
         finish_load(taker);
     } else {
         transit({State::kLoading, State::kAwaiting}, State::kLoading);
@@ -86,6 +86,17 @@ void HostedReplica::begin_load() {
     offered_until_ = registration_.kept_until();
     start_.emplace(ReplicaStart::Parts{shared_.options, shared_.host, replica_, registration_,
         shared_.store.get(), *shared_.visitor, *shared_.bulk_visitor});
+}
+
+bool HostedReplica::confirm_first_index() {
+    if (registration_.first.position <= 0 || start_->begun().snapshot.index != 0) {
+        return true;
+    }
+    if (!is_first_confirmed_.has_value()) {
+        is_first_confirmed_ = false;
+        restart_heartbeats();
+    }
+    return *is_first_confirmed_;
 }
 
 void HostedReplica::await_switch() {
@@ -298,6 +309,9 @@ void HostedReplica::poll_heartbeat(Instant now, const Progress& progress) {
     }
     if (auto answer = heartbeats_->poll(now)) {
         *answer ? on_answer(**std::move(answer)) : on_refusal(answer->error());
+        if (is_first_confirmed_.has_value()) {
+            is_first_confirmed_ = !shared_.error;
+        }
     }
 }
 

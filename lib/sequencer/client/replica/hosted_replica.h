@@ -135,6 +135,9 @@ class HostedReplica {
     void transit(std::initializer_list<State> from, State to);
     void queue() { transit({State::kRegistering}, State::kQueued); }
     void begin_load();
+    /// A restore may move an application's first index while an empty replica locates it. So the replica asks
+    /// the leader once more before it handles anything. Returns whether it may begin.
+    [[nodiscard]] bool confirm_first_index();
     void await_switch();
     void fail_load(const Ending& why);
     void finish_load(SnapshotTaker& taker);
@@ -191,6 +194,7 @@ class HostedReplica {
     std::optional<ReplicaStart> start_;  ///< set from Loading until Loaded
     std::string awaited_;                ///< what the replica last reported that it waits for
     std::int64_t offered_until_ = -1;
+    std::optional<bool> is_first_confirmed_;  ///< empty until confirm_first_index() has asked
     ReplicaStart::Begun begun_;
 };
 
