@@ -329,9 +329,7 @@ void ClientSessions::check(Instant now) {
 }
 
 int ClientSessions::poll(Instant now) {
-#ifdef FULMAR_PLANT  // Only a whole member keeps the two terms equal, and unit tests have none.
     FULMAR_SIM_ASSERT(term_ == log_.term(), "clients are told the term in which the leader appends");
-#endif
     if (now >= next_check_) {
         check(now);
     }

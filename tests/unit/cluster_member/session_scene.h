@@ -63,6 +63,11 @@ class SessionScene {
     void lead(raft::Term term) {
         appender_.open(*log_out_, term);
         leadership_ = {term, 0, true};
+        SessionTable open(SessionTable::Limits{});
+        for (SessionId id = 1; id < next_session_; ++id) {
+            REQUIRE((sessions_.find(id) == nullptr || open.open({.id = id}, 0)));
+        }
+        sessions_.lead(term, open, now());
     }
     void follow() { leadership_.is_ours = false; }
 
