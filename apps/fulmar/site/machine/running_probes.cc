@@ -1,4 +1,4 @@
-// What a running service says through its driver's counters, and the commands that a deploy gives it.
+// Reads a running service's state from its driver's counters, and sends it a deploy's commands.
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
