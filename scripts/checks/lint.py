@@ -15,6 +15,7 @@ exit status: 0 nothing found, 1 findings, 77 a tool or the commit is missing
 """
 from __future__ import annotations
 
+import itertools
 import os
 import pathlib
 import re
@@ -110,9 +111,11 @@ def types() -> int:
     need('mypy')
     old = set(git('ls-tree', '-r', '--name-only', base_commit()).splitlines())
     new = [file for file in scripts_of('python3', '.py') if file not in old and not file.startswith(('tests/', PYTHON_PACKAGE))]
-    # One by one: two programs may have the same name.
+    # Folder by folder, since two programs may have the same name.
+    folders = itertools.groupby(sorted(new, key=os.path.dirname), key=os.path.dirname)
     return max((run('mypy', '--disallow-untyped-defs', '--ignore-missing-imports', '--follow-imports=silent',
-                    '--cache-dir=/dev/null', '--no-error-summary', file) for file in sorted(new)), default=0)
+                    '--scripts-are-modules', '--cache-dir=/dev/null', '--no-error-summary', *each)
+                for _, each in folders), default=0)
 
 
 def package() -> int:

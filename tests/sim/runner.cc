@@ -53,8 +53,7 @@ void keep_memory() {
         message.seed = seed;
         message.starts = true;
         send(message);
-        const bool is_repeated =
-            options.repeats && (options.count < kAllRepeated || seed % kOneRepeated == 0);
+        const bool is_repeated = options.repeats && (seed - options.first_seed) % kOneRepeated == 0;
         const SeedResult result = run_seed(*options.profile, seed, false, is_repeated);
         message.starts = false;
         message.hash = result.hash;

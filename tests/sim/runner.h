@@ -18,10 +18,9 @@ struct SeedResult {
     std::string failure;  ///< empty: passed
 };
 
-/// Of fewer seeds than this each is run twice.
-inline constexpr std::uint64_t kAllRepeated = 100;
-/// Of more, one in so many.
-inline constexpr std::uint64_t kOneRepeated = 4;
+/// One in so many seeds is run twice, beginning with the first. The number is odd, since most aims
+/// (aim.h) repeat after a power of two.
+inline constexpr std::uint64_t kOneRepeated = 5;
 
 /// One seed of a profile. If it is repeated, both runs must be the same.
 [[nodiscard]] SeedResult run_seed(
@@ -33,7 +32,7 @@ struct RunnerOptions {
     std::uint64_t count = 1;
     int workers = 1;
     bool stop_at_failure = false;
-    bool repeats = true;  ///< whether seeds run twice, as the two constants above say
+    bool repeats = true;  ///< whether seeds run twice, as kOneRepeated says
 };
 
 struct Summary {

@@ -102,12 +102,12 @@ test('system sequencer canary', system_python,
 test('system members move', system_python,
     args: [files('../lab/members.py'), '--json', '--short'], env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer, cluster_load_exe],
-    timeout: 300, kwargs: side_by_side)
+    timeout: 300, kwargs: costly)
 system_env.set('EXCHANGE_PROGRAMS', meson.project_build_root() / 'apps/examples/exchange')
 test('system sequencer upgrade', system_python,
     args: [files('../lab/upgrade.py'), '--json', '--short', '--rate', '100'], env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer, exchange_exes],
-    timeout: 300, kwargs: side_by_side)
+    timeout: 300, kwargs: costly)
 test('system sequencer powercut', system_python,
     args: [files('../lab/sequencer_powercut.py'), '--json', '--rounds', '3', '--eager'], env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer],

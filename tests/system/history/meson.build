@@ -25,7 +25,7 @@ foreach name : ['export', 'restore']
 endforeach
 test('system history restore points', system_python, args: [files('../../lab/restore_points.py'), '--json', '--rounds', '3'],
     env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, restore_peer],
-    timeout: 300, kwargs: side_by_side)
+    timeout: 300, kwargs: costly)
 test('system history backup', system_python, args: files('backup.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, state_peer], timeout: 300, priority: 1, kwargs: side_by_side)
 disk_faults = shared_module('disk_faults', 'disk_faults.cc', name_prefix: '', build_by_default: false)
