@@ -19,14 +19,18 @@ TEST_CASE("hosted replica: a writer loads nothing before the leader has answered
 
 TEST_CASE("hosted replica: it does not begin at a first index that a restore has moved during its start") {
     using cluster_client::test::ScriptedVisits;
-    for (const bool is_moved : {false, true}) {
-        CAPTURE(is_moved);
-        Place first{6400, 50, 0};
+    const auto before = encode_heartbeat_answer({.application = 1, .first = {6400, 50, 0}});
+    const auto moved = encode_heartbeat_answer({.application = 1, .first = {3200, 25, 0}});
+    const auto unregistered = encode_heartbeat_answer({.standing = Standing::kFirstLevel});
+    const std::vector<std::byte> malformed(8);
+    for (const auto& after : {before, moved, unregistered, malformed}) {
+        const bool is_moved = after != before;
+        bool has_located = false;
         ScriptedVisits members([&](const Heard& request) {
             if (!request.is<Locate>()) {
-                return encode_heartbeat_answer({.application = 1, .first = first});
+                return has_located ? after : before;
             }
-            first = is_moved ? Place{3200, 25, 0} : first;
+            has_located = true;
             return encoded<Found>(
                 0, [](auto& to) { to.template set<"position">(6400).template set<"index">(50U); });
         });

@@ -141,7 +141,9 @@ void HostedReplica::finish_load(SnapshotTaker& taker) {
 }
 
 std::string HostedReplica::describe_wait() const {
-    const std::string why = start_ ? start_->why_waiting() : heartbeats_ ? heartbeats_->why_waiting() : "";
+    const std::string why = start_ && !start_->is_done() ? start_->why_waiting()
+                            : heartbeats_                ? heartbeats_->why_waiting()
+                                                         : "";
     if (start_ && heartbeats_ && !why.empty()) {
         return "the leader has answered, but '" + replica_.group() + "' has no state yet: " + why;
     }
@@ -308,8 +310,14 @@ void HostedReplica::poll_heartbeat(Instant now, const Progress& progress) {
         heartbeats_->send(now, request(progress), heartbeat_interval());
     }
     if (auto answer = heartbeats_->poll(now)) {
+        const bool is_confirming = !is_first_confirmed_.value_or(true);
+        if (is_confirming && (!*answer || (*answer)->standing == Standing::kFirstLevel)) {
+            return shared_.end(
+                {EndReason::kMustRestart, "the leader no longer confirms where '" + replica_.group() +
+                                              "' begins; start this replica again"});
+        }
         *answer ? on_answer(**std::move(answer)) : on_refusal(answer->error());
-        if (is_first_confirmed_.has_value()) {
+        if (is_confirming) {
             is_first_confirmed_ = !shared_.error;
         }
     }
