@@ -36,7 +36,7 @@ class Bookmarks(MemberTest):
     def test_without_a_route_it_takes_its_inbox(self):
         with self.without_feed(), self.assertLogs('fulmar') as logs, self.open(bookmark=self.bookmark) as screen:
             self.assertGreater(screen.send(b'own', timeout=30).result().index, 0)
-        self.assertRegex(str(logs.output), 'reads its inbox, and misses.*does not arrive')
+        self.assertRegex(str(logs.output), 'reads its inbox, and misses.* from index [1-9].*does not arrive')
 
     def test_a_feed_that_is_lost_later_costs_no_send(self):
         with self.assertLogs('fulmar') as logs, self.open(bookmark=self.bookmark) as screen:

@@ -100,7 +100,8 @@ void Gateway::Core::take_inbox_if_overdue(Instant now) {
     const std::string lack = client::own_lack_of_space(client_.counters());
     why_inbox_ =
         "'" + options_.name +
-        "' reads its inbox, and misses what other gateways send to everybody, because " +
+        "' reads its inbox, and misses what other gateways send to everybody from index " +
+        std::to_string(start_->from() != 0 ? start_->from() : writer_.opening()->index) + " on, because " +
         (!lack.empty()
                 ? lack
                 : "the log's feed does not arrive: check `fulmar status` and the members' feed ports") +
