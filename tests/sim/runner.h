@@ -18,9 +18,9 @@ struct SeedResult {
     std::string failure;  ///< empty: passed
 };
 
-/// One in so many seeds is run twice, beginning with the first. The number is odd, since most aims
-/// (aim.h) repeat after a power of two.
-inline constexpr std::uint64_t kOneRepeated = 5;
+/// One in so many seeds is run twice, beginning with the first. No world chooses its features by this
+/// remainder, so the repeated seeds of a long run have all of them.
+inline constexpr std::uint64_t kOneRepeated = 17;
 
 /// One seed of a profile. If it is repeated, both runs must be the same.
 [[nodiscard]] SeedResult run_seed(
