@@ -94,7 +94,8 @@ bool HostedReplica::confirm_first_index() {
     }
     if (!is_first_confirmed_.has_value()) {
         is_first_confirmed_ = false;
-        restart_heartbeats();
+        // These members have registered the application, so a silent leader is busy and not too old.
+        heartbeats_.emplace(*shared_.visitor, /*waits_for_older=*/true);
     }
     return *is_first_confirmed_;
 }
