@@ -224,7 +224,7 @@ int search(const Arguments& arguments) {
         print_failure(arguments, last.failures.front());
     } else if (!has_arrived) {
         std::fprintf(stderr,
-            "simulate: none of %llu seeds has all the expected counts: add an aim for them to tests/sim/aim.h\n",
+            "simulate: none of %llu seeds has all the expected counts: raise --count, or make the events likelier\n",
             static_cast<unsigned long long>(seeds));
     }
     std::printf("%s\n", line.dump().c_str());
