@@ -276,6 +276,14 @@ class Gateways(MemberTest):
         gateway.receive()
         self.assertEqual(gateway.call(b'echo again').data, b'again')
 
+    def test_a_call_leaves_a_long_backlog_in_the_cluster(self):
+        gateway = self.open(receives=True)
+        gateway._session._backlog = 8
+        self.teller.call(b'publish 50000')
+        self.assertRaisesRegex(fulmar.Error, 'call receive', gateway.call, b'echo late')
+        self.assertLess(len(gateway._session.received), 50000)
+        self.assertEqual([int(gateway.receive(30).data) for _ in range(50000)], list(range(50000)))
+
     def test_a_slow_reader_holds_little_and_misses_nothing(self):
         gateway = self.open(receives=True)
         self.teller.call(b'publish 50000')

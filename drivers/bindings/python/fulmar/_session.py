@@ -29,6 +29,8 @@ PATIENCE = 10.0
 SHORT_PATIENCE = 0.5
 #: So many backlogs may wait for receive() while messages are open.
 _FLOOD = 64
+#: With the bytes of so many backlogs, open messages end without their answers, which lie behind even more.
+_FLOOD_OF_BYTES = 4
 #: A backlog is also full with so many bytes for each message that it may have.
 _BYTES_PER_MESSAGE = 1024
 
@@ -103,7 +105,10 @@ class Session(Connection):
         while len(self._lengths) > count:
             self._bytes -= self._lengths.popleft()
         self._pause_count = self._limit(self._backlog, count)
-        self._flood_count = self._limit(_FLOOD * self._backlog, count)
+        is_full = self._bytes >= _FLOOD_OF_BYTES * self._backlog * _BYTES_PER_MESSAGE
+        self._flood_count = count if is_full else _FLOOD * self._backlog
+        if is_full and self.futures and not self._undelivered:
+            self._fail_open(f'{self._bytes >> 20} MiB are waiting before the answer in this {self.what}: call receive()')
         self.is_paused = len(self.received) >= self._pause_count and not self.futures and not self._undelivered
         self.is_flooded = len(self.received) >= self._flood_count
         if self.is_paused:
