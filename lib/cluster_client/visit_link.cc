@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "client/shortage_state.h"
 
 namespace fulmar::cluster_client {
 namespace {
@@ -75,7 +76,9 @@ void VisitLink::probe(Instant now) {
         only_probe_for_ = {};
     } else if (was_connected_) {
         stream_.reset();  // The member may have given the old stream up for good, so only a new one counts.
-    } else {
+    } else if (stream_->members().front()->publication != nullptr &&
+               client::peers_lack_of_space(sender_.client.counters()).empty()) {
+        // Otherwise a driver may have space only for the probe, which is the smaller stream.
         only_probe_for_ = only_probe_for_ + std::min(now - polled_at_, kObservedMax);
     }
 }

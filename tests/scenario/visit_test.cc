@@ -230,6 +230,17 @@ TEST_CASE("visits: older members are told from members that are down, and an upg
     CHECK(process.call({}).is_ok());
 }
 
+TEST_CASE("visits: a member does not seem to be older while shared memory is nearly full") {
+    for (std::int64_t room = 0; room <= 1024 * 1024; room += 64 * 1024) {
+        CAPTURE(room);
+        VisitStage stage(1);
+        VisitingProcess process(stage);
+        drivers::HeapMemoryMap& memory = stage.last_node().memory();
+        memory.set_space_max(INT64_MAX - memory.usable_space("") + room);
+        CHECK(process.call({}, "?", milliseconds(1500)).fault != VisitFault::kUnsupported);
+    }
+}
+
 TEST_CASE("visits: a replica that awaits a switch waits for a leader that seems to be older") {
     VisitStage stage(1);
     stage.member(0).has_visits = false;
