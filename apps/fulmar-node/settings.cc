@@ -99,7 +99,8 @@ constexpr std::array kTimeUnitWords{Word<TimeUnit>{cluster::kTimeUnitNames[0], T
     Word<TimeUnit>{cluster::kTimeUnitNames[2], TimeUnit{2}}};
 
 constexpr std::array kLevelWords{Word<Level>{"1", Level::kFirst}, Word<Level>{"2", Level::kHistory},
-    Word<Level>{"3", Level::kFast}, Word<Level>{"4", Level::kRepair}, Word<Level>{"5", Level::kInbox}};
+    Word<Level>{"3", Level::kFast}, Word<Level>{"4", Level::kRepair}, Word<Level>{"5", Level::kInbox},
+    Word<Level>{"6", Level::kLimits}};
 
 constexpr std::array kDivergenceWords{
     Word<OnDivergence>{"continue", OnDivergence::kContinue}, Word<OnDivergence>{"hold", OnDivergence::kHold}};
@@ -357,6 +358,9 @@ void add_sequencer(SettingTable& table, NodeOptions& o) {
         "says when less is kept. auto: 24h, without that alarm");
     table.add({"sequencer.lead-max"}, o.sequencer.lead_max, Count{},
         "Gateways wait while an application that writes is this many messages behind; 0: they never wait");
+    table.add({"sequencer.queue-time"}, o.sequencer.queue_time, Time{Duration{}, seconds(3600)},
+        "How much work may wait for an application; further messages wait in their gateways, which refuse "
+        "requests that would be answered too late; 0: only `lead-max` limits the queue");
     table.add({"sequencer.away-max"}, o.sequencer.away_max, kInterval,
         "How long gateways wait for a writing application that has no replica left; after that their "
         "messages are refused until a replica returns or the application is halted");

@@ -188,7 +188,7 @@ void check_parties(Findings& findings, const watch::DriverView& driver) {
     const metrics::Look look = watch::look_at(driver);
     for (const observe::CounterView& counter : look.counters()) {
         const std::string_view label = counter.label;
-        if (const auto trouble = health::path_trouble(counter.type_id, counter.value)) {
+        if (const auto trouble = health::path_trouble(counter.type_id, counter.value, counter.label)) {
             findings.add("driver", *trouble);
         }
         const auto placement = layout::Placement::decode(counter.value);

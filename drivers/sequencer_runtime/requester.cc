@@ -93,7 +93,8 @@ class Requester::Core {
     }
 
     Status request(std::span<const std::byte> bytes, Duration timeout, Callback callback) {
-        return gateway_.request(bytes, after(timeout), std::move(callback));
+        return gateway_.request(bytes,
+            timeout > Duration{} ? after(timeout) : sequencer::OpenRequests::kAtOnce, std::move(callback));
     }
 
     const Answer& call(std::span<const std::byte> bytes, Duration timeout) {
@@ -132,7 +133,8 @@ class Requester::Core {
         }
         gateway_.redirect([this](const Answer& end) { lost_ += end.is_in_order ? 0 : 1; });
         for (std::size_t before = SIZE_MAX, left = 0;
-             (left = gateway_.unordered_requests()) > 0 && left < before; before = left) {
+             (left = gateway_.unordered_requests()) > 0 && (left < before || gateway_.awaits_turn(now()));
+             before = left) {
             (void)poll(after(kDeliveryTimeout), [&](int) { return gateway_.unordered_requests() < left; });
         }
         if (const std::size_t doubtful = lost_ + gateway_.unordered_requests(); doubtful > 0) {

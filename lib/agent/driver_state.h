@@ -128,6 +128,7 @@ struct SubscriptionState {
     ReceiveChannelEndpoint* endpoint = nullptr;  ///< null for IPC and spies
     std::string spied_channel;                   ///< of a spy: canonical form of what it listens to
     bool reliable = true;
+    bool is_of_service = false;
     bool rejoin = true;
     Tether tether = Tether::kTethered;  ///< of its new links
     bool awaits_response = false;       ///< its session is not known yet

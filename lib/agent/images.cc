@@ -309,6 +309,7 @@ void Images::create(Instant now, const PendingImage& pending, LogFile log_file) 
     options.receiver_id = endpoint.receiver_id;
     options.group_tag = endpoint.group_tag;
     options.reliable = subscription.reliable;
+    options.is_of_service = subscription.is_of_service;
     options.nak_delay = subscription.params.nak_delay.value_or(services_.options.nak_delay);
     options.nak_retry = asked.nak_delay ? std::max(*asked.nak_delay, kNakDelayMin) * kNakRetryRatio
                                         : services_.options.nak_retry;

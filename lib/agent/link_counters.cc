@@ -39,6 +39,7 @@ LinkCounters::LinkCounters(ConductorServices& services, const ConductorContext& 
     links_up_ = allocate(type::kLinksUp, "up");
     handshakes_ = allocate(type::kLinkHandshakes, "handshakes");
     last_refusal_ = allocate(type::kLinkLastRefusal, "last refusal");
+    denials_ = allocate(type::kLinkDenials, "denials");
     expiry_ = allocate(type::kLinkCertificateExpiry, "certificate expires");
     peer_expiry_ = allocate(type::kLinkPeerCertificateExpiry, kNoPeerExpires);
     due_ = allocate(type::kLinkCertificateDue, "certificate is due");
@@ -110,6 +111,7 @@ void LinkCounters::show(Instant now, const secure::LinkReport& report) {
     if (!report.last_refusal.empty()) {
         show_refusal(report.last_refusal);
     }
+    denials_.set_release(static_cast<std::int64_t>(report.denials));
     if (!report.unlinked.empty()) {
         show_unlinked(now, report.unlinked);
     }

@@ -64,6 +64,7 @@ class LinkCounters {
     observe::Counter links_up_;
     observe::Counter handshakes_;
     observe::Counter last_refusal_;
+    observe::Counter denials_;
     observe::Counter expiry_;
     observe::Counter peer_expiry_;
     observe::Counter due_;

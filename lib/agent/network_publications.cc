@@ -7,7 +7,7 @@
 #include "agent/publication_setup.h"
 #include "base/assert.h"
 #include "base/plant.h"
-#include "config/idle_alias.h"
+#include "config/aliases.h"
 #include "layout/counter_keys.h"
 #include "layout/log_buffer.h"
 
@@ -219,6 +219,7 @@ transport::NetworkPublicationOptions NetworkPublications::options_of(
     options.setup_interval = defaults.setup_interval;
     options.heartbeat_interval = defaults.heartbeat_interval;
     options.may_pause = add.params.alias == config::kIdleAlias;
+    options.is_of_service = add.params.alias == config::kServiceAlias && !FULMAR_PLANTED(kLongMemberTurn);
     options.connection_timeout = defaults.publication_connection_timeout;
     options.unblock_timeout = defaults.publication_unblock_timeout;
     options.linger_timeout = add.params.linger.value_or(defaults.publication_linger_timeout);

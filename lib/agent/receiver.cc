@@ -224,6 +224,7 @@ int Receiver::transmit(Instant now) {
     const auto read = [&] {
         return read_backlog(now) + (neighbour != nullptr ? neighbour->read_backlog(now) : 0);
     };
+    crowd_.begin_cycle();
     return crowd_.serve(images_.active(), turn, read);
 }
 

@@ -122,7 +122,8 @@ class Receiver {
     std::vector<ReceiveChannelEndpoint*> endpoints_;
     transport::Schedule<transport::Image> images_;
     std::vector<std::pair<transport::Image*, Instant>> at_rest_;  ///< of one duty cycle
-    Crowd<transport::Image> crowd_{context_.crowd};
+    static constexpr int kClientPacketsMax = 64;
+    Crowd<transport::Image> crowd_{context_.crowd, kClientPacketsMax};
     ReceiverCommand command_;  // a member: on the stack it would be initialised at each poll
     transport::TransmitBatch batch_;
     std::array<port::RxPacket, port::kBurstMax> received_;

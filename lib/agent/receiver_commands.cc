@@ -183,7 +183,7 @@ void Receiver::add_image(ReceiveChannelEndpoint& endpoint, transport::Image& ima
     ++stream->images;
     images_.add(image);
     at_rest_.reserve(images_.size());
-    crowd_.reserve(images_.size());
+    crowd_.add(image, images_.size());
 }
 
 void Receiver::remove_image(ReceiveChannelEndpoint& endpoint, transport::Image& image) {
@@ -205,6 +205,7 @@ void Receiver::remove_image(ReceiveChannelEndpoint& endpoint, transport::Image& 
         }
     }
     images_.remove(image);
+    crowd_.remove(image);
     // SYNC(image.released): release; the conductor may free it from here on.
     image.released_by_receiver.store(true, std::memory_order_release);
 }

@@ -21,6 +21,9 @@ constexpr std::size_t kSenderCommandsPerPoll = 16;
 /// After turns that sent so many packets, the publications get another one until they have sent a full burst.
 constexpr int kLongTurn = 16;
 constexpr int kPacketsPerFlush = port::kBurstMax;
+/// Early heartbeats make eight datagrams of a lone message. Further streams of gateways send them only after
+/// a loss.
+constexpr std::size_t kProbingStreamsMax = 64;
 constexpr Duration kDestinationCheckInterval = milliseconds(100);
 /// So many logs are checked for new claims whenever the queues are polled. That takes less time than a packet
 /// is on its way.
@@ -64,6 +67,7 @@ int Sender::poll(Instant now, Receiver* neighbour) {
     check_for_stall(now);
     int work = drain_commands(now);
     answer_bell();
+    crowd_.begin_cycle();
     const bool is_crowded = crowd_.is_formed_by(publications_.active());
     const int sent =
         is_crowded ? serve_crowd(now, neighbour) : repeat_long_turns([&] { return transmit(now); });
@@ -91,6 +95,9 @@ int Sender::poll(Instant now, Receiver* neighbour) {
 
 int Sender::flush() {
     answer_bell();
+    if (crowd_.is_formed_by(publications_.active()) && crowd_.is_limited()) [[unlikely]] {
+        return flush_crowd();
+    }
     return repeat_long_turns([this] { return transmit(last_poll_); });
 }
 
@@ -167,9 +174,12 @@ void Sender::execute(Instant now, const SenderCommand& command) {
             calls_.add_stream(endpoint, stream_key(publication.session_id(), publication.stream_id()));
             publications_.add(publication);
             at_rest_.reserve(publications_.size());
-            crowd_.reserve(publications_.size());
+            crowd_.add(publication, publications_.size());
             producers_.add(publication);
             listen_to(publication);
+            if (publication.options().may_pause && publications_.size() > kProbingStreamsMax) {
+                publication.spare_wakeups();
+            }
             break;
         }
         case Kind::kRemovePublication: {
@@ -180,6 +190,7 @@ void Sender::execute(Instant now, const SenderCommand& command) {
             endpoint.publications.erase(stream_key(publication.session_id(), publication.stream_id()));
             calls_.remove_stream(endpoint, stream_key(publication.session_id(), publication.stream_id()));
             publications_.remove(publication);
+            crowd_.remove(publication);
             producers_.remove(publication);
             expected_ = expected_ == &publication ? nullptr : expected_;
             // SYNC(publication.released): release; the conductor may free it from here on.
@@ -218,18 +229,25 @@ int Sender::transmit(Instant now) {
     return work;
 }
 
+inline int Sender::turn_in_crowd(Instant now, transport::NetworkPublication& publication) {
+    if (publication.is_quiet(now)) {
+        return 0;
+    }
+    const int sent = transmit(now, publication);
+    // It rests at once, so that a NAK which is read later in this cycle wakes it again.
+    if (const Instant next = end_turn(now, publication); next > now) {
+        rest(now, publication, next);
+    }
+    return sent;
+}
+
+[[gnu::noinline]] int Sender::flush_crowd() {
+    const auto turn = [this](auto& publication) { return turn_in_crowd(last_poll_, publication); };
+    return repeat_long_turns([&] { return crowd_.serve(publications_.active(), turn, [] { return 0; }); });
+}
+
 [[gnu::noinline]] int Sender::serve_crowd(Instant now, Receiver* neighbour) {
-    const auto turn = [&](transport::NetworkPublication& publication) {
-        if (publication.is_quiet(now)) {
-            return 0;
-        }
-        const int sent = transmit(now, publication);
-        // It rests at once, so that a NAK which is read later in this cycle wakes it again.
-        if (const Instant next = end_turn(now, publication); next > now) {
-            rest(now, publication, next);
-        }
-        return sent;
-    };
+    const auto turn = [&](auto& publication) { return turn_in_crowd(now, publication); };
     const auto read = [&] {
         return read_backlog(now) + (neighbour != nullptr ? neighbour->read_backlog(now) : 0);
     };

@@ -96,6 +96,8 @@ class Sender {
     void on_woken(std::span<const port::Readable> seen);
 
   private:
+    static constexpr int kClientPacketsMax = 128;
+
     void listen_to(transport::NetworkPublication& publication);
     void tell_progress(transport::NetworkPublication& publication) const;
     void check_for_stall(Instant now);
@@ -105,6 +107,8 @@ class Sender {
     int transmit(Instant now);
     int transmit(Instant now, transport::NetworkPublication& publication);
     int serve_crowd(Instant now, Receiver* neighbour);
+    int flush_crowd();
+    int turn_in_crowd(Instant now, transport::NetworkPublication& publication);
     void answer_bell();
     void rest(Instant now, transport::NetworkPublication& publication, Instant until);
     int look_for_claims(Instant now, const Receiver* neighbour);
@@ -138,7 +142,7 @@ class Sender {
     SenderContext context_;
     transport::Schedule<transport::NetworkPublication> publications_;
     std::vector<std::pair<transport::NetworkPublication*, Instant>> at_rest_;  ///< of one duty cycle
-    Crowd<transport::NetworkPublication> crowd_{context_.crowd};
+    Crowd<transport::NetworkPublication> crowd_{context_.crowd, kClientPacketsMax};
     ProducerSearch producers_;
     transport::NetworkPublication* expected_ = nullptr;
     std::vector<SendChannelEndpoint*> multi_destination_;  ///< endpoints

@@ -4,6 +4,7 @@
 
 #include "agent/endpoint_table.h"
 #include "base/plant.h"
+#include "config/aliases.h"
 
 namespace fulmar::agent {
 
@@ -49,6 +50,7 @@ SubscriptionState& Subscriptions::add(const PendingAdd& add, ReceiveChannelEndpo
     subscription.stream_id = add.stream_id;
     subscription.endpoint = endpoint;
     subscription.reliable = add.params.reliable.value_or(options.reliable);
+    subscription.is_of_service = add.params.alias == config::kServiceAlias;
     subscription.rejoin = add.params.rejoin.value_or(options.rejoin);
     subscription.tether = add.params.tether.value_or(options.tether) ? Tether::kTethered : Tether::kActive;
     subscription.awaits_response = add.params.is_response() && !add.params.session_id;

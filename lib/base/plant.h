@@ -10,6 +10,9 @@
 
 namespace fulmar::base {
 
+/// What the simulator's cores have copied or scanned for gateways. It charges time for that.
+inline unsigned long worked_bytes = 0;
+
 #ifdef FULMAR_PLANT
 enum class Plant : int {
     kNone,
@@ -152,14 +155,26 @@ enum class Plant : int {
     kTenantTakesName,      ///< a tenant may use another's name
     kPicksAgain,           ///< a repeated opening gets a second free name
     kBookmarkAhead,        ///< a bookmark covers events that have arrived, and were not handled
+    // overload
+    kQueueUnlimited,      ///< the leader admits any amount of work
+    kTenantHasManyTurns,  ///< each of a tenant's gateways counts as a principal
+    kOnlyExpiredDropped,  ///< a requester sends each request whose time is not up
+    kLongReplicaTurn,     ///< a replica sends only after it has handled all that has come
+    kLongMemberTurn,      ///< a member's driver serves all clients in each turn
+    kEveryGapFetched,     ///< the leader fills no gap from memory
+    kNoReserve,           ///< a replica gets no session beyond `max-sessions`
+    kSilenceForgotten,    ///< each leader gives a silent gateway the whole timeout
+    kLimitPerGateway,     ///< a limit on a shared name misses the numbered names
     kCount,
 };
 
 inline Plant planted_bug = Plant::kNone;
 
 #define FULMAR_PLANTED(name) (::fulmar::base::planted_bug == ::fulmar::base::Plant::name)
+#define FULMAR_SIM_WORK(bytes) static_cast<void>(::fulmar::base::worked_bytes += (bytes))
 #else
 #define FULMAR_PLANTED(name) false
+#define FULMAR_SIM_WORK(bytes) static_cast<void>(0)
 #endif
 
 /// An assertion that is too costly for production. Only the simulator and the address sanitizer's build

@@ -23,9 +23,10 @@ enum class Level : std::uint16_t {
     kFast = 3,     ///< and the members may commit and store in ways that older builds do not expect
     kRepair = 4,   ///< and the ways out of an application's bugs, and the authors of commands
     kInbox = 5,    ///< and every member serves gateways' inboxes, and knows the role of tenants
+    kLimits = 6,   ///< and operators' limits on gateways
 };
 
-inline constexpr Level kNewestLevel = Level::kInbox;
+inline constexpr Level kNewestLevel = Level::kLimits;
 
 /// A random number. It is zero at Level::kFirst, where a history has no identity.
 struct HistoryId {

@@ -26,9 +26,10 @@ enum class ProtocolVersion : std::uint16_t {
     kCalls = 7,       ///< and calls to members that do not answer (call_schema.h)
     kLinks = 8,       ///< and the state of their drivers' links (vitals_schema.h)
     kView = 9,        ///< and the leader's view of the service (view_schema.h)
+    kSilences = 10,   ///< and the clients that are silent (silence_schema.h)
 };
 /// Of this build.
-inline constexpr ProtocolVersion kOwnProtocol = ProtocolVersion::kView;
+inline constexpr ProtocolVersion kOwnProtocol = ProtocolVersion::kSilences;
 
 struct MemberSchema : sbe::Schema<"fulmar.cluster.members", 7100, 1,
                           sbe::Description<"What members of a cluster say to each other.">> {

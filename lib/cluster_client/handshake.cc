@@ -8,8 +8,8 @@
 #include "cluster/history_notice.h"
 #include "cluster/session_details.h"
 #include "cluster_client/endpoints.h"
+#include "config/aliases.h"
 #include "config/call_tag.h"
-#include "config/idle_alias.h"
 #include "config/text.h"
 #include "connecting/connector.h"
 #include "connecting/links.h"
@@ -68,10 +68,11 @@ ClusterResult<std::unique_ptr<Handshake>> Handshake::create(Client& client, Clus
     if (!egress_channel.find("term-length")) {
         egress_channel.set("term-length", std::to_string(options.term_length));
     }
-    // A session that is mostly idle is so in both directions.
-    if (const auto there = config::ChannelUri::parse(options.ingress_channel);
-        there && there->find("alias") == config::kIdleAlias && !egress_channel.find("alias")) {
-        egress_channel.set("alias", std::string(config::kIdleAlias));
+    // A session's mark holds for both directions.
+    for (const std::string_view alias : {config::kIdleAlias, config::kServiceAlias}) {
+        if (config::has_alias(options.ingress_channel, alias) && !egress_channel.find("alias")) {
+            egress_channel.set("alias", std::string(alias));
+        }
     }
     FULMAR_TRY(ingress, Ingress::create(client, options));
     return std::make_unique<Handshake>(

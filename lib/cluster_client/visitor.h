@@ -47,6 +47,7 @@ struct VisitTarget {
 
     Kind kind = Kind::kAny;
     std::int32_t member_id = -1;
+    bool backs_off = false;  ///< Each repeat waits longer, by a random time, since many may ask at once.
 
     /// Prefers the member that has last answered such a request.
     [[nodiscard]] static VisitTarget any() { return {}; }

@@ -16,6 +16,8 @@ constexpr Duration kRepeatAfterSilence = milliseconds(200);
 constexpr Duration kRepeatAtLatest = seconds(1);
 /// Another member is asked after this silence. A late answer of the first one still counts.
 constexpr Duration kMoveOnAfter = milliseconds(500);
+/// A request that backs off waits up to this much longer than those three say.
+constexpr Duration kPatienceMax = seconds(2);
 constexpr Duration kCloseWhenIdleFor = seconds(3);
 constexpr Duration kIdlePollInterval = milliseconds(20);
 constexpr Duration kListenAgainAfter = seconds(1);
@@ -263,19 +265,24 @@ int Visitor::Core::advance(Request& request) {
         return 0;
     }
     const Duration silence = now_ - std::max(link.heard_at(), request.with_link_since);
-    if (!link.is_connected() || silence > kMoveOnAfter) {
+    if (!link.is_connected() || silence > kMoveOnAfter + request.patience) {
         link.on_silence();
         request.needs_round = true;
         leave_link(request, {});
         return 0;
     }
-    const Duration age = now_ - request.sent_at.value_or(now_);
+    const Duration age = now_ - request.sent_at.value_or(now_) - request.patience;
     const bool is_due =
         !request.sent_at || age > kRepeatAtLatest || std::min(age, silence) > kRepeatAfterSilence;
     if (!is_due || !link.send(request.id, request.bytes)) {
         return 0;
     }
-    request.sent_at = now_;
+    if (std::exchange(request.sent_at, now_) && request.target.backs_off) {
+        base::Prng random(static_cast<std::uint64_t>(sender_.client.next_correlation_id()),
+            static_cast<std::uint64_t>(now_.ns));
+        request.patience = std::min(request.patience * 2, kPatienceMax) +
+                           nanoseconds(random.between(0, kRepeatAfterSilence.ns));
+    }
     request.queued_until = request.bytes.size() >= kLongRequest ? now_ + kSlowLinkTimeout : now_;
     request.tickets = link.tickets();
     return 1;

@@ -69,6 +69,7 @@ class Visitor::Core {
         std::optional<std::size_t> link{};  ///< whom it is with
         Instant with_link_since{};
         std::optional<Instant> sent_at{};
+        Duration patience{};        ///< It is added to each wait for an answer.
         Instant queued_until{};     ///< It may wait behind long messages, so it is not repeated before then.
         std::uint64_t tickets = 0;  ///< VisitLink::tickets() when it was sent
 

@@ -45,7 +45,25 @@ void BusyImages::forget(const Image& image) {
     all_[place]->place = place;
     all_.pop_back();
     std::erase(busy_, &found->second);
+    std::erase(favoured_, &image);
+    std::erase(called_, &image);
+    present_ = nullptr;
     entries_.erase(found);
+}
+
+void BusyImages::favour(std::int64_t correlation_id) {
+    const auto found = entries_.find(correlation_id);
+    if (found != entries_.end() && favoured_.size() < kBusyMax &&
+        std::ranges::count(favoured_, found->second.image) == 0) {
+        favoured_.push_back(found->second.image);
+    }
+}
+
+void BusyImages::call(std::int64_t correlation_id) {
+    const auto found = entries_.find(correlation_id);
+    if (found != entries_.end() && all_.size() > kBusyMax && called_.size() < all_.size()) {
+        called_.push_back(found->second.image);
+    }
 }
 
 Instant BusyImages::next_due(Instant now) const {

@@ -28,16 +28,28 @@ class BusyImages {
     void add(Image& image);
     /// Must be called when an image becomes unavailable.
     void forget(const Image& image);
+    /// The correlation id of the image that poll() reads or has last read.
+    [[nodiscard]] std::int64_t present() const {
+        return present_ != nullptr ? present_->correlation_id() : -1;
+    }
+    /// Among many images, this one is polled first: in each duty cycle from now on, or only once.
+    void favour(std::int64_t correlation_id);
+    void call(std::int64_t correlation_id);
 
     /// Calls `handler(image, fragment, header)` for each fragment. Busy and quiet images each deliver up to
     /// `limit` fragments, so that neither kind starves the other.
     template <class Handler>
     int poll(Handler& handler, int limit) {
-        if (all_.size() <= kBusyMax) {
-            return poll_each(all_, handler, limit);
+        int fragments = 0;
+        for (std::size_t i = 0; all_.size() > kFew && i < favoured_.size(); ++i) {
+            fragments += poll_one(*favoured_[i], handler, limit);
         }
+        if (all_.size() <= kBusyMax) {
+            return fragments + poll_each(all_, handler, limit);
+        }
+        fragments += poll_called(handler, limit);
         read_arrivals();
-        const int fragments = poll_each(busy_, handler, limit);
+        fragments += poll_each(busy_, handler, limit);
         rest_quiet_ones();
         return fragments + sweep(handler, limit);
     }
@@ -50,6 +62,7 @@ class BusyImages {
     [[nodiscard]] Instant next_due(Instant now) const;
 
   private:
+    static constexpr std::size_t kFew = 8;
     static constexpr std::size_t kBusyMax = 64;
     static constexpr std::size_t kSweepStep = 64;
     static constexpr std::uint32_t kOften = 2;
@@ -64,10 +77,21 @@ class BusyImages {
     };
 
     template <class Handler>
-    static int poll_one(Image& image, Handler& handler, int limit) {
+    int poll_one(Image& image, Handler& handler, int limit) {
+        present_ = &image;
         return image.controlled_poll([&](std::span<const std::byte> fragment,
                                          const Header& header) { return handler(image, fragment, header); },
             limit);
+    }
+    template <class Handler>
+    int poll_called(Handler& handler, int limit) {
+        int total = 0;
+        std::size_t polled = 0;
+        for (; polled < std::min(called_.size(), kBusyMax) && total < limit; ++polled) {
+            total += poll_one(*called_[polled], handler, limit - total);
+        }
+        called_.erase(called_.begin(), called_.begin() + static_cast<std::ptrdiff_t>(polled));
+        return total;
     }
     /// Each round begins with a different image, so that the limit favours none.
     template <class Handler>
@@ -116,6 +140,9 @@ class BusyImages {
     std::unordered_map<std::int64_t, Entry> entries_;  ///< by correlation id
     std::vector<Entry*> all_;
     std::vector<Entry*> busy_;  ///< the oldest first
+    std::vector<Image*> favoured_;
+    std::vector<Image*> called_;
+    const Image* present_ = nullptr;
     std::size_t first_ = 0;
     std::size_t swept_ = 0;  ///< the index in all_ that the sweep has polled last
     int sweeps_left_ = 0;

@@ -12,6 +12,8 @@ namespace {
 
 /// A log that could not be read was perhaps purged meanwhile.
 constexpr Duration kReadTermsAgain = seconds(1);
+/// A follower reads nothing while its disk syncs.
+constexpr Duration kFollowerTimeout = seconds(60);
 
 }  // namespace
 
@@ -29,9 +31,9 @@ void CatchupServer::start(raft::MemberId follower, std::int32_t session_id, std:
             other.replay->stop();
         }
     }
-    auto replay = std::make_unique<LogReplay>(client_, storage_, std::move(log), position);
-    const Status opened = replay->open(catchup_channel(options_, address->catchup, session_id, position) +
-                                           role_parameter(options_, LinkRole::kMember),
+    auto replay = std::make_unique<LogReplay>(client_, storage_, std::move(log), position, kFollowerTimeout);
+    const Status opened = replay->open(
+        catchup_channel(options_, address->catchup, session_id, position) + between_members(options_),
         options_.log_stream_id);
     if (!opened) {
         return report(follower, position, opened.error().message);

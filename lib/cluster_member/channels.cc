@@ -2,6 +2,7 @@
 
 #include "base/position.h"
 #include "cluster_member/peers.h"
+#include "config/aliases.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -14,9 +15,13 @@ std::string log_tag(raft::Term term, std::uint16_t attempt) {
 
 }  // namespace
 
+std::string between_members(const MemberOptions& options) {
+    return config::service_parameter() + role_parameter(options, LinkRole::kMember);
+}
+
 std::vector<std::string> own_channels(const MemberOptions& options, std::string MemberAddress::*purpose) {
-    const std::string peer = purpose == &MemberAddress::ingress ? ingress_parameters(options)
-                                                                : role_parameter(options, LinkRole::kMember);
+    const std::string peer =
+        purpose == &MemberAddress::ingress ? ingress_parameters(options) : between_members(options);
     std::vector<std::string> channels;
     if (const MemberAddress* own = options.find(options.id)) {
         channels.push_back(listen_channel(own->*purpose) + peer);
@@ -35,8 +40,7 @@ std::string listen_channel(const std::string& address) {
 
 std::string consensus_channel(const MemberOptions& options, const std::string& address) {
     // What a member that is gone has not heard is worth nothing to who comes back.
-    return "aeron:udp?endpoint=" + address + "|term-length=64k|linger=0" +
-           role_parameter(options, LinkRole::kMember);
+    return "aeron:udp?endpoint=" + address + "|term-length=64k|linger=0" + between_members(options);
 }
 
 std::string log_channel(const MemberOptions& options, raft::Term term, std::int64_t position,
@@ -45,7 +49,7 @@ std::string log_channel(const MemberOptions& options, raft::Term term, std::int6
         followers == 0 ? "fc=free|ssc=true" : "fc=quorum,g:/" + std::to_string(followers);
     return "aeron:udp?control-mode=manual|tags=" + log_tag(term, attempt) +
            "|session-id=" + std::to_string(log_session_id(term)) + "|linger=0|" + flow +
-           log_shape(options, position) + role_parameter(options, LinkRole::kMember);
+           log_shape(options, position) + between_members(options);
 }
 
 std::string log_spy_channel(raft::Term term, std::uint16_t attempt) {
@@ -56,8 +60,7 @@ std::string log_spy_channel(raft::Term term, std::uint16_t attempt) {
 std::string snapshot_channel(
     const MemberOptions& options, const std::string& address, std::int32_t session_id) {
     return "aeron:udp?endpoint=" + address + "|session-id=" + std::to_string(session_id) +
-           "|term-length=1m|mtu=" + std::to_string(options.log_mtu) +
-           role_parameter(options, LinkRole::kMember);
+           "|term-length=1m|mtu=" + std::to_string(options.log_mtu) + between_members(options);
 }
 
 std::string catchup_channel(const MemberOptions& options, const std::string& address, std::int32_t session_id,

@@ -14,6 +14,8 @@
 
 namespace fulmar::cluster {
 
+/// Returns the parameters of every channel between members.
+[[nodiscard]] std::string between_members(const MemberOptions& options);
 /// What this member listens on, of one purpose: its own address and those for single peers. Anybody with a
 /// role may send to the ingress, and only members to the others.
 [[nodiscard]] std::vector<std::string> own_channels(

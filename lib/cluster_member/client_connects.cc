@@ -7,6 +7,7 @@
 #include "cluster/session_details.h"
 #include "cluster_member/peers.h"
 #include "cluster_member/tenants.h"
+#include "config/aliases.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -23,6 +24,15 @@ constexpr std::size_t kQueuedCredentialsMax = 4096;
 constexpr std::int32_t kMajorShift = 16;
 constexpr std::size_t kPrincipalMax = 4096;
 constexpr std::size_t kChannelMax = 4096;
+/// Replicas and operators share so many sessions beyond `max-sessions`.
+constexpr std::size_t kReservedSessions = 64;
+
+/// A tenant's logged channel never has the alias.
+std::size_t reserve_for(std::string_view response_channel) {
+    return config::has_alias(response_channel, config::kServiceAlias) && !FULMAR_PLANTED(kNoReserve)
+               ? kReservedSessions
+               : 0;
+}
 
 template <class Bytes>
 std::vector<std::byte> copy(const Bytes& bytes) {
@@ -234,7 +244,7 @@ int ClientConnects::advance(Pending& pending, Instant now, const Leadership& lea
         if (pending.version >> kMajorShift != kClientProtocolVersion >> kMajorShift) {
             answer(
                 pending, leadership, EventCode::kError, "invalid client version: the major part must be 0");
-        } else if (sessions_ >= options_.sessions_max) {
+        } else if (sessions_ >= options_.sessions_max + reserve_for(pending.response_channel)) {
             answer(pending, leadership, EventCode::kError,
                 std::string(session_detail::kSessionLimit) + std::to_string(options_.sessions_max) +
                     "; close other clients, or raise `max-sessions` on the members");

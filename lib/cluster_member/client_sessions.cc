@@ -14,6 +14,8 @@ constexpr Duration kCheckInterval = milliseconds(10);
 constexpr std::size_t kSessionsPerCheck = 128;
 /// A check that is so late shows that the member stood still.
 constexpr Duration kStandstill = milliseconds(200);
+/// A client speaks each second. A new leader waits at least this long for each one.
+constexpr Duration kSilentAfter = seconds(2);
 constexpr Duration kAssureHeldInterval = milliseconds(100);
 /// Each spare stream takes a buffer here and one at its client, and most silences end without an election.
 constexpr std::size_t kSpareStreamsMax = 64;
@@ -136,7 +138,25 @@ void ClientSessions::lead(raft::Term term, const SessionTable& open, Instant now
             make_due(*session);
         }
     }
+    const Duration counted_max = std::max(options_.session_timeout - kSilentAfter, Duration{});
+    for (const Silence& told : std::exchange(told_silences_, {})) {
+        if (Session* session = find(told.session); session != nullptr && !FULMAR_PLANTED(kSilenceForgotten)) {
+            session->heard = now - std::min(told.length, counted_max);
+        }
+    }
     next_check_ = now;
+}
+
+std::vector<ClientSessions::Silence> ClientSessions::silences(Instant now) const {
+    std::vector<Silence> found;
+    now = earlier(now, next_check_);  // A pause of this member may not have been discounted yet.
+    for (const auto& [id, session] : sessions_) {
+        const Duration length = now - std::max(session.heard, session.held.value_or(session.heard));
+        if (length >= kSilentAfter && !session.is_of_service) {
+            found.push_back({id, length});
+        }
+    }
+    return found;
 }
 
 void ClientSessions::open(const SessionTable::Session& session, std::unique_ptr<Egress> egress, Instant now) {
@@ -266,12 +286,23 @@ std::size_t ClientSessions::count_of(std::string_view owner) const {
         std::ranges::count_if(sessions_, [owner](const auto& each) { return each.second.owner == owner; }));
 }
 
+std::set<std::string> ClientSessions::tenants() const {
+    std::set<std::string> names;
+    for (const auto& [id, session] : sessions_) {
+        if (session.is_tenant) {
+            names.insert(session.owner);
+        }
+    }
+    return names;
+}
+
 bool ClientSessions::reaches_any() const {
     return std::ranges::any_of(sessions_,
         [](const auto& each) { return !each.second.is_of_service && each.second.egress->is_connected(); });
 }
 
-bool ClientSessions::hold(Session& session, Instant now) {
+bool ClientSessions::hold(Session& session, Instant now) const {
+    session.held_in = images_ != nullptr ? images_->present() : -1;
     session.held = now;
     if (now - session.heard < kAssureHeldInterval || now < session.assure_at || !session.egress->is_clear()) {
         return false;

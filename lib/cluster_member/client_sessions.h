@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <type_traits>
@@ -19,6 +20,7 @@
 #include <vector>
 
 #include "cluster/state_machine.h"
+#include "cluster_member/busy_images.h"
 #include "cluster_member/client_connects.h"
 #include "cluster_member/egress.h"
 #include "cluster_member/log_appender.h"
@@ -37,6 +39,7 @@ class ClientSessions {
         std::string owner;            ///< the peer_name() of whoever has opened it
         Instant heard;                ///< when a message of it was last consumed
         std::optional<Instant> held;  ///< when a message of it was last left in its stream
+        std::int64_t held_in = -1;    ///< the correlation id of that image
         Instant assure_at;
         bool sends_requests = false;  ///< It has sent a command or a question, so it is no stock client.
         bool is_of_service = false;   ///< It helps to answer the clients, as a sequencer's replica does.
@@ -51,9 +54,16 @@ class ClientSessions {
         bool is_due = false;            ///< it is listed in due_
     };
 
+    struct Silence {
+        SessionId session = 0;
+        Duration length;
+    };
+
     ClientSessions(const MemberOptions& options, Client& client, LogAppender& log)
         : options_(options), client_(client), log_(log) {}
 
+    /// They have the clients' messages.
+    void set_images(BusyImages& images) { images_ = &images; }
     /// `make` returns the HistoryNotice that each new session gets, or no bytes.
     void set_notice(std::function<std::vector<std::byte>()> make) { make_notice_ = std::move(make); }
 
@@ -93,7 +103,20 @@ class ClientSessions {
     }
     /// The client's next message stays in its stream for now. Returns true when the caller is to tell it that
     /// the leader lives, so that it does not give the session up.
-    [[nodiscard]] static bool hold(Session& session, Instant now);
+    [[nodiscard]] bool hold(Session& session, Instant now) const;
+    /// The present message shows that its session helps to answer the clients.
+    void mark_as_service(Session& session) {
+        session.is_of_service = true;
+        if (images_ != nullptr) {
+            images_->favour(images_->present());
+        }
+    }
+    /// The session's held message can be taken now, so its stream is read in the next round.
+    void call(SessionId id) {
+        if (const Session* session = find(id); session != nullptr && images_ != nullptr) {
+            images_->call(session->held_in);
+        }
+    }
     /// It shall end, by way of the log.
     void end(Session& session, CloseReason why, std::string detail = {}) {
         session.is_ending = true;
@@ -126,6 +149,12 @@ class ClientSessions {
 
     int poll(Instant now);
     [[nodiscard]] std::size_t size() const { return sessions_.size(); }
+    /// Returns the clients that have missed a keep-alive.
+    [[nodiscard]] std::vector<Silence> silences(Instant now) const;
+    /// What the leader has last said of that. lead() goes on from it.
+    [[nodiscard]] std::vector<Silence>& told_silences() { return told_silences_; }
+    /// Returns the tenants that have a session.
+    [[nodiscard]] std::set<std::string> tenants() const;
     [[nodiscard]] std::size_t count_of(std::string_view owner) const;
     /// The last sessions have timed out, and no client has come since. Either they died, or clients cannot
     /// reach this leader.
@@ -183,6 +212,8 @@ class ClientSessions {
     Instant next_check_;
     Instant parted_at_;  ///< about when a client last closed its session itself
     bool has_last_timed_out_ = false;
+    BusyImages* images_ = nullptr;
+    std::vector<Silence> told_silences_;
 };
 
 }  // namespace fulmar::cluster

@@ -38,6 +38,7 @@ Ingress::Ingress(const MemberOptions& options, Client& client, ClientConnects& c
       reads_(reads),
       images_(client.arrivals()),
       subscriptions_(client) {
+    sessions.set_images(images_);
     SubscriptionHandlers handlers;
     handlers.on_available_image = [this](Image& image) { images_.add(image); };
     handlers.on_unavailable_image = [this](Image& image) {
@@ -107,7 +108,7 @@ ClientSessions::Session* Ingress::sender(SessionId id, Right right) {
 ControlledAction Ingress::back_pressure(ClientSessions::Session& session) {
     // A client that waits for a reply gives up on a silent leader. No command has the number 0, so it takes
     // this one only as a sign of life.
-    if (ClientSessions::hold(session, now_) && session.sends_requests) {
+    if (sessions_.hold(session, now_) && session.sends_requests) {
         sessions_.post<Reply>(session.id, [&](auto& reply) {
             reply.template set<"leadershipTermId">(leadership_.term)
                 .template set<"clusterSessionId">(session.id)

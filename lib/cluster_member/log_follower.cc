@@ -22,21 +22,27 @@ constexpr Duration kAskAgain = milliseconds(20);
 /// Between two looks at what has come. A longer time in which we did not run says nothing about the leader.
 constexpr Duration kLookMax = milliseconds(5);
 
+/// The window of a distant follower may grow, since the leader waits only for a quorum. It also stays open
+/// while the log waits for disks.
+std::string with_open_window(const std::string& channel) {
+    return channel + "|cc=cubic";
+}
+
 }  // namespace
 
 LogFollower::LogFollower(
     const MemberOptions& options, Client& client, ConsensusLinks& links, std::uint64_t seed)
     : options_(options), client_(client), links_(links), draws_(seed, 31), live_(client), catchup_(client) {
     listen_live();
-    catchup_.listen(own_channels(options, &MemberAddress::catchup), options.log_stream_id);
+    for (const std::string& channel : own_channels(options, &MemberAddress::catchup)) {
+        catchup_.listen_on(with_open_window(channel), options.log_stream_id, {});
+    }
 }
 
 void LogFollower::listen_live() {
     if (!live_.is_listening()) {
         for (const std::string& channel : own_channels(options_, &MemberAddress::log)) {
-            // The window of a distant follower may grow, since the leader waits only for a quorum. It also
-            // stays open while the log waits for disks.
-            live_.listen_on(channel + "|cc=cubic", options_.log_stream_id, {});
+            live_.listen_on(with_open_window(channel), options_.log_stream_id, {});
         }
     }
 }
@@ -187,7 +193,9 @@ Image* LogFollower::source(std::int64_t end, Instant now) {
             read_from(image->correlation_id());
             return image;
         }
-        const bool has_ended = image != nullptr && image->is_closed() && now - catchup_asked_ > kAskAgain;
+        // The leader's driver may still hold an ended replay's session id, so the next one needs another.
+        const bool has_ended =
+            (image != nullptr ? image->is_closed() : reading_ != 0) && now - catchup_asked_ > kAskAgain;
         if (silent < kCatchupPatience && !has_ended) {
             // Questions get lost.
             if (image == nullptr && now - catchup_asked_ > kAskAgain) {
@@ -209,6 +217,7 @@ void LogFollower::ask_for_catchup(std::int64_t end, Instant now) {
     FULMAR_SIM_ASSERT(!is_catching_up(), "a follower has one catch-up at a time");
     catchup_session_ = -1 - static_cast<std::int32_t>(draws_.below(0x7fff'fff0));
     end_moved_ = watched_;
+    read_from(0);
     ++counts_.catchups;
     send_request(end, now);
 }

@@ -9,8 +9,6 @@ namespace {
 constexpr std::int32_t kReadLength = 512 * 1024;
 /// To come: the reader's driver may need long to set the stream up.
 constexpr Duration kReplayConnectTimeout = seconds(2);
-/// To read on.
-constexpr Duration kReplayReaderTimeout = seconds(1);
 
 }  // namespace
 
@@ -43,7 +41,7 @@ void LogReplay::watch(Instant now) {
         session_->state() != archive::ReplaySession::State::kReplaying) {
         reached_ = session_->position();
         moved_ = now;
-    } else if (now - moved_ > kReplayReaderTimeout) {
+    } else if (now - moved_ > reader_timeout_) {
         session_->stop();
     }
 }

@@ -25,8 +25,14 @@ class LogReplay {
         std::shared_ptr<const archive::LivePosition> written;
     };
 
-    LogReplay(Client& client, archive::StorageHub& storage, Log log, std::int64_t position)
-        : client_(client), storage_(storage), log_(std::move(log)), position_(position) {}
+    /// The replay ends when its reader has taken nothing for `reader_timeout`.
+    LogReplay(
+        Client& client, archive::StorageHub& storage, Log log, std::int64_t position, Duration reader_timeout)
+        : client_(client),
+          storage_(storage),
+          log_(std::move(log)),
+          position_(position),
+          reader_timeout_(reader_timeout) {}
 
     /// Adds the replay's exclusive publication. `channel` must start it at begin_position().
     /// errors: the client cannot add the publication.
@@ -50,6 +56,7 @@ class LogReplay {
     archive::StorageHub& storage_;
     const Log log_;
     const std::int64_t position_;
+    const Duration reader_timeout_;
     client::Requested<ExclusivePublication> publication_;
     std::unique_ptr<archive::ReplaySession> session_;
     bool is_stopping_ = false;

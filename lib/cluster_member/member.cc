@@ -361,10 +361,14 @@ std::int64_t Member::apply_limit() const {
 /// The replicated state follows the commit position.
 int Member::apply(std::int64_t limit) {
     is_state_held_ = snapshots_.holds_state();
+    turn_.begin(now_);
     return reader_.poll(now_, limit, streams_.source(), kMessagesMax,
         [this](std::span<const std::byte> message, std::int64_t position) {
             if (is_state_held_) {
                 chores_.hurry(now_);
+                return false;
+            }
+            if (turn_.is_over()) {
                 return false;
             }
             const Status applied = state_.apply(message, position);
@@ -372,6 +376,10 @@ int Member::apply(std::int64_t limit) {
                 fail(applied.error());
             }
             comparison_.on_passed(position, state_.hash());
+            // A sequencer's member calls no handler of a user.
+            if (turn_.count()) [[unlikely]] {
+                turn_.look(options_.layer.reads_log ? now_ : client_.now());
+            }
             return applied.has_value();
         });
 }

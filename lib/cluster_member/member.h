@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "base/turn_timer.h"
 #include "cluster/state_machine.h"
 #include "cluster_log/log_opening.h"
 #include "cluster_log/log_reader.h"
@@ -225,6 +226,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     const std::function<void()> flush_;
     Instant now_;
     ChoreSchedule chores_;
+    base::TurnTimer turn_;
 
     // The consensus and its log
     std::unique_ptr<LogStore> log_;

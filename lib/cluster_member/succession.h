@@ -35,7 +35,7 @@ class Succession {
 
     /// Call this after the consensus's tick. It needs no timer of its own beyond raft::Node::next_due().
     void poll(Instant now);
-    /// Returns false if the message is not a valid SuccessorNamed.
+    /// Returns false if the message is neither a valid SuccessorNamed nor a valid SilentClients.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
 
     /// Returns the latest successor, which this member or its leader has named.
@@ -43,6 +43,8 @@ class Succession {
 
   private:
     void name_successor(Instant now);
+    void tell_silences(Instant now);
+    [[nodiscard]] bool on_silences(const Direction& way, std::span<const std::byte> message);
     [[nodiscard]] bool is_fit(raft::MemberId member) const;
     void prepare(raft::Term term, Instant now);
 
@@ -51,6 +53,7 @@ class Succession {
     raft::MemberId successor_ = raft::kNobody;
     raft::Term led_ = 0;  // the last term in which this member has named a successor
     Instant name_at_{};
+    Instant tell_at_{};
     std::int64_t mark_ = 0;  // the commit position when a successor was last named
 
     Instant prepare_at_{};

@@ -8,6 +8,7 @@
 #include "base/plant.h"
 #include "base/units.h"
 #include "cluster_member/options.h"
+#include "config/aliases.h"
 #include "config/channel_params.h"
 #include "layout/link_counters.h"
 
@@ -57,6 +58,10 @@ bool is_tenant_mark(std::span<const std::byte> holder) {
     return holder_text(holder).starts_with(kTenantMarkStart);
 }
 
+std::string_view tenant_label(std::span<const std::byte> holder) {
+    return is_tenant_mark(holder) ? first_label(holder_text(holder).substr(kTenantMarkStart.size())) : "";
+}
+
 bool is_mark_of(std::string_view tenant, std::span<const std::byte> holder) {
     return is_tenant_mark(holder) && holder_text(holder).substr(kTenantMarkStart.size()) == tenant;
 }
@@ -72,7 +77,7 @@ std::int32_t tenant_ingress_term_max(const MemberOptions& options) {
 
 void confine_tenant_channel(config::ChannelUri& channel) {
     for (const config::UriParam& param : std::vector(channel.params())) {
-        if (std::ranges::count(kTenantChannelKeys, param.key) == 0) {
+        if (std::ranges::count(kTenantChannelKeys, param.key) == 0 || param.value == config::kServiceAlias) {
             channel.erase(param.key);
         }
     }

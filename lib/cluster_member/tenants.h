@@ -29,6 +29,8 @@ inline constexpr std::int32_t kTenantEgressTermMax = 1024 * 1024;
 /// Returns the tenant that has opened a session with this logged response channel, or an empty text. All
 /// members get the same result.
 [[nodiscard]] std::string logged_tenant(std::string_view channel);
+/// Returns `acme` for the mark of `acme.tenant.prod`, and an empty text for a login.
+[[nodiscard]] std::string_view tenant_label(std::span<const std::byte> holder);
 /// Returns what the order stores as the principal of a name that a session opens. That is a mark of the
 /// tenant, or the login's principal if `tenant` is empty.
 [[nodiscard]] std::vector<std::byte> name_holder(

@@ -4,7 +4,8 @@
 ///     const auto answer = teller.call("alice 100", 5s);
 ///
 /// Each request ends exactly once: answered, refused, or timed out. The application gets it at most once. The
-/// requester survives changes of leader, restarts of its media driver, and pauses of any length.
+/// requester survives changes of leader, restarts of its media driver, and pauses of any length. While the
+/// application is overloaded, it refuses requests whose answers would come too late.
 /// threads: one at a time. A requester allocates only when it holds more requests, or longer ones, than ever
 /// before.
 /// errors: once error() is set, the open requests time out at once, and new ones are refused.

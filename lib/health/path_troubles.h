@@ -10,6 +10,7 @@
 #include "health/trouble.h"
 #include "layout/path_counters.h"
 #include "layout/port_counters.h"
+#include "layout/shortage_counters.h"
 
 namespace fulmar::health {
 
@@ -19,11 +20,12 @@ inline constexpr std::int32_t kReloadFailedType = 7408;
 [[nodiscard]] constexpr bool is_path_counter(std::int32_t type) {
     using namespace layout::counter_type;
     return type == kWindowLimit || type == kLongPacketsLost || type == kSteadyLoss ||
-           type == kPortAddressConflict || type == kReloadFailedType;
+           type == kPortAddressConflict || type == kReloadFailedType || type == kPeerLacksSpace;
 }
 
 /// Returns nothing for a counter that is fine, or of another type.
-[[nodiscard]] inline std::optional<Trouble> path_trouble(std::int32_t type, std::int64_t value) {
+[[nodiscard]] inline std::optional<Trouble> path_trouble(
+    std::int32_t type, std::int64_t value, std::string_view label = {}) {
     constexpr std::int64_t kAdvisedMin = std::int64_t{4} << 20;
     if (value > 0 && type == layout::counter_type::kWindowLimit) {
         const std::int64_t wanted = 2 * std::clamp<std::int64_t>(value, kAdvisedMin / 2, INT32_MAX / 2);
@@ -37,6 +39,9 @@ inline constexpr std::int32_t kReloadFailedType = 7408;
     }
     if (value > 0 && type == layout::counter_type::kPortAddressConflict) {
         return Trouble{Kind::kAddressConflict}.when("silent", value > 1);
+    }
+    if (value > 0 && type == layout::counter_type::kPeerLacksSpace) {
+        return Trouble{Kind::kPeerLacksSpace}.with("reason", label);
     }
     if (value > 0 && type == kReloadFailedType) {
         return Trouble{Kind::kReloadFailed};

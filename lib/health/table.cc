@@ -97,6 +97,15 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kSourceIdsLow, "source_ids_low", kWarning, kCluster, "fulmar_sequencer_source_ids",
         "FulmarSourceIdsLow", "{taken} of the 65,535 source ids are taken, and none is ever reused",
         "let gateways and applications open under names that they have had before"},
+    {Kind::kLimited, "limited", kNotice, kCluster, "fulmar_sequencer_limits", "",
+        "an operator has [[{?shut}shut '{subject}' out|limited '{subject}' to {rate} messages a second|limited some gateways]]"
+        "[[, for '{to}']][[{?reached}; it sends more than that now]]",
+        "[[<sequencer limit {subject} --remove --to {to}> ends that|<sequencer limit {subject} --remove> ends that|"
+        "<status> names them]]"},
+    {Kind::kTenantsNameHeld, "tenants_name_held", kWarning, kCluster, "fulmar_troubles", "FulmarTroubleLasts",
+        "[[the gateway '{subject}' is not of the tenant {tenant}|a gateway is not of a tenant]], but its name has that "
+        "tenant's prefix",
+        "give it another name, since applications may take it for the tenant's"},
     {Kind::kZoneNotReady, "zone_not_ready", kWarning, kCluster, "fulmar_zone_not_ready", "FulmarZoneNotReady",
         "zone {subject} could not take over[[, because {lack}]][[{?silent}, and it is {time} behind]]",
         "[[{?silent}check the line to it, and start its members that are down|"
@@ -269,6 +278,9 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{it} has a replica that has diverged, and writes nothing until it is restarted]]",
         "[[if that is meant, start it with --await-switch and run <sequencer switch {subject} --to "
         "{version}>|start a corrected build in its place; <sequencer status> names it]]"},
+    {Kind::kOverloaded, "overloaded", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
+        "{it} is overloaded, so gateways wait, and refuse requests that would be late[[; '{sender}' sends the most]]",
+        "send less, or make its handlers quicker[[, or protect the others with <sequencer limit {sender} --rate {rate} --to {subject}>]]"},
     {Kind::kAnswerLoop, "answer_loop", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} and [['{other}'|another application]] answer each other without end",
         "replace its replicas with a corrected build; until then, stop their supervisor and run "
@@ -418,6 +430,9 @@ constexpr auto kTable = std::to_array<KindRow>({
         "[[{directory}|its shared memory]], so streams cannot start or go on"
         "[[{?leads}; it leads, so open gateways still work, but new ones cannot open]]",
         "enlarge that file system (a container's --shm-size), or free some space in it"},
+    {Kind::kPeerLacksSpace, "peer_lacks_space", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
+        "a receiver's shared memory is full, so its programs get no new streams, and cannot follow a new leader",
+        "[[{reason}|free some space on that machine]]"},
     {Kind::kWindowLimited, "window_limited", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
         "a socket buffer of {size} bytes holds a stream's rate back, because `net.core.rmem_max` allows no more",
         "run `sysctl -w net.core.rmem_max={wanted}` as root on the driver's machine, and restart the driver or member"},

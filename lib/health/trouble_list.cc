@@ -38,13 +38,15 @@ std::vector<std::byte> encode_troubles(const Troubles& troubles, std::size_t roo
     Troubles told = troubles;
     std::ranges::stable_sort(told, std::greater(), &Trouble::severity);
     std::size_t length = sbe::encoded_length<TroubleList>;
+    bool are_notices = true;
     const auto left_out = std::erase_if(told, [&](const Trouble& each) {
         const bool fits = length + length_of(each) <= room;
         length += fits ? length_of(each) : 0;
+        are_notices = are_notices && (fits || each.severity() < Severity::kWarning);
         return !fits;
     });
     if (left_out > 0) {
-        length += length_of(told.emplace_back().with("count", left_out));
+        length += length_of(told.emplace_back().with("count", left_out).when("mild", are_notices));
     }
     std::vector<std::byte> bytes(length);
     sbe::Encoder<TroubleList> list(bytes);

@@ -35,6 +35,8 @@ inline constexpr std::int32_t kLinkFolder = 7510;
 /// When the certificate of the linked gateway or reader that is due first expires, in seconds since 1970. It
 /// is 0 unless that one is due before this driver's own. The label is then `links: ` and that peer's name.
 inline constexpr std::int32_t kLinkPeerCertificateExpiry = 7511;
+/// Counts the times that a peer has told this driver that it is denied. Older drivers lack it.
+inline constexpr std::int32_t kLinkDenials = 7512;
 /// The renewal_due_at() of those two, in seconds since 1970. Older drivers lack both.
 inline constexpr std::int32_t kLinkCertificateDue = 7518;
 inline constexpr std::int32_t kLinkPeerCertificateDue = 7519;

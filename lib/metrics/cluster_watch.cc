@@ -50,6 +50,12 @@ void judge_order(const CounterValues& own, health::Troubles& found) {
         taken >= sequencer::kSourceIdsAlarm) {
         found.push_back(Trouble{Kind::kSourceIdsLow}.with("taken", taken));
     }
+    if (own.find(of_order::kLimits).value_or(0) > 0) {
+        found.push_back({Kind::kLimited});
+    }
+    if (own.find(of_order::kTenantsNamesHeld).value_or(0) > 0) {
+        found.push_back({Kind::kTenantsNameHeld});
+    }
 }
 
 void judge_holder(const std::string& name, const CounterValues& values, health::Troubles& found) {

@@ -321,6 +321,8 @@ constexpr std::array kTyped{
     Typed{types::kLinkLastRefusal,
         gauge("fulmar_link_last_refusal_timestamp_seconds",
             "Time of the last refusal that the driver's output names, or 0.", By::kNothing, kMilliseconds)},
+    Typed{types::kLinkDenials,
+        counter("fulmar_link_denials_total", "Times that a peer has told this driver that it is denied.")},
     Typed{types::kLinkRefusedAddress,
         gauge("fulmar_link_address_refused",
             "1 while an address that a channel names gets no link, because either end refuses.",

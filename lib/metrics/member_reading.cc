@@ -27,7 +27,8 @@ CounterValues& subject_of(const observe::CounterView& counter, MemberReading& me
         const std::string name(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey));
         return (type == sequencer::counter_type::kGatewayState ? member.gateways : member.applications)[name];
     }
-    if (type >= sequencer::counter_type::kAnswerLoop && type <= sequencer::counter_type::kLastOfReplicas) {
+    if ((type >= sequencer::counter_type::kAnswerLoop && type <= sequencer::counter_type::kLastOfReplicas) ||
+        type == sequencer::counter_type::kIsOverloaded) {
         return member
             .applications[std::string(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey))];
     }

@@ -26,10 +26,11 @@ struct PathRow {
 [[nodiscard]] inline std::vector<PathRow> path_rows(const Look& look) {
     std::vector<PathRow> rows;
     for (const observe::CounterView& counter : look.counters()) {
-        if (const auto trouble = health::path_trouble(counter.type_id, counter.value)) {
+        if (const auto trouble = health::path_trouble(counter.type_id, counter.value, counter.label)) {
             rows.push_back({trouble->kind == health::Kind::kWindowLimited     ? "socket buffer"
                             : trouble->kind == health::Kind::kPacketsTooLong  ? "MTU"
                             : trouble->kind == health::Kind::kLossyPath       ? "loss"
+                            : trouble->kind == health::Kind::kPeerLacksSpace  ? "receiver"
                             : trouble->kind == health::Kind::kAddressConflict ? "address"
                                                                               : "configuration"});
             add_trouble(rows.back(), *trouble, look);

@@ -68,6 +68,9 @@ SourceRow application_row(
     if (values.is_set(of_source::kAnswerLoop)) {
         add_trouble(row, loop_trouble(member, name, values), look);
     }
+    if (values.is_set(of_source::kIsOverloaded)) {
+        add_trouble(row, {health::Kind::kOverloaded, name}, look);
+    }
     if (values.is_set(of_source::kIsUnlisted)) {
         add_trouble(row, {health::Kind::kUnlisted, name}, look);
     }

@@ -67,8 +67,9 @@ struct Certificate {
 
 struct Refusal {
     LinkRefusal reason = LinkRefusal::kHandshake;
-    std::string name{};    ///< of the peer, as far as it is known; it may be unverified
-    std::string detail{};  ///< such as a date, or the peer's own reason
+    std::string name{};      ///< of the peer, as far as it is known; it may be unverified
+    std::string detail{};    ///< such as a date, or the peer's own reason
+    bool is_denial = false;  ///< A verified peer that this driver has called says that it is denied.
 };
 
 /// Returns the detail of kByPeer, if the peer has had this reason.

@@ -68,7 +68,8 @@ std::optional<Refusal> Handshake::converse(Instant now, const Certificate& peer)
     }
     const auto theirs = Greeting::read(Bytes(input_).first(Greeting::kBytes));
     if (theirs && theirs->refusal) {
-        return Refusal{LinkRefusal::kByPeer, peer.name, peers_reason(*theirs->refusal)};
+        return Refusal{LinkRefusal::kByPeer, peer.name, peers_reason(*theirs->refusal),
+            *theirs->refusal == LinkRefusal::kDenied && !start_.is_server};
     }
     if (!theirs || theirs->run != start_.run) {
         return Refusal{LinkRefusal::kHandshake, peer.name, "its greeting is wrong"};

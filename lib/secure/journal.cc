@@ -38,7 +38,10 @@ void Journal::tell(Instant now, const port::Endpoint& address, const Refusal& re
     }
     explain(address, refusal);
     std::string line = refusal_line(address, refusal);
-    change([&](LinkReport& report) { report.last_refusal = line; });
+    change([&](LinkReport& report) {
+        report.last_refusal = line;
+        report.denials += refusal.is_denial ? 1 : 0;
+    });
     std::erase_if(quiet_until_, [now](const auto& each) { return now >= each.second; });
     if (quiet_until_.size() < kRefusalsLoggedMax &&
         quiet_until_.try_emplace({refusal.reason, address.ip, refusal.name}, now + kRefusalQuiet).second) {

@@ -37,6 +37,7 @@ struct LinkReport {
     PeerExpiry first_peer_expiry;
     std::size_t links = 0;
     std::uint64_t handshakes = 0;
+    std::uint64_t denials = 0;
     std::string rejected_files;  ///< why; empty while the files are in force
 
     // These are since the last report.

@@ -45,6 +45,7 @@ struct ImageOptions {
     std::int64_t receiver_id = 0;
     std::optional<std::int64_t> group_tag;  ///< shown in status messages
     bool reliable = true;
+    bool is_of_service = false;  ///< It comes before the streams of clients (agent/crowd.h).
     Duration nak_delay = microseconds(1);
     Duration nak_retry = microseconds(100);
     std::optional<NakBackoff::Options>

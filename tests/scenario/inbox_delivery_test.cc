@@ -28,7 +28,7 @@ TEST_CASE_FIXTURE(
     CHECK(traffic.fetches == 0);
 }
 
-TEST_CASE_FIXTURE(InboxScene, "inbox: published messages alone make a gap, but only for a subscriber") {
+TEST_CASE_FIXTURE(InboxScene, "inbox: a subscriber gets what was published from the next leader") {
     Reads reads = Reads::kInbox;
     SUBCASE("no subscriber") {}
     SUBCASE("subscriber") {
@@ -45,7 +45,7 @@ TEST_CASE_FIXTURE(InboxScene, "inbox: published messages alone make a gap, but o
     desk.ask(1);
     settle(desk);
     CHECK(desk.published == (subscribes ? 100 : 0));
-    CHECK((traffic.fetches > 0) == subscribes);
+    CHECK(traffic.fetches == 0);
 }
 
 TEST_CASE("inbox: requests and answers of the greatest length are pushed and fetched") {
@@ -70,7 +70,7 @@ TEST_CASE_FIXTURE(InboxScene, "inbox: a handler that throws gets the rest of the
     desk.ask(200);
     settle(desk);
     miss(desk, 200);
-    replace_leader();
+    restart_two_from_snapshots();
     net.mend();
     settle(desk);
     CHECK(traffic.fetches > 0);

@@ -142,7 +142,7 @@ TEST_CASE_FIXTURE(InboxScene, "inbox: a gateway that is not polled delays no oth
 
 // ---- leaders
 
-TEST_CASE_FIXTURE(InboxScene, "inbox: the next leader's start shows a gap, which a member fills") {
+TEST_CASE_FIXTURE(InboxScene, "inbox: the next leader fills a short gap from memory") {
     Desk& desk = open();
     desk.ask(10);
     settle(desk);
@@ -151,7 +151,7 @@ TEST_CASE_FIXTURE(InboxScene, "inbox: the next leader's start shows a gap, which
     net.mend();
     desk.ask(10);
     settle(desk);
-    CHECK(traffic.fetches > 0);
+    CHECK(traffic.fetches == 0);
 }
 
 TEST_CASE_FIXTURE(InboxScene, "inbox: a busy gateway gets everything once when the leader dies") {
@@ -179,19 +179,10 @@ TEST_CASE_FIXTURE(InboxScene, "inbox: a leader that is cut off delivers nothing 
 TEST_CASE_FIXTURE(InboxScene, "inbox: members that start from a snapshot fill a gap from before it") {
     Desk& desk = open();
     miss(desk, 50);
-    const int former = leader();
-    const int third = kMembers - former - beside;
-    const std::int64_t missed_until = member(former).state().position();
-    REQUIRE(member(former).operators().on_verb(cluster::OperatorVerb::kSnapshot, raft::kNobody));
-    const auto has_snapshot = [&](int id) { return member(id).snapshots().newest() >= missed_until; };
-    REQUIRE(run_until([&] { return has_snapshot(beside) && has_snapshot(third); }, seconds(2)));
-    kill_members();
-    host(beside).start();
-    host(third).start();
-    await_leader();
-    host(former).start();
+    host(restart_two_from_snapshots()).start();
     net.mend();
     settle(desk);
+    CHECK(traffic.fetches > 0);
 }
 
 TEST_CASE_FIXTURE(InboxScene, "inbox: more gateways have gaps than the members have readers") {
@@ -211,7 +202,7 @@ TEST_CASE_FIXTURE(InboxScene, "inbox: more gateways have gaps than the members h
         run_for(milliseconds(2));  // A lost packet could not be asked for again.
     }
     REQUIRE(run_until([this] { return answers_in_order() == kDesks * kRequests; }, seconds(2)));
-    replace_leader();
+    restart_two_from_snapshots();
     net.mend();
     for (const Desk* each : desks) {
         settle(*each);
@@ -306,19 +297,22 @@ TEST_CASE_FIXTURE(PurgingScene, "inbox: a gateway ends if all members have purge
     desk.ask(1);
     REQUIRE(run_until([this] { return order().find("desk")->sequence == 1; }, seconds(1)));
     purge();
-    replace_leader();
+    restart_two_from_snapshots();
     net.mend();
     CHECK(end_of(desk, seconds(10)) == "LOG_PURGED");
     CHECK(traffic.fetches >= 2);
 }
 
-TEST_CASE_FIXTURE(
-    PurgingScene, "inbox: a gateway that was away for longer than the log is kept cannot resume") {
+TEST_CASE_FIXTURE(PurgingScene, "inbox: after a purge, a gateway resumes only if it has missed nothing") {
     Desk& first = open();
     first.ask(1);
     settle(first);
     const Bookmark bookmark = close(first);
     purge();
+    Desk& second = open({.name = "desk", .bookmark = bookmark});
+    second.ask(1);
+    settle(second);
+    (void)close(second);
     CHECK(end_of(start_desk({.name = "desk", .bookmark = bookmark}), seconds(5)) == "LOG_PURGED");
     Desk& fresh = open();
     fresh.ask(1);

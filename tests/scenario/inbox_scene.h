@@ -172,6 +172,20 @@ class InboxScene : public SequencerStage {
         host(leader()).kill(std::nullopt);
         await_leader();
     }
+    /// No member has recent events in memory afterwards. Returns the former leader, which stays down.
+    int restart_two_from_snapshots() {
+        const int former = leader();
+        const int third = kMembers - former - beside;
+        const std::int64_t missed_until = member(former).state().position();
+        REQUIRE(member(former).operators().on_verb(cluster::OperatorVerb::kSnapshot, raft::kNobody));
+        const auto has_snapshot = [&](int id) { return member(id).snapshots().newest() >= missed_until; };
+        REQUIRE(run_until([&] { return has_snapshot(beside) && has_snapshot(third); }, seconds(2)));
+        kill_members();
+        host(beside).start();
+        host(third).start();
+        await_leader();
+        return former;
+    }
     void await_leader() {
         REQUIRE(run_until([this] { return leader() >= 0; }, seconds(5)));
     }

@@ -47,6 +47,10 @@ sim_inboxes = static_library('sim_inboxes',
     include_directories: [lib_inc, root_inc],
     dependencies: sim_deps,
     override_options: lightly_optimized)
+sim_overload = static_library('sim_overload', 'overload/overload_lives.cc', 'overload/overload_stage.cc', 'overload/overload_world.cc',
+    include_directories: [lib_inc, root_inc],
+    dependencies: sim_deps,
+    override_options: lightly_optimized)
 # The simulated operator reads the status with the tool's own code.
 sim_status = static_library('sim_status',
     'bugs/bugs_status.cc', '../../apps/watch/service/order_troubles.cc', '../../apps/watch/service/order_view.cc',
@@ -72,7 +76,7 @@ endforeach
 simulate = executable('simulate', 'main.cc', 'plants.cc', 'profiles.cc', 'runner.cc', 'version.cc',
     cpp_args: '-DFULMAR_PLANT',
     link_whole: sim_planted,
-    link_with: [sim_history, sim_inboxes, sim_pauses, sim_profiles, sim_status, sim_site, sim_planted_site, embedded_lib],
+    link_with: [sim_history, sim_inboxes, sim_overload, sim_pauses, sim_profiles, sim_status, sim_site, sim_planted_site, embedded_lib],
     dependencies: [sim_world_dep, cluster_services_dep, flags_dep, site_core_deps],
     override_options: lightly_optimized)
 test('sim planted objects', find_program('python3'),
@@ -95,6 +99,7 @@ test('sim together', simulate, args: ['--profile', 'together', '--seed', '98', '
 test('sim inboxes', simulate, args: ['--profile', 'inboxes', '--seed', '1', '--count', '9'], suite: 'sim', timeout: 300)
 test('sim tenants', simulate, args: ['--profile', 'sequencer-sealed', '--seed', '4'], suite: 'sim', timeout: 300)
 test('sim gateways_small', simulate, args: ['--profile', 'gateways-small'], suite: 'sim', timeout: 300)
+test('sim overload', simulate, args: ['--profile', 'overload', '--seed', '1', '--count', '20'], suite: 'sim', timeout: 300)
 test('sim bugs', simulate, args: ['--profile', 'bugs', '--seed', '1', '--count', '16'], suite: 'sim', timeout: 300)
 test('sim site', simulate, args: ['--profile', 'site', '--seed', '1', '--count', '20'], suite: 'sim', timeout: 300)
 test('sim site_plants', simulate, args: ['--profile', 'site', '--check-plants'], suite: 'sim', timeout: 300)
@@ -104,7 +109,7 @@ endforeach
 test('sim sealed_plants', simulate, args: ['--profile', 'transport-sealed', '--check-plants'], suite: 'sim', timeout: 300)
 # The same simulator without the planted libraries. It runs the shipped objects, so --plant has no effect on it.
 simulate_shipped = executable('simulate_shipped', objects: simulate.extract_all_objects(recursive: false),
-    link_with: [sim_history, sim_inboxes, sim_pauses, sim_profiles, sim_status, sim_site],
+    link_with: [sim_history, sim_inboxes, sim_overload, sim_pauses, sim_profiles, sim_status, sim_site],
     dependencies: [sim_world_dep, cluster_services_dep, flags_dep, site_core_dep, quick_link_dep])
 foreach profile : ['transport', 'archive', 'raft', 'log', 'cluster', 'sequencer', 'history', 'together', 'bugs', 'site']
     test('sim shipped ' + profile, simulate_shipped, args: ['--profile', profile, '--seed', '1', '--count', '3'],
@@ -188,6 +193,8 @@ test('sim together_plants', simulate, args: ['--profile', 'together', '--check-p
 test('sim bugs_plants', simulate, args: ['--profile', 'bugs', '--check-plants'], suite: 'long', timeout: 900)
 test('sim inboxes_plants', simulate, args: ['--profile', 'inboxes', '--check-plants'], suite: 'long', timeout: 900)
 test('sim tenants_plants', simulate, args: ['--profile', 'sequencer-sealed', '--seed', '4', '--check-plants'], suite: 'long', timeout: 900)
+test('sim overload_large', simulate, args: ['--profile', 'overload', '--seed', '21', '--count', '11'], suite: 'long', timeout: 1800)
+test('sim overload_plants', simulate, args: ['--profile', 'overload', '--check-plants'], suite: 'long', timeout: 900)
 test('sim gateways', simulate, args: ['--profile', 'gateways'], suite: 'long', timeout: 900)
 test('sim archive_plants', simulate, args: ['--profile', 'archive', '--check-plants'], suite: 'sim', timeout: 300)
 test('conformance packet_sim',

@@ -112,6 +112,13 @@ int Node::Agent::poll() {
 
 /// Programs mostly come before the driver's next turn, and sometimes after it.
 int Node::poll_everything(Instant now) {
+    if (turn_) {
+        const int done = turn_();
+        if (is_up()) {
+            scheduler_.pause(agents_.front(), clock_.busy_until());
+        }
+        return done;
+    }
     const int work = running_->core->poll_inline(now);
     if (lane_ != nullptr && !lane_->is_idle()) {
         ++counts_[Count::frame_offered];

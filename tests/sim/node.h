@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -58,11 +59,15 @@ class Node {
     [[nodiscard]] drivers::HeapMemoryMap& memory() { return memory_; }
     [[nodiscard]] const NodeOptions& options() const { return options_; }
     [[nodiscard]] agent::DriverCore& driver() { return *running_->core; }
+    [[nodiscard]] SimPort& port() { return *running_->port; }
     [[nodiscard]] const std::vector<Scheduler::Id>& agents() const { return agents_; }
     /// Of the running driver; null: it has no fast path.
     [[nodiscard]] const std::shared_ptr<port::Lane>& lane() const { return lane_; }
     /// A program that gets a turn soon after the driver has offered a frame.
     void add_program(Scheduler::Id program) { programs_.push_back(program); }
+    /// With shared threading: the driver's thread runs `turn` in place of its own duty cycle, and then rests
+    /// until its clock is no longer busy.
+    void run_inline(std::function<int()> turn) { turn_ = std::move(turn); }
     /// Lets the agent that polls `queue` run soon.
     void wake(const port::PacketQueue& queue);
 
@@ -117,6 +122,7 @@ class Node {
     std::vector<Scheduler::Id> agents_;
     std::shared_ptr<port::Lane> lane_;
     std::vector<Scheduler::Id> programs_;
+    std::function<int()> turn_;
     struct Seen {
         std::int64_t registration_id = 0;
         std::int64_t reference_id = 0;

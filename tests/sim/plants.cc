@@ -154,6 +154,22 @@ constexpr std::array kPauses{
     PlantRow{Plant::kLearnerNotAwaited, "learner-not-awaited",
         "clients are not slowed for a learner that cannot catch up"},
 };
+constexpr std::array kOverload{
+    PlantRow{Plant::kQueueUnlimited, "queue-unlimited", "the leader admits any amount of work"},
+    PlantRow{Plant::kTenantHasManyTurns, "tenant-has-many-turns",
+        "each of a tenant's gateways counts as a principal"},
+    PlantRow{Plant::kOnlyExpiredDropped, "only-expired-dropped",
+        "a requester sends each request whose time is not up"},
+    PlantRow{Plant::kLongReplicaTurn, "long-replica-turn",
+        "a replica sends only after it has handled all that has come"},
+    PlantRow{Plant::kLongMemberTurn, "long-member-turn", "a member's driver serves all clients in each turn"},
+    PlantRow{Plant::kEveryGapFetched, "every-gap-fetched", "the leader fills no gap from memory"},
+    PlantRow{Plant::kNoReserve, "no-reserve", "a replica gets no session beyond `max-sessions`"},
+    PlantRow{Plant::kSilenceForgotten, "silence-forgotten",
+        "each leader gives a silent gateway the whole timeout"},
+    PlantRow{
+        Plant::kLimitPerGateway, "limit-per-gateway", "a limit on a shared name misses the numbered names"},
+};
 constexpr std::array kLog{
     PlantRow{Plant::kRingToldEarly, "ring-told-early", "a commit counts before its sync has completed"},
     PlantRow{Plant::kRingOverwritten, "ring-overwritten",
@@ -264,7 +280,7 @@ constexpr std::array kTenants{
 };
 static_assert(kTransport.size() + kSealed.size() + kArchive.size() + kRaft.size() + kCluster.size() -
                       kClusterShared + kLog.size() + kSequencer.size() + kTogether.size() - kTogetherShared +
-                      kBugs.size() + kPauses.size() + kInboxes.size() + kTenants.size() ==
+                      kBugs.size() + kPauses.size() + kInboxes.size() + kTenants.size() + kOverload.size() ==
                   static_cast<std::size_t>(Plant::kCount) - 1,
     "one row per plant");
 
@@ -316,6 +332,9 @@ std::span<const PlantRow> plants(std::string_view profile) {
     }
     if (profile == "pauses") {
         return kPauses;
+    }
+    if (profile == "overload") {
+        return kOverload;
     }
     if (profile == "log") {
         return kLog;

@@ -13,6 +13,7 @@
 #include "tests/sim/inboxes/gateways_world.h"
 #include "tests/sim/inboxes/inbox_world.h"
 #include "tests/sim/log/log_world.h"
+#include "tests/sim/overload/overload_world.h"
 #include "tests/sim/pauses/pauses_world.h"
 #include "tests/sim/raft_world.h"
 #include "tests/sim/sequencer/sequencer_world.h"
@@ -178,6 +179,9 @@ constexpr std::array kProfiles{
         kGatewaysCountNames, run_gateways_world},
     Profile{"gateways-small", "the same with 130 gateways, and more of them than a lowered limit allows",
         kGatewaysCountNames, run_small_gateways_world},
+    Profile{"overload",
+        "a sequencer whose work takes time, under too much load; each 31 seeds play all scenes",
+        kOverloadCountNames, run_overload_world},
     Profile{"site", "a site's folder and its deploys, on models of machines that fail", kSiteCountNames,
         run_site_world},
 };

@@ -25,7 +25,10 @@ class SimClock final : public port::Clock {
         std::uint64_t& times_set)
         : world_(world), origin_(origin), drift_ppm_(drift_ppm), draws_(seed, 31), times_set_(times_set) {}
 
-    [[nodiscard]] Instant now() override { return at(world_.now); }
+    [[nodiscard]] Instant now() override { return at(busy_until()); }
+    /// The machine works for so long. Its clock runs ahead until the world has caught up.
+    void spend(Duration time) { busy_until_ = busy_until() + time; }
+    [[nodiscard]] Instant busy_until() const { return world_.now < busy_until_ ? busy_until_ : world_.now; }
     [[nodiscard]] std::int64_t epoch_ms() override {
         if (is_true_) {
             return epoch_ns() / 1'000'000;
@@ -55,6 +58,7 @@ class SimClock final : public port::Clock {
 
     const WorldTime& world_;
     Duration origin_;
+    Instant busy_until_{};
     std::int64_t drift_ppm_;
     base::Prng draws_;
     Instant next_setting_{milliseconds(50).ns};

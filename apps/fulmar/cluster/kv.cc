@@ -31,6 +31,7 @@ struct KvOptions {
 Result<std::optional<std::string>> ask(const KvOptions& options, kv::Operation operation) {
     FULMAR_TRY(client, ToolClient::open(options.common, "cluster"));
     FULMAR_TRY(session, options.login.session_options(*client, "fulmar-cluster"));
+    session.ingress_channel = ClusterClientOptions().ingress_channel;  // This is no operator.
     FULMAR_TRY(cluster, ClusterClient::connect(*client, std::move(session)));
     std::vector<std::byte> buffer;
     const auto request =

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "apps/fulmar/cluster_option.h"
+#include "config/aliases.h"
 #include "drivers/client_runtime/route_search.h"
 #include "drivers/flags/number_flags.h"
 #include "drivers/secret_file/credentials.h"
@@ -36,6 +37,7 @@ std::vector<std::string> MemberLogin::as_options() const {
 Result<ClusterClientOptions> MemberLogin::session_options(Client& client, std::string client_name) const {
     ClusterClientOptions session;
     session.ingress_endpoints = addresses.members;
+    session.ingress_channel += "?alias=" + std::string(config::kServiceAlias);
     FULMAR_TRY(channel, addresses.own_channel(client));
     session.egress_channel = std::move(channel);
     session.message_timeout = timeout();

@@ -13,7 +13,8 @@ nlohmann::ordered_json troubles_json(const health::Troubles& troubles, const hea
     // Scripts take an empty `advice` for a sound service, also during a rolling restart.
     using enum health::Kind;
     std::set unadvised{kNoSpareVoter, kUnreachable, kCatchingUp, kMemberBehind, kMayFoundAlone, kStarting,
-        kApplicationBehind, kInputsHeld, kCanaryDiffers, kPeersRefused, kLastReplica, kBackupSilent};
+        kApplicationBehind, kInputsHeld, kCanaryDiffers, kPeersRefused, kLastReplica, kBackupSilent, kLimited,
+        kOverloaded};
     if (reader.verb == "sequencer status") {
         unadvised.insert(kEvenVoters);
     }

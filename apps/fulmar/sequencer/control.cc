@@ -16,6 +16,7 @@
 #include "apps/fulmar/cluster/tool_client.h"
 #include "apps/fulmar/command.h"
 #include "apps/fulmar/sequencer/verbs.h"
+#include "apps/fulmar/stored/order_notes.h"
 #include "apps/fulmar/stream_options.h"
 #include "cluster_client/connector.h"
 #include "config/text.h"
@@ -123,6 +124,9 @@ std::string outcome_text(const ControlCommand& command) {
             return "the hand-over of " + name + " is cancelled: its active version goes on";
         case ControlVerb::kSwitch: return name + " has switched to version " + version;
         case ControlVerb::kPlanSwitch: return name + " would switch to version " + version;
+        case ControlVerb::kLimit:
+            return name + " " + limit_text(command.rate, command.application) +
+                   (command.rate < 0 ? "" : ", unless `fulmar status` lists a more exact limit");
         case ControlVerb::kPlanChecks:
         case ControlVerb::kSnapshot: break;
     }
@@ -141,6 +145,13 @@ std::string check_index(const std::string& text) {
     return config::parse_int64(text).value_or(0) > 0
                ? ""
                : "must be an index, as `fulmar sequencer status` lists them";
+}
+
+std::string check_rate(const std::string& text) {
+    const std::int64_t rate = config::parse_int64(text).value_or(-1);
+    return rate >= 0 && rate <= sequencer::kLimitMax
+               ? ""
+               : "must be a whole number of messages a second, from 0 to 1000000000";
 }
 
 /// Adds the options that all these verbs have. The names that they take differ.
@@ -281,6 +292,40 @@ Run add_sequencer_halt(CLI::App& sequencer) {
         "may write: a gateway in a new epoch, an application's replicas from where they stopped. The members\n"
         "keep the application's snapshots and log; `fulmar sequencer retire` gives those up.");
     return run_control(std::move(options), ControlVerb::kHalt, "halt");
+}
+
+Run add_sequencer_limit(CLI::App& sequencer) {
+    auto* verb =
+        sequencer.add_subcommand("limit", "limit the messages of a gateway or a tenant, or shut it out");
+    auto options = add_control_options(*verb);
+    add_name(*verb, "NAME", options->command.name,
+        "a gateway, a name that gateways share, or a tenant such as acme")
+        ->required();
+    const auto set_rate = [options](const std::string& text) {
+        options->command.rate = config::parse_int64(text).value_or(0);
+    };
+    auto* rate =
+        verb->add_option_function<std::string>("--rate", set_rate, "messages a second; 0 refuses all of them")
+            ->type_name("N")
+            ->check(check_rate);
+    const auto* removes = verb->add_flag_callback(
+                                  "--remove", [] {}, "remove the limit that was given with the same --to")
+                              ->excludes(rate);
+    add_name(*verb, "--to", options->command.application, "limit only the messages to this application")
+        ->type_name("APPLICATION")
+        ->check([](const std::string& name) {
+            return name.empty() ? "name an application, or leave --to out" : "";
+        });
+    verb->parse_complete_callback([rate, removes] {
+        if (rate->empty() && removes->empty()) {
+            throw CLI::RequiredError("--rate or --remove");
+        }
+    });
+    verb->footer(
+        "Messages beyond the rate wait in their gateway, which refuses requests that would be answered too late.\n"
+        "All gateways under the name share the rate. The limit is in the log, so it outlasts new openings,\n"
+        "elections and restarts. `fulmar status` lists the limits.");
+    return run_control(std::move(options), ControlVerb::kLimit, "limit");
 }
 
 Run add_sequencer_promote(CLI::App& sequencer) {

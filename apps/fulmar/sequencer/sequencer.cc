@@ -15,10 +15,10 @@ Run add_sequencer(CLI::App& app) {
     sequencer->require_subcommand(1);
     const std::vector<std::pair<std::string, Run>> verbs{{"log", add_sequencer_log(*sequencer)},
         {"status", add_sequencer_status(*sequencer)}, {"continue", add_sequencer_continue(*sequencer)},
-        {"halt", add_sequencer_halt(*sequencer)}, {"promote", add_sequencer_promote(*sequencer)},
-        {"retire", add_sequencer_retire(*sequencer)}, {"snapshot", add_sequencer_snapshot(*sequencer)},
-        {"skip", add_sequencer_skip(*sequencer)}, {"switch", add_sequencer_switch(*sequencer)},
-        {"tape", add_sequencer_tape(*sequencer)}};
+        {"halt", add_sequencer_halt(*sequencer)}, {"limit", add_sequencer_limit(*sequencer)},
+        {"promote", add_sequencer_promote(*sequencer)}, {"retire", add_sequencer_retire(*sequencer)},
+        {"snapshot", add_sequencer_snapshot(*sequencer)}, {"skip", add_sequencer_skip(*sequencer)},
+        {"switch", add_sequencer_switch(*sequencer)}, {"tape", add_sequencer_tape(*sequencer)}};
     return [sequencer, verbs] {
         const auto chosen = std::ranges::find_if(
             verbs, [&](const auto& verb) { return sequencer->got_subcommand(verb.first); });

@@ -7,6 +7,7 @@ namespace fulmar::cli {
 
 Run add_sequencer_continue(CLI::App& sequencer);
 Run add_sequencer_halt(CLI::App& sequencer);
+Run add_sequencer_limit(CLI::App& sequencer);
 Run add_sequencer_log(CLI::App& sequencer);
 Run add_sequencer_promote(CLI::App& sequencer);
 Run add_sequencer_retire(CLI::App& sequencer);

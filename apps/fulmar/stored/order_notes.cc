@@ -47,13 +47,29 @@ std::string note_of(const sbe::Decoder<sequencer::RuleChanged>& entry) {
         reason.empty() ? "" : ", because ", reason);
 }
 
+std::string note_of(const sbe::Decoder<sequencer::Limited>& entry) {
+    return fmt::format(
+        "{} {}", entry.data<"name">(), limit_text(entry.get<"rate">(), entry.data<"application">()));
+}
+
 std::string note_of(const sbe::Decoder<sequencer::Released>& entry) {
     return fmt::format("the log is released up to index {}", entry.get<"atIndex">());
 }
 
 }  // namespace
 
+std::string limit_text(std::int64_t rate, std::string_view application) {
+    const std::string to = application.empty() ? "" : fmt::format(" to '{}'", application);
+    if (rate < 0) {
+        return "no longer has its limit on messages" + to;
+    }
+    return rate == 0 ? "may send no messages" + to : fmt::format("may send {} messages a second{}", rate, to);
+}
+
 std::string subject_of_entry(std::span<const std::byte> message) {
+    if (const auto limited = sbe::Decoder<sequencer::Limited>::decode(message)) {
+        return std::string(limited->data<"name">());
+    }
     if (const auto changed = sbe::Decoder<sequencer::RuleChanged>::decode(message)) {
         return std::string(changed->data<"name">());
     }

@@ -248,7 +248,9 @@ nlohmann::ordered_json service_json(const ServiceView& view) {
     all["certificates"] = certificates_part(view.facts, problems);
     all["zones"] = with_problems(zones_json(view.zones), RowList::kZones, problems);
     health::Troubles notes = troubles_in(member);
-    std::erase_if(notes, [](const auto& each) { return each.kind != health::Kind::kPeersRefused; });
+    std::erase_if(notes, [](const auto& each) {
+        return each.kind != health::Kind::kPeersRefused && each.kind != health::Kind::kLimited;
+    });
     all["notes"] = to_json(notes, view.reader);
     if (view.order) {
         all["applications"] =

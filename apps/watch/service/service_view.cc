@@ -130,7 +130,7 @@ std::optional<health::Trouble> address_conflict_in(const std::string& dir) {
         const metrics::Look look = look_at(*driver);
         for (const observe::CounterView& counter : look.counters()) {
             if (counter.type_id == layout::counter_type::kPortAddressConflict && counter.value > 0) {
-                return health::path_trouble(counter.type_id, counter.value);
+                return health::path_trouble(counter.type_id, counter.value, counter.label);
             }
         }
     }

@@ -85,7 +85,8 @@ class GatewayObject final : public LoopObject {
 
     fulmar_status take(
         std::span<const std::byte> bytes, std::int64_t timeout_ns, Awaits awaits, std::uint64_t* number) {
-        const Instant deadline = deadline_of(timeout_ns, *loop());
+        const Instant deadline =
+            timeout_ns == 0 ? sequencer::OpenRequests::kAtOnce : deadline_of(timeout_ns, *loop());
         const Status taken = awaits == Awaits::kAnswer ? request<FULMAR_ANSWERED>(bytes, deadline, awaits)
                                                        : request<FULMAR_SEQUENCED>(bytes, deadline, awaits);
         if (!taken) [[unlikely]] {

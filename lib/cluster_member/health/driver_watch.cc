@@ -89,7 +89,9 @@ std::int64_t DriverWatch::certificate_expiry() const {
 health::Troubles DriverWatch::troubles(bool leads) const {
     health::Troubles all;
     for (const std::int32_t id : found_) {
-        if (const auto trouble = health::path_trouble(counters_.type_id(id), counters_.value(id))) {
+        const std::int64_t value = counters_.value(id);
+        if (const auto trouble =
+                health::path_trouble(counters_.type_id(id), value, value > 0 ? counters_.label(id) : "")) {
             all.emplace_back(*trouble).when(
                 "client", leads && is_ingress_stuck_ && trouble->kind == health::Kind::kPacketsTooLong);
         }

@@ -194,7 +194,7 @@ Status ApplicationHost::on(const sbe::Decoder<Batch>& batch, std::span<const std
         for (Replica* replica : running_) {
             replica->on_message(message);
         }
-        record_state(message.index);
+        finish(message.index);
     });
     return Done{};
 }
@@ -205,7 +205,7 @@ void ApplicationHost::notify(Each&& each) {
         replica->advance_time(order_.index(), order_.time_ns());
         each(*replica);
     }
-    record_state(order_.index());
+    finish(order_.index());
 }
 
 template <class M>

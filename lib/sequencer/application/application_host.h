@@ -19,12 +19,14 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/turn_timer.h"
 #include "fulmar/application.h"
 #include "fulmar/result.h"
 #include "sequencer/application/replica.h"
@@ -68,6 +70,11 @@ class ApplicationHost {
     /// Starts the waiting replicas whose first index has come, and applies the version switches that are due
     /// without a log entry (foresight.h). apply() does that too, and has the same errors.
     [[gnu::cold]] [[nodiscard]] Status wake();
+
+    /// The host counts each message in this timer. When that wants a look, the host calls `look` with the
+    /// message's index, which may lie inside a batch.
+    [[nodiscard]] base::TurnTimer& turn() { return turn_; }
+    void on_look(std::function<void(std::uint64_t index)> look) { look_ = std::move(look); }
 
     [[nodiscard]] const OrderState& order() const { return order_; }
     /// The last index that was applied.
@@ -126,7 +133,11 @@ class ApplicationHost {
     void notify_source(const SourceState& source, SourceEvent event);
     /// Tells the replicas that the last entry was the first in a period (TimedStates).
     [[gnu::cold, gnu::noinline]] void begin_period();
-    void record_state(std::uint64_t index) {
+    [[gnu::cold, gnu::noinline]] void look(std::uint64_t index) { look_ ? look_(index) : turn_.look({}); }
+    void finish(std::uint64_t index) {
+        if (turn_.count()) [[unlikely]] {
+            look(index);
+        }
         if ((index & compare_mask_) == 0) [[unlikely]] {
             for (Replica* replica : running_) {
                 replica->states().record_state(index);
@@ -146,6 +157,8 @@ class ApplicationHost {
     std::vector<std::unique_ptr<Replica>> replicas_;
     std::vector<Replica*> running_;  // all but the deferred ones, in the same order
     std::vector<Deferred> deferred_;
+    base::TurnTimer turn_;
+    std::function<void(std::uint64_t)> look_;
 };
 
 }  // namespace fulmar::sequencer

@@ -40,11 +40,15 @@ class BatchSender {
 
     /// The leader expects the message `next`, and all messages up to `sequenced` are committed.
     void on_progress(std::uint64_t next, std::uint64_t sequenced, Instant now);
+    /// The leader has the next message, and leaves it in its stream. It says so ten times a second.
+    void on_held(Instant now) { advanced_at_ = now + kResendWaitMax; }
     /// A new leader may have received nothing, so the whole outbox is sent again.
     void on_new_leader(Instant now);
     /// Goes back and resends if the leader has made no progress for too long.
     void watch(Instant now);
 
+    /// The last message that the leader has appended, by its last Progress.
+    [[nodiscard]] std::uint64_t taken() const { return expected_ - 1; }
     /// Whether the outbox still holds a message that was sent.
     [[nodiscard]] bool is_waiting() const { return next_.first > outbox_.first(); }
 

@@ -6,6 +6,7 @@ sequencer_client_sources = files(
     'locator.cc', 'member_news.cc', 'process_counters.cc', 'replica/replica_start.cc', 'replica/replica_writer.cc',
     'replica/snapshot_choice.cc', 'replica/snapshot_checker.cc', 'replica/snapshot_download.cc', 'replica/snapshot_upload.cc',
     'source_writer.cc', 'replica/standby_beacon.cc', 'replica/event_page.cc', 'replica/hang_watch.cc', 'replica/replica_parking.cc',
+    'gateway/request_window.cc',
     'replica/own_member.cc', 'replica/tail_reader.cc', 'gateway/lasting_gateway.cc', 'gateway/open_requests.cc', 'gateway/inbox_reader.cc')
 sequencer_client_deps = [sequencer_application_dep, cluster_client_dep, client_dep, config_dep]
 sequencer_client_lib = static_library('fulmar_sequencer_client', sequencer_client_sources,

@@ -8,8 +8,8 @@
 #include "base/prng.h"
 #include "client/link_state.h"
 #include "client/own_placement.h"
+#include "config/aliases.h"
 #include "config/channel_uri.h"
-#include "config/idle_alias.h"
 #include "fulmar/sbe/dispatch.h"
 #include "sequencer/client/ends.h"
 #include "sequencer/order/eager_schema.h"
@@ -98,7 +98,7 @@ struct SourceWriter::Receiver {
     }
     void operator()(const sbe::Decoder<Progress>& progress) const {
         if (progress.get<"clusterSessionId">() == writer->session_->id()) {
-            writer->on_progress(progress);
+            writer->on_progress(progress, message);
         }
     }
 };
@@ -110,6 +110,11 @@ int SourceWriter::poll(Instant now, int fragments_max) {
         session_ == nullptr || connector_ == nullptr, "a writer connects only without a session");
     FULMAR_SIM_ASSERT(error_.has_value() == (end_reason_ != EndReason::kNone), "every end has a reason");
     now_ = now;
+    if (denial_.is_denied(now, session_ != nullptr) && !error_) [[unlikely]] {
+        end({EndReason::kRefused,
+            "'" + shown_name() +
+                "' cannot write, because the cluster has denied this tenant: ask its operator for access"});
+    }
     if (error_) {
         session_.reset();
         return 0;
@@ -177,6 +182,8 @@ ClusterClientOptions SourceWriter::session_options() const {
         // Gateways may share a port. With one stream id they would read, and hold up, each other's inboxes.
         session.egress_stream_id =
             kInboxStreamsFrom + static_cast<std::int32_t>(client_.next_correlation_id() % kInboxStreamsFrom);
+    } else if (options_.kind == SourceKind::kGroup) {
+        session.ingress_channel += "?alias=" + std::string(config::kServiceAlias);
     }
     return session;
 }
@@ -210,6 +217,7 @@ int SourceWriter::connect() {
     connector_.reset();
     connect_spread_ = {};
     session_ = std::move(*session);
+    progress_term_ = std::min(progress_term_, leader_term());
     session_->set_companion(this);
     if (known_ != nullptr && !session_->survey().shunned().empty()) {
         known_->survey = session_->survey();  // The process reads from the cluster that it writes to.
@@ -302,6 +310,7 @@ void SourceWriter::send_open() {
     const bool asks_for_recipient = !opening_ && needs_recipient();
     if (session_->offer_as_is(std::span(pieces).first(asks_for_recipient ? 2 : 1)).is_ok()) {
         resend_at_ = now_ + kOpenResendInterval;
+        opened_at_ = unanswered_ == 0 ? now_ : opened_at_;
         unanswered_ += sender_ ? 0 : 1;
     }
 }
@@ -317,6 +326,7 @@ void SourceWriter::on_session_end() {
 }
 
 void SourceWriter::on_message(std::span<const std::byte> message) {
+    denial_.on_heard();
     // Unknown messages are ignored. They may come from a later version.
     (void)sbe::dispatch<sbe::Messages<Delivery, Progress, OpenAnswer, OpenRefusal, Denial, OpenHistory,
         Recipient, InboxOffer>>(message, Receiver{this, message});
@@ -380,15 +390,16 @@ void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
     sender_.emplace(outbox_, session_->frame_length() - (options_.is_eager ? kEagerPrefix : 0));
     sender_->on_progress(sequence + 1, sequence, now_);
     owes_placement_ = true;
+    round_trip_ = now_ - opened_at_;
     catch_up_to_ = sequence;
     catch_up_deadline_ = now_ + kCatchUpTimeout;
     sequenced_ = std::max(sequenced_, sequence);
 }
 
-void SourceWriter::on_progress(const sbe::Decoder<Progress>& progress) {
+void SourceWriter::on_progress(const sbe::Decoder<Progress>& progress, std::span<const std::byte> message) {
     const std::int64_t term = progress.get<"leadershipTerm">();
     if (!sender_ || progress.get<"source">() != opening_->id ||
-        term < session_->leader().leadership_term_id) {
+        term < std::max(session_->leader().leadership_term_id, progress_term_)) {
         return;
     }
     session_->heard_of(term);
@@ -404,6 +415,24 @@ void SourceWriter::on_progress(const sbe::Decoder<Progress>& progress) {
         catch_up_to_ = progress.get<"sequenced">();
     }
     sequenced_ = std::max(sequenced_, progress.get<"sequenced">());
+    on_queue(message);
+}
+
+void SourceWriter::on_queue(std::span<const std::byte> progress) {
+    const auto told = sbe::Decoder<ProgressAndQueue>::decode(progress);
+    if (!told) {
+        queue_ = {.share = 0};
+        return;
+    }
+    queue_.hold = told->get<"hold">();
+    queue_.share = told->get<"share">();
+    queue_.wait = microseconds(told->get<"wait">());
+    queue_.heard_at = now_;
+    if (queue_.hold != Hold::kNone) {
+        queue_.application = told->data<"application">().substr(0, kNameMax);
+        sender_->on_held(now_);
+        queue_.waited_at = queue_.awaits_turn(now_) ? now_ : queue_.waited_at;
+    }
 }
 
 bool SourceWriter::end_if_lost(std::uint64_t next) {
@@ -420,6 +449,7 @@ bool SourceWriter::end_if_lost(std::uint64_t next) {
 void SourceWriter::on_new_leader() {
     note_leader();
     owes_placement_ = true;
+    queue_.hold = Hold::kNone;
     answer_term_ = 0;  // A leader of an older version would not replace it.
     unanswered_ = 0;
     resend_at_ = {};

@@ -24,6 +24,8 @@
 #include "fulmar/sequencer.h"
 #include "sequencer/application/ending.h"
 #include "sequencer/client/batch_sender.h"
+#include "sequencer/client/denial_watch.h"
+#include "sequencer/client/queue_news.h"
 #include "sequencer/order/inbox_schema.h"
 #include "sequencer/order/outbox.h"
 
@@ -130,6 +132,11 @@ class SourceWriter final : private cluster_client::Companion {
     [[nodiscard]] std::int64_t leader_term() const { return session_->leader().leadership_term_id; }
     /// All messages up to this number are in the order.
     [[nodiscard]] std::uint64_t sequenced() const { return sequenced_; }
+    /// The leader has appended the messages up to this number. Valid only while is_open().
+    [[nodiscard]] std::uint64_t taken() const { return std::max(sender_->taken(), outbox_.first() - 1); }
+    [[nodiscard]] const QueueNews& queue() const { return queue_; }
+    /// How long the last open request has taken.
+    [[nodiscard]] Duration round_trip() const { return round_trip_; }
     /// The longest message allowed. It is known once the source has been opened.  units: bytes
     [[nodiscard]] std::size_t max_length() const { return max_length_; }
     /// Sets the longest message that the log accepts. A longer one is refused in the log.  units: bytes
@@ -155,7 +162,11 @@ class SourceWriter final : private cluster_client::Companion {
     [[nodiscard]] std::uint16_t schema_id() const override { return SequencerSchema::kId; }
     void on_message(std::span<const std::byte> message) override;
     void on_new_leader() override;
-    [[nodiscard]] bool is_waiting() const override { return !sender_ || sender_->is_waiting(); }
+    /// A held writer does not search for another leader between two assurances.
+    [[nodiscard]] bool is_waiting() const override {
+        return !sender_ || (sender_->is_waiting() &&
+                               (queue_.hold == Hold::kNone || now_ - queue_.heard_at > milliseconds(100)));
+    }
 
     /// True while a replica must wait before it sends. A new leader accepts a replica's messages only after
     /// the replica has read its group's earlier messages in the order.
@@ -167,7 +178,8 @@ class SourceWriter final : private cluster_client::Companion {
         return options_.terms.needs_recipient || !options_.application.empty();
     }
     void on_answer(const sbe::Decoder<OpenAnswer>& answer);
-    void on_progress(const sbe::Decoder<Progress>& progress);
+    void on_progress(const sbe::Decoder<Progress>& progress, std::span<const std::byte> message);
+    void on_queue(std::span<const std::byte> progress);
     void on_denial(DenialCause cause);
     /// Ends a gateway if the leader expects a message that was already committed, which means that the log
     /// has lost it. Returns whether the gateway has ended.
@@ -190,6 +202,7 @@ class SourceWriter final : private cluster_client::Companion {
     Client& client_;
     Options options_;
     Outbox& outbox_;
+    DenialWatch denial_{client_};
     Instant now_{};
     std::unique_ptr<cluster_client::Connector> connector_;
     std::unique_ptr<cluster_client::Session> session_;
@@ -219,6 +232,9 @@ class SourceWriter final : private cluster_client::Companion {
     std::optional<std::int32_t> placement_;     ///< looked up once (layout/placement.h)
     bool owes_placement_ = false;               ///< The present leader has not been sent placement_ yet.
     std::uint64_t sequenced_ = 0;
+    QueueNews queue_;
+    Instant opened_at_{};  ///< when the oldest unanswered open request was sent
+    Duration round_trip_{};
     std::size_t max_length_ = 0;
     bool is_widening_ = false;  ///< The next message waits for a stream with longer terms.
     Instant widen_at_{};        ///< when the driver may be asked for that stream again

@@ -9,6 +9,12 @@ namespace fulmar::sequencer {
 namespace {
 
 constexpr Duration kAdmissionInterval = milliseconds(1);
+/// A gateway counts as held between two of its turns, too.
+constexpr Duration kHeldFor = milliseconds(100);
+
+bool limits_queues(const LeaderOptions& options) {
+    return options.lead_max > 0 && options.queue_time > Duration{};
+}
 
 }  // namespace
 
@@ -18,6 +24,7 @@ void AdmissionControl::on_elected(Instant now) {
     elected_at_ = taken_at_ = now;
     last_present_.clear();
     gates_.clear();
+    queues_.clear();
     verdict_due_ = now;
     verdict_ = by_pressure_ = Verdict::kTake;
     pressure_ = cause_ = LogPressure::kNone;
@@ -60,6 +67,7 @@ ApplicationState AdmissionControl::state_of(
 AdmissionControl::Verdict AdmissionControl::evaluate(const SourceState& application, Instant now) {
     const ApplicationState state = state_of(application, reports_);
     Instant& present_at = last_present(application.id);
+    gates_[application.id].is_behind = state == ApplicationState::kBehind;
     FULMAR_SIM_ASSERT(present_at <= now, "the member's time does not go back");
     if (versions_.rules_of(application).hand_over() != nullptr) {
         present_at = now;
@@ -90,7 +98,7 @@ void AdmissionControl::update_verdict(Instant now) {
     const SourceState* awaited = nullptr;
     for (const SourceState& source : applied_.applications()) {
         const Verdict verdict = evaluate(source, now);
-        update_gate(source, verdict);
+        update_gate(source, verdict, now);
         if (verdict > verdict_ && is_required(source)) {
             verdict_ = verdict;
             awaited = &source;
@@ -114,13 +122,12 @@ void AdmissionControl::update_verdict(Instant now) {
 
 // ---- gateways for one application
 
-void AdmissionControl::update_gate(const SourceState& application, Verdict own) {
+void AdmissionControl::update_gate(const SourceState& application, Verdict own, Instant now) {
     Gate& gate = gates_[application.id];
     gate.is_application = true;
     gate.verdict = pressure_ == LogPressure::kReserve ? Verdict::kHold : std::max(own, by_pressure_);
-    for (const Writer& replica : application.writers) {
-        const ReplicaReport* report = reports_.find(replica.session);
-        gate.handled = std::max(gate.handled, report != nullptr ? report->applied : 0);
+    if (limits_queues(options_)) {
+        queues_.update(application.id, is_required(application), options_.queue_time, now);
     }
 }
 
@@ -149,57 +156,65 @@ bool AdmissionControl::is_addressed(const SourceState& application) const {
     });
 }
 
-// ---- the gateways' shares
+// ---- full queues and limits
 
-void AdmissionControl::begin_term(raft::Term term) {
-    term_ = term;
-    progress_.clear();
-    shares_.clear();
-    has_shares_ = false;
-    progress_due_ = {};
+AdmissionControl::Allowance AdmissionControl::allowance(
+    const SourceState& gateway, SourceId to, std::uint16_t count, Instant now) {
+    const auto [by_limit, is_refusal] = claims_ == nullptr || claims_->limits().empty()
+                                            ? GatewayLimits::Allowance{count}
+                                            : limits_.allowance(*claims_, gateway, to, count, now);
+    if (is_refusal) {
+        limits_.on_taken(gateway.id, 1);
+        return {.is_shut_out = true};
+    }
+    if (const std::int64_t allowed = by_limit > 0 ? queues_.allowance(gateway, to, by_limit, now) : 0;
+        allowed > 0) {
+        return {.count = static_cast<std::uint16_t>(allowed)};
+    }
+    held_.resize(applied_.sources().size() + 1);
+    const Held before =
+        std::exchange(held_[gateway.id], {by_limit > 0 ? Hold::kOverloaded : Hold::kLimited, now + kHeldFor});
+    return {.is_newly_held = now >= before.until};
 }
 
-void AdmissionControl::update_progress(Instant now) {
-    progress_due_ = now + kAdmissionInterval;
-    std::size_t applications = 0;
-    for (const SourceState& source : applied_.applications()) {
-        if (!source.writers.empty() && is_required(source)) {
-            if (applications == progress_.size() || progress_[applications].id != source.id) {
-                progress_.insert(progress_.begin() + static_cast<std::ptrdiff_t>(applications), {source.id});
-            }
-            std::uint64_t& handled = progress_[applications].handled;
-            for (const Writer& replica : source.writers) {
-                const ReplicaReport* report = reports_.find(replica.session);
-                handled = std::max(handled, report != nullptr ? report->applied : 0);
-            }
-            ++applications;
+void AdmissionControl::on_taken(
+    SourceId gateway, SourceId to, std::uint16_t count, std::uint64_t index, Instant now) {
+    queues_.on_taken(gateway, to, count, index, now);
+    limits_.on_taken(gateway, count);
+}
+
+void AdmissionControl::describe(
+    sbe::Encoder<ProgressAndQueue>& progress, const SourceState& writer, bool is_left, Instant now) const {
+    const SourceId to = recipient_of(writer);
+    Hold hold = is_left ? Hold::kOther : Hold::kNone;
+    progress.set<"share">(limits_queues(options_) ? 1 : 0);  // A new leader does not know the recipient yet.
+    if (const WorkBudget* budget = queues_.budget_of(to)) {
+        const auto gateways =
+            std::max<std::int64_t>(1, static_cast<std::int64_t>(applied_.gateways_connected()));
+        progress
+            .set<"share">(static_cast<std::uint32_t>(std::max<std::int64_t>(1, budget->size() / gateways)))
+            .set<"wait">(
+                static_cast<std::uint32_t>(std::min(budget->wait(), seconds(3600)).ns / microseconds(1).ns));
+        hold = gates_[to].is_behind ? Hold::kOverloaded : hold;
+    }
+    hold = writer.id < held_.size() && now < held_[writer.id].until ? held_[writer.id].cause : hold;
+    hold = hold == Hold::kOverloaded && queues_.is_stuck(to, now) ? Hold::kOther : hold;
+    const SourceState* overloaded = hold == Hold::kOverloaded && has_gate(to) ? applied_.find(to) : nullptr;
+    progress.set<"hold">(hold).data<"application">(
+        overloaded != nullptr ? overloaded->name : std::string_view());
+}
+
+void AdmissionControl::add_troubles(health::Troubles& troubles, Instant now) const {
+    queues_.add_troubles(troubles, now);
+    if (claims_ != nullptr) {
+        for (const auto& [names, rate] : claims_->limits()) {
+            troubles.push_back(health::Trouble{health::Kind::kLimited, names.first}
+                                   .with("to", names.second)
+                                   .with("rate", rate)
+                                   .when("shut", rate == 0)
+                                   .when("reached", limits_.is_reached(names, now)));
         }
     }
-    progress_.resize(applications);
-    FULMAR_SIM_ASSERT(std::ranges::is_sorted(progress_, {}, &ApplicationProgress::id),
-        "the applications are in the order of the sources");
-    has_shares_ = applications > 0 && applied_.gateways_connected() > 1;
-    handled_by_all_ = slowest_progress();
-}
-
-void AdmissionControl::advance(SourceId application, std::uint64_t handled) {
-    FULMAR_SIM_ASSERT(!progress_.empty(), "there are shares only while an application answers");
-    if (has_gate(application)) {
-        gates_[application].handled = std::max(gates_[application].handled, handled);
-    }
-    const auto found = std::ranges::find(progress_, application, &ApplicationProgress::id);
-    if (found != progress_.end()) {
-        found->handled = std::max(found->handled, handled);
-        handled_by_all_ = slowest_progress();
-    }
-}
-
-std::uint64_t AdmissionControl::slowest_progress() const {
-    std::uint64_t slowest = UINT64_MAX;
-    for (const ApplicationProgress& application : progress_) {
-        slowest = std::min(slowest, application.handled);
-    }
-    return slowest;
 }
 
 }  // namespace fulmar::sequencer

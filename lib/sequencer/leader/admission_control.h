@@ -5,8 +5,8 @@
 ///    fastest replica counts. Once the application has been away for `away_max`, the gateways are refused.
 /// 2. An application is held if more of its replicas have diverged than agree with the order. Its outputs
 ///    then wait, and it counts as away, until an operator decides.
-/// 3. If there are several gateways, each one waits when it has used up its share of the applications'
-///    backlog (gateway_shares.h).
+/// 3. Gateways wait, and take turns, while an application's queue is full (application_queues.h). They also
+///    wait at an operator's limit (gateway_limits.h).
 /// 4. Gateways wait while the log is full because a required application still needs it, and are refused
 ///    after `away_max`. On nearly full disks they only wait, because a refusal needs room in the log too.
 ///
@@ -25,7 +25,8 @@
 #include "fulmar/application.h"
 #include "fulmar/time.h"
 #include "raft/types.h"
-#include "sequencer/leader/gateway_shares.h"
+#include "sequencer/leader/application_queues.h"
+#include "sequencer/leader/gateway_limits.h"
 #include "sequencer/leader/options.h"
 #include "sequencer/leader/replica_reports.h"
 #include "sequencer/leader/status/counters.h"
@@ -49,6 +50,7 @@ class AdmissionControl {
         : options_(options), applied_(applied), reports_(reports) {}
 
     [[nodiscard]] VersionGate& versions() { return versions_; }
+    [[nodiscard]] ApplicationQueues& queues() { return queues_; }
     /// Whether gateways depend on this source.
     [[nodiscard]] bool is_required(const SourceState& source) const {
         return source.answers() && !versions_.rules_of(source).is_optional();
@@ -56,18 +58,20 @@ class AdmissionControl {
 
     // ---- questions about a batch
 
-    /// Rule 3. Ask this first, and ask again for a batch that had to wait, because it starts the gateway's
-    /// next round when that is due. It is true whenever another rule stops the gateways, so that judge()
-    /// decides. last_taken: the source's last message in the log, committed or not.
-    /// to: the recipient of the batch's first message.
-    [[nodiscard]] bool is_within_share(
-        const SourceState& source, SourceId to, std::uint64_t last_taken, Instant now) {
-        if (!has_shares_ || source.kind != SourceKind::kGateway) {
-            return true;
-        }
-        return verdict_for(to) != Verdict::kTake ||
-               shares_.has_room(now, source, last_taken, has_gate(to) ? gates_[to].handled : handled_by_all_);
-    }
+    struct Allowance {
+        std::uint16_t count = 0;   ///< So many of the batch's new messages may be appended now.
+        bool is_shut_out = false;  ///< All of them are refused.
+        bool is_newly_held = false;
+    };
+    /// Rule 3, for a gateway's batch that the other rules let pass. to: the recipient of its first message.
+    [[nodiscard]] Allowance allowance(
+        const SourceState& gateway, SourceId to, std::uint16_t count, Instant now);
+    /// The last allowance was appended, up to `index`.
+    void on_taken(SourceId gateway, SourceId to, std::uint16_t count, std::uint64_t index, Instant now);
+    /// Sets the fields that a Progress lacks. is_left: a message of the writer has just been left in its
+    /// stream.
+    void describe(
+        sbe::Encoder<ProgressAndQueue>& progress, const SourceState& writer, bool is_left, Instant now) const;
     /// Rules 1, 2 and 4.
     [[nodiscard]] Verdict judge(const SourceState& source, SourceId to) {
         if (source.kind == SourceKind::kGateway) {
@@ -93,12 +97,8 @@ class AdmissionControl {
 
     /// This gateway writes to one application. That is only shown.
     void set_recipient(const SourceState& gateway, SourceId to);
-    /// The gateways' shares last for one term.
-    void set_term(raft::Term term) {
-        if (term != term_) [[unlikely]] {
-            begin_term(term);
-        }
-    }
+    /// They have the limits.
+    void set_claims(const Claims& claims) { claims_ = &claims; }
     /// This member has become the leader. Every application gets the full `away_max` to show up.
     void on_elected(Instant now);
     /// A replica of this application has connected, and gets time to catch up.
@@ -117,12 +117,9 @@ class AdmissionControl {
         const auto found = stops_.find(application);
         return found == stops_.end() ? std::string_view() : found->second;
     }
-    /// An application's batch was appended. It answers the order up to the index `answered`, so the
-    /// application has handled that much.
-    void on_output(SourceId application, std::uint64_t answered) {
-        if (has_shares_) {
-            advance(application, answered);
-        }
+    /// An application's batch or report shows that it has handled the order up to `index`.
+    void on_handled(SourceId application, std::uint64_t index, Instant now) {
+        queues_.on_handled(application, index, now);
     }
     /// filled_by: the application that causes LogPressure::kFull.
     void set_pressure(LogPressure pressure, const std::string& filled_by, Instant now) {
@@ -136,15 +133,16 @@ class AdmissionControl {
         if (now >= verdict_due_) {
             update_verdict(now);
         }
-        if (now >= progress_due_) {
-            update_progress(now);
-        }
+        queues_.poll(now);
     }
     /// Returns when a batch that waits may get another answer.
-    [[nodiscard]] Instant next_due() const { return earlier(verdict_due_, progress_due_); }
+    [[nodiscard]] Instant next_due() const { return verdict_due_; }
 
     // ---- for status, counters and warnings
 
+    [[nodiscard]] const ApplicationQueues& queues() const { return queues_; }
+    /// Adds those of rule 3.
+    void add_troubles(health::Troubles& troubles, Instant now) const;
     /// The result of rules 1 and 4, for the gateways that write to everybody.
     [[nodiscard]] Verdict verdict() const { return verdict_; }
     [[nodiscard]] Verdict verdict_for(SourceId to) const {
@@ -172,38 +170,31 @@ class AdmissionControl {
         const SourceState& application, const ReplicaReports& reports) const;
 
   private:
-    /// How far an application has handled the order, according to its batches and its replicas' reports.
-    struct ApplicationProgress {
-        SourceId id = 0;
-        std::uint64_t handled = 0;  ///< an index
-    };
-
     /// The rules' results for the gateways of one application.
     struct Gate {
         bool is_application = false;
         bool was_addressed = false;  ///< since the election
         Verdict verdict = Verdict::kTake;
-        std::uint64_t handled = 0;
+        bool is_behind = false;
     };
     struct Address {
         std::uint32_t epoch = 0;
         SourceId to = kEverybody;
     };
+    struct Held {
+        Hold cause = Hold::kNone;
+        Instant until;
+    };
 
     [[nodiscard]] bool has_gate(SourceId to) const {
         return to != kEverybody && to < gates_.size() && gates_[to].is_application;
     }
-    void update_gate(const SourceState& application, Verdict own);
+    void update_gate(const SourceState& application, Verdict own, Instant now);
     void change_pressure(LogPressure pressure, const std::string& filled_by, Instant now);
     void update_verdict(Instant now);
     /// The verdict that this one application calls for.
     [[nodiscard]] Verdict evaluate(const SourceState& application, Instant now);
     [[nodiscard]] Instant& last_present(SourceId application);
-
-    void begin_term(raft::Term term);
-    void update_progress(Instant now);
-    void advance(SourceId application, std::uint64_t handled);
-    [[nodiscard]] std::uint64_t slowest_progress() const;
 
     const LeaderOptions& options_;
     const OrderState& applied_;
@@ -230,12 +221,10 @@ class AdmissionControl {
     Instant pressure_since_;
 
     // Rule 3
-    bool has_shares_ = false;  ///< There are several gateways, and an application that answers.
-    raft::Term term_ = 0;
-    Instant progress_due_;
-    std::vector<ApplicationProgress> progress_;  ///< of the connected applications that answer, by id
-    std::uint64_t handled_by_all_ = 0;
-    GatewayShares shares_;
+    ApplicationQueues queues_{applied_};
+    GatewayLimits limits_{applied_};
+    const Claims* claims_ = nullptr;
+    std::vector<Held> held_;  ///< by source
 };
 
 }  // namespace fulmar::sequencer

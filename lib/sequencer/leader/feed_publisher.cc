@@ -6,6 +6,7 @@
 #include "client/offer_again.h"
 #include "cluster_member/channels.h"
 #include "cluster_member/peers.h"
+#include "config/aliases.h"
 #include "wire/frame.h"
 
 namespace fulmar::sequencer {
@@ -36,7 +37,7 @@ std::string feed_channel(const cluster::MemberOptions& options, std::int64_t pos
         "|untethered-window-limit-timeout=40ms|untethered-linger-timeout=0|untethered-resting-timeout=60s";
     return "aeron:udp?control=" + (own != nullptr ? own->feed : "") +
            "|control-mode=dynamic|session-id=" + std::to_string(kFeedSessionId) +
-           "|fc=free|ssc=true|eos=false|linger=0" + std::string(kUntethered) +
+           "|fc=free|ssc=true|eos=false|linger=0" + std::string(kUntethered) + config::service_parameter() +
            cluster::log_shape(options, position) + cluster::role_parameter(options, LinkRole::kReader);
 }
 

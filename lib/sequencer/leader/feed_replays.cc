@@ -16,6 +16,7 @@ namespace {
 constexpr std::string_view kReaderChannel = "aeron:udp?endpoint=";
 /// A replay runs only this far ahead of what it has sent, because its reader may want a single message.
 constexpr std::int32_t kReplayWindow = 512 * 1024;
+constexpr Duration kReplayReaderTimeout = seconds(1);
 
 /// Returns the `host:port` of a channel that has only an endpoint, and otherwise nothing. The other
 /// parameters of a replay must be the log's.
@@ -55,7 +56,7 @@ void FeedReplays::on_request(
     }
     auto replay = std::make_unique<cluster::LogReplay>(client_, storage_,
         cluster::LogReplay::Log{log_.shape(), log_.recording_id(), log_.begin_position(), committed_},
-        position);
+        position, kReplayReaderTimeout);
     const Status opened =
         replay->open(cluster::catchup_channel(options_, std::string(address), session_id, position) +
                          config::call_tag_parameter(cluster::call_tag_in<ReplayRequest>(message)) +

@@ -16,6 +16,12 @@ constexpr Duration kStalledFor = seconds(1);
 constexpr Duration kInboxTickInterval = seconds(1);
 constexpr Duration kSweepInterval = milliseconds(10);
 constexpr std::size_t kSweepsInRound = 16;
+/// One turn sends so many frames, which the driver can pass on in the same turn. Short backlogs leave a part
+/// of them.
+constexpr int kFramesInTurn = 96;
+constexpr int kFramesForShort = 64;
+/// A gateway gets at least so many in a row, since the kernel takes those in one call.
+constexpr int kFramesInRow = 16;
 /// A stream with the shortest terms takes messages of this length.
 constexpr std::size_t kPieceMax = std::size_t{8} * 1024;
 
@@ -41,7 +47,7 @@ bool InboxRouter::add_slots(SourceId id) {
 void InboxRouter::on_batch(const sbe::Decoder<Batch>& batch, std::span<const std::byte> entry) {
     const SourceId from = batch.get<"source">();
     if (applied_.find(from)->kind == SourceKind::kGateway) {
-        return address(from, applied_.index(), entry);
+        return address(*slot(from), applied_.index(), entry);
     }
     const std::uint64_t before = batch.get<"index">() - 1;
     each_run(entry.subspan(batch.encoded_length()), [&](const MessageRun& run) {
@@ -49,31 +55,31 @@ void InboxRouter::on_batch(const sbe::Decoder<Batch>& batch, std::span<const std
         if (to == nullptr) [[unlikely]] {
             return;
         }
-        to->last = before + run.first + run.count;
-        if (FULMAR_PLANTED(kRunCutLate) && to->receiver != nullptr) {
-            const MessageRun late = with_next_message(run, entry);
-            keep(*to->receiver, head_of(entry, late), late.messages);
-        } else if (to->receiver != nullptr) {
-            keep(*to->receiver, head_of(entry, run), run.messages);
-        } else if (run.to == kEverybody && !subscribers_.empty()) {
-            publish(entry, run);
+        const std::uint64_t index = before + run.first + run.count;
+        if (run.to == kEverybody) {
+            publish(index, entry, run);
+        } else if (to->receiver == nullptr && !to->reads_inbox) {
+            to->last = {index};
+        } else {
+            const MessageRun kept = FULMAR_PLANTED(kRunCutLate) ? with_next_message(run, entry) : run;
+            address(*to, index, head_of(entry, kept), kept.messages);
         }
     });
 }
 
-void InboxRouter::publish(std::span<const std::byte> batch, const MessageRun& run) {
-    const auto head = head_of(batch, run);
-    for (const SourceId subscriber : subscribers_) {
-        keep(*slots_[subscriber].receiver, head, run.messages);
+void InboxRouter::publish(std::uint64_t index, std::span<const std::byte> batch, const MessageRun& run) {
+    const std::uint64_t before = std::exchange(slots_[kEverybody].last.index, index);
+    if (has_inboxes_) {
+        recent_.publish(before, head_of(batch, run), run.messages);
+        has_published_ = true;
     }
 }
 
 void InboxRouter::on_entry(std::span<const std::byte> entry) {
-    if (const SourceId to = addressee_of(entry, applied_); to != kEverybody) {
-        address(to, applied_.index(), entry);
-        if (sbe::Decoder<Gone>::decode(entry)) {
-            dismiss(to);
-        }
+    const SourceId to = addressee_of(entry, applied_);
+    if (Slot* const found = to != kEverybody ? slot(to) : nullptr) {
+        sbe::Decoder<Gone>::decode(entry) ? dismiss(to, applied_.index(), entry)
+                                          : address(*found, applied_.index(), entry);
     }
 }
 
@@ -82,22 +88,29 @@ void InboxRouter::before_opened(const sbe::Decoder<Opened>& event, std::span<con
     const std::uint64_t open_id = event.get<"openId">();
     if (source != nullptr && !source->has_writer(open_id) && !source->is_fenced(open_id) &&
         !FULMAR_PLANTED(kFencedStaysRouted)) {
-        address(source->id, event.get<"index">(), entry);
-        dismiss(source->id);
+        dismiss(source->id, event.get<"index">(), entry);
     }
 }
 
-void InboxRouter::address(SourceId to, std::uint64_t index, std::span<const std::byte> event) {
-    if (Slot* const found = slot(to)) {
-        found->last = index;
-        if (found->receiver != nullptr) {
-            keep(*found->receiver, event);
-        }
+void InboxRouter::on_opened(const SourceState& source, bool reads_inbox) {
+    slot(source.id)->reads_inbox = reads_inbox;
+    has_inboxes_ = has_inboxes_ || reads_inbox;
+}
+
+/// A leader makes only one copy of an event. If that is lost, the gateway fetches it.
+inline void InboxRouter::address(
+    Slot& to, std::uint64_t index, std::span<const std::byte> head, std::span<const std::byte> rest) {
+    if (to.receiver == nullptr && to.reads_inbox) {
+        return recent_.address(to.last, index, head, rest);
+    }
+    to.last = {index};
+    if (to.receiver != nullptr) {
+        keep(*to.receiver, head, rest);
     }
 }
 
 void InboxRouter::keep(Receiver& receiver, std::span<const std::byte> head, std::span<const std::byte> rest) {
-    const std::size_t before = receiver.backlog.size();
+    const std::size_t before = receiver.backlog.copied();
     const std::size_t length = head.size() + rest.size();
     if (before > backlog_max_ || (backlogs_ > kBacklogsMax && before + length > kBacklogAssured))
         [[unlikely]] {
@@ -106,18 +119,21 @@ void InboxRouter::keep(Receiver& receiver, std::span<const std::byte> head, std:
     if (!receiver.is_started) [[unlikely]] {
         return;
     }
-    receiver.backlog.add_event(head, rest);
-    backlogs_ += receiver.backlog.size() - before;
+    receiver.backlog.add(recent_.published().end(), head, rest);
+    backlogs_ += receiver.backlog.copied() - before;
+    make_due(receiver, short_);
+}
+
+void InboxRouter::make_due(Receiver& receiver, std::vector<SourceId>& list) {
     if (!std::exchange(receiver.is_due, true)) {
-        due_.push_back(receiver.selection.gateway);
-        receiver.moved_at = Instant::never();
+        list.push_back(receiver.selection.gateway);
     }
 }
 
 void InboxRouter::drop_backlog(Receiver& receiver) {
     backlogs_dropped_ += receiver.backlog.size() > 0 ? 1 : 0;
-    backlogs_ -= receiver.backlog.size();
-    receiver.backlog.clear();
+    backlogs_ -= receiver.backlog.copied();
+    receiver.backlog.restart();
     receiver.is_started = false;
 }
 
@@ -153,7 +169,9 @@ bool InboxRouter::on_request(std::span<const std::byte> message, Instant now) {
         .tick_at = now + kInboxTickInterval};
     std::unique_ptr<Receiver>& receiver = slot(source->id)->receiver;
     if (!source->has_session(session->id)) {
-        start(asked, *session->egress);  // The gateway finds in its gap that it was fenced or halted.
+        // The gateway finds in its gap that it was fenced or halted.
+        asked.previous = std::max(last_for(asked.selection), slots_[source->id].ended_at);
+        (void)send(asked, *session->egress, {});
     } else if (receiver == nullptr || receiver->session != asked.session ||
                receiver->request != asked.request) {
         forget(source->id);
@@ -165,7 +183,9 @@ bool InboxRouter::on_request(std::span<const std::byte> message, Instant now) {
         }
         receiver = std::make_unique<Receiver>(std::move(asked));
         ++gateways_;
-        start(*receiver, *session->egress);
+        has_inboxes_ = true;
+        const auto wish = sbe::Decoder<WantInboxAfter>::decode(message);
+        start(*receiver, *session->egress, wish ? wish->get<"after">() : UINT64_MAX);
     } else if (receiver->is_started) {
         (void)send(*receiver, *session->egress, {});
     }
@@ -189,9 +209,12 @@ void InboxRouter::deny(cluster::SessionId session, std::uint64_t open_id) {
     });
 }
 
-void InboxRouter::dismiss(SourceId gateway) {
-    if (const Slot* found = slot(gateway); found != nullptr && found->receiver != nullptr) {
-        (void)send_backlog(*found->receiver);
+void InboxRouter::dismiss(SourceId gateway, std::uint64_t index, std::span<const std::byte> event) {
+    Slot& found = *slot(gateway);
+    found.ended_at = index;
+    if (found.receiver != nullptr) {
+        keep(*found.receiver, event);
+        (void)send_backlog(*found.receiver, kFramesInTurn);
         forget(gateway);
     }
 }
@@ -202,12 +225,13 @@ void InboxRouter::forget(SourceId gateway) {
         return;
     }
     --gateways_;
-    backlogs_ -= receiver->backlog.size();
+    backlogs_ -= receiver->backlog.copied();
     if (receiver->selection.wants_published) {
         std::erase(subscribers_, gateway);
     }
     if (receiver->is_due) {
-        std::erase(due_, gateway);
+        std::erase(short_, gateway);
+        std::erase(long_, gateway);
     }
 }
 
@@ -215,7 +239,9 @@ bool InboxRouter::is_backlogged(std::span<const std::byte> batch) const {
     const auto request = sbe::Decoder<BatchRequest>::decode(batch);
     const SourceId id = request ? request->get<"source">() : kEverybody;
     const Receiver* receiver = id < slots_.size() ? slots_[id].receiver.get() : nullptr;
-    return receiver != nullptr && receiver->backlog.size() > kHoldAbove;
+    // Published events that only wait for the gateway's turn do not show that it is slow.
+    return receiver != nullptr &&
+           (receiver->is_full ? receiver->backlog.size() : receiver->backlog.copied()) > kHoldAbove;
 }
 
 // ---- from the backlogs into the streams
@@ -232,18 +258,36 @@ int InboxRouter::serve(Instant now) {
         sweep_at_ = now + kSweepInterval;
         sweep();
     }
-    int work = 0;
-    std::erase_if(due_, [&](SourceId gateway) {
-        Receiver& receiver = *slots_[gateway].receiver;
-        work += send_backlog(receiver);
-        receiver.is_due = receiver.backlog.size() > 0;
-        return !receiver.is_due;
-    });
-    return work;
+    if (std::exchange(has_published_, false)) {
+        for (const SourceId subscriber : subscribers_) {
+            make_due(*slots_[subscriber].receiver, long_);
+        }
+    }
+    const int frames = short_.empty() ? 0 : serve(short_, kFramesForShort);
+    // Many long backlogs take many turns anyway, and short turns let the log move meanwhile.
+    const int left = std::ssize(long_) > kFramesInRow ? kFramesInRow : kFramesInTurn - frames;
+    return long_.empty() ? frames : frames + serve(long_, left);
+}
+
+int InboxRouter::serve(std::vector<SourceId>& list, int frames_max) {
+    const std::size_t count = list.size();
+    const int row = std::max(kFramesInRow, frames_max / static_cast<int>(count));
+    int frames = 0;
+    std::size_t served = 0;
+    for (; served < count && frames < frames_max; ++served) {
+        Receiver& receiver = *slots_[list[served]].receiver;
+        frames += send_backlog(receiver, std::min(row, frames_max - frames));
+        receiver.is_due = false;
+        if (receiver.backlog.size() > 0) {
+            make_due(receiver, long_);
+        }
+    }
+    list.erase(list.begin(), list.begin() + static_cast<std::ptrdiff_t>(served));
+    return frames;
 }
 
 Instant InboxRouter::next_due(Instant now) const {
-    return due_.empty() ? Instant::never() : now + base::kUnsteadyLook;
+    return short_.empty() && long_.empty() ? Instant::never() : now + base::kUnsteadyLook;
 }
 
 void InboxRouter::sweep() {
@@ -281,47 +325,89 @@ void InboxRouter::tick(Receiver& receiver) {
     keep(receiver, event);
 }
 
-void InboxRouter::start(Receiver& receiver, cluster::Egress& egress) {
-    const InboxSelection& selection = receiver.selection;
-    receiver.number = 0;
-    if (!FULMAR_PLANTED(kDropUncounted) || receiver.moved_at == Instant{}) {
-        receiver.previous =
-            std::max({slots_[selection.gateway].last, selection.wants_published ? slots_[kEverybody].last : 0,
-                FULMAR_PLANTED(kAddressedForgotten) ? 0 : unknown_until_});
-    }
-    receiver.is_started = send(receiver, egress, {});
+std::uint64_t InboxRouter::last_for(const InboxSelection& selection) const {
+    return std::max(
+        {slots_[selection.gateway].last.index, selection.wants_published ? slots_[kEverybody].last.index : 0,
+            FULMAR_PLANTED(kAddressedForgotten) ? 0 : unknown_until_});
 }
 
-int InboxRouter::send_backlog(Receiver& receiver) {
+void InboxRouter::start(Receiver& receiver, cluster::Egress& egress, std::uint64_t after) {
+    const InboxSelection& selection = receiver.selection;
+    receiver.number = 0;
+    receiver.full_since = Instant::never();
+    if (!std::exchange(receiver.was_started, true) || !FULMAR_PLANTED(kDropUncounted)) {
+        receiver.previous = last_for(selection);
+    }
+    after = std::max(after, unknown_until_);
+    if (after < receiver.previous && !FULMAR_PLANTED(kEveryGapFetched) && recall(receiver, after)) {
+        receiver.previous = after;
+    } else {
+        receiver.backlog.restart(
+            selection.wants_published ? &recent_.published() : nullptr, recent_.published().end());
+    }
+    receiver.is_started =
+        send(receiver, egress, {}) || receiver.backlog.size() > 0;  // Delivery 0 may have bytes.
+    if (!receiver.is_started) {
+        drop_backlog(receiver);
+    }
+}
+
+bool InboxRouter::recall(Receiver& receiver, std::uint64_t after) {
+    const bool wants_published = receiver.selection.wants_published;
+    const auto from = wants_published && after < slots_[kEverybody].last.index
+                          ? recent_.published_after(after)
+                          : recent_.published().end();
+    // The link is given up, so that no gateway can make the leader copy the same events again and again.
+    RecentInboxes::Link& last = slots_[receiver.selection.gateway].last;
+    const auto events = recent_.addressed_after(std::exchange(last, {last.index}), after);
+    if (!from || !events) {
+        return false;
+    }
+    receiver.backlog.restart(wants_published ? &recent_.published() : nullptr, *from);
+    for (auto event = events->rbegin(); event != events->rend(); ++event) {
+        const auto head = recent_.addressed().at(event->offset, event->length);
+        receiver.backlog.add(event->published, head,
+            recent_.addressed().at(event->offset + head.size(), event->length - head.size()));
+    }
+    backlogs_ += receiver.backlog.copied();
+    make_due(receiver, short_);
+    return true;
+}
+
+int InboxRouter::send_backlog(Receiver& receiver, int frames_max) {
     cluster::ClientSessions::Session* session = member_.sessions.find(receiver.session);
-    if (session == nullptr) {
+    InboxBacklog& backlog = receiver.backlog;
+    if (session == nullptr || !receiver.is_started || backlog.is_overtaken()) {
         drop_backlog(receiver);
         return 0;
     }
-    InboxQueue& backlog = receiver.backlog;
     const bool is_held = backlog.size() > kHoldAbove;
-    const std::size_t frame = session->egress->frame_length();
-    // A long backlog goes in pieces of several frames, which saves headers.
-    const std::size_t piece = is_held && frame > 0 ? std::max(frame, kPieceMax / frame * frame) : frame;
-    const std::size_t room = piece - std::min(piece, sbe::encoded_length<Delivery>);
-    int deliveries = 0;
-    for (std::size_t length = 0; (length = std::min(backlog.size(), room)) > 0; ++deliveries) {
-        if (!send(receiver, *session->egress, backlog.bytes().first(length))) {
+    const std::size_t frame = std::max(session->egress->frame_length(), 2 * sbe::encoded_length<Delivery>);
+    // A long backlog of the gateway's own goes in pieces of several frames, which saves headers.
+    const std::size_t piece = backlog.copied() > kHoldAbove ? std::max<std::size_t>(1, kPieceMax / frame) : 1;
+    const std::size_t room = piece * frame - sbe::encoded_length<Delivery>;
+    int frames = 0;
+    backlogs_ -= backlog.copied();
+    for (receiver.is_full = false; frames < frames_max && backlog.size() > 0;
+         frames += static_cast<int>(piece)) {
+        const auto bytes = backlog.next(room);
+        receiver.is_full = !send(receiver, *session->egress, bytes);
+        if (receiver.is_full) {
             break;
         }
-        backlog.drop_bytes(length);
-        backlogs_ -= length;
+        backlog.on_sent(bytes.size());
     }
-    if (deliveries > 0 || receiver.moved_at == Instant::never()) {
-        receiver.moved_at = now_;
-    } else if (now_ - receiver.moved_at > kStalledFor) {
+    backlogs_ += backlog.copied();
+    receiver.full_since =
+        frames == 0 && receiver.is_full ? earlier(receiver.full_since, now_) : Instant::never();
+    if (receiver.full_since < now_ - kStalledFor) {
         drop_backlog(receiver);
     }
     // Its keep-alives wait behind its batches, so only its reading shows that it is alive.
-    if (is_held && deliveries > 0) {
+    if (is_held && frames > 0) {
         session->heard = std::max(session->heard, now_);
     }
-    return deliveries;
+    return frames;
 }
 
 bool InboxRouter::send(Receiver& receiver, cluster::Egress& egress, std::span<const std::byte> bytes) {

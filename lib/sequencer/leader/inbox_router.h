@@ -1,10 +1,11 @@
 /// Sends each gateway that asks for it only its inbox (order/inbox_selection.h), on its session's egress
 /// (lib/decisions/0137).
 ///
-/// Every member notes the last index that was addressed to each gateway. A new leader tells a gateway that
-/// index, so the gateway knows whether it has missed anything. It then fetches the gap from any member
-/// (places/inbox_chunks.h). The router can therefore drop what a gateway does not take, and never delays the
-/// order.
+/// Every member notes the last index that was addressed to each gateway, and keeps recent events
+/// (recent_inboxes.h). A new leader goes on where the gateway has stopped, or else tells it that index. The
+/// gateway then fetches the gap from any member (places/inbox_chunks.h). The router can therefore drop what a
+/// gateway does not take, and never delays the order. One turn sends a fixed number of frames, and short
+/// backlogs come first.
 /// threads: the member's thread. It allocates only when a gateway's backlog is longer than it lately was.
 /// bounds: a gateway's backlog has InboxQueue::backlog_max() plus the longest event. All backlogs together have
 /// kBacklogsMax, plus kBacklogAssured for each gateway.
@@ -18,6 +19,7 @@
 
 #include "cluster_member/client_sessions.h"
 #include "cluster_member/layer.h"
+#include "sequencer/leader/inbox_backlog.h"
 #include "sequencer/order/inbox_schema.h"
 #include "sequencer/order/inbox_selection.h"
 #include "sequencer/places/places.h"
@@ -38,8 +40,13 @@ class InboxRouter {
     void on_entry(std::span<const std::byte> entry);
     /// Call this before the event is applied.
     void before_opened(const sbe::Decoder<Opened>& event, std::span<const std::byte> entry);
+    /// Call this afterwards. Nothing is kept for a gateway that reads the feed.
+    void on_opened(const SourceState& source, bool reads_inbox);
     /// The order was loaded from a snapshot, so anything before may have been addressed to anybody.
-    void on_snapshot() { unknown_until_ = applied_.index(); }
+    void on_snapshot() {
+        unknown_until_ = applied_.index();
+        has_inboxes_ = true;
+    }
     /// A recovery or a restore has cut the log, which ends every gateway.
     void on_cut();
 
@@ -49,9 +56,9 @@ class InboxRouter {
     [[nodiscard]] bool on_request(std::span<const std::byte> message, Instant now);
     /// Whether this BatchRequest must wait, because much waits for its gateway.
     [[nodiscard]] bool holds(std::span<const std::byte> batch) const {
-        return backlogs_ > kHoldAbove && is_backlogged(batch);
+        return !long_.empty() && is_backlogged(batch);
     }
-    /// Sends what is due. Returns the number of deliveries.
+    /// Sends what is due. Returns the number of frames.
     int poll(Instant now) { return gateways_ == 0 ? 0 : serve(now); }
     [[nodiscard]] Instant next_due(Instant now) const;
     /// The gateways that get their inbox from this member.
@@ -70,18 +77,21 @@ class InboxRouter {
         std::uint32_t request = 0;
         /// False until Delivery 0 was sent, and again after a drop. Nothing is kept meanwhile.
         bool is_started = false;
-        bool is_due = false;       ///< It is listed in due_.
+        bool is_due = false;  ///< It is listed in short_ or in long_.
+        bool was_started = false;
         std::uint64_t number = 0;  ///< of the next Delivery
         std::uint64_t previous = 0;
-        InboxQueue backlog{};
-        Instant
-            moved_at{};  ///< when its stream last took bytes; never() until a new backlog is first offered
+        InboxBacklog backlog{};
+        Instant full_since = Instant::never();  ///< Its stream has taken nothing since then.
+        bool is_full = false;                   ///< Its stream has ended its last turn.
         Instant tick_at{};
         std::uint64_t ticked = 0;  ///< the index of its last Tick
         std::uint64_t ticked_number = 0;
     };
     struct Slot {
-        std::uint64_t last = 0;  ///< the last index that was addressed to this source
+        RecentInboxes::Link last;    ///< the last message or refusal that was addressed to this source
+        std::uint64_t ended_at = 0;  ///< the last index that has ended a gateway of this name
+        bool reads_inbox = true;
         std::unique_ptr<Receiver> receiver;
     };
 
@@ -90,13 +100,15 @@ class InboxRouter {
         return id < slots_.size() || add_slots(id) ? &slots_[id] : nullptr;
     }
     [[nodiscard]] bool add_slots(SourceId id);
-    /// Puts a whole event, which ends at `index`, into one inbox.
-    void address(SourceId to, std::uint64_t index, std::span<const std::byte> event);
-    void publish(std::span<const std::byte> batch, const MessageRun& run);
+    /// Puts an event, which ends at `index`, into one inbox.
+    void address(
+        Slot& to, std::uint64_t index, std::span<const std::byte> head, std::span<const std::byte> rest = {});
+    void publish(std::uint64_t index, std::span<const std::byte> batch, const MessageRun& run);
     void keep(Receiver& receiver, std::span<const std::byte> head, std::span<const std::byte> rest = {});
+    static void make_due(Receiver& receiver, std::vector<SourceId>& list);
     void drop_backlog(Receiver& receiver);
-    /// Sends what the stream takes now, and forgets the receiver.
-    void dismiss(SourceId gateway);
+    /// Adds the event that ends the gateway, sends what the stream takes now, and forgets the receiver.
+    void dismiss(SourceId gateway, std::uint64_t index, std::span<const std::byte> event);
     void forget(SourceId gateway);
     [[nodiscard]] bool is_backlogged(std::span<const std::byte> batch) const;
 
@@ -105,9 +117,16 @@ class InboxRouter {
     /// looks at only some receivers.
     void sweep();
     void tick(Receiver& receiver);
-    void start(Receiver& receiver, cluster::Egress& egress);
-    /// Returns the number of deliveries.
-    int send_backlog(Receiver& receiver);
+    /// Returns the last index that may belong to this inbox.
+    [[nodiscard]] std::uint64_t last_for(const InboxSelection& selection) const;
+    /// after: the index after which the gateway would like to begin.
+    void start(Receiver& receiver, cluster::Egress& egress, std::uint64_t after = UINT64_MAX);
+    /// Fills the backlog with what follows that index. Returns false unless all of that is in memory.
+    [[nodiscard]] bool recall(Receiver& receiver, std::uint64_t after);
+    /// Gives the first receivers of a list a turn. Those with a rest go to the end of long_. Both return the
+    /// frames sent.
+    int serve(std::vector<SourceId>& list, int frames_max);
+    int send_backlog(Receiver& receiver, int frames_max);
     [[nodiscard]] bool send(Receiver& receiver, cluster::Egress& egress, std::span<const std::byte> bytes);
     void deny(cluster::SessionId session, std::uint64_t open_id);
 
@@ -117,11 +136,15 @@ class InboxRouter {
     const std::size_t backlog_max_ = InboxQueue::backlog_max(member_.options.log_term_length);
     std::vector<Slot> slots_;  ///< by source; that of kEverybody is for published messages
     std::uint64_t unknown_until_ = 0;
+    RecentInboxes recent_{member_.options.log_term_length};
+    bool has_inboxes_ = false;    ///< Some gateway may read one.
+    bool has_published_ = false;  ///< since the last turn
 
     std::size_t gateways_ = 0;           ///< the number of receivers
     std::vector<SourceId> subscribers_;  ///< the receivers that want published messages
-    std::vector<SourceId> due_;          ///< the receivers that may have a backlog
-    std::size_t backlogs_ = 0;           ///< the bytes of all backlogs
+    std::vector<SourceId> short_;        ///< the receivers with a new backlog of their own
+    std::vector<SourceId> long_;         ///< the other receivers that may have a backlog
+    std::size_t backlogs_ = 0;           ///< the bytes that all backlogs have copied
     raft::Term term_ = 0;                ///< in which the receivers have asked
     std::uint64_t term_index_ = 0;       ///< Later indexes are of that term.
     std::uint64_t backlogs_dropped_ = 0;

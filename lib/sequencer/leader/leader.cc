@@ -120,11 +120,11 @@ ControlledAction Leader::finish(ControlledAction action, std::span<const std::by
 ControlledAction Leader::back_pressure(std::span<const std::byte> message, Instant now) {
     has_left_ = true;
     cluster::ClientSessions::Session* session = open_session(sender_of(message));
-    if (session != nullptr && cluster::ClientSessions::hold(*session, now) && order_) {
+    if (session != nullptr && sessions_.hold(*session, now) && order_) {
         const auto batch = sbe::Decoder<BatchRequest>::decode(message);
         const SourceState* source = batch ? applied_.find(batch->get<"source">()) : nullptr;
         if (source != nullptr && source->has_session(session->id)) {
-            send_progress(session->id, *source);
+            send_progress(session->id, *source, /*is_left=*/true);
             stalls_.on_batch_waiting(source->id);
         }
     }
@@ -267,12 +267,13 @@ ControlledAction Leader::on_report(std::span<const std::byte> message) {
     }
     if (is_from_writer(*report)) {
         const SourceState& source = *applied_.find(report->get<"source">());
-        session->is_of_service = true;
+        sessions_.mark_as_service(*session);
         const ReplicaReport told{session->id, report->get<"applied">(), report->get<"deadline">()};
         if (versions().judge(source, session->id) == VersionGate::Verdict::kDrop) {
             on_inactive_report(source, told);
         } else {
             reports_.take(told);
+            admission_.on_handled(source.id, told.applied, now_);
             latency_.on_report(source.id, session->id, told.applied, last_taken(source));
         }
         return ControlledAction::kContinue;
@@ -345,7 +346,6 @@ void Leader::on_opened(
 int Leader::poll(Instant now, const cluster::Leadership& leadership) {
     now_ = now;
     has_left_ = false;
-    admission_.set_term(leadership.term);
     if (!leadership.is_ours) {
         if (!FULMAR_PLANTED(kOrderNotRebuilt)) {
             order_.reset();
@@ -376,6 +376,9 @@ int Leader::poll(Instant now, const cluster::Leadership& leadership) {
         feeds_.check(now, applied_);
         observe_latency(now);
         absences_.clear();
+        if (now >= tenants_due_) {
+            find_tenants_troubles();
+        }
     }
     admission_.poll(now);
     if (now >= warnings_due_) {
@@ -417,6 +420,11 @@ void Leader::begin_leading(Instant now) {
     is_scheduled_.clear();
     reports_.clear();
     admission_.on_elected(now);
+    admission_.queues().on_turn([this](SourceId gateway) {
+        for (const Writer& writer : applied_.find(gateway)->writers) {
+            sessions_.call(writer.session);
+        }
+    });
     if (claims_ != nullptr) {
         versions().on_elected(*claims_);
     }

@@ -96,7 +96,10 @@ class Leader {
     void set_history(const cluster::History& history) { history_ = &history; }
 
     /// The applications' rules decide whose outputs are taken.
-    void set_claims(const Claims& claims) { claims_ = &claims; }
+    void set_claims(const Claims& claims) {
+        claims_ = &claims;
+        admission_.set_claims(claims);
+    }
     [[nodiscard]] VersionGate& versions() { return admission_.versions(); }
     void set_stop(const std::string& application, const std::string& why) {
         admission_.set_stop(application, why);
@@ -155,6 +158,8 @@ class Leader {
     [[nodiscard]] bool is_only_eager(const SourceState& source) const;
     /// Returns the troubles of applications and gateways that only a leader knows.
     [[nodiscard]] health::Troubles troubles() const;
+    /// One for each ordinary gateway that has a name with a connected tenant's prefix.
+    [[nodiscard]] const health::Troubles& tenants_troubles() const { return tenants_troubles_; }
     /// The source's last message in the log, committed or not. A follower knows only what it has applied.
     [[nodiscard]] std::uint64_t last_taken(const SourceState& source) const {
         return order_ ? order_->next(source.id) - 1 : source.sequence;
@@ -229,6 +234,14 @@ class Leader {
     /// Checks the batch's messages, and appends all but the first `known`, which the log already has.
     [[nodiscard]] ControlledAction append_batch(const Request& batch, std::span<const std::byte> message,
         const SourceState& source, std::uint16_t known, bool is_eager);
+    /// Appends as many of a gateway's messages as are admitted, in one entry or several. The rest stays in
+    /// its stream. messages, count: those of the batch that the log lacks.
+    [[nodiscard]] ControlledAction append_requests(const Request& batch, std::span<const std::byte> message,
+        const SourceState& gateway, std::span<const std::byte> messages, std::uint16_t count);
+    /// Appends the source's next `count` messages under the header of `batch`. Returns false if the log is
+    /// full.
+    [[nodiscard]] bool append_part(std::span<const std::byte> batch, SourceId source,
+        std::span<const std::byte> messages, std::uint16_t count);
     /// Drops a batch. The source's writers hear with the next poll which message the leader expects.
     [[nodiscard]] ControlledAction ask_to_resend(SourceId source);
     /// Ends a session whose batches have another header than this build's.
@@ -269,6 +282,7 @@ class Leader {
 
     // ---- leader_tenants.cc
 
+    void find_tenants_troubles();
     [[nodiscard]] bool admit_tenant(std::span<const std::byte> message, const LinkPeer& tenant);
     /// Ends the session, and returns false, unless the source is one of its tenant's gateways.
     [[nodiscard]] bool admit_tenants_source(Session& session, SourceId id);
@@ -299,7 +313,7 @@ class Leader {
     void send_scheduled_progress();
     /// Sends a Progress to each of the source's writers.
     void broadcast_progress(const SourceState& source);
-    void send_progress(cluster::SessionId session, const SourceState& source);
+    void send_progress(cluster::SessionId session, const SourceState& source, bool is_left = false);
 
     const LeaderOptions& options_;
     cluster::ClientSessions& sessions_;
@@ -332,6 +346,8 @@ class Leader {
     Instant progress_due_;
     Instant removal_due_;
     Instant warnings_due_;
+    Instant tenants_due_;
+    health::Troubles tenants_troubles_;
     Counts counts_;
 };
 

@@ -162,6 +162,10 @@ health::Troubles Leader::troubles() const {
             examine(application);
         }
     }
+    if (is_leading()) {
+        admission_.add_troubles(found, now_);
+        found.insert(found.end(), tenants_troubles_.begin(), tenants_troubles_.end());
+    }
     return found;
 }
 

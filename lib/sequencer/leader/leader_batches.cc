@@ -30,6 +30,14 @@ std::uint32_t skip_known(
     return sum;
 }
 
+std::span<const std::byte> first_messages(std::span<const std::byte> messages, std::uint16_t count) {
+    BatchReader reader(messages);
+    for (; count > 0; --count) {
+        (void)reader.next();
+    }
+    return messages.first(messages.size() - reader.rest().size());
+}
+
 bool is_from_timers(std::span<const std::byte> batch) {
     constexpr std::size_t kMarksAt = sbe::offset_of<SequencerSchema::Header, "version">;
     return (base::load_le<std::uint16_t>(batch.data(), kMarksAt) & kOfTimers) != 0;
@@ -47,8 +55,7 @@ ControlledAction Leader::on_batch(
     std::span<const std::byte> message, bool is_suspended, Instant now, bool is_eager) {
     const auto batch = Request::decode(message);
     const SourceState* source = batch ? applied_.find(batch->get<"source">()) : nullptr;
-    if (is_suspended || (source != nullptr && !admission_.is_within_share(*source, first_recipient(message),
-                                                  last_taken(*source), now))) {
+    if (is_suspended) {
         return back_pressure(message, now);
     }
     if (!order_) {
@@ -145,42 +152,73 @@ inline ControlledAction Leader::append_batch(const Request& batch, std::span<con
 
     BatchReader reader(messages);
     const std::uint32_t known_sum = skip_known(reader, batch, known, is_replica);
+    const auto taken = static_cast<std::uint16_t>(count - known);
+    if (!is_replica) {
+        return append_requests(batch, message, source, reader.rest(), taken);
+    }
     const CopySums sums = CopySums::read(batch);
-    if (is_replica && !order_->copies(source.id).continues(sums, known_sum) && !FULMAR_PLANTED(kCopiesMixed))
-        [[unlikely]] {
+    if (!order_->copies(source.id).continues(sums, known_sum) && !FULMAR_PLANTED(kCopiesMixed)) [[unlikely]] {
         return ask_to_resend(source.id);
     }
-
-    const auto taken = static_cast<std::uint16_t>(count - known);
-    std::array<std::byte, kBatchHeader> head;
-    std::copy_n(message.begin(), head.size(), head.begin());
-    base::store_le(head.data(), kSequenceAt, sequence + known);
-    base::store_le(head.data(), kCountAt, taken);
-    if (!append(head, reader.rest(), taken)) {
+    if (!append_part(message, source.id, reader.rest(), taken)) {
         return ControlledAction::kAbort;
     }
-    order_->on_taken(source.id, taken);
     FULMAR_SIM_ASSERT(order_->next(source.id) == sequence + count, "the log has each number exactly once");
-    if (is_replica) {
-        order_->copies(source.id).take(sums, known_sum, sequence + count - 1);
-        admission_.on_output(source.id, answered);
-        if (loops_.follows(batch.get<"cause">())) [[unlikely]] {
-            loops_.on_output({source.id, batch.get<"clusterSessionId">(), order_->index() - taken + 1,
-                                 order_->time_ns(), batch.get<"cause">(), reader.rest()},
-                now_);
-        }
-        if (latency_.wants_output(source.id, answered) && last_offset) [[unlikely]] {
-            latency_.on_output(
-                {source.id, order_->index(), batch.get<"cause">(), reader.rest(), is_from_timers(message),
-                    eager_.reads_ahead(batch.get<"clusterSessionId">())},
-                now_);
-        }
-    } else if (latency_.wants_requests(first_recipient(message), now_) && last_offset) [[unlikely]] {
-        latency_.on_requests(reader.rest(), order_->index() - taken + 1, now_);
+    order_->copies(source.id).take(sums, known_sum, sequence + count - 1);
+    admission_.on_handled(source.id, answered, now_);
+    if (loops_.follows(batch.get<"cause">())) [[unlikely]] {
+        loops_.on_output({source.id, batch.get<"clusterSessionId">(), order_->index() - taken + 1,
+                             order_->time_ns(), batch.get<"cause">(), reader.rest()},
+            now_);
     }
-    schedule_progress(source.id);
-    ++counts_.batches;
+    if (latency_.wants_output(source.id, answered) && last_offset) [[unlikely]] {
+        latency_.on_output({source.id, order_->index(), batch.get<"cause">(), reader.rest(),
+                               is_from_timers(message), eager_.reads_ahead(batch.get<"clusterSessionId">())},
+            now_);
+    }
     return ControlledAction::kContinue;
+}
+
+inline ControlledAction Leader::append_requests(const Request& batch, std::span<const std::byte> message,
+    const SourceState& gateway, std::span<const std::byte> messages, std::uint16_t count) {
+    const SourceId to = first_recipient(message);
+    while (count > 0) {
+        const AdmissionControl::Allowance allowed = admission_.allowance(gateway, to, count, now_);
+        if (allowed.is_newly_held) {
+            schedule_progress(gateway.id);
+        }
+        if (allowed.count == 0) {
+            return allowed.is_shut_out ? refuse_in_log(batch, gateway, RefusalReason::kShutOut)
+                                       : ControlledAction::kAbort;
+        }
+        const std::uint16_t taken = FULMAR_PLANTED(kMalformedTaken) ? count : allowed.count;
+        const auto part = taken == count ? messages : first_messages(messages, taken);
+        if (!append_part(message, gateway.id, part, taken)) {
+            return ControlledAction::kAbort;
+        }
+        admission_.on_taken(gateway.id, to, allowed.count, order_->index(), now_);
+        if (latency_.wants_requests(to, now_) && !FULMAR_PLANTED(kMalformedTaken)) [[unlikely]] {
+            latency_.on_requests(part, order_->index() - taken + 1, now_);
+        }
+        messages = messages.subspan(part.size());
+        count -= taken;
+    }
+    return ControlledAction::kContinue;
+}
+
+inline bool Leader::append_part(std::span<const std::byte> batch, SourceId source,
+    std::span<const std::byte> messages, std::uint16_t count) {
+    std::array<std::byte, kBatchHeader> head;
+    std::copy_n(batch.begin(), head.size(), head.begin());
+    base::store_le(head.data(), kSequenceAt, order_->next(source));
+    base::store_le(head.data(), kCountAt, count);
+    if (!append(head, messages, count)) {
+        return false;
+    }
+    order_->on_taken(source, count);
+    schedule_progress(source);
+    ++counts_.batches;
+    return true;
 }
 
 ControlledAction Leader::ask_to_resend(SourceId source) {

@@ -65,14 +65,19 @@ void Leader::schedule_progress(SourceId source) {
     }
     if (is_scheduled_[source] == 0) {
         is_scheduled_[source] = 1;
-        scheduled_.push_back(source);
+        scheduled_.insert(
+            applied_.find(source)->kind == SourceKind::kGroup ? scheduled_.begin() : scheduled_.end(),
+            source);
     }
 }
 
 void Leader::send_scheduled_progress() {
     FULMAR_SIM_ASSERT(std::ranges::count(is_scheduled_, 1) == std::ssize(scheduled_),
         "each flagged source is in the list once");
-    std::erase_if(scheduled_, [this](SourceId id) {
+    constexpr std::ptrdiff_t kInTurnMax = 16;
+    const std::ptrdiff_t count = std::min(std::ssize(scheduled_), kInTurnMax);
+    const auto served = std::rotate(scheduled_.begin(), scheduled_.begin() + count, scheduled_.end());
+    const auto end = std::remove_if(served, scheduled_.end(), [this](SourceId id) {
         const SourceState* source = applied_.find(id);
         FULMAR_ASSERT(source != nullptr, "a source never leaves the order");
         broadcast_progress(*source);
@@ -80,6 +85,7 @@ void Leader::send_scheduled_progress() {
         is_scheduled_[id] = is_applied ? 0 : 1;
         return is_applied;
     });
+    scheduled_.erase(end, scheduled_.end());
 }
 
 void Leader::broadcast_progress(const SourceState& source) {
@@ -92,8 +98,8 @@ void Leader::broadcast_progress(const SourceState& source) {
     }
 }
 
-void Leader::send_progress(cluster::SessionId session, const SourceState& source) {
-    sessions_.post<Progress>(session, [&](auto& progress) {
+void Leader::send_progress(cluster::SessionId session, const SourceState& source, bool is_left) {
+    sessions_.post<ProgressAndQueue>(session, [&](auto& progress) {
         progress.template set<"leadershipTerm">(log_.term())
             .template set<"clusterSessionId">(session)
             .template set<"source">(source.id)
@@ -101,6 +107,7 @@ void Leader::send_progress(cluster::SessionId session, const SourceState& source
             .template set<"next">(order_->next(source.id))
             .template set<"sequenced">(
                 FULMAR_PLANTED(kProgressToldEarly) ? order_->next(source.id) - 1 : source.sequence);
+        admission_.describe(progress, source, is_left, now_);
     });
 }
 

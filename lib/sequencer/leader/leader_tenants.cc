@@ -102,6 +102,26 @@ std::optional<ControlledAction> Leader::limit_tenants_names(const Session& sessi
     return refuse();
 }
 
+void Leader::find_tenants_troubles() {
+    tenants_due_ = now_ + seconds(1);
+    tenants_troubles_.clear();
+    const std::set<std::string> tenants = sessions_.tenants();
+    if (tenants.empty()) {
+        return;
+    }
+    for (const SourceState& source : applied_.sources()) {
+        if (source.kind != SourceKind::kGateway || source.is_gone ||
+            cluster::is_tenant_mark(source.principal)) {
+            continue;
+        }
+        const auto tenant = tenants.lower_bound(source.name.substr(0, source.name.find('.') + 1));
+        if (tenant != tenants.end() && cluster::is_tenants_name(*tenant, source.name)) {
+            tenants_troubles_.push_back(
+                health::Trouble{health::Kind::kTenantsNameHeld, source.name}.with("tenant", *tenant));
+        }
+    }
+}
+
 /// A gateway that names no application is told the only one, since it may not write to everybody.
 Status Leader::admit_tenants_application(
     const sbe::Decoder<Opened>& opening, std::span<const std::byte> tail) {

@@ -37,6 +37,8 @@ struct LeaderOptions {
     std::vector<std::string> applications{};
     /// Only the named login may run each of these applications, also after a halt.
     ApplicationLogins logins{};
+    /// So much work may wait for an application beyond one round trip. 0: only `lead_max` limits that.
+    Duration queue_time = milliseconds(100);
 
     [[nodiscard]] bool lists(std::string_view name) const {
         return applications.empty() || std::ranges::find(applications, name) != applications.end();

@@ -8,6 +8,7 @@
 #include "cluster_member/client_connects.h"
 #include "cluster_member/member_counters.h"
 #include "cluster_member/tenants.h"
+#include "config/aliases.h"
 #include "sequencer/leader/inbox_router.h"
 #include "sequencer/leader/options.h"
 #include "sequencer/leader/status/counters.h"
@@ -117,6 +118,9 @@ Status OrderLayer::apply_rare(
                            : cluster::name_holder(cluster::logged_tenant(session->opening.response_channel),
                                  session->opening.principal);
     FULMAR_TRY_VOID(state_.apply(*opened, source, holder));
+    if (router_ != nullptr && source != nullptr && session != nullptr) {
+        router_->on_opened(*source, config::has_alias(session->opening.response_channel, config::kIdleAlias));
+    }
     on_opened(*opened, source, position);
     return Done{};
 }

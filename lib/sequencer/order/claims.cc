@@ -108,6 +108,15 @@ Status Claims::apply(std::span<const std::byte> entry, std::int64_t position, co
     return Done{};
 }
 
+void Claims::take(const sbe::Decoder<Limited>& entry, const Place& /*here*/, const OrderState& /*order*/) {
+    set_limit(entry.data<"name">(), entry.data<"application">(), entry.get<"rate">());
+}
+
+void Claims::set_limit(std::string_view name, std::string_view application, std::int64_t rate) {
+    const Limits::key_type key(name, application);
+    rate < 0 ? void(limits_.erase(key)) : void(limits_[key] = std::min(rate, kLimitMax));
+}
+
 void Claims::take(const sbe::Decoder<Registered>& entry, const Place& /*here*/, const OrderState& /*order*/) {
     const ApplicationId id = entry.get<"application">();
     if (id > last_id_ && find(entry.data<"name">()) == nullptr) {

@@ -105,6 +105,8 @@ class Claims {
     static constexpr std::size_t kRetiredMax = 4096;
 
     using Retirements = std::map<std::string, Retirement, std::less<>>;
+    /// The rates of the entries `Limited`, by their name and their application.
+    using Limits = std::map<std::pair<std::string, std::string>, std::int64_t>;
 
     /// The registered applications, sorted by id. Retired ones are left out.
     [[nodiscard]] std::span<const ClaimedApplication> applications() const { return applications_; }
@@ -120,6 +122,8 @@ class Claims {
     /// Whether the name is retired, and nobody has opened or registered it since. The status hides such
     /// names.
     [[nodiscard]] bool is_retired(std::string_view name) const;
+
+    [[nodiscard]] const Limits& limits() const { return limits_; }
 
     /// Members may remove the log before this place.
     [[nodiscard]] const Place& released() const { return released_; }
@@ -154,6 +158,7 @@ class Claims {
     // The restore functions load a member's snapshot. Each returns false if its record is out of order.
 
     void restore(ApplicationId last_id, const Place& released);
+    void set_limit(std::string_view name, std::string_view application, std::int64_t rate);
     [[nodiscard]] bool restore(ClaimedApplication application);
     /// The next four functions add to the application that was restored last.
     void restore_untried() { has_untried_ = applications_.back().is_untried = true; }
@@ -178,11 +183,13 @@ class Claims {
     void take(const sbe::Decoder<SnapshotsUnusable>& entry, const Place& here, const OrderState& order);
     void take(const sbe::Decoder<Retired>& entry, const Place& here, const OrderState& order);
     void take(const sbe::Decoder<RuleChanged>& entry, const Place& here, const OrderState& order);
+    void take(const sbe::Decoder<Limited>& entry, const Place& here, const OrderState& order);
     void take(const sbe::Decoder<Released>& entry, const Place& here, const OrderState& order);
 
     std::vector<ClaimedApplication> applications_;
     ApplicationId last_id_ = 0;
     Retirements retirements_;
+    Limits limits_;
     Place released_;
     std::vector<OrderAtBranch> branches_;
     std::uint64_t changes_ = 0;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/plant.h"
+
 namespace fulmar::sequencer {
 
 /// The leader cannot hold back what is in the log but not committed, nor the answers to that.
@@ -10,6 +12,7 @@ std::size_t InboxQueue::backlog_max(std::int32_t log_term_length) {
 }
 
 std::byte* InboxQueue::extend(std::size_t length) {
+    FULMAR_SIM_WORK(length);
     if (begin_ == end_) {
         begin_ = end_ = 0;
     }

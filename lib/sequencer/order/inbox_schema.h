@@ -30,6 +30,14 @@ struct WantInbox
           sbe::Field<"historyHigh", 8, std::uint64_t>, sbe::Field<"historyLow", 9, std::uint64_t>, TermField,
           sbe::Field<"position", 10, std::int64_t>, sbe::Field<"request", 11, std::uint32_t>, SourceField,
           WantsPublishedField> {};
+/// A longer form of WantInbox, which earlier leaders read as that.
+/// after: the gateway has or fetches everything up to this index. The leader begins there if it has the rest
+/// in memory.
+struct WantInboxAfter
+    : sbe::Message<SequencerSchema, "WantInboxAfter", WantInbox::kId, SessionField, OpenIdField,
+          sbe::Field<"historyHigh", 8, std::uint64_t>, sbe::Field<"historyLow", 9, std::uint64_t>, TermField,
+          sbe::Field<"position", 10, std::int64_t>, sbe::Field<"request", 11, std::uint32_t>, SourceField,
+          WantsPublishedField, sbe::Field<"after", 21, std::uint64_t>> {};
 
 /// The next bytes of a gateway's inbox follow these fields. The bytes form the records of an InboxQueue, and
 /// may end anywhere in a record.

@@ -57,6 +57,13 @@ std::vector<std::byte> retired_entry(EntryStamp stamp, std::string_view name) {
     return stamped<Retired>(stamp, name.size(), [name](sbe::Encoder<Retired>& to) { to.data<"name">(name); });
 }
 
+std::vector<std::byte> limited_entry(
+    EntryStamp stamp, std::string_view name, std::string_view application, std::int64_t rate) {
+    return stamped<Limited>(stamp, name.size() + application.size(), [&](sbe::Encoder<Limited>& to) {
+        to.set<"rate">(rate).data<"name">(name).data<"application">(application);
+    });
+}
+
 std::vector<std::byte> released_entry(EntryStamp stamp, const Place& place) {
     return stamped<Released>(stamp, 0, [&](sbe::Encoder<Released>& to) {
         to.set<"position">(place.position).set<"atIndex">(place.index).set<"atTime">(place.time_ns);

@@ -82,8 +82,16 @@ using RuleChangedWith = sbe::Message<KeepingSchema, "RuleChanged", 7, TermField,
 /// name: the application's name.  reason: only a change that cancels a hand-over has one, and it says why.
 struct RuleChanged : WithRuleFields<RuleChangedWith> {};
 
+/// An operator has limited the messages of a gateway or a tenant. It needs level 6 of the log.
+/// rate: messages a second. 0 refuses all of them, and kNoLimit removes the limit.
+/// application: the limit holds only for messages to this one. If it is empty, the limit holds for all
+/// others.
+struct Limited
+    : sbe::Message<KeepingSchema, "Limited", 8, TermField, TimeField, sbe::Field<"rate", 4, std::int64_t>,
+          sbe::Data<"name", 5, sbe::VarAscii>, sbe::Data<"application", 6, sbe::VarAscii>> {};
+
 /// The entries above, sorted by template id.
 using KeepingEntries = sbe::Messages<Registered, SnapshotKept, SnapshotDropped, SnapshotsUnusable, Retired,
-    Released, RuleChanged>;
+    Released, RuleChanged, Limited>;
 
 }  // namespace fulmar::sequencer

@@ -23,6 +23,8 @@ namespace fulmar::sequencer {
         case RefusalReason::kAway: return std::string(awaited) + " is away";
         case RefusalReason::kLogFull:
             return "the log is full until " + std::string(awaited) + " has a new snapshot";
+        case RefusalReason::kShutOut:
+            return "an operator has shut this gateway out with `fulmar sequencer limit`";
     }
     return "for a reason that this program does not know";
 }

@@ -85,11 +85,13 @@ enum class RefusalReason : std::uint8_t {
     /// The log is full, and cannot be purged before an application takes a snapshot. Only gateways' messages
     /// are refused for this reason.
     kLogFull = 3,
+    kShutOut = 4,  ///< An operator has limited the gateway to no messages. It needs level 6 of the log.
 };
 struct RefusalReasonType
     : sbe::Enum<"RefusalReason", RefusalReason, sbe::Value<"MALFORMED", RefusalReason::kMalformed>,
           sbe::Value<"TOO_LONG", RefusalReason::kTooLong>, sbe::Value<"AWAY", RefusalReason::kAway>,
-          sbe::Value<"LOG_FULL", RefusalReason::kLogFull>> {};
+          sbe::Value<"LOG_FULL", RefusalReason::kLogFull>, sbe::Value<"SHUT_OUT", RefusalReason::kShutOut>> {
+};
 
 /// The leader has refused `count` messages of a writer, from the number `sequence` on. They are not in the
 /// order, but their sequence numbers are used up.
@@ -147,7 +149,11 @@ enum class ControlVerb : std::uint8_t {
     kCancelSwitch = 8,  ///< Ends an open hand-over.
     kSkip = 9,          ///< Skips a message.
     kPlanChecks = 10,   ///< Changes nothing, and tells what a hand-over would not check.
+    kLimit = 11,        ///< Limits the rate of a gateway or a tenant.
 };
+/// The rate that removes a limit, and the highest rate of one.  units: messages a second
+inline constexpr std::int64_t kNoLimit = -1;
+inline constexpr std::int64_t kLimitMax = 1'000'000'000;
 
 /// Whether the verb can appear in an Instruction.
 [[nodiscard]] constexpr bool is_instruction(ControlVerb verb) {
@@ -160,7 +166,7 @@ struct ControlVerbType
           sbe::Value<"DROP_SNAPSHOT", ControlVerb::kDropSnapshot>, sbe::Value<"SWITCH", ControlVerb::kSwitch>,
           sbe::Value<"PLAN_SWITCH", ControlVerb::kPlanSwitch>,
           sbe::Value<"CANCEL_SWITCH", ControlVerb::kCancelSwitch>, sbe::Value<"SKIP", ControlVerb::kSkip>,
-          sbe::Value<"PLAN_CHECKS", ControlVerb::kPlanChecks>> {};
+          sbe::Value<"PLAN_CHECKS", ControlVerb::kPlanChecks>, sbe::Value<"LIMIT", ControlVerb::kLimit>> {};
 
 /// An operator's command, logged so that replicas can act on it: promote a standby, take a snapshot, or
 /// release a held application. Only live replicas act on it, so a replica that replays the log does not
@@ -340,5 +346,25 @@ struct OpenRefusal : sbe::Message<SequencerSchema, "OpenRefusal", 43, SessionFie
 struct Progress
     : sbe::Message<SequencerSchema, "Progress", 41, TermField, SessionField, SourceField, EpochField,
           sbe::Field<"next", 7, std::uint64_t>, sbe::Field<"sequenced", 8, std::uint64_t>> {};
+
+/// Why the leader has lately left a writer's messages in their stream.
+enum class Hold : std::uint8_t {
+    kNone = 0,
+    kOther = 1,       ///< The application is away, the log is full, or the like.
+    kOverloaded = 2,  ///< The application's queue is full.
+    kLimited = 3,     ///< The gateway has reached an operator's limit.
+};
+struct HoldType : sbe::Enum<"Hold", Hold, sbe::Value<"NONE", Hold::kNone>, sbe::Value<"OTHER", Hold::kOther>,
+                      sbe::Value<"OVERLOADED", Hold::kOverloaded>, sbe::Value<"LIMITED", Hold::kLimited>> {};
+
+/// A longer form of Progress, which also describes the queue of the gateway's application. Earlier builds
+/// read it as a Progress. share: the gateway's equal part of that queue, in messages. It is 0 if the queue
+/// has no limit. wait: the microseconds from the leader to the answer. application: its name, only with
+/// Hold::kOverloaded.
+struct ProgressAndQueue
+    : sbe::Message<SequencerSchema, "ProgressAndQueue", Progress::kId, TermField, SessionField, SourceField,
+          EpochField, sbe::Field<"next", 7, std::uint64_t>, sbe::Field<"sequenced", 8, std::uint64_t>,
+          sbe::Field<"share", 9, std::uint32_t>, sbe::Field<"wait", 10, std::uint32_t>,
+          sbe::Field<"hold", 11, HoldType>, sbe::Data<"application", 12, sbe::VarAscii>> {};
 
 }  // namespace fulmar::sequencer

@@ -85,6 +85,7 @@ class InboxChunks::Reader {
   private:
     void scan(std::span<const std::byte> entry) {
         scanned_ += entry.size();
+        FULMAR_SIM_WORK(entry.size());
         counts_.bytes_scanned += entry.size();
         index_ = std::max(index_, last_index_of(entry));
         if (index_ > after_ && !(FULMAR_PLANTED(kFetchEndsEarly) && index_ >= request_->until)) {

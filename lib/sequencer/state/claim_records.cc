@@ -87,6 +87,13 @@ void write_claims_head(const Claims& claims, SnapshotWriter& out) {
                 to.set<"isReopened">(yes_if(each.second.is_reopened)).data<"name">(each.first);
             });
     }
+    for (const auto& each : claims.limits()) {
+        const Claims::Limits::key_type& names = each.first;
+        out.write(encoded<SnapshotLimit>(
+            names.first.size() + names.second.size(), [&](sbe::Encoder<SnapshotLimit>& to) {
+                to.set<"rate">(each.second).data<"name">(names.first).data<"application">(names.second);
+            }));
+    }
 }
 
 // Each of these returns whether the record follows the previous ones.
@@ -128,6 +135,11 @@ bool restore_claim(Claims& claims, const sbe::Decoder<SnapshotRetirement>& recor
         record.data<"name">(), {place_in(record), record.get<"isReopened">() == cluster::YesNo::kYes});
 }
 
+bool restore_claim(Claims& claims, const sbe::Decoder<SnapshotLimit>& record) {
+    claims.set_limit(record.data<"name">(), record.data<"application">(), record.get<"rate">());
+    return true;
+}
+
 bool restore_claim(Claims& claims, const sbe::Decoder<SnapshotOrderAtBranch>& record) {
     return claims.restore(OrderAtBranch{place_in(record)});
 }
@@ -146,7 +158,8 @@ bool restore_claim(Claims& claims, const sbe::Decoder<SnapshotGatewayAtBranch>& 
 bool write_claim_records(const Claims& claims, std::size_t part, SnapshotWriter& writer) {
     const std::size_t applications = claims.applications().size();
     const bool is_empty = claims.last_id() == 0 && claims.released().position == 0 &&
-                          claims.retirements().empty() && claims.branches().empty();
+                          claims.retirements().empty() && claims.branches().empty() &&
+                          claims.limits().empty();
     if (is_empty) {
         return false;
     }
@@ -162,7 +175,7 @@ bool write_claim_records(const Claims& claims, std::size_t part, SnapshotWriter&
 
 bool ClaimsLoader::takes(std::uint16_t template_id) {
     return template_id >= member_snapshot::SnapshotClaims::kId &&
-           template_id <= member_snapshot::SnapshotRule::kId;
+           template_id <= member_snapshot::SnapshotLimit::kId;
 }
 
 Status ClaimsLoader::load(std::uint16_t template_id, std::span<const std::byte> record) {

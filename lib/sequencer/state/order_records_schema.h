@@ -113,14 +113,21 @@ struct SnapshotRule : WithRuleFields<SnapshotRuleWith> {};
 /// follows the switch's SnapshotRule. Older members ignore it.
 inline constexpr std::byte kUntriedMark{1};
 
+/// One record for each limit in force, with the fields of its entry `Limited`. These follow the retirements,
+/// and need level 6 of the log.
+struct SnapshotLimit : sbe::Message<SnapshotSchema, "SnapshotLimit", 24, sbe::Field<"rate", 1, std::int64_t>,
+                           sbe::Data<"name", 2, sbe::VarAscii>, sbe::Data<"application", 3, sbe::VarAscii>> {
+};
+
 using ClaimRecords = sbe::Messages<SnapshotClaims, SnapshotApplication, SnapshotVersionUse, SnapshotKeptFile,
-    SnapshotRetirement, SnapshotOrderAtBranch, SnapshotGatewayAtBranch, SnapshotRule>;
+    SnapshotRetirement, SnapshotOrderAtBranch, SnapshotGatewayAtBranch, SnapshotRule, SnapshotLimit>;
 
 /// All records of a member's snapshot, sorted by template id.
 using Records = sbe::Messages<cluster::SnapshotBegin, cluster::SnapshotSession, cluster::SnapshotReply,
     cluster::SnapshotTimer, cluster::SnapshotServiceRecord, cluster::SnapshotEnd, SnapshotOrder,
     SnapshotSource, SnapshotSourceWriter, SnapshotReplica, SnapshotDispute, cluster::SnapshotBranch,
     cluster::SnapshotBackup, cluster::SnapshotSeat, SnapshotClaims, SnapshotApplication, SnapshotVersionUse,
-    SnapshotKeptFile, SnapshotRetirement, SnapshotOrderAtBranch, SnapshotGatewayAtBranch, SnapshotRule>;
+    SnapshotKeptFile, SnapshotRetirement, SnapshotOrderAtBranch, SnapshotGatewayAtBranch, SnapshotRule,
+    SnapshotLimit>;
 
 }  // namespace fulmar::sequencer::member_snapshot

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/digest.h"
+#include "base/plant.h"
 #include "base/units.h"
 #include "cluster/log_messages.h"
 #include "sequencer/client/feed_reader.h"
@@ -15,6 +16,7 @@
 #include "sequencer/order/feed.h"
 #include "sequencer/order/place_schema.h"
 #include "sequencer/order/sequenced.h"
+#include "tests/sim/sim_port.h"
 #include "tests/sim/snapshot_shelf.h"
 
 namespace fulmar::sim::inboxes {
@@ -132,6 +134,7 @@ class Stage::Observer final : public SimProcess::Life {
 
 Stage::Stage(const Options& options)
     : allows_ends_(options.allows_ends),
+      takes_time_(options.takes_time),
       machines_(kGatewaysMachine + options.gateway_machines),
       draws_(options.seed, 101),
       verdict_(time_, options.verbose),
@@ -186,8 +189,10 @@ void Stage::add_members(const cluster::MemberOptions& member_options) {
         .faults = {},
         .sync_most = milliseconds(draws_.between(2, 4)),
         .sync_least = milliseconds(1)};
-    options.member.election_timeout = milliseconds(150);
-    options.member.heartbeat_interval = milliseconds(25);
+    if (!takes_time_) {
+        options.member.election_timeout = milliseconds(150);
+        options.member.heartbeat_interval = milliseconds(25);
+    }
     sequencer::install(options.member, {});
     for (int i = 0; i < kMembers; ++i) {
         options.member.members.push_back({i, stage_address(i, kStagePort), stage_address(i, kStagePort + 1),
@@ -200,7 +205,11 @@ void Stage::add_members(const cluster::MemberOptions& member_options) {
         hosts_.push_back(std::make_unique<ClusterHost>(
             *nodes_[static_cast<std::size_t>(i)], options, draws_.next(), verdict_));
         hosts_.back()->start();
-        (void)scheduler_.add(*hosts_.back(), kStagePace);
+        if (takes_time_) {
+            node(i).run_inline([this, i] { return run_timed_turn(i); });
+        } else {
+            (void)scheduler_.add(*hosts_.back(), kStagePace);
+        }
         back_at_.emplace_back();
     }
 }
@@ -235,6 +244,17 @@ SimProcess& Stage::add(std::string name, int machine, SimProcess::Begin begin) {
     return *processes_.back();
 }
 
+SimProcess& Stage::add_inline(std::string name, int machine, SimProcess::Begin begin) {
+    Node& at = node(machine);
+    SimProcess& process =
+        *processes_.emplace_back(std::make_unique<SimProcess>(at, time_, std::move(name), std::move(begin)));
+    at.run_inline([&at, &process] {
+        const int work = at.driver().poll_inline(at.clock().now());
+        return work + process.poll();
+    });
+    return process;
+}
+
 SequencerOptions Stage::options_at(int machine, const std::string& who) {
     SequencerOptions options;
     options.members = members_;
@@ -244,6 +264,37 @@ SequencerOptions Stage::options_at(int machine, const std::string& who) {
 }
 
 // ---- time
+
+/// The steps are those of a real member's thread.
+int Stage::run_timed_turn(int member_id) {
+    constexpr Duration kDatagramTime = microseconds(10);
+    constexpr Duration kByteTime = nanoseconds(1);
+    Node& at = node(member_id);
+    const auto received = [&port = at.port()] {
+        using Role = port::PacketPort::Role;
+        return port.queue(Role::kReceiver).stats().rx_packets +
+               (port.has_separate_queues() ? port.queue(Role::kSender).stats().rx_packets : 0);
+    };
+    std::uint64_t charged = received();
+    const auto charge = [&] {
+        const Traffic sent = std::exchange(sent_, {});
+        const std::uint64_t datagrams = sent.datagrams + received() - std::exchange(charged, received());
+        const std::uint64_t bytes = sent.bytes + std::exchange(base::worked_bytes, 0);
+        at.clock().spend(kDatagramTime * static_cast<std::int64_t>(datagrams) +
+                         kByteTime * static_cast<std::int64_t>(bytes));
+    };
+    sent_ = sent_to_gateways_ = {};
+    base::worked_bytes = 0;
+    int work = at.driver().poll_inline(at.clock().now());
+    charge();
+    if (const int done = member(member_id).poll(); done > 0 && at.is_up()) {
+        work += done + at.driver().flush_inline();
+    }
+    charge();
+    totals_.datagrams_in_turn = std::max(totals_.datagrams_in_turn, sent_to_gateways_.datagrams);
+    totals_.bytes_in_turn = std::max(totals_.bytes_in_turn, sent_to_gateways_.bytes);
+    return work;
+}
 
 void Stage::step() {
     for (const Instant next = time_.now + milliseconds(1); scheduler_.step(next);) {
@@ -356,8 +407,14 @@ void Stage::on_entry(std::span<const std::byte> entry, std::int64_t position) {
     }
 }
 
-void Stage::on_sent(int host, const port::Endpoint& /*source*/, const port::Endpoint& /*to*/,
-    std::span<const std::byte> bytes) {
+void Stage::on_sent(
+    int host, const port::Endpoint& /*source*/, const port::Endpoint& to, std::span<const std::byte> bytes) {
+    sent_ = {sent_.datagrams + 1, sent_.bytes + bytes.size()};
+    for (int machine = kGatewaysMachine; takes_time_ && machine < machines_; ++machine) {
+        if (to.ip == SimNet::address_of(machine)) {
+            sent_to_gateways_ = {sent_to_gateways_.datagrams + 1, sent_to_gateways_.bytes + bytes.size()};
+        }
+    }
     totals_.fetches += host >= kGatewaysMachine && has_fetch(bytes) ? 1 : 0;
 }
 

@@ -56,6 +56,8 @@ class Stage final : private PacketObserver {
         cluster::MemberOptions member{};
         bool allows_ends = true;         ///< Otherwise no process may end by itself.
         SealedCounts* sealed = nullptr;  ///< null: packets are plain
+        /// Each member shares a thread with its driver, its work takes time, and it has the default timeouts.
+        bool takes_time = false;
     };
     struct Totals {
         std::uint64_t sessions = 0;  ///< that the log has opened
@@ -64,6 +66,9 @@ class Stage final : private PacketObserver {
         /// The rest is about the gateways' machines.
         std::uint64_t bytes_to_gateways = 0;
         std::uint64_t fetches = 0;  ///< packets with a ReadInbox, which is what makes a member read its files
+        /// The most that a member has sent there in one turn. Only Options::takes_time counts these.
+        std::uint64_t datagrams_in_turn = 0;
+        std::uint64_t bytes_in_turn = 0;
     };
 
     explicit Stage(const Options& options);
@@ -74,6 +79,10 @@ class Stage final : private PacketObserver {
     /// Returns once the cluster has a leader and the application is live, or false if the world has failed.
     [[nodiscard]] bool start();
     SimProcess& add(std::string name, int machine, SimProcess::Begin begin);
+    /// The same for a process that shares a thread with its machine's driver, and may spend() its clock's
+    /// time.
+    SimProcess& add_inline(std::string name, int machine, SimProcess::Begin begin);
+    [[nodiscard]] Node& node(int machine) { return *nodes_[static_cast<std::size_t>(machine)]; }
     [[nodiscard]] SequencerOptions options_at(int machine, const std::string& who);
 
     /// Runs the world until missing() returns nothing. After `bound` the world fails with that text. These
@@ -110,6 +119,7 @@ class Stage final : private PacketObserver {
     void add_machines();
     void add_members(const cluster::MemberOptions& member_options);
     void step();
+    int run_timed_turn(int member_id);
     void on_entry(std::span<const std::byte> entry, std::int64_t position);
 
     void on_sent(int host, const port::Endpoint& source, const port::Endpoint& to,
@@ -117,6 +127,7 @@ class Stage final : private PacketObserver {
     void on_arrived(int host, port::PacketQueue& queue, std::span<const std::byte> bytes) override;
 
     const bool allows_ends_;
+    const bool takes_time_;
     const int machines_;
     base::Prng draws_;
     WorldTime time_;
@@ -128,6 +139,13 @@ class Stage final : private PacketObserver {
     InboxLedger inboxes_;
     RequestLedger requests_{verdict_};
     Totals totals_;
+    /// What the present turn of a member has sent.
+    struct Traffic {
+        std::uint64_t datagrams = 0;
+        std::uint64_t bytes = 0;
+    };
+    Traffic sent_;
+    Traffic sent_to_gateways_;
     std::int64_t observed_ = 0;  // the observer's position
     std::string members_;
     std::unique_ptr<Sealing> sealing_;

@@ -52,6 +52,10 @@ Values symptoms_of(Kind kind) {
         case Kind::kDiskAtReserve: return {{order::kDiskAtReserve, 1}};
         case Kind::kRetentionShortened: return {{order::kRetentionShortened, 1}};
         case Kind::kSourceIdsLow: return {{order::kSourceIds, 60'000}};
+        case Kind::kLimited: return {{order::kLimits, 1}};
+        case Kind::kTenantsNameHeld: return {{order::kTenantsNamesHeld, 1}};
+        case Kind::kOverloaded: return {{order::kIsOverloaded, 1}};
+        case Kind::kPeerLacksSpace: return {{layout::counter_type::kPeerLacksSpace, 1}};
         case Kind::kZoneNotReady: return {{member::kZoneNotReady, 1}, {member::kZoneLack, 1}};
         case Kind::kZoneBehind: return {{member::kZoneBehind, 1}, {member::kZoneTimeBehind, seconds(7).ns}};
         case Kind::kNoLeader: return {{member::kLeaderId, -1}};
@@ -191,6 +195,7 @@ std::set<std::string> commands_of(const health::KindRow& row, const std::string&
                 (is_optional ? choices.emplace_back(health::Trouble(choices[each])) : choices[each])
                     .with(figure, figure == "members"   ? "MEMBERS"
                                   : figure == "address" ? "127.0.0.1:1"
+                                  : figure == "sender"  ? name
                                                         : "1");
             }
         }

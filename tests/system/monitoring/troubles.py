@@ -156,7 +156,7 @@ class Troubles(SequencerTest):
         trouble = await_that(lambda: status(directory).get('sessions_full'), 'the limit', 30, replica)
         self.assertIn('limit of 1 sessions', trouble['text'])
         refused = run([FULMAR, 'sequencer', 'halt', 'counter', '--members', self.cluster.ingress()])
-        self.assertIn('with --dir', refused.stderr)
+        self.assertIn('has no `admins`', refused.stderr)  # An operator still gets a session.
         host, port = self.cluster.ingress().partition('=')[2].rsplit(':', 1)
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as readers:
             def ask_for_the_feed():

@@ -1,4 +1,4 @@
-"""A member's directory with the rules and records of level 4 opens whole, and so does one that has risen to level 5."""
+"""A member's directory with the rules and records of level 4 opens whole, and so do those of levels 5 and 6."""
 import os
 import pathlib
 import tarfile
@@ -8,6 +8,7 @@ from harness.book_rig import BookTest
 
 SAMPLE = pathlib.Path(__file__).resolve().parents[2] / 'golden/rules/repairs.tar.xz'
 INBOX_SAMPLE = SAMPLE.with_name('inbox.tar.xz')
+LIMITS_SAMPLE = SAMPLE.with_name('limits.tar.xz')
 
 
 class Stored(BookTest):
@@ -83,6 +84,51 @@ class StoredInbox(BookTest):
         self.live('later')
         self.assertEqual((self.send(4), self.leader.status()['level']), ('position 7\n', 5))
         self.assertIn('rises to 5', run([FULMAR, 'cluster', 'log', self.leader.dir]).stdout)
+
+
+class StoredLimits(BookTest):
+    def send(self):
+        return run([FULMAR, 'send', *self.place(), '--to', 'book', 1], 60)
+
+    def limit(self, *words):
+        return run([FULMAR, 'sequencer', 'limit', *words, '--dir', self.leader.driver_dir])
+
+    def write_sample(self):
+        """Is run by name, as tests/golden/README.md says."""
+        self.members()
+        self.live('a')
+        self.assertEqual(self.send().stdout, 'position 1\n')
+        self.do('limit', 'send', '--rate', 0)
+        self.assertIn('shut this gateway out', self.send().output())
+        self.assertEqual(run([FULMAR, 'cluster', 'snapshot', '--dir', self.leader.driver_dir]).returncode, 0)
+        await_that(lambda: self.leader.status()['snapshot'] > 0, "the member's snapshot", 30)
+        self.do('limit', 'send', '--rate', 50, '--to', 'book')
+        self.leader.kill()
+        with tarfile.open(LIMITS_SAMPLE, 'w:xz') as sample:
+            sample.add(self.leader.dir, os.path.basename(self.leader.dir))
+
+    def test_the_stored_sample(self):
+        with tarfile.open(LIMITS_SAMPLE) as sample:
+            self.members(fill=sample.extractall)
+        self.live('later')
+        self.assertEqual(self.send().stdout, 'position 2\n')
+        status = run([FULMAR, 'status', '--dir', self.leader.driver_dir])
+        self.assertIn("limited 'send' to 50 messages a second", status.stdout)
+        self.do('limit', 'send', '--remove', '--to', 'book')
+        self.assertIn('shut this gateway out', self.send().output())
+        for words, code, text in ((['nobody', '--rate', 1], 1, 'no gateway or tenant'), (['book', '--rate', 1], 1, 'no gateway'),
+                                  (['send', '--rate', 1, '--to', 'nothing'], 1, 'no application'),
+                                  (['send', '--rate', '1.5'], 2, 'whole number'), (['send'], 2, '--rate or --remove')):
+            refused = self.limit(*words)
+            self.assertEqual(refused.returncode, code, refused.output())
+            self.assertIn(text, refused.stderr)
+        self.do('limit', 'send', '--remove')
+        self.assertEqual(self.send().stdout, 'position 3\n')
+        self.assertIn('send may send no messages', run([FULMAR, 'sequencer', 'log', '--member-dir', self.leader.dir]).stdout)
+
+    def test_an_earlier_level_takes_no_limit(self):
+        self.members(level=5)
+        self.assertIn('need level 6', self.limit('send', '--rate', 1).stderr)
 
 
 if __name__ == '__main__':

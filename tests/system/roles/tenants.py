@@ -1,9 +1,10 @@
 """A tenant runs its own gateways, and everything else of a member is refused, also with a login that may do everything."""
 import os
+import pathlib
 import struct
 
 from harness import run
-from harness.certificates import ROLES
+from harness.certificates import ROLES, replace
 from roles_rig import (FEED, FULMAR, INGRESS, SEQUENCER, TRANSFERS, VISIT_ANSWERS, VISIT_REQUESTS, VISITS, RawClient, RolesTest,
                        await_that, connect_request, main, message)
 
@@ -94,6 +95,23 @@ class Tenants(RolesTest):
             RawClient(self, other.dir, member, channel=f'aeron:udp?endpoint={member.address}|term-length=2m')
             await_that(lambda: 'at most 1048576 bytes' in run([FULMAR, 'errors', '--dir', member.driver_dir]).stdout,
                        'the refusal of long terms')
+
+    def test_a_tenant_is_limited_and_denied(self):
+        member = self.members(1)
+        trusted, acme = self.sealed_driver('a.gateway'), self.sealed_driver('acme.tenant')
+        self.replica(trusted)
+        gateway, namesake = self.gateway(acme, 'acme.desk'), self.gateway(trusted, 'acme.other')
+        self.await_answers(gateway, namesake)
+        await_that(lambda: "'acme.other' is not of the tenant" in run([FULMAR, 'status', '--dir', member.driver_dir]).stdout,
+                   'the trouble of the name')
+
+        self.assertEqual(run([FULMAR, 'sequencer', 'limit', 'acme', '--rate', 1000, '--dir', member.driver_dir]).returncode, 0)
+        self.await_answers(gateway)
+
+        replace(pathlib.Path(self.folder('m0.member'), 'roles'), f'deny acme.tenant.test\n{ROLES}'.encode())
+        for program in gateway, self.gateway(acme, 'acme.late'):
+            self.assertEqual(program.wait(60), 1)
+            self.assertIn('the cluster has denied this tenant', program.output())
 
 
 if __name__ == '__main__':

@@ -142,12 +142,12 @@ TEST_CASE("history: entries that no leader writes end the member") {
     log.term(1);
     std::string wanted;
     SUBCASE("a newer level") {
-        begin(log, 1, BranchCause::kUpgraded, 0, Level{6});
+        begin(log, 1, BranchCause::kUpgraded, 0, Level{99});
         wanted = "install the newer version";
     }
     SUBCASE("a rise to a newer level") {
         begin(log, 1, BranchCause::kUpgraded, 0);
-        rise(log, Level{6});
+        rise(log, Level{99});
         wanted = "install the newer version";
     }
     SUBCASE("a rise without a history") {

@@ -174,7 +174,7 @@ TEST_CASE("quorum recovery: a log of level 1 gets no history, and one of a newer
     CHECK(first.opening->history().lineage().history.level == Level::kFirst);
 
     LogRig newer;
-    const std::int64_t newer_end = write_log(newer, 10'240, Level{6});
+    const std::int64_t newer_end = write_log(newer, 10'240, Level{99});
     const auto refused = recover(newer);
     REQUIRE(refused);
     CHECK(refused->message.find("install the newer version") != std::string::npos);

@@ -109,6 +109,7 @@ class ClusterScene {
     void set_stopped(int id, bool is_stopped) { host(id).is_stopped = is_stopped; }
     /// The member's own thread stops, and its driver and client go on.
     void set_hung(int id) { host(id).process->is_hung = true; }
+    void hold_writes_during_syncs(int id) { host(id).process->slow.holds_writes = true; }
     /// The packets that wait for a member are lost.
     void drop_waiting(int id) {
         port::PacketQueue& queue = world_.network.port(id).queue(port::PacketPort::Role::kReceiver);
@@ -199,6 +200,8 @@ class ClusterScene {
     void run(Duration time) {
         await([this, end = now() + time] { return now() >= end; });
     }
+    /// Time passes within a turn.
+    void spend(Duration time) { world_.clock.advance(time); }
     [[nodiscard]] Instant now() { return world_.clock.now(); }
 
   private:

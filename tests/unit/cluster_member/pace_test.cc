@@ -100,6 +100,61 @@ TEST_CASE("pace: while no sync ends, the live log stops an eighth of a term ahea
     CHECK(taken <= eighth);
 }
 
+TEST_CASE("pace: a follower whose syncs take 5 s catches up with one replay") {
+    PacedSequencer site(kLargeSocketBuffer);
+    ClusterScene& scene = site.scene;
+    const int slow = (site.leader + 1) % 3;
+    scene.shut_down(slow);
+    (void)site.flood(milliseconds(100));
+    site.gateway.reset();
+    scene.turn_time = milliseconds(1);
+    scene.start(slow);
+    scene.await([&] { return scene.member(slow).follower().is_catching_up(); });
+    scene.quick_member = site.leader;
+    scene.sync_time = seconds(5);
+    scene.hold_writes_during_syncs(slow);
+    scene.cut_power((site.leader + 2) % 3);
+    const std::int64_t begin = scene.member(slow).consensus().durable();
+    const std::uint64_t catchups = scene.member(slow).follower().counts().catchups;
+    constexpr std::int64_t kOwed = 4 << 20;
+    REQUIRE(site.commit() - begin > kOwed);
+    for (int second = 0; second < 21; ++second) {
+        scene.run(seconds(1));
+    }
+    CHECK(scene.member(slow).consensus().durable() - begin >= kOwed);
+    CHECK(scene.member(slow).follower().counts().catchups == catchups);
+}
+
+TEST_CASE("pace: a member's turn ends after a millisecond of its service") {
+    struct Calling final : ClusterService {
+        explicit Calling(std::function<void()> given) : call(std::move(given)) {}
+        void on_message(const ClusterMessage& message, ClusterServiceContext& context) override {
+            call();
+            context.reply(message.bytes);
+        }
+        bool take_snapshot(SnapshotWriter& /*writer*/, std::size_t /*bytes_wanted*/) override { return true; }
+        Status load_snapshot(std::span<const std::byte> /*record*/) override { return Done{}; }
+        std::function<void()> call;
+    };
+    int slow = raft::kNobody;
+    int handled = 0;
+    ClusterScene scene(3, raft::Durability::kQuorum, [&](int id) {
+        return std::make_unique<Calling>([&, id] {
+            handled += id == slow ? 1 : 0;
+            scene.spend(milliseconds(id == slow ? 1 : 0));
+        });
+    });
+    const int follower = (scene.await_leader() + 1) % 3;
+    scene.connect();
+    scene.set_stopped(follower, true);
+    scene.run(milliseconds(30));
+    scene.set_stopped(slow = follower, false);
+    scene.await([&, before = 0]() mutable {
+        CHECK(handled - std::exchange(before, handled) <= 1);
+        return handled >= 10;
+    });
+}
+
 TEST_CASE("pace: members take no page in 10,000 paced messages, and go on if the resource thread hangs") {
     PacedSequencer site(kLargeSocketBuffer);
     site.scene.turn_time = microseconds(50);

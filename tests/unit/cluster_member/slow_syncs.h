@@ -28,7 +28,8 @@ class SlowSyncs final : public port::Storage {
         for (port::StorageCompletion& completion : std::exchange(completions, {})) {
             using enum port::StorageRequest::Op;
             Instant due = now;
-            if (completion.op == kSync || completion.op == kClose) {
+            if (completion.op == kSync || completion.op == kClose ||
+                (completion.op == kWrite && holds_writes)) {
                 Instant& busy_until = busy_until_[completion.file];
                 due = busy_until = std::max(busy_until, now) + (completion.op == kSync ? time_ : Duration{});
             }
@@ -40,6 +41,8 @@ class SlowSyncs final : public port::Storage {
         return static_cast<int>(completions.size());
     }
     [[nodiscard]] std::size_t under_way() const override { return inner_.under_way() + held_.size(); }
+
+    bool holds_writes = false;  ///< A file's writes wait for its sync too, as on a saturated disk.
 
   private:
     port::Storage& inner_;

@@ -35,7 +35,7 @@ class LeaderScene : public cluster::test::SessionScene {
         run(milliseconds(10));
     }
 
-    LeaderOptions leader_options;
+    LeaderOptions leader_options{.queue_time = {}};  ///< Most scenes have replicas that handle nothing.
     OrderState applied;
     Leader leader{leader_options, sessions(), appender(), applied};
 

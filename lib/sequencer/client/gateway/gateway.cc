@@ -58,10 +58,11 @@ bool Gateway::Core::begin(Instant now) {
         if (!start_->poll(now)) {
             return false;
         }
-        if (start_->error()) {
-            writer_.end({start_->error()->reason,
-                "'" + options_.name + "' cannot resume: " + start_->error()->message});
-            return false;
+        // The leader knows whether the purged log had anything for an inbox.
+        if (start_->error() &&
+            (start_->error()->reason != EndReason::kLogPurged || start_->from() == 0 ||
+                !sequencer::GatewayFeed::takes_inbox(options_.reads, *writer_.opening()))) {
+            return fail_to_resume();
         }
         feed_.emplace(client_, visitor_, options_, writer_, *start_, owner_.on_long_answer);
     }
@@ -69,6 +70,9 @@ bool Gateway::Core::begin(Instant now) {
     const bool has_feed = feed_->await(now);
     if (feed_->error()) {
         writer_.end(*feed_->error());
+    }
+    if (has_feed && start_->error() && !feed_->is_live()) {
+        return fail_to_resume();
     }
     if (has_feed) {
         writer_.set_max_length(sequencer::max_length_in_log(feed_->term_length()));
@@ -78,6 +82,12 @@ bool Gateway::Core::begin(Instant now) {
         tell_leader(now);
     }
     return has_feed;
+}
+
+bool Gateway::Core::fail_to_resume() {
+    writer_.end(
+        {start_->error()->reason, "'" + options_.name + "' cannot resume: " + start_->error()->message});
+    return false;
 }
 
 void Gateway::Core::take_inbox_if_overdue(Instant now) {
@@ -243,7 +253,9 @@ void Gateway::Core::await_delivery() {
          outbox_.size() > 0 && !error() && client_.now() - progress_at < kDeliveryTimeout;) {
         pause(waiter);
         (void)writer_.poll(client_.now());
-        progress_at = writer_.sequenced() >= outbox_.first() ? client_.now() : progress_at;
+        const bool moves =
+            writer_.sequenced() >= outbox_.first() || writer_.queue().awaits_turn(client_.now());
+        progress_at = moves ? client_.now() : progress_at;
         outbox_.release(writer_.sequenced());
         (void)flush();
     }

@@ -94,6 +94,8 @@ class Gateway::Core {
     [[nodiscard]] bool can_take_inbox() const {
         return owner_.may_take_inbox && feed_->reads_feed() && writer_.opening()->log_term_length > 0;
     }
+    /// Ends the gateway with the error of its start, and returns false.
+    [[nodiscard]] bool fail_to_resume();
     /// Takes the inbox if one leader has served for a while, and the feed has not come.
     void take_inbox_if_overdue(Instant now);
     /// Idles for one round of a blocking wait.

@@ -31,8 +31,7 @@ GatewayFeed::GatewayFeed(Client& client, cluster_client::Visitor& visitor, const
       inbox_({options.name, opening_.id, opening_.epoch, writer.open_id(), opening_.index,
                  std::move(on_long_answer), own_selection(options.reads, opening_), &writer.why_unsent()},
           start.from()) {
-    const bool reads_feed = options.reads == Reads::kDefault || options.reads == Reads::kFeed;
-    if (opening_.log_term_length <= 0 || (reads_feed && !opening_.is_tenant)) {
+    if (!takes_inbox(options.reads, opening_)) {
         read_from(start.trace(), start.index());
         return;
     }

@@ -54,8 +54,8 @@ bool GatewayStart::poll(Instant now) {
     }
     if (locator_ && locator_->poll(now)) {
         error_ = locator_->error();
-        trace_ = locator_->result().trace;
-        index_ = locator_->result().place.index;
+        trace_ = error_ ? trace_ : locator_->result().trace;
+        index_ = error_ ? from_ - 1 : locator_->result().place.index;
         locator_.reset();
     }
     return !question_.is_open() && !locator_;

@@ -57,7 +57,7 @@ void InboxReader::watch(Instant now) {
         is_attached_ = false;
         return;
     }
-    if (!is_asked_leader() || silent_watches_ > kSilentWatchesMax) {
+    if (!is_asked_leader() || (is_attached_ && silent_watches_ > kSilentWatchesMax)) {
         session_ = writer_.session_id();
         term_ = writer_.leader_term();
         detach();
@@ -69,16 +69,17 @@ void InboxReader::watch(Instant now) {
             "the leader does not answer after a pause of this program, which connects again");
         return detach();
     }
-    const auto fill = [this](sbe::Encoder<WantInbox>& request) {
+    const auto fill = [this](sbe::Encoder<WantInboxAfter>& request) {
         request.set<"openId">(selection_.open_id)
             .set<"historyHigh">(seen_.history.high)
             .set<"historyLow">(seen_.history.low)
             .set<"leadershipTerm">(seen_.term)
             .set<"position">(seen_.position)
             .set<"request">(request_)
+            .set<"after">(std::max(index_, previous_))
             .set<"wantsPublished">(static_cast<std::uint8_t>(selection_.wants_published));
     };
-    const bool is_sent = (!is_attached_ || probes_left_ > 0) && writer_.send_control<WantInbox>(fill);
+    const bool is_sent = (!is_attached_ || probes_left_ > 0) && writer_.send_control<WantInboxAfter>(fill);
     if (is_attached_ || is_sent) {
         watch_at_ = now + kInboxWatchInterval;
     }
@@ -133,8 +134,8 @@ int InboxReader::fetch(Instant now) {
                 .set<"source">(selection_.gateway)
                 .set<"wantsPublished">(static_cast<std::uint8_t>(selection_.wants_published));
         };
-        question_.ask(cluster_client::VisitTarget::any(),
-            cluster::encode_visit<ReadInbox>(fill, sbe::encoded_length<ReadInbox>));
+        question_.ask(
+            {.backs_off = true}, cluster::encode_visit<ReadInbox>(fill, sbe::encoded_length<ReadInbox>));
         return 1;
     }
     return result ? 1 : 0;

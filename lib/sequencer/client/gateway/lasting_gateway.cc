@@ -23,7 +23,8 @@ LastingGateway::LastingGateway(RequesterOptions options, std::uint64_t seed, con
 
 LastingGateway::~LastingGateway() {
     if (is_open_ && gateway_->writer().is_open()) {
-        send_waiting();
+        requests_.redirect(nullptr);
+        send_waiting(polled_at_);
         (void)gateway_->flush();
     }
 }
@@ -51,6 +52,9 @@ Status LastingGateway::request(
     if (awaits == Awaits::kAnswer && options_.application == kEveryApplication) {
         return fail(ErrorCode::kNotSupported,
             "a gateway that writes to everybody cannot tell which reply is the answer: name one application");
+    }
+    if (requests_.size() == 0) {
+        window_.forget_wait();
     }
     return requests_.add(bytes, deadline, std::move(callback), awaits);
 }
@@ -81,22 +85,29 @@ int LastingGateway::expire(Instant now) {
         return 0;
     }
     caught_up_at_.reset();
-    return requests_.expire(now, [this]() -> OpenRequests::Suspicion {
+    if (now < requests_.next_due()) {
+        return 0;
+    }
+    const bool is_held = awaits_turn(now);
+    const auto suspect = [this, is_held]() -> OpenRequests::Suspicion {
+        window_.on_failure();
         if (std::string lack = client_ != nullptr ? client::own_lack_of_space(client_->counters()) : "";
             !lack.empty()) {
             return {.cause = std::move(lack)};
         }
-        return {.hint = link_refusal()};
-    });
+        return {.cause = is_held && window_.is_held() ? why_held_ : "", .hint = link_refusal()};
+    };
+    return requests_.expire(now, suspect, is_open_ ? gateway_->writer().queue().waited_at : Instant{});
 }
 
 Instant LastingGateway::next_due(Instant now) const {
     if (error_) {
         return Instant::never();
     }
-    const Instant due = !is_open_                                                ? now + base::kUnsteadyLook
-                        : requests_.has_unsent() && gateway_->writer().is_open() ? now
-                                                                                 : gateway_->next_due(now);
+    const Instant due = !is_open_ ? now + base::kUnsteadyLook
+                        : requests_.size() > 0 && may_send() && gateway_->writer().is_open()
+                            ? now
+                            : gateway_->next_due(now);
     return earlier(due, caught_up_at_.value_or(requests_.next_due()));
 }
 
@@ -174,6 +185,7 @@ int LastingGateway::serve(Instant now) {
             return 0;
         }
         is_open_ = true;
+        window_ = RequestWindow(gateway_->writer().round_trip());
         bookmark_ = gateway_->bookmark();
         const bool is_first = std::exchange(max_length_, gateway_->writer().max_length()) == 0;
         if (!gateway_->why_inbox().empty() && options_.sequencer.on_error) {
@@ -184,20 +196,52 @@ int LastingGateway::serve(Instant now) {
         }
     }
     // After a pause, this finds first that the session is over. Unsent requests then stay certain.
-    const int work = gateway_->poll(now, handler_);
+    int work = gateway_->poll(now, handler_);
     if (gateway_->writer().is_open()) {
-        send_waiting();
+        work += send_waiting(now);
     }
     return work + gateway_->flush();
 }
 
-void LastingGateway::send_waiting() {
-    while (const auto bytes = requests_.next_to_send()) {
-        const SendResult sent = gateway_->send(*bytes);
-        if (!sent.is_ok()) {
-            return;
+int LastingGateway::send_waiting(Instant now) {
+    const SourceWriter& writer = gateway_->writer();
+    window_.update(writer.queue(), writer.leader_term(), writer.taken(), now);
+    const std::uint64_t ended = requests_.ended();
+    if (window_.is_held()) [[unlikely]] {
+        explain_hold();
+        requests_.screen_new(
+            [this, now](Instant deadline, std::int64_t before) {
+                return window_.is_hopeless(deadline - now, before, now);
+            },
+            why_held_);
+    }
+    // A callback may answer each refusal with a new request.
+    for (std::size_t left = requests_.size(); left > 0; --left) {
+        const auto bytes = requests_.next_to_send();
+        if (!bytes || !may_send()) {
+            break;
         }
-        requests_.on_sent(sent.number());
+        if (window_.is_late(requests_.next_deadline() - now)) [[unlikely]] {
+            window_.on_failure();
+            requests_.refuse_next(why_held_);
+        } else if (const SendResult sent = gateway_->send(*bytes); sent.is_ok()) {
+            requests_.on_sent(sent.number(), now);
+            window_.on_numbered(sent.number(), now);
+        } else {
+            break;
+        }
+    }
+    return requests_.ended() != ended ? 1 : 0;
+}
+
+void LastingGateway::explain_hold() {
+    const QueueNews& news = gateway_->writer().queue();
+    if (news.hold == Hold::kLimited) {
+        why_held_ =
+            "this gateway has reached its limit: send less, or ask the operator about `fulmar sequencer limit`";
+    } else {
+        why_held_.assign(news.application)
+            .append(" is overloaded, or does not respond: `fulmar status` says which");
     }
 }
 

@@ -13,6 +13,7 @@
 #include "fulmar/requester.h"
 #include "sequencer/client/gateway/gateway_core.h"
 #include "sequencer/client/gateway/open_requests.h"
+#include "sequencer/client/gateway/request_window.h"
 
 namespace fulmar::sequencer {
 
@@ -47,7 +48,8 @@ class LastingGateway {
     /// Sets the client of the media driver. `channel` is where the members reach this client.
     void use(Client& client, std::string channel);
 
-    /// Queues a request. Call this only after has_opened().
+    /// Queues a request. Call this only after has_opened(). A timeout of 0 has the deadline
+    /// OpenRequests::kAtOnce.
     /// errors: as for Requester::request().
     [[nodiscard]] Status request(std::span<const std::byte> bytes, Instant deadline,
         Requester::Callback callback, Awaits awaits = Awaits::kAnswer);
@@ -60,6 +62,10 @@ class LastingGateway {
     [[nodiscard]] std::string why_closed() const;
     [[nodiscard]] std::size_t open_requests() const { return requests_.size(); }
     [[nodiscard]] std::size_t unordered_requests() const { return requests_.unordered(); }
+    /// Whether the leader has lately said that this gateway waits for its turn.
+    [[nodiscard]] bool awaits_turn(Instant now) const {
+        return is_open_ && gateway_->writer().queue().awaits_turn(now);
+    }
     /// From now on the open requests do not time out, their outcomes go to `callback`, and on_message is not
     /// called.
     void redirect(const Requester::Callback& callback);
@@ -96,7 +102,13 @@ class LastingGateway {
     /// bookmark.
     [[nodiscard]] bool on_epoch(const SourceWriter::Opening& opening);
     [[nodiscard]] int serve(Instant now);
-    void send_waiting();
+    /// Gives the waiting requests their numbers, as far as the window allows, or refuses them. Returns 1
+    /// after a refusal.
+    int send_waiting(Instant now);
+    [[nodiscard]] bool may_send() const {
+        return requests_.has_unsent() && (window_.has_room() || requests_.has_urgent());
+    }
+    void explain_hold();
     void on_message(const Sequenced& message);
     void on_long_answer(SourceId from, const LongAnswer& answer);
     void on_gateway_end(Instant now);
@@ -132,6 +144,8 @@ class LastingGateway {
     bool is_replay_lost_ = false;  // The members have purged what follows the bookmark.
     std::size_t max_length_ = 0;
     OpenRequests requests_;
+    RequestWindow window_;
+    std::string why_held_;
     std::optional<Error> error_;
     EndReason end_reason_ = EndReason::kNone;
 };

@@ -15,8 +15,10 @@ Status OpenRequests::add(
     if (held == entries_.size()) {
         grow();
     }
-    at(bytes_.add(bytes, kEverybody, 0)) = {
-        .callback = std::move(callback), .deadline = deadline, .awaits = awaits, .is_open = true};
+    const std::uint64_t number = bytes_.add(bytes, kEverybody, 0);
+    at(number) = {.callback = std::move(callback), .deadline = deadline, .awaits = awaits, .is_open = true};
+    last_urgent_ = deadline == kAtOnce ? number : last_urgent_;
+    ++waiting_;
     expiry_due_ = ++open_ == 1 ? deadline : earlier(expiry_due_, deadline);
     return Done{};
 }
@@ -36,10 +38,26 @@ std::optional<std::span<const std::byte>> OpenRequests::next_to_send() {
     return has_unsent() ? std::optional(bytes_.at(unsent_).bytes) : std::nullopt;
 }
 
-void OpenRequests::on_sent(std::uint64_t sequence) {
+void OpenRequests::on_sent(std::uint64_t sequence, Instant now) {
     Entry& sent = at(unsent_++);
     sent.place = Place::kSent;
     sent.sequence = sequence;
+    sent.timeout = std::max(sent.timeout, sent.deadline - now);
+    --waiting_;
+}
+
+void OpenRequests::screen_new(
+    const std::function<bool(Instant, std::int64_t)>& is_hopeless, std::string_view why) {
+    const std::uint64_t end = bytes_.next();  // A callback may add further requests.
+    std::uint64_t number = std::max(std::exchange(unscreened_, end), unsent_);
+    std::int64_t before = std::max<std::int64_t>(0, waiting_ - static_cast<std::int64_t>(end - number));
+    for (; number < end; ++number) {
+        if (at(number).may_wait() && is_hopeless(at(number).deadline, before)) {
+            give_up(number, why);
+        }
+        before += at(number).is_open ? 1 : 0;
+    }
+    drop_ended();
 }
 
 bool OpenRequests::on_own(const Sequenced& message) {
@@ -96,6 +114,7 @@ void OpenRequests::on_reopened(std::uint64_t sequenced) {
             each.place = Place::kLogged;
         } else if (each.place == Place::kSent) {
             each.place = each.is_open ? Place::kUnsent : Place::kNowhere;
+            waiting_ += each.is_open ? 1 : 0;
             first_lost = std::min(first_lost, number);
         }
     }
@@ -119,7 +138,7 @@ void OpenRequests::forget_sent(std::string_view why) {
     drop_ended();
 }
 
-int OpenRequests::expire(Instant now, const std::function<Suspicion()>& suspect) {
+int OpenRequests::expire(Instant now, const std::function<Suspicion()>& suspect, Instant waited_at) {
     if (now < expiry_due_) {
         return 0;
     }
@@ -128,6 +147,13 @@ int OpenRequests::expire(Instant now, const std::function<Suspicion()>& suspect)
     int expired = 0;
     Suspicion suspicion;
     for (std::uint64_t number = first_; number < end; ++number) {
+        if (Entry& each = at(number);
+            each.awaits == Awaits::kOrder && each.deadline <= now && each.deadline != kAtOnce &&
+            waited_at != Instant{} &&
+            (each.place == Place::kUnsent || waited_at + each.timeout > each.deadline)) {
+            each.timeout = std::max(each.timeout, seconds(1));  // The leader does not speak all the time.
+            each.deadline = waited_at + each.timeout;
+        }
         if (at(number).is_open && at(number).deadline <= now) {
             if (expired++ == 0 && suspect) {
                 suspicion = suspect();
@@ -155,6 +181,7 @@ void OpenRequests::give_up(std::uint64_t number, std::string_view why, std::stri
     if (!entry.is_open) {
         return;
     }
+    waiting_ -= entry.place == Place::kUnsent ? 1 : 0;
     entry.place = entry.place == Place::kUnsent ? Place::kNowhere : entry.place;
     why_ = entry.place == Place::kNowhere ? "the request was not sent: "
            : entry.index != 0             ? "the request is in the order, but has no answer: "
@@ -191,6 +218,7 @@ void OpenRequests::end(std::uint64_t number, Answer::Outcome outcome, std::span<
 }
 
 void OpenRequests::redirect(const Requester::Callback& callback) {
+    last_urgent_ = bytes_.next() - 1;
     for (std::uint64_t number = first_; number < bytes_.next(); ++number) {
         at(number).callback = at(number).is_open ? callback : nullptr;
         at(number).deadline = Instant::never();

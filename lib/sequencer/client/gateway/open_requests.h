@@ -32,11 +32,15 @@ class OpenRequests {
     /// reported as Answer::Outcome::kAnswered.
     enum class Awaits : std::uint8_t { kAnswer, kOrder };
 
+    /// The deadline of a request with a timeout of 0.
+    static constexpr Instant kAtOnce{};
+
     /// errors: a limit on messages in flight is reached.
     [[nodiscard]] Status add(std::span<const std::byte> bytes, Instant deadline, Requester::Callback callback,
         Awaits awaits = Awaits::kAnswer);
     /// The number of requests that have not ended.
     [[nodiscard]] std::size_t size() const { return open_; }
+    [[nodiscard]] std::uint64_t ended() const { return bytes_.next() - 1 - open_; }
     /// The number of requests that may still enter the order.
     [[nodiscard]] std::size_t unordered() const { return open_ == 0 ? 0 : bytes_.next() - unseen_; }
     /// Passes the outcomes of all open requests to `callback` instead of their own callbacks. They no longer
@@ -45,8 +49,19 @@ class OpenRequests {
 
     /// Returns the next request to send, if there is one. Call on_sent() if the gateway accepts it.
     [[nodiscard]] std::optional<std::span<const std::byte>> next_to_send();
-    void on_sent(std::uint64_t sequence);
+    void on_sent(std::uint64_t sequence, Instant now = {});
     [[nodiscard]] bool has_unsent() const { return unsent_ < bytes_.next(); }
+    /// Whether the next unsent request gets its number regardless of the window. One with a timeout of 0
+    /// cannot wait, so those before it cannot either.
+    [[nodiscard]] bool has_urgent() const { return unsent_ <= last_urgent_ || !at(unsent_).may_wait(); }
+    /// Refuses each request that was added since the last call, if is_hopeless(deadline, unsent requests
+    /// before it).
+    void screen_new(const std::function<bool(Instant, std::int64_t)>& is_hopeless, std::string_view why);
+    /// The deadline by which the request of next_to_send() may be refused, or never().
+    [[nodiscard]] Instant next_deadline() const {
+        return at(unsent_).may_wait() ? at(unsent_).deadline : Instant::never();
+    }
+    void refuse_next(std::string_view why) { give_up(unsent_, why); }
 
     /// Call this when the feed delivers the gateway's own next message, or its refusal. Returns true if an
     /// Awaits::kOrder request has entered the order after its timeout.
@@ -72,8 +87,9 @@ class OpenRequests {
         std::string cause{};  ///< It replaces the usual advice.
         std::string hint{};   ///< It is appended to the reason.
     };
-    /// Ends the requests whose deadline has passed, and returns how many.
-    int expire(Instant now, const std::function<Suspicion()>& suspect = {});
+    /// Ends the requests whose deadline has passed, and returns how many. The timeout of one that awaits only
+    /// the order begins again at `waited_at`, when the gateway has last waited for its turn.
+    int expire(Instant now, const std::function<Suspicion()>& suspect = {}, Instant waited_at = {});
     [[nodiscard]] Instant next_due() const { return open_ > 0 ? expiry_due_ : Instant::never(); }
     /// Ends all requests. With `is_order_lost`, none counts as being in the order any more.
     void abandon(std::string_view why, bool is_order_lost);
@@ -99,12 +115,15 @@ class OpenRequests {
     struct Entry {
         Requester::Callback callback{};
         Instant deadline{};
+        Duration timeout{};  ///< what was left when it was sent
         std::uint64_t sequence = 0;
         std::uint64_t index = 0;
         std::uint32_t long_answer = 0;  ///< the length of an answer that the log has refused
         Place place = Place::kUnsent;
         Awaits awaits = Awaits::kAnswer;
         bool is_open = false;
+
+        [[nodiscard]] bool may_wait() const { return awaits == Awaits::kAnswer && deadline != kAtOnce; }
     };
 
     [[nodiscard]] Entry& at(std::uint64_t number) { return entries_[number & (entries_.size() - 1)]; }
@@ -125,6 +144,9 @@ class OpenRequests {
     std::uint64_t first_ = 1;
     std::uint64_t unseen_ = 1;
     std::uint64_t unsent_ = 1;
+    std::uint64_t unscreened_ = 1;
+    std::uint64_t last_urgent_ = 0;
+    std::int64_t waiting_ = 0;  // the requests at Place::kUnsent
     std::size_t open_ = 0;
     Instant expiry_due_ = Instant::never();  // when expire() next scans; about the earliest deadline
     std::size_t max_length_ = 0;             // the log's limit, known once an answer has been too long

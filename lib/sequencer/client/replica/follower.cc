@@ -176,7 +176,7 @@ bool Follower::Core::parks_before(std::optional<std::span<const std::byte>> entr
     };
     if (!shared_.parked && std::ranges::any_of(hosted_, stops)) {
         shared_.parked = {shared_.host.position(), shared_.host.index(), shared_.host.order().time_ns()};
-        is_current_ = is_at_end_ = false;
+        is_current_ = is_at_end_ = keeps_up_ = false;
         end_check_.reset();
     }
     return shared_.parked.has_value();
@@ -237,6 +237,23 @@ void Follower::Core::open_feed(Instant now) {
     ask_for_end();
     std::ranges::for_each(hosted_, &Hosted::on_feed_opened);
     taker_->schedule(now);
+    shared_.host.on_look([this](std::uint64_t index) { on_look(index); });
+}
+
+/// Outputs leave an unfinished entry only when it takes far longer than the leader has expected. If a later
+/// message of it then ends the replica, no switch can begin before that entry (lib/decisions/0087).
+void Follower::Core::on_look(std::uint64_t index) {
+    constexpr Duration kLongEntry = milliseconds(100);
+    const Instant now = shared_.client.now();
+    shared_.host.turn().look(now);
+    if (!shared_.host.turn().is_over() || index == shared_.host.index()) {
+        return;
+    }
+    const bool sends = now - read_began_ >= kLongEntry && !shared_.ahead_of;
+    for (Hosted& hosted : hosted_) {
+        hosted.send_inside_entry(now, std::min(index, shared_.committed_index()),
+            sends ? std::optional(feed_->trace().term) : std::nullopt);
+    }
 }
 
 bool Follower::Core::awaits_release() const {
@@ -277,11 +294,16 @@ int Follower::Core::do_chores(Instant now) {
 int Follower::Core::read(Instant now) {
     FULMAR_SIM_ASSERT(!taker_->is_taking(), "no message is applied during a snapshot");
     Status applied = Done{};
+    shared_.host.turn().begin(now);
+    read_began_ = now;
     const int work = feed_->poll(
         now,
         [this, &applied](std::span<const std::byte> message, std::int64_t position) {
             if (shared_.ahead_of) [[unlikely]] {
                 return tail_->confirm(message, position);
+            }
+            if (shared_.host.turn().is_over() && !FULMAR_PLANTED(kLongReplicaTurn)) [[unlikely]] {
+                return false;
             }
             if (!is_prepared_ && !prepare_message()) [[unlikely]] {
                 return false;
@@ -309,7 +331,8 @@ int Follower::Core::read(Instant now) {
     if (end_check_) [[unlikely]] {
         check_end(now, work == 0);
     }
-    is_at_end_ = is_current_ && feed_->is_live() && work < kMessagesPerPoll;
+    keeps_up_ = is_current_ && feed_->is_live() && work < kMessagesPerPoll;
+    is_at_end_ = keeps_up_ && !shared_.host.turn().is_over();
     const Instant read_at = work > 0 ? shared_.client.now() : now;
     counters_->on_round(now, read_at, shared_.host.index(), is_at_end_);
     wait_.on_round(read_at, work == 0);
@@ -324,7 +347,7 @@ int Follower::Core::read(Instant now) {
     } else {
         watch_cluster();
     }
-    if (is_at_end_ && is_prepared_ && !shared_.error && !(is_wary_ && parks_before(std::nullopt))) {
+    if (keeps_up_ && is_prepared_ && !shared_.error && !(is_wary_ && parks_before(std::nullopt))) {
         shared_.host.on_live();
     }
     return tail_ && !shared_.error ? work + read_ahead(now) : work;
@@ -469,7 +492,7 @@ int Follower::Core::write(Instant now) {
     bool is_any_left = hosted_.empty();
     std::uint64_t waiting = 0;
     for (Hosted& hosted : hosted_) {
-        work += hosted.write(now, feed_->trace().term, is_at_end_ && !taker_->is_taking());
+        work += hosted.write(now, feed_->trace().term, keeps_up_ && !taker_->is_taking());
         waiting += hosted.state() == Hosted::State::kWriting ? hosted.replica().outbox().size() : 0;
         is_any_left = is_any_left || !hosted.replica().error();
     }

@@ -79,6 +79,7 @@ class Follower::Core {
     void review_parking();
 
     int read(Instant now);
+    void on_look(std::uint64_t index);
     /// Applies uncommitted entries from the leader's tail. An eager follower calls this after read().
     [[gnu::noinline]] int read_ahead(Instant now);
     /// Asks the leader where the order ends now.
@@ -116,9 +117,11 @@ class Follower::Core {
     bool is_prepared_ = false;  ///< prepare_message() need not run before the next message.
     bool is_wary_ = false;      ///< An application may have to park.
     bool is_at_end_ = false;    ///< the last poll read everything that the feed had
+    bool keeps_up_ = false;     ///< The same, or it has stopped only because its time was up.
     bool awaits_vote_ = false;
     std::optional<Instant> member_due_;  ///< when await_member() gives up
     Instant chores_at_{};
+    Instant read_began_{};
 
     /// Set until the feed has reached the end that it has found.
     std::optional<sequencer::EndCheck> end_check_;

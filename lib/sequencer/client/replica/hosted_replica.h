@@ -84,6 +84,11 @@ class HostedReplica {
     void request_snapshot() { snapshots_.request_for_folder(); }
     /// Sends the replica's output. Call this after each poll of the feed. Returns the work done.
     int write(Instant now, std::int64_t term, bool may_send);
+    void send_inside_entry(Instant now, std::uint64_t applied, std::optional<std::int64_t> term) {
+        if (state_ == State::kWriting) {
+            writer_->send_inside_entry(now, applied, term);
+        }
+    }
 
     /// Whether the replica may apply uncommitted entries. It may not while a snapshot or a fault needs a
     /// committed index.

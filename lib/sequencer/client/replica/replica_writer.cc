@@ -41,6 +41,17 @@ int ReplicaWriter::poll(Instant now, std::uint64_t applied, std::int64_t term, b
     return work + (sends ? writer_.send(true, {is_ahead ? term : 0, applied}) : 0);
 }
 
+void ReplicaWriter::send_inside_entry(Instant now, std::uint64_t applied, std::optional<std::int64_t> term) {
+    if (declared_term_ < 0 || !replica_.may_write()) {
+        return;
+    }
+    report_progress(now, applied);
+    if (term == declared_term_ && numbering_ == replica_.agreement().numbering() &&
+        !replica_.agreement().is_yielding()) {
+        (void)writer_.send(true);
+    }
+}
+
 bool ReplicaWriter::report_ahead(std::int32_t tail, std::uint64_t handled) {
     return writer_.send_control<ReadsAhead>(
         [&](auto& report) { report.template set<"tail">(tail).template set<"handled">(handled); });

@@ -38,6 +38,9 @@ class ReplicaWriter {
     /// term: the log's leadership term at that index. No output is sent to the leader of a later term,
     /// because the output may answer messages that this leader's log has lost.
     int poll(Instant now, std::uint64_t applied, std::int64_t term, bool is_live);
+    /// Sends a report if one is due, which also keeps the session alive. With the log's `term`, it sends
+    /// outputs too.
+    void send_inside_entry(Instant now, std::uint64_t applied, std::optional<std::int64_t> term);
     [[nodiscard]] Instant next_due(Instant now) const { return writer_.next_due(now); }
     /// The term of the leader that the replica writes to. It is -1 before the replica has caught up, and
     /// while it has no session.

@@ -67,7 +67,7 @@ int TailReader::poll(Instant now, std::int64_t term, bool may_apply) {
         if (!head || begin < reached) {
             return ControlledAction::kContinue;
         }
-        if (!may_apply || begin > reached) {
+        if (!may_apply || begin > reached || shared_.host.turn().is_over()) {
             return ControlledAction::kAbort;
         }
         const auto entry = message.subspan(head->encoded_length());

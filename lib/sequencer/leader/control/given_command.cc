@@ -21,6 +21,10 @@ std::string typed_words(const ControlCommand& command) {
         case ControlVerb::kSwitch: return "switch" + name + " --to " + std::to_string(command.version);
         case ControlVerb::kCancelSwitch: return "switch" + name + " --cancel";
         case ControlVerb::kSkip: return "skip" + name + " " + index;
+        case ControlVerb::kLimit:
+            return "limit" + name +
+                   (command.rate == kNoLimit ? " --remove" : " --rate " + std::to_string(command.rate)) +
+                   (command.application.empty() ? "" : " --to" + word(command.application));
         case ControlVerb::kPlanSwitch:
         case ControlVerb::kPlanChecks: break;  // They append nothing.
     }

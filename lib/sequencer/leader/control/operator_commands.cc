@@ -6,7 +6,9 @@
 #include "cluster/state_machine.h"
 #include "sequencer/leader/control/operator_wire.h"
 #include "sequencer/leader/leader.h"
+#include "sequencer/order/keeping_entries.h"
 #include "sequencer/retention/retention.h"
+#include "sequencer/retention/wording.h"
 
 namespace fulmar::sequencer {
 namespace {
@@ -42,7 +44,8 @@ void OperatorCommands::execute(
 }
 
 void OperatorCommands::log(GivenCommand given, Instant now) {
-    const bool changes_rules = given.command.verb >= ControlVerb::kSwitch;
+    const bool changes_rules =
+        given.command.verb >= ControlVerb::kSwitch && given.command.verb != ControlVerb::kLimit;
     const Instant deadline = now + std::clamp(given.timeout, Duration{}, kLoggingTimeoutMax);
     if (given.command.verb != ControlVerb::kHalt && !changes_rules && !retention_.is_active()) {
         given.answer(
@@ -103,6 +106,7 @@ std::optional<Status> OperatorCommands::append(const ControlCommand& wanted) {
     switch (wanted.verb) {
         case ControlVerb::kRetire: return retire(wanted.name, wanted.gives_up_state);
         case ControlVerb::kDropSnapshot: return drop_snapshot(wanted);
+        case ControlVerb::kLimit: return limit(wanted);
         default: return leader_.halt(wanted.name);
     }
 }
@@ -134,6 +138,42 @@ std::optional<Status> OperatorCommands::retire(const std::string& name, bool giv
     }
     leader_.versions().on_retired(name);
     return Done{};
+}
+
+std::optional<Status> OperatorCommands::limit(const ControlCommand& wanted) {
+    if (member_.state.history().level < cluster::Level::kLimits) {
+        return fail(ErrorCode::kGeneric,
+            "limits need level 6 of the log: upgrade all members, and run `fulmar cluster upgrade`");
+    }
+    const Claims::Limits& limits = retention_.claims().limits();
+    const auto is_covered = [&](const SourceState& each) { return GatewayLimits::covers(wanted.name, each); };
+    const auto is_of_name = [&](const auto& each) { return each.first.first == wanted.name; };
+    if (!limits.contains({wanted.name, wanted.application})) {
+        const SourceState* application = leader_.applied().find(wanted.application);
+        if (std::ranges::none_of(leader_.applied().sources(), is_covered)) {
+            return fail(ErrorCode::kGeneric,
+                "no gateway or tenant has opened as " + quote(wanted.name) +
+                    ": `fulmar sequencer status` lists the names, and a tenant's is its prefix without the dot");
+        }
+        if (!wanted.application.empty() &&
+            (application == nullptr || application->kind != SourceKind::kGroup)) {
+            return fail(ErrorCode::kGeneric, "the cluster has no application " + quote(wanted.application) +
+                                                 ": `fulmar sequencer status` lists the names");
+        }
+        if (wanted.rate == kNoLimit && std::ranges::any_of(limits, is_of_name)) {
+            return fail(ErrorCode::kGeneric,
+                quote(wanted.name) +
+                    " has limits only with another --to: `fulmar status` says how to remove each");
+        }
+        if (wanted.rate != kNoLimit && limits.size() >= GatewayLimits::kLimitsMax) {
+            return fail(ErrorCode::kGeneric,
+                "the cluster has 1,024 limits, and takes no more: remove one with --remove");
+        }
+    }
+    const EntryStamp stamp{member_.appender.term(), member_.appender.time_ns()};
+    const bool is_appended =
+        leader_.append_unindexed(limited_entry(stamp, wanted.name, wanted.application, wanted.rate));
+    return is_appended ? std::optional<Status>(Done{}) : std::nullopt;
 }
 
 std::optional<Status> OperatorCommands::drop_snapshot(const ControlCommand& wanted) {

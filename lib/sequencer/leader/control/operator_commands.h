@@ -55,10 +55,11 @@ class OperatorCommands {
     [[nodiscard]] bool advance(Pending& command, Instant now);
     /// Takes the command's next step, after its record. Returns nothing if the caller must try again later.
     [[nodiscard]] std::optional<Status> act(Pending& command);
-    // These three append a command's entries. They return nothing if the caller must try again later.
+    // These four append a command's entries. They return nothing if the caller must try again later.
     [[nodiscard]] std::optional<Status> append(const ControlCommand& wanted);
     [[nodiscard]] std::optional<Status> retire(const std::string& name, bool gives_up);
     [[nodiscard]] std::optional<Status> drop_snapshot(const ControlCommand& wanted);
+    [[nodiscard]] std::optional<Status> limit(const ControlCommand& wanted);
 
     const cluster::LayerPorts& member_;
     Leader& leader_;

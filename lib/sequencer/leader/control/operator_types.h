@@ -26,6 +26,8 @@ struct ControlCommand {
     bool drops_earlier = false;      ///< kDropSnapshot: all snapshots but the newest, in place of `index`
     bool gives_up_state = false;     ///< kRetire: An application's state may be erased.
     bool wants_explanation = false;  ///< kContinue: The leader fills in ControlOutcome::explanation.
+    std::int64_t rate = kNoLimit;    ///< kLimit: messages a second
+    std::string application{};       ///< kLimit: the only one for which the limit holds, if it is not empty
 
     bool operator==(const ControlCommand&) const = default;
 };

@@ -15,6 +15,7 @@ namespace fulmar::sequencer {
 namespace {
 
 // A command's field `replica` has a replica's name, a decimal index or version, or one of these words.
+// For a limit it has the decimal rate, a space, and the application.
 constexpr std::string_view kGiveUpWord = "give-up";
 constexpr std::string_view kEarlierWord = "earlier";
 constexpr std::string_view kExplainWord = "explain";
@@ -48,6 +49,7 @@ std::string replica_field_of(const ControlCommand& command) {
         case ControlVerb::kHalt: break;
         case ControlVerb::kPromote:
         case ControlVerb::kSnapshot: return command.replica;
+        case ControlVerb::kLimit: return std::to_string(command.rate) + " " + command.application;
         case ControlVerb::kContinue: return std::string(command.wants_explanation ? kExplainWord : "");
         case ControlVerb::kRetire: return std::string(command.gives_up_state ? kGiveUpWord : "");
         case ControlVerb::kDropSnapshot:
@@ -91,6 +93,8 @@ std::string no_index_refusal(std::string_view text) {
 }
 
 Result<ControlCommand> decode_control(ControlVerb verb, std::string_view name, std::string_view replica) {
+    const std::string_view rate = replica.substr(0, replica.find(' '));
+    replica.remove_prefix(verb == ControlVerb::kLimit ? std::min(rate.size() + 1, replica.size()) : 0);
     if (std::max(name.size(), replica.size()) > ControlCommand::kNameMax) {
         return fail(ErrorCode::kGeneric, "names have at most 255 characters");
     }
@@ -108,6 +112,13 @@ Result<ControlCommand> decode_control(ControlVerb verb, std::string_view name, s
             if (!command.drops_earlier && !read_decimal(replica, command.index)) {
                 return fail(ErrorCode::kGeneric,
                     no_index_refusal(replica) + ": `fulmar sequencer status` lists the snapshots");
+            }
+            break;
+        case ControlVerb::kLimit:
+            command.application = replica;
+            if (!read_decimal(rate, command.rate) || command.rate < kNoLimit || command.rate > kLimitMax) {
+                return fail(
+                    ErrorCode::kGeneric, "a rate must be a number from 0 to " + std::to_string(kLimitMax));
             }
             break;
         case ControlVerb::kSkip: is_readable = read_decimal(replica, command.index); break;

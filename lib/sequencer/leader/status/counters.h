@@ -84,6 +84,11 @@ inline constexpr std::int32_t kIsOnlyEager = 7497;    ///< 1 if all replicas tha
 inline constexpr std::int32_t kReplicasEager = 7498;  ///< those that read ahead now
 /// How many replicas it has had while only one of them is left, or else 0.
 inline constexpr std::int32_t kLastOfReplicas = 7499;
+inline constexpr std::int32_t kIsOverloaded = 7590;  ///< 1 while its queue stays full
+
+// Only a leader knows these two.
+inline constexpr std::int32_t kLimits = 7591;            ///< that operators have given
+inline constexpr std::int32_t kTenantsNamesHeld = 7592;  ///< by ordinary gateways
 
 // Every member has these counters at level 2.
 inline constexpr std::int32_t kOldestIndex = 7300;  ///< the first index that this member can find

@@ -115,6 +115,10 @@ void Monitor::update_inboxes(const Facts& facts) {
     };
     set(totals_, counter_type::kInboxGateways, "inbox gateways",
         leads_ ? static_cast<std::int64_t>(facts.inbox_gateways) : kNotKnownHere);
+    set(totals_, counter_type::kLimits, "limits",
+        leads_ && claims_ != nullptr ? std::ssize(claims_->limits()) : kNotKnownHere);
+    set(totals_, counter_type::kTenantsNamesHeld, "tenants' names held",
+        leads_ ? std::ssize(leader_.tenants_troubles()) : kNotKnownHere);
     show(counter_type::kInboxBacklogsDropped, "inbox backlogs dropped", facts.backlogs_dropped);
     show(counter_type::kInboxGapsFilled, "inbox gaps filled", facts.gaps.filled);
     show(counter_type::kInboxBytesScanned, "inbox bytes scanned", facts.gaps.bytes_scanned);
@@ -268,6 +272,8 @@ void Monitor::update_application(
         }
     };
     show_if_ever_set(counter_type::kAnswerLoop, "answer loop", leader_.loops().loop_of(application.id).id);
+    show_if_ever_set(counter_type::kIsOverloaded, "overloaded",
+        leader_.admission().queues().is_overloaded(application.id, now) ? 1 : 0);
     show_if_ever_set(counter_type::kIsUnlisted, "unlisted", leader_.is_unlisted(application) ? 1 : 0);
     show_if_ever_set(counter_type::kIsOnlyEager, "only eager", leader_.is_only_eager(application) ? 1 : 0);
     show_if_ever_set(counter_type::kReplicasEager, "replicas eager", leader_.eager_replicas(application));

@@ -1,0 +1,29 @@
+/// Marks that Fulmar puts on its own channels. They are values of `alias`, because stock drivers and those of
+/// earlier releases accept that key and ignore it.
+/// threads: values.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "config/channel_uri.h"
+
+namespace fulmar::config {
+
+/// The publication may slow its heartbeats while it is idle (lib/decisions/0139).
+inline constexpr std::string_view kIdleAlias = "fulmar-mostly-idle";
+/// The stream belongs to members, replicas or operators, and comes before those of clients
+/// (lib/decisions/0147).
+inline constexpr std::string_view kServiceAlias = "fulmar-service";
+
+[[nodiscard]] inline bool has_alias(std::string_view channel, std::string_view alias) {
+    const auto uri = ChannelUri::parse(channel);
+    return uri && uri->find("alias") == alias;
+}
+
+/// Returns the text to append to a channel that has parameters already.
+[[nodiscard]] inline std::string service_parameter() {
+    return "|alias=" + std::string(kServiceAlias);
+}
+
+}  // namespace fulmar::config

@@ -1,0 +1,70 @@
+#include "sequencer/client/gateway/request_window.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/plant.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+/// By default all gateways of an application have a turn within this time.
+constexpr Duration kRoundOfTurns = milliseconds(50);
+/// A window that is not needed for so long is halved.
+constexpr Duration kWindowHalfLife = seconds(1);
+
+}  // namespace
+
+void RequestWindow::update(const QueueNews& news, std::int64_t term, std::uint64_t taken, Instant now) {
+    if (std::exchange(term_, term) != term) [[unlikely]] {
+        probe_.reset();  // It would measure the election.
+        forget_wait();
+    }
+    is_held_ = news.share != 0 && news.awaits_turn(now);
+    is_shedding_ = is_shedding_ && is_held_;
+    taken_ = std::min(taken, numbered_);
+    if (probe_ && taken_ >= probe_->number) {
+        on_probe(news, now);
+    }
+    for (; size_ > 1 && now >= halve_at_; halve_at_ = halve_at_ + kWindowHalfLife) {
+        size_ /= 2;
+    }
+    const std::int64_t size = is_held_ ? size_ : std::max<std::int64_t>(size_, news.share);
+    limit_ = news.share == 0 ? UINT64_MAX : taken_ + static_cast<std::uint64_t>(size);
+}
+
+void RequestWindow::on_probe(const QueueNews& news, Instant now) {
+    const Pace before = std::exchange(pace_, {probe_->ahead, now - probe_->sent_at});
+    probe_.reset();
+    // A pause lengthens only one probe, and says nothing about the next request.
+    const Duration took = std::min(pace_.time, before.time);
+    wait_ = took + news.wait;
+    round_trip_ = is_held_ || before.time == Duration{} ? std::min(round_trip_, pace_.time) : took;
+    const Duration target = round_trip_ * 2 + kRoundOfTurns;
+    const std::int64_t wanted =
+        is_held_ ? std::min(2 * pace_.messages, pace_.within(target)) : 2 * pace_.messages;
+    if (2 * wanted > size_ || (is_held_ && pace_.time > target)) {
+        size_ = is_held_ && pace_.time > target ? wanted : std::max(size_, wanted);
+        halve_at_ = now + kWindowHalfLife + target;
+    }
+}
+
+void RequestWindow::on_numbered(std::uint64_t number, Instant now) {
+    numbered_ = number;
+    if (!probe_ || probe_->sent_at == now) {
+        probe_ = {number, static_cast<std::int64_t>(number - taken_), now};
+    }
+}
+
+bool RequestWindow::is_late(Duration left) const {
+    return is_held_ && left < (is_shedding_ ? wait_ * 3 / 2 : wait_ * 3 / 4) &&
+           !FULMAR_PLANTED(kOnlyExpiredDropped);
+}
+
+bool RequestWindow::is_hopeless(Duration left, std::int64_t before, Instant now) const {
+    const Duration standstill = probe_ ? now - probe_->sent_at : Duration{};
+    return is_shedding_ && before > 0 && left < (std::max(wait_, standstill) + pace_.time_for(before)) * 2 &&
+           !FULMAR_PLANTED(kOnlyExpiredDropped);
+}
+
+}  // namespace fulmar::sequencer
