@@ -3,7 +3,7 @@
 
 The lab fails if the bytes that the members send for an ordered message, apart from what they send at rest, differ by more than a
 tenth between the numbers of gateways. With the most gateways, a follower must show the leader's view promptly. The lab then
-kills the leader under load. Every gateway must be served afterwards, and every request must end once.
+kills the leader under load. One election must follow, every gateway must be served afterwards, and every request must end once.
 One more gateway is an idle Requester with a driver of its own."""
 import contextlib
 import json
@@ -151,6 +151,7 @@ class Site:
         """Returns the counts of all gateways, after each has had a request ended by the new leader."""
         sent = self.busy.do('load', BURST)['sent']
         await_that(lambda: self.busy.do('load', BURST)['sent'] > sent, 'requests', 30, self.busy)
+        term = self.leader.status()['term']
         self.leader.kill()
         killed = time.monotonic()
         self.cluster.leader(besides=self.leader)
@@ -165,6 +166,7 @@ class Site:
         counts = [crowd.do('ask', 1) for crowd in crowds]
         assert self.lone.poll() is None, self.lone.output()
         return {'election_seconds': round(elected - killed, 2), 'all_served_seconds': round(served - elected, 2),
+                'elections': self.cluster.leader(besides=self.leader).status()['term'] - term,
                 **{key: sum(each[key] for each in counts) for key in counts[0]}}
 
 
@@ -186,6 +188,7 @@ def play(run):
     faults = [why for why, is_so in (
         (f'the bytes for a message differ by {spread:.0%}', spread > SPREAD_MAX),
         (f"a follower took {slowest_view} s for the leader's view", slowest_view > limit(VIEW_SECONDS_MAX)),
+        (f'the kill caused {failover["elections"]} elections', failover['elections'] != 1),
         (f'{failover["wrong"]} messages were repeated, changed or for another gateway', failover['wrong'] > 0)) if is_so]
     return {'test': 'gateways', 'pass': not faults, 'rows': rows, 'spread': round(spread, 3),
             'leader_per_idle_gateway': {key: round((value - first['leader'][key]) / added)

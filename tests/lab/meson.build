@@ -26,6 +26,7 @@ place_peer = executable('place_peer', 'place_peer.cc', dependencies: [example_de
 party_peer = executable('party_peer', 'party_peer.cc', dependencies: [example_deps, sequencer_runtime_dep, driver_runtime_dep],
     build_by_default: false)
 gateway_crowd = executable('gateway_crowd', 'gateway_crowd.cc', dependencies: sequencer_runtime_dep, build_by_default: false)
+executable('overload_peer', 'overload_peer.cc', dependencies: sequencer_runtime_dep, build_by_default: false)
 # `ip` loads it too, and has no sanitizer.
 small_buffers = shared_module('small_buffers', 'small_buffers.cc', name_prefix: '', cpp_args: '-fno-sanitize=all', build_by_default: false)
 # Clusters: tests/lab/cluster_*.py play what scripts/lab offers, here a few rounds of it.
