@@ -39,7 +39,6 @@ STREAMS = {
     'sequencer-jumbo': {'leader': 'sequenced message, leader, MTU 8192'},
     'inbox-0': {'leader': 'sequenced message, inbox, leader', 'other_member': 'sequenced message, inbox, follower',
                 'gateway': 'sequenced message, inbox, gateway'},
-    # A second gateway makes the leader keep shares, so the cost of a thousand shows against that of one.
     'inbox-1': {'leader': 'sequenced message, inbox, leader, 1 idle'},
     'inbox-1000': {'leader': 'sequenced message, inbox, leader, 1000 idle'},
     'lone': {'total': 'lone request', 'leader': 'lone request, leader', 'other_member': 'lone request, follower',

@@ -38,7 +38,7 @@ std::int64_t sequence_to_inbox(int idle_gateways) {
     CALLGRIND_STOP_INSTRUMENTATION;
     SequencerRig rig(1, false, {}, {.reads = Reads::kInbox, .idle = idle_gateways});
     if (idle_gateways > 0) {
-        flood(rig, 5 * kInputs);  // Among several gateways, a share of the application starts small.
+        flood(rig, 5 * kInputs);  // The application's budget starts small.
     }
     CALLGRIND_START_INSTRUMENTATION;
     flood(rig, kInputs);
