@@ -64,7 +64,7 @@ void TallyLife::handle(const Sequenced& message, Turn& turn, bool is_skipped) {
     if (home_.sick_after == 0 || handled_live_ < home_.sick_after) {
         // A build of one version reads on while it hands over.
         const bool has_choice = home_.build.oldest != home_.build.newest;
-        if (!core_.services().ahead_of) {
+        if (!core_.services().ahead_of && !oracle_.is_cut_off(message, started_)) {
             oracle_.on_state({name(), home_.application, state_, has_choice ? turn.version() : 0});
         }
     } else if (handled_live_ == home_.sick_after) {

@@ -187,6 +187,7 @@ void HistoryOracle::rewind(std::int64_t position) {
             add(std::move(entry.message));
         }
     }
+    cut_off_ = {former.weights.upper_bound(index()), former.weights.end()};
     is_rewinding_ = false;
     is_branching_ = true;
     ++cuts_;

@@ -109,6 +109,12 @@ class HistoryOracle {
     /// The members' disks hold a restore to `index`, which has copied the log in [begin, cut).
     void on_restored(std::uint64_t index, std::int64_t begin, std::int64_t cut);
 
+    /// Whether a reader that began before the last cut has taken this message from the log that was cut off.
+    /// It may still have such messages in its buffers.
+    [[nodiscard]] bool is_cut_off(const Sequenced& message, const Moment& began) const {
+        const auto found = cut_off_.find(message.index);
+        return began.cuts < cuts_ && found != cut_off_.end() && found->second == Tally::weight(message);
+    }
     void on_state(Told told) { told_.push_back(std::move(told)); }
     void on_live(const std::string& who, Moment started, std::uint64_t index);
     void on_end(Moment asked, std::int64_t position);
@@ -200,6 +206,7 @@ class HistoryOracle {
     std::set<raft::MemberId> outside_;
     std::int64_t taken_over_at_ = -1;
     int cuts_ = 0;
+    std::map<std::uint64_t, std::uint64_t> cut_off_;  // the weights of the messages that the last cut took
     std::deque<Told> told_;
     std::deque<std::pair<std::uint64_t, sequencer::Place>> found_;
     bool has_cut_opening_ = false;

@@ -249,7 +249,7 @@ void leader_dies(OverloadStage& stage, int gateways, Duration bound) {
         each->timeout = seconds(10);
         each->ask(std::min(std::exchange(left, left - kOnMachine), kOnMachine));
     }
-    stage.await(seconds(1), "the first requests", [&] { return stage.bank.executed >= gateways / 4; });
+    stage.await(bound, "the first requests", [&] { return stage.bank.executed >= gateways / 4; });
     stage.replace_leader();
     for (const Callers* each : crowd) {
         await_ends(stage, *each, seconds(11));
@@ -292,7 +292,7 @@ struct Scene {
     std::function<void(OverloadStage&)> play;
 };
 
-/// The quick ones come first, and find all plants.
+/// The quick ones come first. Only a crowd of thousands finds the plant of long turns.
 std::vector<Scene> scenes() {
     constexpr Duration kQuick = microseconds(10);
     constexpr Duration kSlow = milliseconds(20);
