@@ -17,6 +17,9 @@ constexpr Duration kStandstill = milliseconds(200);
 /// A client speaks each second. A new leader waits at least this long for each one.
 constexpr Duration kSilentAfter = seconds(2);
 constexpr Duration kAssureHeldInterval = milliseconds(100);
+/// Thousands of held clients hear it less often, or that would take all of the leader's time.
+constexpr Duration kAssureIntervalPerSession = microseconds(250);
+constexpr Duration kAssureHeldIntervalMax = milliseconds(750);
 /// Each spare stream takes a buffer here and one at its client, and most silences end without an election.
 constexpr std::size_t kSpareStreamsMax = 64;
 /// A new leader asks its driver for so many streams at a time. A client that asks for the leader therefore
@@ -307,7 +310,8 @@ bool ClientSessions::hold(Session& session, Instant now) const {
     if (now - session.heard < kAssureHeldInterval || now < session.assure_at || !session.egress->is_clear()) {
         return false;
     }
-    session.assure_at = now + kAssureHeldInterval;
+    session.assure_at = now + std::clamp(kAssureIntervalPerSession * std::ssize(sessions_),
+                                  kAssureHeldInterval, kAssureHeldIntervalMax);
     return true;
 }
 

@@ -1,8 +1,8 @@
 /// How both ends of an idle stream agree on a pause without heartbeats or status messages
 /// (lib/decisions/0139).
 ///
-/// The sender proposes the pause in a heartbeat's reserved value, in nanoseconds. A receiver whose
-/// subscribers have read everything agrees at once, with kSmAgreesToPause. Each agreement holds for one
+/// The sender proposes the pause in a heartbeat's reserved value, in nanoseconds. A receiver that
+/// has everything agrees at once, with kSmAgreesToPause. Each agreement holds for one
 /// pause. Other receivers ignore the value, and the stream keeps its usual pace.
 /// threads: pure functions.
 #pragma once

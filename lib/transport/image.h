@@ -260,6 +260,7 @@ class Image {
     std::int64_t consumed_position_;  ///< what every subscriber has consumed, clamped to what can be true
     Instant sm_deadline_;
     Duration sm_interval_;
+    Instant paused_at_;
     Duration agreed_pause_;  ///< what the next status message agrees to, or zero
     Instant last_packet_;
     Instant last_data_;

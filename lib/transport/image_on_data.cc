@@ -287,9 +287,9 @@ void Image::on_heartbeat(Instant now, const PacketOrigin& origin, std::int64_t p
 
 void Image::on_proposed_pause(Instant now, std::int64_t position, Duration pause) {
     if (pause > Duration{} && pause <= longest_pause(options_.liveness_timeout) && paths_.size() == 1 &&
-        !is_rejected() && position == gaps_.contiguous() && position == min_subscriber_position()) {
+        !is_rejected() && position == gaps_.contiguous()) {
         agreed_pause_ = pause;
-        sm_deadline_ = now;
+        sm_deadline_ = paused_at_ = now;
     }
 }
 

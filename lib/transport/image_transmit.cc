@@ -16,7 +16,7 @@ namespace {
 /// A probe, a status message and the name of the session that answers.
 constexpr std::size_t kFramesPerPath = 3;
 static_assert(kFramesPerPath * ImagePaths::kPathsMax <= TransmitBatch::kCapacity);
-/// An image that gets data and loses none measures its round trip so often.
+/// An image that gets data without a pause, and loses none, measures its round trip so often.
 constexpr Duration kProbeInterval = seconds(1);
 constexpr std::int32_t kFirstProbes = 3;
 /// On a shorter path, the machines' own delays make up the round trip, and a window is not to blame.
@@ -73,7 +73,8 @@ void Image::move_window() {
     const bool is_new = !round_trip_.is_known() && round_trip_.unanswered() < kFirstProbes;
     // A multicast group would hear the answer to each of its receivers.
     const bool repeats = options_.window.shrinks || !options_.nak_backoff;
-    if (is_new || (repeats && last_data_ - round_trip_.last_probe() >= kProbeInterval)) {
+    if (is_new ||
+        (repeats && last_data_ - std::max(round_trip_.last_probe(), paused_at_) >= kProbeInterval)) {
         send_probe(now, batch);
     }
     paths_.check_next_address();

@@ -78,7 +78,9 @@ bool NetworkPublication::on_status_message(
         has_initial_connection_ = true;
         restart_heartbeats(now);
     }
-    if ((message.flags & kSmAgreesToPause) != 0 && position == sender_position_) {
+    // An agreement at an earlier position may be older than the last data, so it ends no tail probes.
+    if ((message.flags & kSmAgreesToPause) != 0 &&
+        (position == sender_position_ || heartbeat_backoff_.wait() >= options_.heartbeat_interval)) {
         if (const Duration pause = proposed_pause(); pause > Duration{}) {
             next_heartbeat_ = next_expiry_check_ = now + pause;
         }

@@ -286,12 +286,13 @@ void NetworkPublication::add_heartbeat(Instant now, TransmitBatch& batch) {
     next_expiry_check_ = now;
 }
 
-/// The tail probes come first. relaxed: add_heartbeat() acquires the end before it announces it.
+/// The quickest tail probes come first. relaxed: add_heartbeat() acquires the end before it announces it.
 Duration NetworkPublication::proposed_pause() const {
     const Duration pause = longest_pause(options_.connection_timeout);
-    const bool is_idle = options_.may_pause && !options_.group && pause > options_.heartbeat_interval &&
-                         heartbeat_backoff_.wait() >= options_.heartbeat_interval &&
-                         !end_of_stream_.load(std::memory_order_relaxed);
+    const bool is_idle =
+        options_.may_pause && !options_.group && pause > options_.heartbeat_interval &&
+        heartbeat_backoff_.wait() >= std::min(kSleeperProbeDelay * 2, options_.heartbeat_interval) &&
+        !end_of_stream_.load(std::memory_order_relaxed);
     return is_idle ? pause : Duration{};
 }
 

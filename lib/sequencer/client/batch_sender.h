@@ -40,7 +40,7 @@ class BatchSender {
 
     /// The leader expects the message `next`, and all messages up to `sequenced` are committed.
     void on_progress(std::uint64_t next, std::uint64_t sequenced, Instant now);
-    /// The leader has the next message, and leaves it in its stream. It says so ten times a second.
+    /// The leader has the next message, and leaves it in its stream. It says so at least once a second.
     void on_held(Instant now) { advanced_at_ = now + kResendWaitMax; }
     /// A new leader may have received nothing, so the whole outbox is sent again.
     void on_new_leader(Instant now);

@@ -18,7 +18,7 @@ struct QueueNews {
     Instant heard_at{};
     Instant waited_at{};  ///< when it has last heard that it waits for its turn
 
-    /// Whether the gateway waits for its turn. A leader repeats that several times a second.
+    /// Whether the gateway waits for its turn. A leader repeats that at least once a second.
     [[nodiscard]] bool awaits_turn(Instant now) const {
         return hold >= Hold::kOverloaded && now - heard_at < seconds(1);
     }
