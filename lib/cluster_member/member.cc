@@ -371,16 +371,16 @@ int Member::apply(std::int64_t limit) {
             if (turn_.is_over()) {
                 return false;
             }
-            const Status applied = state_.apply(message, position);
-            if (!applied) {
+            if (const Status applied = state_.apply(message, position); !applied) [[unlikely]] {
                 fail(applied.error());
+                return false;
             }
             comparison_.on_passed(position, state_.hash());
             // A sequencer's member calls no handler of a user.
             if (turn_.count()) [[unlikely]] {
                 turn_.look(options_.layer.reads_log ? now_ : client_.now());
             }
-            return applied.has_value();
+            return true;
         });
 }
 

@@ -25,6 +25,7 @@ void AdmissionControl::on_elected(Instant now) {
     last_present_.clear();
     gates_.clear();
     queues_.clear();
+    handled_ = {};
     verdict_due_ = now;
     verdict_ = by_pressure_ = Verdict::kTake;
     pressure_ = cause_ = LogPressure::kNone;

@@ -117,9 +117,13 @@ class AdmissionControl {
         const auto found = stops_.find(application);
         return found == stops_.end() ? std::string_view() : found->second;
     }
-    /// An application's batch or report shows that it has handled the order up to `index`.
+    /// An application's batch or report shows that it has handled the order up to `index`. Its
+    /// queue learns that once for many batches.
     void on_handled(SourceId application, std::uint64_t index, Instant now) {
-        queues_.on_handled(application, index, now);
+        if (application != handled_.application) {
+            pass_on_handled();
+        }
+        handled_ = {application, std::max(handled_.index, index), now};
     }
     /// filled_by: the application that causes LogPressure::kFull.
     void set_pressure(LogPressure pressure, const std::string& filled_by, Instant now) {
@@ -133,6 +137,7 @@ class AdmissionControl {
         if (now >= verdict_due_) {
             update_verdict(now);
         }
+        pass_on_handled();
         queues_.poll(now);
     }
     /// Returns when a batch that waits may get another answer.
@@ -185,9 +190,19 @@ class AdmissionControl {
         Hold cause = Hold::kNone;
         Instant until;
     };
+    struct Handled {
+        SourceId application = kEverybody;
+        std::uint64_t index = 0;
+        Instant at;
+    };
 
     [[nodiscard]] bool has_gate(SourceId to) const {
         return to != kEverybody && to < gates_.size() && gates_[to].is_application;
+    }
+    void pass_on_handled() {
+        if (handled_.index != 0) {
+            queues_.on_handled(handled_.application, std::exchange(handled_.index, 0), handled_.at);
+        }
     }
     void update_gate(const SourceState& application, Verdict own, Instant now);
     void change_pressure(LogPressure pressure, const std::string& filled_by, Instant now);
@@ -222,6 +237,7 @@ class AdmissionControl {
 
     // Rule 3
     ApplicationQueues queues_{applied_};
+    Handled handled_;
     GatewayLimits limits_{applied_};
     const Claims* claims_ = nullptr;
     std::vector<Held> held_;  ///< by source

@@ -61,12 +61,14 @@ void ApplicationQueues::update(SourceId application, bool is_required, Duration 
     watch(*queue, now);
 }
 
-void ApplicationQueues::poll(Instant now) {
-    if (std::exchange(committed_, applied_.index()) != applied_.index()) {
-        for (Queue& queue : queues_) {
-            queue.budget.on_commit(committed_, now);
-        }
+void ApplicationQueues::on_commit(Instant now) {
+    committed_ = applied_.index();
+    for (Queue& queue : queues_) {
+        queue.budget.on_commit(committed_, now);
     }
+}
+
+void ApplicationQueues::end_turns(Instant now) {
     std::erase_if(called_, [&](SourceId gateway) {
         Seat& seat = seats_[gateway];
         if (seat.is_used || now - seat.granted_at > kReservedFor) {

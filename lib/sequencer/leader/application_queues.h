@@ -32,7 +32,14 @@ class ApplicationQueues {
     /// Call this about once a millisecond for each application. One without a call has no limit.
     void update(SourceId application, bool is_required, Duration queue_time, Instant now);
     /// Call this before each round of messages.
-    void poll(Instant now);
+    void poll(Instant now) {
+        if (committed_ != applied_.index()) {
+            on_commit(now);
+        }
+        if (!called_.empty()) [[unlikely]] {
+            end_turns(now);
+        }
+    }
 
     /// Returns how many of `count` messages may go into the log's next entry. After 0, the gateway waits in a
     /// line: ask again.
@@ -98,6 +105,8 @@ class ApplicationQueues {
     };
 
     [[nodiscard]] Queue* find(SourceId application);
+    void on_commit(Instant now);
+    void end_turns(Instant now);
     void join(Queue& queue, const SourceState& gateway);
     void leave(SourceId gateway);
     /// Gives turns while there is room.

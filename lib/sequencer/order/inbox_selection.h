@@ -32,15 +32,16 @@ struct MessageRun {
 template <class Each>
 void each_run(std::span<const std::byte> messages, Each&& each) {
     std::uint16_t number = 0;
-    for (std::size_t at = 0; at + kMessageHeader <= messages.size();) {
+    const std::size_t headers_end = messages.size() - std::min(messages.size(), kMessageHeader - 1);
+    for (std::size_t at = 0; at < headers_end;) {
         const std::size_t begin = at;
         const std::uint16_t first = number;
         const auto to = base::load_le<SourceId>(messages.data(), at + sizeof(std::uint32_t));
         do {
             at += length_in_batch(base::load_le<std::uint32_t>(messages.data(), at));
             ++number;
-        } while (at + kMessageHeader <= messages.size() &&
-                 base::load_le<SourceId>(messages.data(), at + sizeof(std::uint32_t)) == to);
+        } while (
+            at < headers_end && base::load_le<SourceId>(messages.data(), at + sizeof(std::uint32_t)) == to);
         if (at <= messages.size()) {
             each(MessageRun{
                 to, first, static_cast<std::uint16_t>(number - first), messages.subspan(begin, at - begin)});

@@ -197,7 +197,7 @@ int LastingGateway::serve(Instant now) {
     }
     // After a pause, this finds first that the session is over. Unsent requests then stay certain.
     int work = gateway_->poll(now, handler_);
-    if (gateway_->writer().is_open()) {
+    if ((work > 0 || window_.is_held() || requests_.next_to_send()) && gateway_->writer().is_open()) {
         work += send_waiting(now);
     }
     return work + gateway_->flush();
