@@ -65,8 +65,12 @@ void Session::watch(Instant now) {
         return;
     }
     is_asking_ = false;
-    ask_backoff_.reset();
-    ask_at_ = now;
+    // A leader that is only slow speaks now and then. If each word began the asking anew, thousands of
+    // clients would keep it slow.
+    if (is_idle_ || now - ask_at_ > kSilence) {
+        ask_backoff_.reset();
+        ask_at_ = {};
+    }
     if (std::exchange(has_said_, false)) {
         said_at_ = now;
     } else if (now - said_at_ >= kKeepAliveInterval) {
@@ -77,11 +81,14 @@ void Session::watch(Instant now) {
 
 void Session::ask_around(Instant now, Duration silence) {
     const Duration wait = ask_backoff_.next();
-    ask_at_ = now + (silence < kRepeatAfter ? std::min(wait, kRepeatAfter - silence) : wait);
+    const bool has_repeats = !commands_.is_empty() || !questions_.is_empty();
+    ask_at_ = now + (has_repeats && silence < kRepeatAfter ? std::min(wait, kRepeatAfter - silence) : wait);
     is_asking_ = true;
     for (const auto& member : init_.ingress->members()) {
         // A leader answers a keep-alive of an earlier term by saying that it leads.
-        keep_alive(*member);
+        if (member.get() != to_leader_ || has_repeats || wait >= kRepeatAfter) {
+            keep_alive(*member);
+        }
         if (member.get() != to_leader_ || silence >= kRepeatAfter) {
             member->rewind();
         }

@@ -141,7 +141,10 @@ int ClusterHost::poll_start(Instant now) {
         ClientOptions options;
         options.dir = node_.dir();
         options.name = "member";
-        options.driver_timeout = milliseconds(500);
+        if (node_.options().driver.driver_timeout < options.driver_timeout) {
+            options.driver_timeout =
+                milliseconds(500);  // A world with the default timers keeps this one too.
+        }
         options.keepalive_interval = milliseconds(5);
         options.resource_linger = seconds(1);
         options.own_thread = false;
