@@ -8,7 +8,7 @@ site_folder_sources = files(
 site_deploy_sources = files(
     'deploy/deployment.cc', 'deploy/installed.cc', 'deploy/installer.cc', 'deploy/part.cc', 'deploy/plan.cc', 'deploy/plan_machines.cc',
     'deploy/plan_restore.cc', 'deploy/plan_zones.cc', 'deploy/restart_gates.cc', 'deploy/service.cc', 'deploy/situation.cc',
-    'deploy/wishes.cc')
+    'deploy/frame_length.cc', 'deploy/wishes.cc')
 site_libs = []
 foreach name : ['site_deploy', 'site_folder']
     site_libs += static_library('fulmar_' + name, get_variable(name + '_sources'),

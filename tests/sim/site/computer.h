@@ -60,6 +60,7 @@ class Computer final : public Machine {
     UnitState state_of(const std::string& unit) override { return systemd.state_of(unit); }
     Status control(Control what, const std::string& unit) override;
     Words resolve(const std::string& /*host*/) override { return {name}; }
+    LongFrames probe_path(const std::string& /*ip_address*/) override { return LongFrames::kPass; }
     Readiness readiness_for(const Service& /*service*/) override { return {.needs_root = !has_iommu_}; }
     Status try_out(const Service& service) override;
     LogFacts log_in(const std::string& dir) override;

@@ -1,7 +1,7 @@
 """`deploy` compares a site with its machines, and changes what differs. site_life.py does that to a cluster that serves."""
 import shutil
 
-from harness import await_that, main
+from harness import await_that, main, run
 from harness.machines import Machines, write_script
 from harness.site_rig import HOSTS, MEMBER, SMALL_MEMBER, SiteRig, add_settings, files_in, replace_in
 
@@ -20,6 +20,25 @@ class Deploying(SiteRig):
 
     def roles(self, member=0):
         return self.machines[HOSTS[member]].path(f'/etc/fulmar/prod/host{member}.secure/roles').read_text()
+
+    def test_a_dry_run_proposes_long_frames_for_a_new_site_whose_paths_all_take_them(self):
+        self.make(HOSTS)
+        for mtu, is_proposed in ((8243, False), (8244, True)):
+            route = ['ip', 'route', 'replace', 'local', HOSTS[2], 'dev', 'lo', 'table', 'local', 'mtu', str(mtu)]
+            self.assertEqual(run([*self.machines.in_network, *route]).returncode, 0)
+            self.assertEqual('log-mtu = 8192' in self.deploy('--dry-run'), is_proposed, mtu)
+        self.assertNotIn('log-mtu', self.deploy() + self.deploy('--dry-run'))
+
+    def test_no_site_is_founded_with_long_frames_that_a_path_loses(self):
+        self.make(HOSTS)
+        add_settings(self.site, 'log-mtu = "8k"\n')
+        switch = [*self.machines.in_network, 'tc', 'qdisc', 'replace', 'dev', 'lo', 'root', 'tbf', 'rate', '1gbit', 'limit', '1m']
+        self.assertEqual(run([*switch, 'burst', '4k']).returncode, 0)
+        before = self.state()
+        self.assert_fails(self.try_deploy(), 'loses the frames of log-mtu = 8192')
+        self.assertEqual(self.state(), before)
+        self.assertEqual(run([*switch, 'burst', '100k']).returncode, 0)
+        self.deploy()
 
     def test_a_dry_run_and_a_second_deploy_change_nothing(self):
         self.make([HOST], '--application', self.program())

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "apps/fulmar/site/deploy/frame_length.h"
 #include "apps/fulmar/site/deploy/wishes.h"
 
 namespace fulmar::site {
@@ -28,6 +29,7 @@ class Deployment {
                 other_release_ + "; until then, this folder's own `deploy` works as before");
         }
         join_aliases();
+        FULMAR_TRY(proposal, check_frame_length(now_, fleet_));
         for (bool goes_on = true; goes_on;) {
             FULMAR_TRY_VOID(wishes_.learn(now_));
             fit_services();
@@ -37,6 +39,9 @@ class Deployment {
         }
         if (!report_.rest.refusals.empty()) {
             report_.rest.restarts_due.clear();
+        }
+        if (!proposal.empty()) {
+            report_.rest.notes.push_back(proposal);
         }
         if (!ending_.empty()) {
             report_.rest.failures.push_back(ending_);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "apps/fulmar/site/certificates.h"
 #include "apps/fulmar/site/deploy/installer.h"
 #include "apps/fulmar/site/keyring.h"
 #include "apps/fulmar/site/plant.h"
@@ -152,6 +153,16 @@ Result<Survey> survey(Machine& machine, const SurveyRequest& request) {
     }));
     for (const std::string& name : request.names) {
         found.addresses[name] = machine.resolve(name);
+    }
+    for (const std::string& host : request.probed_hosts.value_or(Words())) {
+        const Words addresses = is_ip_address(host) ? Words{host} : machine.resolve(host);
+        const LongFrames frames =
+            addresses.empty() ? LongFrames::kUnsure : machine.probe_path(addresses.front());
+        found.passes_long_frames = found.passes_long_frames.value_or(true) && frames == LongFrames::kPass;
+        if (frames == LongFrames::kAreLost) {
+            found.loses_long_frames_to = host;
+            break;
+        }
     }
     for (const Service& service : request.services) {
         if (!contains(found.running, service.unit)) {

@@ -21,6 +21,13 @@ enum class Control : std::uint8_t {
     kReload,
 };
 
+/// What becomes of a sealed frame of kLongFrame on a path.
+enum class LongFrames : std::uint8_t {
+    kUnsure,  ///< It goes in fragments, or the host answers nothing.
+    kPass,
+    kAreLost,
+};
+
 /// Paths are absolute, and links are followed. Nothing survives a power cut before it is synced, and nothing
 /// below /run does at all.
 class Machine {
@@ -70,6 +77,7 @@ class Machine {
     [[nodiscard]] virtual Status control(Control what, const std::string& unit) = 0;
 
     [[nodiscard]] virtual Words resolve(const std::string& name) = 0;
+    [[nodiscard]] virtual LongFrames probe_path(const std::string& ip_address) = 0;
     [[nodiscard]] virtual Readiness readiness_for(const Service& service) = 0;
     /// Lets the service's program read copies of its files, as a user without rights if it is a replica.
     /// errors: kStorageSpace if the copies cannot be made, which says nothing of the service.

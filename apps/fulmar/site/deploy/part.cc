@@ -7,6 +7,7 @@
 #include "apps/fulmar/site/hosts.h"
 #include "apps/fulmar/site/keyring.h"
 #include "apps/fulmar/site/plant.h"
+#include "config/size.h"
 #include "config/text.h"
 #include "drivers/cluster_file/cluster_file.h"
 
@@ -96,6 +97,8 @@ class PartReader {
             part_.name = host_folder(*part_.member);
             part_.address = members.text(settings.text("id"));
             part_.ingress = settings.text("ingress." + settings.text("id"));
+            const auto log_mtu = config::parse_size(settings.text("log-mtu"));
+            part_.log_mtu = log_mtu ? *log_mtu : 0;
             main.driver_dir = settings.text("driver-dir");
         } else if (main.kind == Service::Kind::kGateway) {
             part_.name = name_in_unit(main.unit);

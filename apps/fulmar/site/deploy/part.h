@@ -25,6 +25,7 @@ struct Part {
     std::optional<int> member{};
     std::string address{};
     std::string ingress{};
+    std::int64_t log_mtu = 0;  ///< 0: the default
     // The description has these.
     Words machines{};
     bool is_learner = false;

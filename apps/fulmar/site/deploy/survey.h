@@ -100,6 +100,9 @@ struct MemberFacts {
     bool knows_leader = false;
 };
 
+/// A dry run proposes this `log-mtu` for a new site whose paths all take it.
+inline constexpr int kLongFrame = 8192;
+
 struct SurveyRequest {
     std::string cluster;
     std::vector<Service> services{};  ///< Their items need no files.
@@ -108,6 +111,7 @@ struct SurveyRequest {
     bool asks_for_log = false;
     bool asks_for_cluster = false;
     bool asks_for_rejections = false;
+    std::optional<Words> probed_hosts{};  ///< to try long frames with
 };
 
 struct Survey {
@@ -131,6 +135,8 @@ struct Survey {
     std::string backup_history{};
     LogFacts log{};
     std::optional<ClusterView> cluster{};
+    std::optional<bool> passes_long_frames{};           ///< to all probed hosts
+    std::optional<std::string> loses_long_frames_to{};  ///< a probed host that only short ones reach
 };
 
 }  // namespace fulmar::site

@@ -84,6 +84,7 @@ class LocalMachine final : public Machine {
         }
         return addresses;
     }
+    LongFrames probe_path(const std::string& ip_address) override { return site::probe_path(ip_address); }
     Readiness readiness_for(const Service& service) override { return local::readiness_for(service); }
     Status try_out(const Service& service) override { return local::try_out(service); }
 

@@ -3,7 +3,7 @@ site_machine_deps = [site_core_dep, stored_dep, service_view_dep, pmd_glue_dep, 
 site_machine_lib = static_library('fulmar_site_machine',
     'file_access.cc', 'local_files.cc', 'local_machine.cc', 'program_run.cc', 'readiness.cc', 'systemd.cc', 'trial.cc', 'users.cc',
 
-    'leader_probe.cc', 'running_probes.cc', 'stored_probes.cc',
+    'leader_probe.cc', 'path_probe.cc', 'running_probes.cc', 'stored_probes.cc',
 
     'serving.cc', 'ssh_line.cc', 'wire.cc',
     cpp_args: ['-DFULMAR_VERSION="' + meson.project_version() + '"'],

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "apps/fulmar/site/deploy/machine.h"
 #include "apps/fulmar/site/deploy/step.h"
 
 namespace fulmar::site {
@@ -22,6 +23,10 @@ namespace fulmar::site {
 [[nodiscard]] std::string rejection_of(const Service& service);
 [[nodiscard]] MemberFacts facts_of_member(const Service& member);
 [[nodiscard]] Status give_command(const Step& step);
+
+// path_probe.cc
+/// Sends ICMP echoes, for a few seconds at most. It needs root.
+[[nodiscard]] LongFrames probe_path(const std::string& ip_address);
 
 // leader_probe.cc
 /// Returns nothing unless one serving leader has answered every question.

@@ -38,8 +38,8 @@ FULMAR_WIRE_FIELDS(Service, kind, unit, user, items, driver_dir, data_dir, ports
 FULMAR_WIRE_FIELDS(Pin, unit, process, fingerprint)
 FULMAR_WIRE_FIELDS(
     Step, kind, cluster, generation, service, paths, pins, denials, generations, process, name, piece, member)
-FULMAR_WIRE_FIELDS(
-    SurveyRequest, cluster, services, names, asks_for_log, asks_for_cluster, asks_for_rejections)
+FULMAR_WIRE_FIELDS(SurveyRequest, cluster, services, names, asks_for_log, asks_for_cluster,
+    asks_for_rejections, probed_hosts)
 FULMAR_WIRE_FIELDS(ClusterView::Member, id, address, is_voter, presence)
 FULMAR_WIRE_FIELDS(ClusterView::Application, name, active_build, is_halted, replicas)
 FULMAR_WIRE_FIELDS(ClusterView, history, leader, members, applications, backups)
@@ -50,7 +50,7 @@ FULMAR_WIRE_FIELDS(ServiceFacts, state, started, installed, digests, readiness, 
 FULMAR_WIRE_FIELDS(MemberFacts, is_ready, leads, knows_leader)
 FULMAR_WIRE_FIELDS(Survey, identity, programs_folder, package_units, generations, units, running, member_id,
     member_address, member, denied_anywhere, denied_everywhere, services, addresses, backup_history, log,
-    cluster)
+    cluster, passes_long_frames, loses_long_frames_to)
 #undef FULMAR_WIRE_FIELDS
 
 void wire_fields(Piece& whole, const auto& visitor) {
@@ -169,6 +169,10 @@ class WireReader {
     }
 
   private:
+    static const WireJson& field_of(const WireJson& from, const std::string& name) {
+        static const WireJson kMissing;
+        return from.is_object() && !from.contains(name) ? kMissing : from.at(name);
+    }
     static std::string bytes_of(const WireJson& from) {
         return characters_as_bytes(from.get_ref<const std::string&>());
     }
@@ -233,7 +237,7 @@ class WireReader {
             value = is_sound_ ? static_cast<T>(from.get<std::int64_t>()) : T{};
         } else {
             wire_fields(value, [this, &from](std::string_view names, auto&... fields) {
-                (this->get(from.at(take_field_name(names)), fields), ...);
+                (this->get(field_of(from, take_field_name(names)), fields), ...);
             });
         }
     }

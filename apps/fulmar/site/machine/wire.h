@@ -13,7 +13,8 @@
 
 namespace fulmar::site {
 
-/// Raise it whenever a field of a message, or the meaning of one, changes.
+/// Raise it whenever a field of a message, or the meaning of one, changes. A new std::optional needs no new
+/// number, since each side takes a missing field for an empty one.
 inline constexpr int kMachineProtocol = 1;
 inline constexpr std::size_t kLongestWireLine = std::size_t{16} << 20;
 
