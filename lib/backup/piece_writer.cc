@@ -23,6 +23,12 @@ Status PieceWriter::add(std::span<const std::byte> frames, Instant now) {
         status = scan_.take(*message);
         length += status ? message->frames.size() : 0;
     }
+    // A busy log will fill the piece, and growing there would copy it once more. Untouched room takes no
+    // memory.
+    constexpr std::size_t kBusyPiece = std::size_t{1} << 20;
+    if (filling_.size() > kBusyPiece) {
+        filling_.reserve(options.piece_size + kBusyPiece);
+    }
     sum_.add(frames.first(length));
     filling_.insert(filling_.end(), frames.begin(), frames.begin() + static_cast<std::ptrdiff_t>(length));
     if (is_full()) {

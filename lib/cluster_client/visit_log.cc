@@ -32,20 +32,26 @@ LogDownload::~LogDownload() {
     cancel_open();
 }
 
+/// The sink gets each chunk while that is in the cache, and the next request leaves before the sink works.
 int LogDownload::poll(Instant now, const Sink& sink) {
     int work = 0;
-    if (!failure_) {
-        ask_ahead(now);
-        work = visitor_.poll(now);
-    }
-    while (!failure_ && whole_ < kWholeBytesMax && take_next(now)) {
-        ++work;
-    }
-    if (whole_ > 0 && sink(position_, std::span(bytes_).first(whole_))) {
-        bytes_.erase(bytes_.begin(), bytes_.begin() + static_cast<std::ptrdiff_t>(whole_));
-        position_ += static_cast<std::int64_t>(whole_);
-        scanned_ -= std::exchange(whole_, 0);
-        ++work;
+    for (std::size_t chunks = 0; chunks < kVisitWindow; ++chunks) {
+        const bool has_taken = !failure_ && whole_ < kWholeBytesMax && take_next(now);
+        int done = has_taken ? 1 : 0;
+        if (!failure_) {
+            ask_ahead(now);
+            done += visitor_.poll(now);
+        }
+        if (whole_ > 0 && sink(position_, std::span(bytes_).first(whole_))) {
+            bytes_.erase(bytes_.begin(), bytes_.begin() + static_cast<std::ptrdiff_t>(whole_));
+            position_ += static_cast<std::int64_t>(whole_);
+            scanned_ -= std::exchange(whole_, 0);
+            ++done;
+        }
+        work += done;
+        if (done == 0 || whole_ > 0) {
+            break;
+        }
     }
     return work;
 }
