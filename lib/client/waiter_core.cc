@@ -136,6 +136,10 @@ bool Waiter::Core::prepare(int work, Instant deadline) {
     }
     end_delegated_sleep();
     if (work > 0) {
+        // Writers pay a fence for each message, so a long round counts as several.
+        if (busy_rounds_ < kBusyRounds) {
+            busy_rounds_ = std::min(busy_rounds_ + static_cast<std::uint32_t>(work) / 2, kBusyRounds - 1);
+        }
         on_work();
         return false;
     }
