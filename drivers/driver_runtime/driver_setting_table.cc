@@ -241,7 +241,7 @@ void add_lengths(SettingTable& table, DriverSettings& s) {
         s.ipc_publication_window, kWindow,
         "How far producers may run ahead of IPC subscribers; 0: half a term.");
     table.add({"initial-window-length", "aeron.rcv.initial.window.length"}, s.initial_window, kWindow,
-        "Receive window; 0: 128k on udp and 2m elsewhere, and more on a long path; at most half a term.");
+        "Receive window; 0: 128k on udp and 2m elsewhere, and more on a long or fast path; at most half a term.");
     table.add({"so-rcvbuf", "aeron.socket.so_rcvbuf"}, s.so_rcvbuf, Bytes{},
         "Receive buffer of a kernel socket; 128k: up to 4m for subscriptions; 0: the system's default.");
     table.add({"so-sndbuf", "aeron.socket.so_sndbuf"}, s.so_sndbuf, Bytes{},
@@ -347,9 +347,8 @@ void add_streams(SettingTable& table, DriverSettings& s) {
     table.add({"send-to-sm-poll-ratio", "aeron.send.to.status.poll.ratio"}, s.send_to_status_poll_ratio,
         Count{1, 255}, "How many times data is sent between two polls for status messages.");
     table.add({"max-messages-per-send", "aeron.network.publication.max.messages.per.send"},
-        s.packets_per_send, Count{1, 64},
-        "Maximum datagrams that one publication sends per duty cycle. Aeron has 4; a burst of a poll-mode "
-        "device holds more.");
+        s.packets_per_send, Count{0, 64},
+        "Maximum datagrams that one publication sends in a turn; 0: up to 48 on udp, and 16 elsewhere.");
     table.add({"stream-session-limit", "aeron.driver.stream.session.limit"}, s.stream_session_limit,
         Count{1, INT32_MAX}, "Maximum number of images of one stream on one endpoint.");
     table.add({"resource-free-limit", "aeron.driver.resource.free.limit"}, s.resource_free_limit,

@@ -1,5 +1,6 @@
 #include "drivers/packet_udp/interfaces.h"
 
+#include <array>
 #include <bit>
 #include <cerrno>
 #include <filesystem>
@@ -131,23 +132,12 @@ int Interfaces::mtu_of(const port::IpAddress& address) const {
     return ::ioctl(socket.fd(), SIOCGIFMTU, &request) == 0 ? request.ifr_mtu : 0;
 }
 
-bool Interfaces::leaves_by_device(const port::IpAddress& local) {
-    bool is_found = false;
-    for (const ifaddrs* each = list_.get(); each != nullptr; each = each->ifa_next) {
-        const bool is_meant = (local.is_any() || ip_of(each->ifa_addr) == local) &&
-                              (each->ifa_flags & IFF_LOOPBACK) == 0 && (each->ifa_flags & IFF_UP) != 0;
-        if (is_meant) {
-            is_found = true;
-            const auto [known, is_new] = devices_.try_emplace(each->ifa_name);
-            if (is_new) {
-                known->second = is_device(std::filesystem::path("/sys/class/net") / each->ifa_name);
-            }
-            if (!known->second) {
-                return false;
-            }
-        }
-    }
-    return is_found;
+bool is_device_or_loopback(int index) {
+    constexpr int kLoopbackIndex = 1;  // source: LOOPBACK_IFINDEX, in each of the kernel's namespaces
+    std::array<char, IF_NAMESIZE> name{};
+    return index == kLoopbackIndex ||
+           (::if_indextoname(static_cast<unsigned>(index), name.data()) != nullptr &&
+               is_device(std::filesystem::path("/sys/class/net") / name.data()));
 }
 
 }  // namespace fulmar::drivers

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <ifaddrs.h>
-#include <map>
 #include <memory>
 #include <string>
 
@@ -33,14 +32,14 @@ class Interfaces {
     [[nodiscard]] unsigned index_of(const port::IpAddress& address) const;
     /// Returns the MTU of the interface that has the address, or 0.
     [[nodiscard]] int mtu_of(const port::IpAddress& address) const;
-    /// Whether what is sent from this address leaves the machine by real devices, and not by a pair of
-    /// virtual interfaces or a bridge. The any-address means all interfaces that are up.
-    [[nodiscard]] bool leaves_by_device(const port::IpAddress& local);
 
   private:
     std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> list_;
-    std::map<std::string, bool> devices_;  // by name, as far as they were asked for
 };
+
+/// Whether the interface of this number ends on real devices or in this machine's own sockets. A pair of
+/// virtual interfaces does not.
+[[nodiscard]] bool is_device_or_loopback(int index);
 
 [[nodiscard]] inline Result<port::IpAddress> find_interface(const port::InterfaceQuery& query) {
     return Interfaces().find(query);

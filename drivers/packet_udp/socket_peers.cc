@@ -70,6 +70,12 @@ std::size_t SocketPeers::update(Instant now, Routing& routing, const port::IpAdd
     return held;
 }
 
+void SocketPeers::forget_routes() {
+    for (auto& [address, peer] : peers_) {
+        peer.is_by_device.reset();
+    }
+}
+
 void SocketPeers::on_new_socket() {
     for (auto& [address, peer] : peers_) {
         peer.charged = 0;

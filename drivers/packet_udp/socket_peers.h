@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <unordered_map>
 
 #include "drivers/packet_udp/routing.h"
@@ -39,7 +40,8 @@ struct SocketPeer {
     Instant own_until;
     Resolution resolution = Resolution::kResolved;
     bool was_sent_to = false;
-    std::size_t charged = 0;  ///< the most that its packets can hold of the send buffer
+    std::size_t charged = 0;           ///< the most that its packets can hold of the send buffer
+    std::optional<bool> is_by_device;  ///< of its route, once that is known
     NextHop hop;
     Instant hop_until;
     Instant failing_since;  ///< the first of a series of refused packets
@@ -69,6 +71,7 @@ class SocketPeers {
         }
     }
     void on_new_socket();
+    void forget_routes();
 
   private:
     struct Hash {

@@ -10,10 +10,9 @@ namespace {
 constexpr std::size_t kDatagramsMax = 48;
 /// The longest payload of a packet, as which the whole message travels.
 constexpr std::size_t kJoinedMax = 65'000;
-/// So many destinations may take turns and still have their packets joined.
-constexpr std::size_t kDestinationsJoined = 8;
 /// Stands for the message of a packet that goes with none.
 constexpr std::uint8_t kDropped = UINT8_MAX;
+constexpr std::array<std::byte, kJoinedMax> kZeros{};
 
 bool is_full(int error) {
     return error == EAGAIN || error == EWOULDBLOCK || error == ENOBUFS || error == ENOMEM;
@@ -62,22 +61,19 @@ void send_from(msghdr& header, const port::IpAddress& own) {
 
 /// The message that the packet goes with; a new one where it fits none.
 std::size_t TxBurst::message_for(
-    std::span<const port::TxPacket> packets, std::size_t packet, const UdpBinding& binding) {
+    Instant now, std::span<const port::TxPacket> packets, std::size_t packet, UdpBinding& binding) {
     const port::TxPacket& added = packets[packet];
-    if (binding.cuts(added.destination, added.length)) {
-        for (std::size_t back = 1; back <= std::min(count_, kDestinationsJoined); ++back) {
-            const Message& message = messages_[count_ - back];
-            if (packets[message.first].destination != added.destination) {
-                continue;
-            }
-            if (message.last == message.datagram && added.length <= message.datagram && added.length > 0 &&
-                message.packets < kDatagramsMax && message.bytes + added.length <= kJoinedMax) {
-                return count_ - back;
-            }
-            break;  // packets of one destination keep their order
+    const std::size_t filled = added.length + added.zeros;
+    if (count_ > 0 && packets[messages_[count_ - 1].first].destination == added.destination) {
+        const Message& message = messages_[count_ - 1];
+        if (message.last == message.datagram && filled <= message.datagram && added.length > 0 &&
+            message.packets < kDatagramsMax &&
+            message.packets * message.datagram + added.length <= kJoinedMax &&
+            binding.cuts(now, added, message.datagram)) {
+            return count_ - 1;
         }
     }
-    messages_[count_] = {.first = packet, .datagram = added.length};
+    messages_[count_] = {.first = packet, .datagram = filled};
     return count_++;
 }
 
@@ -89,24 +85,29 @@ std::size_t TxBurst::gather(Instant now, std::span<const port::TxPacket> packets
             message_of_[total] = kDropped;
             continue;
         }
-        const std::size_t at = message_for(packets, total, binding);
+        const std::size_t at = message_for(now, packets, total, binding);
         message_of_[total] = static_cast<std::uint8_t>(at);
         Message& message = messages_[at];
-        ++message.packets;
-        message.bytes += packets[total].length;
-        message.last = packets[total].length;
+        message.bytes = message.packets++ * message.datagram + packets[total].length;
+        message.last = packets[total].length + packets[total].zeros;
     }
     std::size_t vector = 0;
     for (std::size_t i = 0; i < count_; ++i) {
         messages_[i].vector = vector;
         prepare(now, packets[messages_[i].first], i, binding);
-        vector += messages_[i].packets;
+        vector += 2 * messages_[i].packets;
     }
     for (std::size_t i = 0; i < total; ++i) {
         if (message_of_[i] == kDropped) {
             continue;
         }
         auto& header = headers_[message_of_[i]].msg_hdr;
+        const std::size_t datagram = messages_[message_of_[i]].datagram;
+        if (const std::size_t before =
+                header.msg_iovlen > 0 ? header.msg_iov[header.msg_iovlen - 1].iov_len : datagram;
+            before < datagram) {
+            header.msg_iov[header.msg_iovlen++] = {const_cast<std::byte*>(kZeros.data()), datagram - before};
+        }
         header.msg_iov[header.msg_iovlen++] = {const_cast<std::byte*>(packets[i].bytes), packets[i].length};
     }
     return total;
@@ -198,6 +199,7 @@ int TxBurst::send_singly(int fd, std::size_t message, Sent& sent) {
     header.msg_controllen -= CMSG_SPACE(sizeof(std::uint16_t));  // UDP_SEGMENT comes last.
     header.msg_iovlen = 1;
     for (std::size_t i = 0; i < messages_[message].packets; ++i, ++header.msg_iov) {
+        header.msg_iov += header.msg_iov->iov_base == kZeros.data() ? 1 : 0;
         if (::sendmsg(fd, &header, MSG_DONTWAIT) < 0) {
             error = i == 0 ? errno : error;
             ++sent.errors;

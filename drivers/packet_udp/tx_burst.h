@@ -32,7 +32,7 @@ class TxBurst {
     };
 
     /// Sends the packets from the front that have the first one's socket, up to kBurstMax. What finds no room
-    /// is not taken; of several destinations some may have got it all the same.
+    /// is not taken.
     [[nodiscard]] Sent send(Instant now, std::span<const port::TxPacket> packets);
 
     [[nodiscard]] SendFailures& failures() { return failures_; }
@@ -43,9 +43,9 @@ class TxBurst {
     struct Message {
         std::size_t first = 0;  // packet
         std::size_t packets = 0;
-        std::size_t bytes = 0;
+        std::size_t bytes = 0;     // with the zeros between the packets
         std::size_t datagram = 0;  // length of each but the last
-        std::size_t last = 0;      // length of the last
+        std::size_t last = 0;      // length of the last, if it gets its zeros
         std::size_t vector = 0;    // where its pieces begin in vectors_
     };
     union Control {
@@ -56,7 +56,7 @@ class TxBurst {
     [[nodiscard]] std::size_t gather(
         Instant now, std::span<const port::TxPacket> packets, UdpBinding& binding);
     [[nodiscard]] std::size_t message_for(
-        std::span<const port::TxPacket> packets, std::size_t packet, const UdpBinding& binding);
+        Instant now, std::span<const port::TxPacket> packets, std::size_t packet, UdpBinding& binding);
     void prepare(Instant now, const port::TxPacket& first, std::size_t message, UdpBinding& binding);
     void on_refused(Instant now, const port::TxPacket& first, std::size_t message, Sent& sent);
     [[nodiscard]] int send_singly(int fd, std::size_t message, Sent& sent);
@@ -65,7 +65,7 @@ class TxBurst {
     std::size_t count_ = 0;
     std::array<std::uint8_t, port::kBurstMax> message_of_;  // by packet
     std::array<mmsghdr, port::kBurstMax> headers_{};
-    std::array<iovec, port::kBurstMax> vectors_{};
+    std::array<iovec, 2 * port::kBurstMax> vectors_{};  // for packets and their zeros
     std::array<SocketAddress, port::kBurstMax> addresses_{};
     std::array<Control, port::kBurstMax> controls_{};
     SendFailures failures_;

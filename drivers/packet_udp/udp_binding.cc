@@ -134,11 +134,24 @@ Status UdpBinding::configure(const KernelSocket& socket) const {
     return Done{};
 }
 
+/// A virtual interface hands a message over before it is cut, which a reader of raw packets cannot take.
+bool UdpBinding::is_cut_on_way(Instant now, const port::Endpoint& destination) {
+    constexpr std::uint8_t kLoopback = 127;
+    const port::IpAddress& ip = destination.ip;
+    if (ip == source_ || (ip.is_v4() && ip.bytes[0] == kLoopback)) {
+        return true;
+    }
+    SocketPeer& peer = peers_.at(now, destination);
+    if (!peer.is_by_device) {
+        peer.is_by_device =
+            is_device_or_loopback(Routing::next_hop(now < peer.own_until ? peer.own : source_, ip).interface);
+    }
+    return *peer.is_by_device;
+}
+
 void UdpBinding::adopt(KernelSocket socket, Interfaces& interfaces) {
     retired_ = std::exchange(socket_, std::move(socket));
     source_ = socket_.local().ip;
-    // A virtual interface hands a message over before it is cut, which a reader of raw packets cannot take.
-    is_by_device_ = interfaces.leaves_by_device(source_);
     group_interface_ = request_.interface;
     group_index_ = source_.is_multicast() ? interfaces.index_of(group_interface_) : 0;
     peers_.on_new_socket();

@@ -42,13 +42,10 @@ class UdpBinding final : public port::Binding {
     /// The peer it was connected to; invalid if none.
     [[nodiscard]] const port::Endpoint& remote() const { return request_.remote; }
 
-    /// Whether packets of this length may go there as one message, which is cut at the end of the kernel's
-    /// path.
-    [[nodiscard]] bool cuts(const port::Endpoint& destination, std::size_t length) const {
-        constexpr std::uint8_t kLoopback = 127;
-        const port::IpAddress& ip = destination.ip;
-        return length < cut_below_ &&
-               (is_by_device_ || ip == source_ || (ip.is_v4() && ip.bytes[0] == kLoopback));
+    /// Whether packets of this length may go where `packet` goes as one message, which is cut at the end of
+    /// the kernel's path.
+    [[nodiscard]] bool cuts(Instant now, const port::TxPacket& packet, std::size_t length) {
+        return length < cut_below_ && (packet.is_to_socket || is_cut_on_way(now, packet.destination));
     }
     /// The kernel refused to cut packets of this length.
     void cut_only_below(std::size_t length) { cut_below_ = length; }
@@ -75,7 +72,8 @@ class UdpBinding final : public port::Binding {
   private:
     static constexpr Duration kSourceSilence = seconds(1);
 
-    explicit UdpBinding(port::BindRequest request) : request_(std::move(request)) {}
+    explicit UdpBinding(port::BindRequest request) : request_(std::move(request)) { is_socket = true; }
+    [[nodiscard]] bool is_cut_on_way(Instant now, const port::Endpoint& destination);
     [[nodiscard]] Status configure(const KernelSocket& socket) const;
     void adopt(KernelSocket socket, Interfaces& interfaces);
     void choose_interface(const Interfaces& interfaces);
@@ -91,7 +89,6 @@ class UdpBinding final : public port::Binding {
     SocketPeers peers_;
     Instant heard_;
     bool doubts_source_ = false;  // The network has changed since the kernel chose it.
-    bool is_by_device_ = false;   // what leaves the machine
     bool has_joined_ = false;
     std::size_t cut_below_ = std::numeric_limits<std::size_t>::max();
     std::int32_t rcvbuf_length_ = 0;

@@ -26,9 +26,7 @@ void UdpBinding::move_remote(const port::Endpoint& remote) {
     if (socket_.connect(remote)) {
         request_.remote = remote;
     }
-    if (const port::IpAddress before = std::exchange(source_, socket_.local().ip); before != source_) {
-        is_by_device_ = Interfaces().leaves_by_device(source_);
-    }
+    source_ = socket_.local().ip;
     cut_below_ = std::numeric_limits<std::size_t>::max();
 }
 
@@ -47,13 +45,13 @@ bool UdpBinding::renew(Interfaces& interfaces) {
 
 /// Listing the interfaces may wait for a lock in the kernel, so most bindings do without.
 bool UdpBinding::on_network_change() {
+    peers_.forget_routes();
     cut_below_ = std::numeric_limits<std::size_t>::max();
     doubts_source_ = request_.remote.valid() && request_.local.ip.is_any();
     return source_.is_multicast() || request_.interface_query;
 }
 
 bool UdpBinding::follow(Interfaces& interfaces) {
-    is_by_device_ = interfaces.leaves_by_device(source_);
     choose_interface(interfaces);
     if (!source_.is_multicast()) {
         return request_.interface_query && !request_.local.ip.is_any() && request_.local.ip != source_;

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -63,6 +64,16 @@ struct Transport {
     std::unique_ptr<port::Binding> binding;
     port::PacketQueue* queue = nullptr;
     Instant progress;  ///< when the queue last took anything of a publication with several ports; sender
+    /// Packets that go to one destination after the other. A full socket may leave a row unfinished.
+    struct Row {
+        const std::byte* first_packet = nullptr;
+        std::span<const std::byte> last_packet{};
+        std::size_t packets = 0;
+        std::size_t destinations = 0;
+        std::size_t first_destination = 0;
+        std::size_t copies_sent = 0;
+    };
+    Row row{};
     std::int32_t local_address_counter = layout::kNullCounterId;  ///< conductor
     std::int32_t device_counter = layout::kNullCounterId;         ///< of a DPDK port's; conductor
     /// Commands that are answered when the address may be bound again; conductor.

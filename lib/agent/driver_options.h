@@ -64,7 +64,7 @@ struct DriverOptions {
     PortRange sender_ports;             ///< for control addresses without a port; none: the system chooses
     PortRange receiver_ports;           ///< likewise for endpoints
     std::int32_t retransmits_max = 64;  ///< ranges of one publication under way at once
-    std::int32_t packets_per_send = 16;
+    std::int32_t packets_per_send = 0;  ///< 0: by the port and the MTU
     CrowdOptions crowd;
     std::int32_t send_to_status_poll_ratio = 6;  ///< cycles that send, per look for status messages
     std::int32_t resource_free_limit = 1;        ///< logs deleted at a time

@@ -129,6 +129,7 @@ struct SubscriptionState {
     std::string spied_channel;                   ///< of a spy: canonical form of what it listens to
     bool reliable = true;
     bool is_of_service = false;
+    bool is_feed = false;
     bool rejoin = true;
     Tether tether = Tether::kTethered;  ///< of its new links
     bool awaits_response = false;       ///< its session is not known yet

@@ -25,6 +25,14 @@ std::int64_t abandoned_by(const NetworkPublicationState& publication) {
     return publication.params.linger == Duration{} ? 0 : publication.core->backlog().bytes;
 }
 
+/// A socket gets as many datagrams as the kernel joins, even if each one is sealed.
+std::int32_t usual_burst(const port::Binding& binding, std::int32_t mtu) {
+    constexpr std::int32_t kDeviceBurst = 16;
+    constexpr std::int32_t kJoinedDatagrams = 48;
+    constexpr std::int32_t kJoinedBytes = 63'800;
+    return binding.is_socket ? std::clamp(kJoinedBytes / mtu, kDeviceBurst, kJoinedDatagrams) : kDeviceBurst;
+}
+
 }  // namespace
 
 NetworkPublicationState* NetworkPublications::find(std::int64_t registration_id) const {
@@ -227,7 +235,9 @@ transport::NetworkPublicationOptions NetworkPublications::options_of(
         static_cast<std::size_t>(add.params.max_resend.value_or(defaults.retransmits_max));
     options.retransmit.delay = defaults.retransmit_delay;
     options.retransmit.linger = defaults.retransmit_linger;
-    options.packets_per_send = static_cast<std::size_t>(defaults.packets_per_send);
+    options.packets_per_send = static_cast<std::size_t>(
+        defaults.packets_per_send > 0 ? defaults.packets_per_send
+                                      : usual_burst(*endpoint.transport.binding, options.mtu));
     options.binding = endpoint.transport.binding.get();
     options.destination = endpoint.destination;
     return options;

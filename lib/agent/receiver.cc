@@ -70,6 +70,7 @@ Receiver::Receiver(ReceiverContext context) : context_(std::move(context)) {}
 
 int Receiver::poll(Instant now, Sender* neighbour) {
     check_for_stall(now);
+    setup_requests_left_ = kSetupRequestsMax;
     int work = drain_commands(now);
     if (is_called_) [[unlikely]] {
         work += context_.relay->send_posted(now);
@@ -368,7 +369,8 @@ void Receiver::on_data(Instant now, ReceiveTransport& transport, const port::RxP
     }
     const auto flags = base::load_le<std::uint8_t>(packet.bytes, wire::field::kFlags);
     const bool end_of_stream = is_heartbeat(packet) && (flags & wire::flag::kEndOfStream) != 0;
-    if (end_of_stream || !is_interested(stream, session_id)) {
+    if (end_of_stream || !is_interested(stream, session_id) ||
+        (crowd_.is_limited() && setup_requests_left_-- <= 0)) {
         return;
     }
     if (entry == nullptr && stream.entries.size() >= kPendingSessionsMax) {
@@ -409,10 +411,13 @@ void Receiver::write_timestamps(const config::TimestampOffsets& offsets, const p
 
 void Receiver::elicit_setup(Instant now, ReceiveTransport& transport, std::int32_t session_id,
     std::int32_t stream_id, const port::Endpoint& to) {
-    wire::StatusMessage message;
-    message.flags = wire::flag::kSendSetup;
-    message.session_id = session_id;
-    message.stream_id = stream_id;
+    send_status(now, transport,
+        {.flags = wire::flag::kSendSetup, .session_id = session_id, .stream_id = stream_id}, to);
+}
+
+/// Sends a status message that belongs to no image.
+void Receiver::send_status(
+    Instant now, ReceiveTransport& transport, wire::StatusMessage message, const port::Endpoint& to) {
     const ReceiveChannelEndpoint& endpoint = receive_endpoint_of(transport);
     message.receiver_id = endpoint.receiver_id;
     message.has_group_tag = endpoint.group_tag.has_value();

@@ -103,6 +103,8 @@ class Receiver {
     void report_full_stream(Instant now, ReceiveTransport& transport, const wire::Setup& setup);
     void on_rtt_measurement(Instant now, ReceiveTransport& transport, const port::RxPacket& packet);
     void write_timestamps(const config::TimestampOffsets& offsets, const port::RxPacket& packet);
+    void send_status(
+        Instant now, ReceiveTransport& transport, wire::StatusMessage message, const port::Endpoint& to);
     void elicit_setup(Instant now, ReceiveTransport& transport, std::int32_t session_id,
         std::int32_t stream_id, const port::Endpoint& to);
     Instant request_setups(Instant now);
@@ -123,6 +125,9 @@ class Receiver {
     transport::Schedule<transport::Image> images_;
     std::vector<std::pair<transport::Image*, Instant>> at_rest_;  ///< of one duty cycle
     static constexpr int kClientPacketsMax = 64;
+    /// Beside the service, one cycle asks so many unknown senders for their setups. The others send again.
+    static constexpr int kSetupRequestsMax = 32;
+    int setup_requests_left_ = 0;
     Crowd<transport::Image> crowd_{context_.crowd, kClientPacketsMax};
     ReceiverCommand command_;  // a member: on the stack it would be initialised at each poll
     transport::TransmitBatch batch_;

@@ -9,6 +9,7 @@
 #include "agent/receiver_detail.h"
 #include "base/assert.h"
 #include "base/plant.h"
+#include "transport/destination_tracker.h"
 #include "transport/image.h"
 
 namespace fulmar::agent {
@@ -103,8 +104,11 @@ void Receiver::remove_transport(ReceiveTransport& transport) {
     if (is_called_) {
         context_.relay->forget(transport);
     }
+    if (transport.asks_for_setups()) {
+        --controls_;
+        send_status(last_poll_, transport, {.flags = transport::kSmLeaves}, transport.control);
+    }
     transport.queue->remove(*transport.binding);
-    controls_ -= transport.asks_for_setups() ? 1 : 0;
     endpoint.streams.for_each([&transport](std::uint64_t, std::unique_ptr<StreamInterest>& stream) {
         stream->entries.for_each([&transport](std::uint64_t, SessionEntry& entry) {
             if (entry.image != nullptr) {

@@ -10,6 +10,7 @@
 #include "agent/receiver.h"
 #include "base/plant.h"
 #include "secure/sealer.h"
+#include "transport/filling.h"
 #include "transport/network_publication.h"
 
 namespace fulmar::agent {
@@ -35,6 +36,8 @@ constexpr Duration kSecondLook = microseconds(20);
 /// Sockets are asked for status messages this often. They are asked without a pause while bursts go out,
 /// or while a publication waits for its window.
 constexpr Duration kCostlyLookInterval = microseconds(100);
+/// A link counts as full for so long after its socket had no room.
+constexpr Duration kFullFor = milliseconds(10);
 
 /// A producer on this thread may write more between two cycles than one turn sends. Its backlog would grow
 /// until the messages have left the cache.
@@ -68,6 +71,7 @@ int Sender::poll(Instant now, Receiver* neighbour) {
     int work = drain_commands(now);
     answer_bell();
     crowd_.begin_cycle();
+    answers_left_ = kClientAnswersMax;
     const bool is_crowded = crowd_.is_formed_by(publications_.active());
     const int sent =
         is_crowded ? serve_crowd(now, neighbour) : repeat_long_turns([&] { return transmit(now); });
@@ -282,6 +286,11 @@ int Sender::transmit(Instant now, transport::NetworkPublication& publication) {
                endpoint.destinations == nullptr) {
         expected_ = &publication;
     }
+    if (batch_.size() > 1 && endpoint.transport.binding->is_socket) {
+        const std::uint8_t offers =
+            endpoint.destinations != nullptr ? transport::kSmOffers : publication.offers();
+        batch_.fill(now >= fills_from_ ? offers : offers & transport::kSmHasSocket);
+    }
     std::size_t taken = 0;
     if (endpoint.destinations == nullptr) {
         taken = endpoint.transport.queue->send(now, batch_.packets());
@@ -299,6 +308,7 @@ int Sender::transmit(Instant now, transport::NetworkPublication& publication) {
     }
     if (taken < batch_.size()) {
         was_send_short_ = true;
+        fills_from_ = now + kFullFor;
         context_.system[SystemCounter::kShortSends].increment_shared();
     }
     return static_cast<int>(taken);
@@ -419,7 +429,8 @@ void Sender::on_datagram(
             const bool accepted =
                 publication == nullptr || on_status_message(now, *publication, message, packet.source);
             if (accepted && endpoint.destinations != nullptr &&
-                !endpoint.destinations->on_status_message(now, message.receiver_id, packet.source)) {
+                !endpoint.destinations->on_status_message(
+                    now, message.receiver_id, packet.source, message.flags)) {
                 refuse_receiver(now, *packet.binding);
             }
             break;
@@ -434,7 +445,9 @@ void Sender::on_datagram(
         }
         case wire::FrameType::kRttMeasurement: {
             const wire::RttMeasurement request = wire::read_rtt_measurement(packet.bytes);
-            if (auto* publication = find(request.session_id, request.stream_id)) {
+            if (auto* publication = find(request.session_id, request.stream_id);
+                publication != nullptr &&
+                (!crowd_.is_limited() || publication->options().is_of_service || answers_left_-- > 0)) {
                 replies_.clear();
                 publication->on_rtt_measurement(request, packet.binding,
                     endpoint.is_multicast() ? endpoint.destination : packet.source, replies_);

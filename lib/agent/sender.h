@@ -97,6 +97,8 @@ class Sender {
 
   private:
     static constexpr int kClientPacketsMax = 128;
+    /// Beside the service, one cycle answers so many probes of clients.
+    static constexpr int kClientAnswersMax = 32;
 
     void listen_to(transport::NetworkPublication& publication);
     void tell_progress(transport::NetworkPublication& publication) const;
@@ -122,6 +124,9 @@ class Sender {
     using Destinations = std::span<const transport::DestinationTracker::Destination>;
     std::size_t send_to_all(
         Instant now, SendChannelEndpoint& endpoint, std::span<const port::TxPacket> packets);
+    std::size_t send_row(Instant now, Transport& transport, Destinations destinations,
+        std::span<const port::TxPacket> packets);
+    std::size_t flush_copies(Instant now, Transport& transport);
     std::size_t send_copies(Instant now, Transport& transport, Destinations destinations,
         std::span<const port::TxPacket> packets);
     void add_destination(Instant now, const SenderCommand& command);
@@ -162,6 +167,8 @@ class Sender {
     SenderCommand command_;  // a member: on the stack it would be initialised at each poll
     transport::TransmitBatch batch_;
     transport::TransmitBatch replies_;
+    int answers_left_ = 0;
+    Instant fills_from_;                  ///< Zeros would only delay the data on a link that is full.
     std::vector<port::TxPacket> copies_;  ///< of one burst
     std::vector<port::RxPacket> received_;
     Sweep destination_checks_;

@@ -1,8 +1,10 @@
 // Publications that send to several: their destinations, and the ports these are reached by.
 #include <algorithm>
+#include <utility>
 
 #include "agent/sender.h"
 #include "base/plant.h"
+#include "transport/filling.h"
 #include "transport/network_publication.h"
 
 namespace fulmar::agent {
@@ -94,6 +96,9 @@ std::size_t Sender::send_copies(
     if (destinations.empty()) {
         return packets.size();  // Sent to all there are.
     }
+    if (transport.binding->is_socket) {
+        return send_row(now, transport, destinations, packets);
+    }
     const std::size_t first = destination_turn_++ % destinations.size();
     const std::size_t total = packets.size() * destinations.size();
     std::size_t sent = 0;
@@ -107,16 +112,57 @@ std::size_t Sender::send_copies(
             destination = destination + 1 < destinations.size() ? destination + 1 : 0;
             packet += destination == first ? 1 : 0;
         }
-        const std::size_t taken = transport.queue->send(now, copies_);
-        const std::int64_t bytes = bytes_of(std::span(copies_).first(taken));
-        context_.system[layout::SystemCounter::kBytesSent].increment_relaxed(bytes);
-        copied_bytes_ += bytes;
+        const std::size_t taken = flush_copies(now, transport);
         sent += taken;
         if (taken < copies_.size()) {
             break;
         }
     }
     return sent / destinations.size();
+}
+
+/// All packets to one destination, before the next destination, so that the kernel joins them. A full socket
+/// has room for only a part of that at a time, so the next call goes on there if it has the same packets. If
+/// it has others, it sends only one.
+std::size_t Sender::send_row(
+    Instant now, Transport& transport, Destinations destinations, std::span<const port::TxPacket> packets) {
+    Transport::Row& row = transport.row;
+    if (row.copies_sent == 0 || row.first_packet != packets.front().bytes || row.packets > packets.size() ||
+        row.last_packet.data() != packets[row.packets - 1].bytes || row.destinations != destinations.size()) {
+        packets = row.copies_sent == 0 ? packets : packets.first(1);
+        row = {packets.front().bytes, {packets.back().bytes, packets.back().length}, packets.size(),
+            destinations.size(), destination_turn_++};
+    }
+    while (row.copies_sent < row.packets * row.destinations) {
+        copies_.clear();
+        std::size_t skipped = row.copies_sent % row.packets;
+        for (std::size_t next = row.copies_sent / row.packets;
+             next < row.destinations && copies_.size() + row.packets <= port::kBurstMax; ++next) {
+            const auto& to = destinations[(row.first_destination + next) % row.destinations];
+            for (const port::TxPacket& packet :
+                packets.first(row.packets).subspan(std::exchange(skipped, 0))) {
+                copies_.push_back(
+                    {packet.bytes, packet.length, transport.binding.get(), to.address, packet.zeros});
+                transport::fit_to_offers(copies_.back(), to.offers);
+            }
+        }
+        const std::size_t taken = flush_copies(now, transport);
+        row.copies_sent += taken;
+        if (taken < copies_.size()) {
+            return 0;
+        }
+    }
+    row.copies_sent = 0;
+    // The last packet may have grown since the first destinations got it.
+    return row.packets - (packets[row.packets - 1].length == row.last_packet.size() ? 0 : 1);
+}
+
+inline std::size_t Sender::flush_copies(Instant now, Transport& transport) {
+    const std::size_t taken = transport.queue->send(now, copies_);
+    const std::int64_t bytes = bytes_of(std::span(copies_).first(taken));
+    context_.system[layout::SystemCounter::kBytesSent].increment_relaxed(bytes);
+    copied_bytes_ += bytes;
+    return taken;
 }
 
 }  // namespace fulmar::agent

@@ -51,6 +51,7 @@ SubscriptionState& Subscriptions::add(const PendingAdd& add, ReceiveChannelEndpo
     subscription.endpoint = endpoint;
     subscription.reliable = add.params.reliable.value_or(options.reliable);
     subscription.is_of_service = add.params.alias == config::kServiceAlias;
+    subscription.is_feed = add.params.alias == config::kFeedAlias;
     subscription.rejoin = add.params.rejoin.value_or(options.rejoin);
     subscription.tether = add.params.tether.value_or(options.tether) ? Tether::kTethered : Tether::kActive;
     subscription.awaits_response = add.params.is_response() && !add.params.session_id;

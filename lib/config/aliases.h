@@ -15,6 +15,9 @@ inline constexpr std::string_view kIdleAlias = "fulmar-mostly-idle";
 /// The stream belongs to members, replicas or operators, and comes before those of clients
 /// (lib/decisions/0147).
 inline constexpr std::string_view kServiceAlias = "fulmar-service";
+/// The subscription merges the feeds of several members. One that is silent for a second does not count as
+/// an active transport (lib/decisions/0149).
+inline constexpr std::string_view kFeedAlias = "fulmar-feed";
 
 [[nodiscard]] inline bool has_alias(std::string_view channel, std::string_view alias) {
     const auto uri = ChannelUri::parse(channel);

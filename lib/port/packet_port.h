@@ -53,6 +53,8 @@ class Binding {
     /// The port sets this when the only peer's host has refused a packet, or when the link is down. The agent
     /// clears it when it hears the peer. threads: its queue's.
     bool is_unreachable = false;
+    /// It is a kernel's socket, through which datagrams of one length pass together (lib/decisions/0031).
+    bool is_socket = false;
 
     /// What a port around the binding's own keeps for it.
     struct Attachment {
@@ -97,6 +99,9 @@ struct TxPacket {
     std::uint32_t length = 0;
     Binding* binding = nullptr;
     Endpoint destination;
+    /// A port may append so many zeros, which give the packet the length of its neighbours.
+    std::uint16_t zeros = 0;
+    bool is_to_socket = false;  ///< The receiver has said that it reads from a kernel's socket.
 };
 
 /// Totals since start; written by the queue's thread, read by any (relaxed).

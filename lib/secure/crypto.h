@@ -31,7 +31,8 @@ class Cipher {
   public:
     virtual ~Cipher() = default;
 
-    /// Writes the encrypted bytes and then the tag. Returns false if the library has failed.
+    /// Writes the encrypted bytes and then the tag. `out` may be where `plain` begins. Returns false if the
+    /// library has failed.
     [[nodiscard]] virtual bool seal(std::uint64_t counter, Bytes covered, Bytes plain, std::byte* out) = 0;
     /// `sealed` ends with its tag. Returns false if the tag is wrong, and `out` must then not be read.
     [[nodiscard]] virtual bool open(std::uint64_t counter, Bytes covered, Bytes sealed, std::byte* out) = 0;

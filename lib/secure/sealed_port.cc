@@ -123,7 +123,7 @@ std::size_t SealedQueue::send(Instant now, std::span<const port::TxPacket> packe
         const std::size_t wanted = was_full_ ? 1 : outgoing_.size();
         std::size_t count = 0;
         for (std::size_t used = 0; next < packets.size() && count < wanted; ++next) {
-            const std::size_t length = packets[next].length + kSealingBytes;
+            const std::size_t length = packets[next].length + packets[next].zeros + kSealingBytes;
             if (length > sealed_.size() - used) {
                 FULMAR_ASSERT(used > 0, "no datagram is that long");
                 break;

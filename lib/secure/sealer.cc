@@ -18,6 +18,12 @@ constexpr Duration kPlainTellingInterval = seconds(10);
 /// A station takes a server's pieces for so long after it has sent a client's.
 constexpr Duration kClientTime = seconds(10);
 
+[[gnu::noinline]] Bytes with_zeros(const port::TxPacket& packet, std::byte* out) {
+    std::memcpy(out, packet.bytes, packet.length);
+    std::memset(out + packet.length, 0, packet.zeros);
+    return {out, std::size_t{packet.length} + packet.zeros};
+}
+
 }  // namespace
 
 Sealer::Sealer(
@@ -58,12 +64,14 @@ void Sealer::remove(Station& station) {
     if (path->link->wants_keys || (station.request.dials && now - path->heard > kSilence)) [[unlikely]] {
         ask(now, station, packet.destination, *path);
     }
-    const std::size_t length =
-        seal_with(*keys, path->far_side, 0, station, packet.destination, {packet.bytes, packet.length}, out);
+    const std::size_t length = seal_with(*keys, path->far_side, 0, station, packet.destination,
+        packet.zeros == 0 ? Bytes(packet.bytes, packet.length) : with_zeros(packet, out + kSealedHeaderBytes),
+        out);
     if (length == 0) [[unlikely]] {
         refuse(now, LinkRefusal::kKeyLimit, packet.destination, path->link->facts->peer);
     }
-    return {out, static_cast<std::uint32_t>(length), packet.binding, packet.destination};
+    return {
+        out, static_cast<std::uint32_t>(length), packet.binding, packet.destination, 0, packet.is_to_socket};
 }
 
 /// Returns the datagram's length, or 0 if the key may seal no more. No counter is used twice, whatever

@@ -4,6 +4,7 @@
 
 #include "base/plant.h"
 #include "transport/moving_address.h"
+#include "wire/frame.h"
 
 namespace fulmar::transport {
 
@@ -22,8 +23,20 @@ bool DestinationTracker::matches(
 }
 
 bool DestinationTracker::on_status_message(
-    Instant now, std::int64_t receiver_id, const port::Endpoint& source) {
+    Instant now, std::int64_t receiver_id, const port::Endpoint& source, std::uint8_t flags) {
+    if ((flags & kSmLeaves) != 0 && mode_ == Mode::kDynamic) [[unlikely]] {
+        std::erase_if(destinations_, [&](const Destination& known) {
+            return known.address == source && known.receiver_id == receiver_id;
+        });
+        on_change();
+        return true;
+    }
     for (Destination& known : destinations_) {
+        // A driver of another release may have taken the address over. Its first word asks for a setup.
+        if (known.offers != flags && known.address == source &&
+            ((flags & wire::flag::kSendSetup) == 0 || known.receiver_id != receiver_id)) {
+            known.offers = flags;
+        }
         if (matches(known, receiver_id, source)) {
             known.receiver_id = receiver_id;
             known.has_receiver = true;
@@ -70,6 +83,7 @@ void DestinationTracker::move(std::int64_t registration_id, const port::Endpoint
         if (known.registration_id == registration_id) {
             known.address = address;
             known.has_receiver = false;
+            known.offers = 0;
         }
     }
 }

@@ -15,6 +15,9 @@
 
 namespace fulmar::transport {
 
+/// A status message with this flag comes from a receiver that closes its socket.
+inline constexpr std::uint8_t kSmLeaves = 0x08;
+
 class DestinationTracker {
   public:
     static constexpr std::size_t kDestinationsMax = 256;
@@ -32,6 +35,7 @@ class DestinationTracker {
         bool has_receiver = false;  ///< receiver_id was heard
         bool has_name = false;      ///< its address may change
         Instant heard;
+        std::uint8_t offers = 0;  ///< the flags of the last status message from its address (filling.h)
     };
 
     DestinationTracker(Mode mode, const observe::Counter& count);
@@ -43,7 +47,8 @@ class DestinationTracker {
     [[nodiscard]] std::span<const Destination> with_binding() const { return all().subspan(sharing_); }
 
     /// Any status message that reaches the endpoint. False: a further receiver than there is room for.
-    bool on_status_message(Instant now, std::int64_t receiver_id, const port::Endpoint& source);
+    bool on_status_message(
+        Instant now, std::int64_t receiver_id, const port::Endpoint& source, std::uint8_t flags = 0);
     /// A destination that a command names; the conductor keeps to the bound.
     void add(Instant now, const port::Endpoint& address, port::Binding* binding, std::int64_t registration_id,
         bool has_name);

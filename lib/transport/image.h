@@ -46,6 +46,7 @@ struct ImageOptions {
     std::optional<std::int64_t> group_tag;  ///< shown in status messages
     bool reliable = true;
     bool is_of_service = false;  ///< It comes before the streams of clients (agent/crowd.h).
+    bool is_feed = false;        ///< Its subscription has config::kFeedAlias.
     Duration nak_delay = microseconds(1);
     Duration nak_retry = microseconds(100);
     std::optional<NakBackoff::Options>
@@ -205,7 +206,7 @@ class Image {
     void on_proposed_pause(Instant now, std::int64_t position, Duration pause);
     void insert_frames(Instant now, std::int64_t position, const std::byte* packet, std::int32_t length);
     [[nodiscard]] bool packet_extent(
-        const std::byte* packet, std::int32_t length, std::int64_t& extent) const;
+        const std::byte* packet, std::int32_t& length, std::int64_t& extent) const;
     void stop_readers_at(std::int64_t position);
     void check_for_missed_start(Instant now, const PacketOrigin& origin, std::int64_t position);
     void publish_positions();

@@ -12,8 +12,9 @@ namespace fulmar::transport {
 using layout::SystemCounter;
 
 /// Length the datagram covers in the stream: every frame whole, in sequence, of this stream, inside the
-/// term. Only the last may be a PAD whose body did not travel.
-bool Image::packet_extent(const std::byte* packet, std::int32_t length, std::int64_t& extent) const {
+/// term. Only the last may be a PAD whose body did not travel. Zeros behind it are taken off `length`
+/// (filling.h).
+inline bool Image::packet_extent(const std::byte* packet, std::int32_t& length, std::int64_t& extent) const {
     const std::int32_t term_offset = base::load_le<std::int32_t>(packet, wire::field::kTermOffset);
     const std::int32_t room = log_.term_length() - term_offset;
     std::int32_t walked = 0;
@@ -25,12 +26,17 @@ bool Image::packet_extent(const std::byte* packet, std::int32_t length, std::int
         const std::int32_t frame_length = base::load_le<std::int32_t>(frame, wire::field::kFrameLength);
         if (frame_length < wire::kDataHeaderLength || frame_length > room - walked ||
             base::load_le<std::int32_t>(frame, wire::field::kTermOffset) != term_offset + walked) {
-            return false;
+            extent = length = walked;
+            return frame_length == 0;
         }
         const auto type = base::load_le<std::uint16_t>(frame, wire::field::kType);
         const std::int32_t aligned = wire::align_frame(frame_length);
         if (type == static_cast<std::uint16_t>(wire::FrameType::kPad)) {
             extent = walked + aligned;
+            if (length - extent >= wire::kDataHeaderLength &&
+                base::load_le<std::int32_t>(frame + aligned, wire::field::kFrameLength) == 0) {
+                length = walked + aligned;
+            }
             return walked + wire::kDataHeaderLength == length || walked + aligned == length;
         }
         if (type != static_cast<std::uint16_t>(wire::FrameType::kData)) {

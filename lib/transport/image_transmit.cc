@@ -5,6 +5,7 @@
 #include "base/plant.h"
 #include "base/position.h"
 #include "term/gap.h"
+#include "transport/filling.h"
 #include "transport/idle_pause.h"
 #include "transport/image.h"
 
@@ -23,6 +24,8 @@ constexpr std::int32_t kFirstProbes = 3;
 constexpr Duration kLongPath = milliseconds(5);
 /// A probe that is slower than the quickest one by less than this has met no queue.
 constexpr Duration kNoQueue = milliseconds(1);
+/// A feed's reader learns so soon that one of its senders is silent.
+constexpr Duration kFeedSilence = seconds(1);
 }  // namespace
 
 void Image::poll_transmit(Instant now, TransmitBatch& batch) {
@@ -103,7 +106,9 @@ void Image::send_status_message(Instant now, TransmitBatch& batch, std::uint8_t 
     pages_.try_again();  // It invites data.
     wire::StatusMessage message;
     const Duration pause = flags == 0 ? std::exchange(agreed_pause_, {}) : Duration{};
-    message.flags = pause > Duration{} ? kSmAgreesToPause : flags;
+    flags = pause > Duration{} ? kSmAgreesToPause : flags;
+    // Zeros and joined datagrams would add to a bottleneck's load.
+    const std::uint8_t offers = window_.is_congested() ? std::uint8_t{0} : kSmOffers;
     message.session_id = options_.session_id;
     message.stream_id = options_.stream_id;
     message.consumption_term_id =
@@ -118,10 +123,13 @@ void Image::send_status_message(Instant now, TransmitBatch& batch, std::uint8_t 
     message.group_tag = options_.group_tag.value_or(0);
     const std::int32_t length =
         message.has_group_tag ? wire::kStatusMessageWithTagLength : wire::kStatusMessageLength;
-    if (paths_.size() > 1 && paths_.expire(now, options_.liveness_timeout)) {
+    if (paths_.size() > 1 &&
+        paths_.expire(now, options_.is_feed ? kFeedSilence : options_.liveness_timeout)) {
         show_paths();
     }
     for (const ImagePaths::Path& path : paths_.all()) {
+        message.flags =
+            flags | (path.binding != nullptr && path.binding->is_socket ? offers : offers & kSmTakesZeros);
         wire::write_status_message(batch.add_control(length, path.binding, path.control), message);
         system_[SystemCounter::kStatusMessagesSent].increment_relaxed();
     }

@@ -1,5 +1,6 @@
 transport_sources = files(
     'destination_tracker.cc',
+    'filling.cc',
     'gap_list.cc', 'group_flow_control.cc',
     'image.cc',
     'image_on_data.cc',

@@ -138,6 +138,8 @@ class NetworkPublication {
     /// False: it cannot be one of this stream's.
     bool on_status_message(Instant now, const wire::StatusMessage& message, const port::Endpoint& source);
     [[nodiscard]] bool has_receivers() const { return !receivers_.empty(); }
+    /// The flags of the last status message, or none for a group (filling.h).
+    [[nodiscard]] std::uint8_t offers() const { return offers_; }
     void on_nak(Instant now, const wire::Nak& nak);
     /// Adds the reply to a measurement that asks for one, by the binding it came in.
     void on_rtt_measurement(const wire::RttMeasurement& request, port::Binding* binding,
@@ -277,6 +279,7 @@ class NetworkPublication {
     Instant lossy_until_ = Instant::never();  ///< never: the probes' delay stays as it is
     port::Endpoint destination_;
     Instant requester_heard_;  ///< by a response publication, from destination_
+    std::uint8_t offers_ = 0;
     bool eos_announced_ = false;
     bool has_initial_connection_ = false;
     bool setup_elicited_ = false;

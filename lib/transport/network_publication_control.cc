@@ -30,6 +30,7 @@ bool NetworkPublication::on_status_message(
                           message.consumption_term_offset < term_length &&
                           base::is_aligned(message.consumption_term_offset, wire::kFrameAlignment) &&
                           message.receiver_window >= 0 && message.receiver_window <= term_length / 2;
+    offers_ = options_.group ? std::uint8_t{0} : message.flags;
     if ((message.flags & wire::flag::kSendSetup) != 0) {
         if (!end_of_stream_.load(std::memory_order_acquire)) {
             setup_elicited_ = true;

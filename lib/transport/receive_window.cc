@@ -23,6 +23,11 @@ constexpr std::int64_t kCalmRoundsMax = 1024;
 constexpr std::int64_t kFadeShare = 8;
 /// A deep queue drops nothing, and delays everybody. A flight may take this long to pass a bottleneck.
 constexpr Duration kQueueingMax = milliseconds(100);
+/// On a short path the machines' own delays hold a stream up. Its window covers this much of them. That is
+/// also the most that it adds to a queue.
+constexpr Duration kMachineDelay = milliseconds(10);
+constexpr Duration kShortPath = milliseconds(5);
+constexpr std::int64_t kShortPathWindowMax = 2 << 20;
 /// The delay may be another sender's doing, so it leaves so many packets.
 constexpr std::int64_t kPacketsDespiteDelay = 8;
 constexpr int kDelayCutsMax = 10;
@@ -46,6 +51,11 @@ ReceiveWindow::ReceiveWindow(
       rated_position_(position),
       rated_at_(now) {}
 
+bool ReceiveWindow::is_congested() const {
+    return flight_ < first_ || (is_queued_ && is_slow_) ||
+           (doubles_below_ != INT64_MAX && rounds_since_cut_ < 4 * kCalmRounds);
+}
+
 bool ReceiveWindow::is_at_maximum() const {
     return options_.flight_max > 0 && flight_ >= options_.flight_max && per_round_trip_ > flight_ * 3 / 4;
 }
@@ -62,11 +72,16 @@ void ReceiveWindow::on_progress(Instant now, std::int64_t arrived, Duration roun
         per_round_trip_ = std::max(seen, per_round_trip_ - per_round_trip_ / kFadeShare);
         rated_at_ = now;
         rated_position_ = arrived;
+        const std::int64_t delayed =
+            round_trip < kShortPath ? per_round_trip_ * (kMachineDelay.ns / round_trip.ns) : 0;
+        by_rate_ =
+            std::max(usual_, std::min<std::int64_t>({delayed, kShortPathWindowMax, options_.flight_max}));
+        is_slow_ = per_round_trip_ * kMachineDelay.ns / round_trip.ns < first_;
         // Twice the path's content lets the rate double. The backlog also holds what passes a gap.
         const std::int64_t queued =
-            std::clamp(per_round_trip_ * (kQueueingMax.ns / round_trip.ns), first_, usual_);
+            std::clamp(per_round_trip_ * (kQueueingMax.ns / round_trip.ns), first_, by_rate_);
         ceiling_ = std::max(queued, std::min<std::int64_t>(2 * per_round_trip_, options_.flight_max));
-        backlog_ = std::max<std::int64_t>({usual_, options_.backlog_min,
+        backlog_ = std::max<std::int64_t>({by_rate_, options_.backlog_min,
             std::min<std::int64_t>(4 * per_round_trip_, options_.backlog_max)});
     }
     count_arrivals(arrived);
@@ -105,6 +120,7 @@ void ReceiveWindow::begin_round() {
 }
 
 bool ReceiveWindow::on_queueing(Instant now, Duration delay) {
+    is_queued_ = delay > kShortPath;
     if (!options_.shrinks || delay <= kQueueingMax * 2) {
         delay_cuts_ = 0;
     } else if (now >= next_delay_cut_) {

@@ -19,7 +19,7 @@ class ReceiveWindow {
     struct Options {
         bool shrinks = false;          ///< at a bottleneck
         std::int32_t first = 0;        ///< the first flight; 0: the usual window
-        std::int32_t flight_max = 0;   ///< It grows up to this on a long path.
+        std::int32_t flight_max = 0;   ///< It grows up to this on a long or fast path.
         std::int32_t backlog_max = 0;  ///< likewise
         std::int32_t backlog_min = 0;  ///< on any path, if that is more than the usual window
     };
@@ -37,11 +37,13 @@ class ReceiveWindow {
     }
     [[nodiscard]] std::int64_t flight() const { return flight_; }
     /// Returns what the image must pass before its limit is worth a further status message. The sender
-    /// answers each step with a burst, so steps do not grow with the window.
+    /// answers each step with a burst, so steps grow only on a short and fast path.
     [[nodiscard]] Progress step_beyond(std::int64_t invited) const {
-        const std::int64_t next = invited + std::min(flight_, usual_) / 4;
+        const std::int64_t next = invited + std::min(flight_, by_rate_) / 4;
         return {next - backlog_, next - flight_};
     }
+    /// A bottleneck keeps the flight short.
+    [[nodiscard]] bool is_congested() const;
     /// The stream would be faster with a larger Options::flight_max.
     [[nodiscard]] bool is_at_maximum() const;
     /// The flight has been small for many cuts, and the losses go on.
@@ -76,6 +78,7 @@ class ReceiveWindow {
     const std::int64_t usual_;
     const std::int64_t mtu_;
     const std::int64_t first_;
+    std::int64_t by_rate_ = usual_;  ///< the usual window, or more on a short and fast path
     std::int64_t backlog_;
     std::int64_t flight_;
     std::int64_t ceiling_;                    ///< A longer flight would only fill queues.
@@ -92,7 +95,9 @@ class ReceiveWindow {
     int small_cuts_ = 0;  ///< cuts of a small flight, in a row
 
     Instant next_delay_cut_;
-    int delay_cuts_ = 0;  ///< in a row
+    int delay_cuts_ = 0;      ///< in a row
+    bool is_queued_ = false;  ///< The last probe has waited in a queue.
+    bool is_slow_ = false;    ///< The usual window takes longer to arrive than any delay of the machines.
 
     std::int64_t per_round_trip_ = 0;  ///< what arrives in one
     std::int64_t rated_position_;

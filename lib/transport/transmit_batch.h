@@ -63,6 +63,9 @@ class TransmitBatch {
         return bytes;
     }
 
+    /// Prepares the packets for a receiver with these offers (filling.h).
+    void fill(std::uint8_t offers);
+
   private:
     std::size_t count_ = 0;
     std::array<port::TxPacket, kCapacity> packets_;

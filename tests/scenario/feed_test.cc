@@ -218,11 +218,7 @@ TEST_CASE("feed: who spares or prefers the leader chooses its feeds anew with ea
         written += kSome;
         stage.write(kSome);  // by this the reader learns who leads
         require_all_read(stage, audience, written);
-        for (int i = 0; i < 6; ++i) {  // a member takes 5 s to forget a reader that says nothing any more
-            ++written;
-            stage.write(1);
-            stage.run_for(seconds(1));
-        }
+        stage.run_for(milliseconds(300));  // The reader tells the member that it leaves.
         senders.sent = {};
         written += kSome;
         stage.write(kSome);

@@ -12,7 +12,10 @@ constexpr Duration kPatience = milliseconds(5);
 
 /// A publication at node 0 that waits for two of three followers, on nodes of their own.
 struct Quorum {
-    Quorum() {
+    /// socket_room: how many packets a socket takes at a time; 0: the ports are no sockets.
+    explicit Quorum(std::size_t socket_room = 0) {
+        stage.plan().net.has_sockets = socket_room > 0;
+        stage.plan().net.room = socket_room > 0 ? socket_room : SIZE_MAX;
         GroupRule rule;
         rule.is_quorum = true;
         rule.size_min = 2;
@@ -64,6 +67,12 @@ struct Quorum {
 constexpr std::int64_t kManyTerms = 10 * kSimTermLength;
 
 }  // namespace
+
+TEST_CASE("scenario: a socket with less room than there are followers serves them all") {
+    Quorum quorum(kFollowers - 1);
+    REQUIRE(quorum.world->run_until([&] { return quorum.position(3) >= 0; }, milliseconds(10)));
+    CHECK(quorum.publish(kManyTerms) >= kManyTerms);
+}
 
 TEST_CASE("scenario: a stopped follower is left behind, and joins again where the others are") {
     Quorum quorum;

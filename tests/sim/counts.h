@@ -22,6 +22,7 @@ namespace fulmar::sim {
     COUNT(queue_full)            \
     COUNT(congested)             \
     COUNT(machine_off)           \
+    COUNT(filled)                \
     COUNT(short_send)            \
     COUNT(partition)             \
     COUNT(clog)                  \

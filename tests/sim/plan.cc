@@ -94,6 +94,7 @@ class PlanDrawer {
         net.queue_capacity = prng_.chance(0.2) ? 48 : 2048;
         net.separate_queues = prng_.chance(0.7);
         net.short_send = some(0.05);
+        net.has_sockets = base::Prng(plan_.seed, 46).chance(0.6);
         net.delay = microseconds(prng_.between(2, 100));
         net.jitter = microseconds(prng_.between(1, 40));
         LinkFaults& faults = plan_.link_faults_max;

@@ -54,6 +54,8 @@ class SimNet {
         double short_send = 0;  ///< probability that a burst is taken only in part
         Duration delay = microseconds(20);
         Duration jitter = microseconds(5);
+        bool has_sockets = false;     ///< Drivers then fill their datagrams, and send longer bursts.
+        std::size_t room = SIZE_MAX;  ///< A port takes at most so many packets of a burst.
     };
 
     SimNet(const Options& options, std::uint64_t seed, const WorldTime& time, Trace& trace, Counts& counts);

@@ -83,11 +83,20 @@ std::size_t SimQueue::send(Instant /*now*/, std::span<const port::TxPacket> pack
         ++net.counts_[Count::short_send];
         stats_.tx_rejected += packets.size() - taken;
     }
-    for (std::size_t i = 0; i < taken; ++i) {
-        FULMAR_ASSERT(packets[i].length <= static_cast<std::uint32_t>(net.options().payload_max),
+    taken = std::min(taken, net.options().room);
+    std::vector<std::byte> filled;
+    for (port::TxPacket packet : packets.first(taken)) {
+        if (packet.zeros > 0) {
+            filled.assign(packet.bytes, packet.bytes + packet.length);
+            packet.length += packet.zeros;
+            filled.resize(packet.length);
+            packet.bytes = filled.data();
+            ++net.counts_[Count::filled];
+        }
+        FULMAR_ASSERT(packet.length <= static_cast<std::uint32_t>(net.options().payload_max),
             "datagram longer than payload_max");
-        net.transmit(port_.host(), packets[i], packets[i].binding->local());
-        stats_.tx_bytes += packets[i].length;
+        net.transmit(port_.host(), packet, packet.binding->local());
+        stats_.tx_bytes += packet.length;
     }
     stats_.tx_packets += taken;
     return taken;
@@ -122,6 +131,7 @@ Result<std::unique_ptr<port::Binding>> SimPort::open(const port::BindRequest& re
         return fail(ErrorCode::kGeneric, "address in use: UDP port " + std::to_string(udp_port));
     }
     auto binding = std::make_unique<SimBinding>(*this, request, port::Endpoint{own, udp_port});
+    binding->is_socket = net_.options().has_sockets;
     bindings_[udp_port] = binding.get();
     return std::unique_ptr<port::Binding>(std::move(binding));
 }

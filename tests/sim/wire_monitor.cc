@@ -28,7 +28,7 @@ Extent extent_of(std::span<const std::byte> bytes, std::int32_t frame_length) {
         frame_length = base::load_le<std::int32_t>(frame, wire::field::kFrameLength);
         const std::int32_t aligned = wire::align_frame(frame_length);
         extent.stream_bytes += aligned;
-        if (wire::is_padding(frame)) {
+        if (frame_length > 0 && wire::is_padding(frame)) {
             extent.wire_bytes += wire::kDataHeaderLength;
             break;
         }
@@ -149,7 +149,8 @@ bool WireMonitor::may_leave_out(
 /// Some of several destinations have got what counts as sent when all of them have.
 bool WireMonitor::is_between_copies(
     const Watched& state, std::int32_t stream_id, std::int64_t position) const {
-    return rules_.casts.count(stream_id) != 0 && position == state.last_begin;
+    return rules_.casts.count(stream_id) != 0 && position <= state.last_begin &&
+           state.last_begin - position <= state.term_length / 2;
 }
 
 void WireMonitor::follow_spies(int host, Watched& state, std::int32_t stream_id, std::int64_t position) {

@@ -31,7 +31,7 @@ std::string stage_address(int machine, int port) {
 
 SimNet::Options stage_net(int machines, bool is_sealed) {
     // The timers of thousands of streams that were opened together expire together.
-    const SimNet::Options net{.hosts = machines, .queue_capacity = 16 * 1024};
+    const SimNet::Options net{.hosts = machines, .queue_capacity = 16 * 1024, .has_sockets = true};
     return is_sealed ? Sealing::widened(net) : net;
 }
 

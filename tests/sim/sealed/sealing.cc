@@ -7,6 +7,7 @@
 #include "agent/driver_options.h"
 #include "tests/sim/sealed/outsider.h"
 #include "tests/sim/trace.h"
+#include "transport/filling.h"
 
 namespace fulmar::sim {
 namespace {
@@ -47,6 +48,10 @@ int find_host(const auto& hosts, const LinkPeer& peer) {
 
 /// Names a frame with its way. The port is the one that its channel dials.
 std::uint64_t passage_of(secure::Bytes frame, int from, int to, bool dials, std::uint16_t port) {
+    // Sealing may have appended zeros.
+    while (!frame.empty() && frame.back() == std::byte{}) {
+        frame = frame.first(frame.size() - 1);
+    }
     const std::array way{from, to, dials ? 1 : 0, int{port}};
     return stand_in::stir(digest(frame), std::as_bytes(std::span(way)));
 }
@@ -245,7 +250,8 @@ void Sealing::on_offered(int host, const port::TxPacket& packet) {
     if (!is_calm_ && wire::read_frame_header(packet.bytes).type == wire::FrameType::kStatusMessage &&
         draws_.chance(intrusion_)) {
         // Only a receiver that has an image says where it stands.
-        if (const wire::StatusMessage status = wire::read_status_message(packet.bytes); status.flags == 0) {
+        if (const wire::StatusMessage status = wire::read_status_message(packet.bytes);
+            (status.flags & ~transport::kSmOffers) == 0) {
             ++counts_[SealedCount::intrusion];
             outsiders_[draws_.chance(0.2) ? 1 : 0]->intrude(source, status);
         }

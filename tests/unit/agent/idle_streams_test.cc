@@ -131,7 +131,7 @@ TEST_CASE("agent: a flush sends more packets than one turn holds") {
     IdleStreams streams;
     streams.offer(0);
     (void)streams.cycles_until_sent(0);
-    const int packets = DriverOptions().packets_per_send + 4;
+    const int packets = 20;  // A turn sends 16.
     for (int i = 0; i < packets; ++i) {
         streams.offer(0, 1000);
     }

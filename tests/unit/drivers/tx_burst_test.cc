@@ -29,10 +29,11 @@ class Sockets {
     }
     [[nodiscard]] UdpBinding& sender() { return static_cast<UdpBinding&>(*bindings_[0]); }
 
-    void add(const std::string& text, std::size_t receiver) {
+    void add(const std::string& text, std::size_t receiver, std::uint16_t zeros = 0) {
         texts_.push_back(std::make_unique<std::string>(text));
         packets_.push_back({reinterpret_cast<const std::byte*>(texts_.back()->data()),
-            static_cast<std::uint32_t>(text.size()), bindings_[0].get(), bindings_[1 + receiver]->local()});
+            static_cast<std::uint32_t>(text.size()), bindings_[0].get(), bindings_[1 + receiver]->local(),
+            zeros});
     }
     [[nodiscard]] TxBurst::Sent send() { return burst_.send({}, packets_); }
     /// So many datagrams that came, as they came.
@@ -76,6 +77,17 @@ TEST_CASE("tx burst: every packet arrives as a datagram of its own, in order") {
     CHECK(sockets.read(0, sent.size()) == sent);
 }
 
+TEST_CASE("tx burst: a packet gets its zeros only if another one follows it") {
+    Sockets sockets(2);
+    sockets.add(text('b', 60), 1, 40);
+    sockets.add(text('a', 60), 0, 40);
+    sockets.add(text('c', 100), 0);
+    sockets.add(text('d', 70), 0, 30);
+    CHECK(sockets.send().bytes == 330);
+    CHECK(sockets.read(0, 3) == std::vector{text('a', 60) + text(0, 40), text('c', 100), text('d', 70)});
+    CHECK(sockets.read(1, 1) == std::vector{text('b', 60)});
+}
+
 TEST_CASE("tx burst: destinations that take turns get all of theirs in order") {
     constexpr std::size_t kReceivers = 3;
     Sockets sockets(kReceivers);
@@ -108,18 +120,18 @@ TEST_CASE("tx burst: what the kernel does not cut goes one by one") {
     REQUIRE(::setsockopt(sockets.sender().fd(), SOL_SOCKET, SO_NO_CHECK, &on, sizeof on) == 0);
     std::vector<std::string> sent;
     for (char letter = 'a'; letter < 'f'; ++letter) {
-        sent.push_back(text(letter, 500));
-        sockets.add(sent.back(), 0);
+        sent.push_back(text(letter, letter == 'b' ? 400 : 500));
+        sockets.add(sent.back(), 0, letter == 'b' ? 100 : 0);
     }
-    const Endpoint there{IpAddress::v4(127, 0, 0, 1), 1};
-    CHECK(sockets.sender().cuts(there, 500));
+    const TxPacket there{.destination = {IpAddress::v4(127, 0, 0, 1), 1}};
+    CHECK(sockets.sender().cuts({}, there, 500));
     const TxBurst::Sent result = sockets.send();
     CHECK(result.taken == sent.size());
     CHECK(result.packets == sent.size());
     CHECK(result.errors == 0);
     CHECK(sockets.read(0, sent.size()) == sent);
-    CHECK(!sockets.sender().cuts(there, 500));
-    CHECK(sockets.sender().cuts(there, 499));
+    CHECK(!sockets.sender().cuts({}, there, 500));
+    CHECK(sockets.sender().cuts({}, there, 499));
 }
 
 TEST_CASE("socket peers: sources that were never sent to make room for real peers") {

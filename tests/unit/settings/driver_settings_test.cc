@@ -84,7 +84,7 @@ TEST_CASE("driver settings: the defaults are Aeron's except where we say otherwi
     // Ours.
     CHECK(s.retransmit_linger == microseconds(500));
     CHECK(s.retransmits_max == 64);
-    CHECK(s.packets_per_send == 16);
+    CHECK(s.packets_per_send == 0);
     CHECK(s.threading_mode == config::ThreadingMode::kAuto);
 }
 

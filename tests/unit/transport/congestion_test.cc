@@ -45,6 +45,13 @@ TEST_CASE("congestion: a window does not grow into a queue, and costs one probe 
     CHECK(path.probes == 3);
 }
 
+TEST_CASE("congestion: a short and fast path gets a longer window") {
+    SharedPath path({.queue = 4'000'000, .bytes_per_s = 100'000'000, .term_length = kLongTerm});
+    path.run(milliseconds(200));
+    CHECK(path.window() > 4 * SharedPath::kUsual);
+    CHECK(path.window() <= 2 << 20);
+}
+
 TEST_CASE("congestion: streams leave a queue that is seconds deep") {
     SharedPath path({.streams = 2, .queue = 1'500'000, .bytes_per_s = 125'000});
     path.run(seconds(14));

@@ -82,3 +82,12 @@ TEST_CASE("network_publication: a pause delays no repair, and ends when the hear
     CHECK(pair.sent == 20);
     CHECK(pair.answered == 10);
 }
+
+TEST_CASE("network_publication: a stream also pauses while its subscriber leaves data unread") {
+    PausingPair pair(true);
+    REQUIRE(pair.offer(test::message(1, 100)) > 0);
+    pair.run(seconds(1));
+    pair.run(seconds(10));
+    CHECK(pair.sent == 20);
+    CHECK(pair.answered == 20);
+}
