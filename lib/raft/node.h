@@ -155,6 +155,11 @@ class Node {
     /// From now on this member, when it leads, lets followers commit by themselves where that is safe. Every
     /// member must know Heartbeat::pledged.
     void allow_follower_commit() { may_pledge_ = true; }
+    /// Whether the leader has said that its two followers commit by themselves, and there is no learner.
+    [[nodiscard]] bool do_followers_commit() const {
+        return leads_ ? all_commit_by_ == membership_position()
+                      : leader_pledged_ > 0 && membership().members.size() == 3 && membership().voters() == 3;
+    }
     /// Returns whether followers may have committed all that this member has published as a leader, and its
     /// log has not stopped since.
     [[nodiscard]] bool owes_tail() const { return owes_tail_; }

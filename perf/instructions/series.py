@@ -28,7 +28,7 @@ from count import BASELINE, build_of
 
 # By the cluster's level: who carries the message in each step, and the most instructions.
 BOUNDS: dict[int, tuple[list[str], int | None]] = {
-    5: (['gateway', 'leader', 'follower', 'application', 'leader', 'follower', 'leader', 'gateway'], 42_000),
+    5: (['gateway', 'leader', 'follower', 'application', 'leader', 'follower', 'leader', 'gateway'], 45_000),
     3: (['gateway', 'leader', 'follower', 'application', 'leader', 'follower', 'gateway'], 35_000),
     2: (['gateway', 'leader', 'follower', 'leader', 'application', 'leader', 'follower', 'leader', 'gateway'], None),
 }

@@ -1,8 +1,10 @@
 #include "sequencer/client/feed_live.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/plant.h"
+#include "config/aliases.h"
 #include "config/text.h"
 #include "connecting/caller.h"
 #include "fulmar/counters_reader.h"
@@ -31,6 +33,9 @@ std::string live_channel(config::ChannelUri own, bool has_large_window) {
     }
     if (has_large_window && !own.find("rcv-wnd")) {
         own.set("rcv-wnd", std::string(kWindow));
+    }
+    if (!own.find("alias")) {
+        own.set("alias", std::string(config::kFeedAlias));
     }
     own.set("cc", "static");  // A feed ignores windows.
     own.set("control-mode", "manual");
@@ -112,6 +117,11 @@ void FeedLive::choose_members() {
         }
         return;
     }
+    if (Destination* const leader = fallback()) {
+        want_all();
+        leader->is_wanted = leader->request != -1;
+        return;
+    }
     const auto members =
         static_cast<std::size_t>(std::ranges::count(destinations_, true, &Destination::is_member));
     std::size_t wanted = members / 2 + 1;
@@ -132,6 +142,33 @@ void FeedLive::choose_members() {
         wanted -= destination.is_wanted ? 1 : 0;
     }
     FULMAR_ASSERT(wanted == 0, "the feeds of a majority are wanted");
+}
+
+FeedLive::Destination* FeedLive::fallback() {
+    if (preferred_ < 0 || spared_ != preferred_ || only_ >= 0 ||
+        std::ranges::count(destinations_, true, &Destination::is_member) != 3) {
+        return nullptr;
+    }
+    const auto found = std::ranges::find_if(destinations_,
+        [this](const Destination& each) { return each.is_member && each.member == preferred_; });
+    return found != destinations_.end() ? &*found : nullptr;
+}
+
+/// The driver counts the feeds that arrive, and does not name them. So an open fallback is taken for one of
+/// them.
+void FeedLive::check_fallback(Instant now) {
+    Destination* const leader = is_spying_ ? nullptr : fallback();
+    if (leader == nullptr) {
+        return;
+    }
+    const Image* image = image_from_network();
+    const bool is_open = leader->request != -1;
+    const bool has_both = image != nullptr && image->active_transport_count() >= (is_open ? 3 : 2);
+    lacks_follower_since_ = has_both ? Instant::never() : earlier(lacks_follower_since_, now);
+    const bool is_needed = !has_both && (is_open || now - lacks_follower_since_ > kTimeToStart);
+    if (std::exchange(leader->is_wanted, is_needed) != is_needed) {
+        close_unwanted_at_ = {};
+    }
 }
 
 void FeedLive::keep_to(std::int32_t member) {

@@ -64,6 +64,11 @@ class FeedLive {
     void spare(std::int32_t member) { single_out(member, -1); }
     /// Always uses this member's feed.
     void prefer(std::int32_t member) { single_out(-1, member); }
+    /// Among three members, uses the feeds of the two others, and this member's too unless both of those
+    /// arrive. Among more or fewer it acts as prefer().
+    void fall_back_on(std::int32_t member) { single_out(member, member); }
+    /// Adds or drops the feed of fall_back_on(). Call this every few milliseconds.
+    void check_fallback(Instant now);
     /// Uses only this member's feed, in place of a majority's. -1 ends that.
     void keep_to(std::int32_t member);
 
@@ -91,6 +96,8 @@ class FeedLive {
     void add(const Feed& feed);
     void close_network();
     void single_out(std::int32_t spared, std::int32_t preferred);
+    /// Returns the destination of fall_back_on() if that applies, or null.
+    [[nodiscard]] Destination* fallback();
     void choose_members();
     void open(Destination& destination, Instant now);
     void close_unwanted(Instant now);
@@ -109,6 +116,7 @@ class FeedLive {
     std::int32_t preferred_ = -1;
     std::int32_t only_ = -1;
     Instant close_unwanted_at_ = Instant::never();
+    Instant lacks_follower_since_ = Instant::never();
     Instant retry_at_{};
     std::int64_t counted_image_ = -1;  ///< correlation id of the image that hwm_id_ belongs to
     std::int32_t hwm_id_ = kNullCounterId;

@@ -19,6 +19,7 @@ constexpr std::int32_t kSkippedAtOnce = 1 << 20;
 constexpr std::int32_t kRequestTermLength = 64 * 1024;
 /// An error about a purged position waits this long for a member to name its oldest index.
 constexpr Duration kOldestTimeout = seconds(1);
+constexpr Duration kFollowersDoubt = seconds(10);
 
 /// A member's feed endpoint, derived from its ingress endpoint. Empty if the port is missing or too high.
 std::string feed_endpoint(const std::string& ingress) {
@@ -153,6 +154,7 @@ int FeedReader::poll(Instant now, const Handler& handler, int messages_max) {
 void FeedReader::poll_visits(Instant now) {
     (void)visitor_.poll(now);
     live_->keep_to(visitor_.known()->own_learner);
+    live_->check_fallback(now);
     replay_->prefer(visitor_.known()->own_learner);
     if (shunned_ != visitor_.known()->survey.shunned()) [[unlikely]] {
         follow_survey();
@@ -328,9 +330,17 @@ bool FeedReader::hand_out_unusual(
 
 void FeedReader::note_leader(std::int64_t mark) {
     if (mark != leader_mark_ && mark > 0) [[unlikely]] {
+        // Members of an earlier release leave the bit out, so during an upgrade it changes with each frame.
+        if (leader_mark_ == (mark | kFollowersCommit)) {
+            doubts_followers_until_ = progress_at_ + kFollowersDoubt;
+        } else if (mark == (leader_mark_ | kFollowersCommit) && progress_at_ < doubts_followers_until_) {
+            return;
+        }
         leader_mark_ = mark;
         if (spares_leader_) {
             live_->spare(member_of_mark(mark));
+        } else if (prefers_leader_ && (mark & kFollowersCommit) != 0) {
+            live_->fall_back_on(member_of_mark(mark));
         } else if (prefers_leader_) {
             live_->prefer(member_of_mark(mark));
         }

@@ -47,8 +47,8 @@ class FeedReader {
         /// Prefers the feeds of followers, if there are enough. The leader's work then does not grow with the
         /// number of readers, but messages may arrive one hop later.
         bool spares_leader = false;
-        /// Always subscribes to the leader's feed, unless `spares_leader` is set. This suits readers whose
-        /// latency others depend on.
+        /// Subscribes to the leader's feed unless the followers' come as early, or `spares_leader` is set.
+        /// This suits readers whose latency others depend on.
         bool prefers_leader = false;
         /// The history and the term that the log has at `position`, as far as they are known (Trace).
         cluster::HistoryId history{};
@@ -140,6 +140,7 @@ class FeedReader {
     const bool spares_leader_;
     const bool prefers_leader_;
     std::int64_t leader_mark_ = 0;  // the last leader's mark that a frame has carried (feed.h)
+    Instant doubts_followers_until_{};
     std::unique_ptr<cluster_client::Visitor> own_visitor_;
     cluster_client::Visitor& visitor_;
     HistoryGuard guard_;

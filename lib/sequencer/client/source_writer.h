@@ -111,6 +111,7 @@ class SourceWriter final : private cluster_client::Companion {
 
     /// True if messages can be sent now. It is false while the session is being replaced.
     [[nodiscard]] bool is_open() const { return sender_.has_value(); }
+    [[nodiscard]] const Outbox& outbox() const { return outbox_; }
     /// Empty until the source has been opened.
     [[nodiscard]] const std::optional<Opening>& opening() const { return opening_; }
     /// It differs from Options::name once the leader has picked a free one.
@@ -164,8 +165,8 @@ class SourceWriter final : private cluster_client::Companion {
     void on_new_leader() override;
     /// A held writer does not search for another leader between two assurances.
     [[nodiscard]] bool is_waiting() const override {
-        return !sender_ || (sender_->is_waiting() &&
-                               (queue_.hold == Hold::kNone || now_ - queue_.heard_at > milliseconds(100)));
+        return !sender_ ||
+               (sender_->is_waiting() && (queue_.hold == Hold::kNone || now_ - queue_.heard_at > seconds(1)));
     }
 
     /// True while a replica must wait before it sends. A new leader accepts a replica's messages only after

@@ -198,7 +198,7 @@ void AdmissionControl::describe(
                 static_cast<std::uint32_t>(std::min(budget->wait(), seconds(3600)).ns / microseconds(1).ns));
         hold = gates_[to].is_behind ? Hold::kOverloaded : hold;
     }
-    hold = writer.id < held_.size() && now < held_[writer.id].until ? held_[writer.id].cause : hold;
+    hold = is_held(writer.id, now) ? held_[writer.id].cause : hold;
     hold = hold == Hold::kOverloaded && queues_.is_stuck(to, now) ? Hold::kOther : hold;
     const SourceState* overloaded = hold == Hold::kOverloaded && has_gate(to) ? applied_.find(to) : nullptr;
     progress.set<"hold">(hold).data<"application">(

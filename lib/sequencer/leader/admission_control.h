@@ -140,6 +140,10 @@ class AdmissionControl {
         pass_on_handled();
         queues_.poll(now);
     }
+    /// Whether the gateway has lately waited for its turn or its limit.
+    [[nodiscard]] bool is_held(SourceId gateway, Instant now) const {
+        return gateway < held_.size() && now < held_[gateway].until;
+    }
     /// Returns when a batch that waits may get another answer.
     [[nodiscard]] Instant next_due() const { return verdict_due_; }
 

@@ -30,7 +30,9 @@ class FeedPublisher {
         : options_(options), client_(client), storage_(storage), log_(log) {}
 
     /// Each message names the current leader, so that readers can keep their load off it (order/feed.h).
-    void set_leader(raft::MemberId leader) { leader_mark_ = leader_mark(leader); }
+    void set_leader(raft::MemberId leader, bool do_followers_commit = false) {
+        leader_mark_ = leader_mark(leader) | (do_followers_commit && leader >= 0 ? kFollowersCommit : 0);
+    }
     /// source: the image by which the log arrives, or null.
     int poll(Instant now, std::int64_t commit, Image* source);
 

@@ -14,6 +14,7 @@ namespace {
 /// A backlog is dropped when its stream has taken nothing for so long.
 constexpr Duration kStalledFor = seconds(1);
 constexpr Duration kInboxTickInterval = seconds(1);
+constexpr Duration kReceiptWait = milliseconds(1);
 constexpr Duration kSweepInterval = milliseconds(10);
 constexpr std::size_t kSweepsInRound = 16;
 /// One turn sends so many frames, which the driver can pass on in the same turn. Short backlogs leave a part
@@ -47,7 +48,12 @@ bool InboxRouter::add_slots(SourceId id) {
 void InboxRouter::on_batch(const sbe::Decoder<Batch>& batch, std::span<const std::byte> entry) {
     const SourceId from = batch.get<"source">();
     if (applied_.find(from)->kind == SourceKind::kGateway) {
-        return address(*slot(from), applied_.index(), entry);
+        Slot& own = *slot(from);
+        if (own.receiver == nullptr || own.receiver->receipts == Receipts::kNone) {
+            return address(own, applied_.index(), entry);
+        }
+        own.last = {applied_.index()};
+        return keep_receipt(*own.receiver, entry.first(kBatchHeader));
     }
     const std::uint64_t before = batch.get<"index">() - 1;
     each_run(entry.subspan(batch.encoded_length()), [&](const MessageRun& run) {
@@ -110,6 +116,34 @@ inline void InboxRouter::address(
 }
 
 void InboxRouter::keep(Receiver& receiver, std::span<const std::byte> head, std::span<const std::byte> rest) {
+    if (add(receiver, head, rest)) {
+        make_due(receiver, short_);
+    }
+}
+
+void InboxRouter::keep_receipt(Receiver& receiver, std::span<const std::byte> header) {
+    if (receiver.receipts != Receipts::kWithAnswers) {
+        keep(receiver, header);
+    } else if (add(receiver, header, {}) && !receiver.is_due && !std::exchange(receiver.is_waiting, true)) {
+        receiver.wait_until = Instant::never();
+        waiting_.push_back(receiver.selection.gateway);
+    }
+}
+
+void InboxRouter::end_waits() {
+    std::erase_if(waiting_, [this](SourceId gateway) {
+        Receiver& receiver = *slots_[gateway].receiver;
+        receiver.wait_until = earlier(receiver.wait_until, now_ + kReceiptWait);
+        if (now_ >= receiver.wait_until) {
+            make_due(receiver, short_);
+        }
+        receiver.is_waiting = !receiver.is_due;
+        return receiver.is_due;
+    });
+}
+
+inline bool InboxRouter::add(
+    Receiver& receiver, std::span<const std::byte> head, std::span<const std::byte> rest) {
     const std::size_t before = receiver.backlog.copied();
     const std::size_t length = head.size() + rest.size();
     if (before > backlog_max_ || (backlogs_ > kBacklogsMax && before + length > kBacklogAssured))
@@ -117,11 +151,11 @@ void InboxRouter::keep(Receiver& receiver, std::span<const std::byte> head, std:
         drop_backlog(receiver);
     }
     if (!receiver.is_started) [[unlikely]] {
-        return;
+        return false;
     }
     receiver.backlog.add(recent_.published().end(), head, rest);
     backlogs_ += receiver.backlog.copied() - before;
-    make_due(receiver, short_);
+    return true;
 }
 
 void InboxRouter::make_due(Receiver& receiver, std::vector<SourceId>& list) {
@@ -163,9 +197,11 @@ bool InboxRouter::on_request(std::span<const std::byte> message, Instant now) {
         return true;
     }
 
+    const auto wish = sbe::Decoder<WantInboxAfter>::decode(message);
     Receiver asked{.selection = {source->id, request->get<"openId">(), request->get<"wantsPublished">() != 0},
         .session = session->id,
         .request = request->get<"request">(),
+        .receipts = wish ? static_cast<Receipts>(wish->get<"receipts">()) : Receipts::kNone,
         .tick_at = now + kInboxTickInterval};
     std::unique_ptr<Receiver>& receiver = slot(source->id)->receiver;
     if (!source->has_session(session->id)) {
@@ -184,10 +220,12 @@ bool InboxRouter::on_request(std::span<const std::byte> message, Instant now) {
         receiver = std::make_unique<Receiver>(std::move(asked));
         ++gateways_;
         has_inboxes_ = true;
-        const auto wish = sbe::Decoder<WantInboxAfter>::decode(message);
         start(*receiver, *session->egress, wish ? wish->get<"after">() : UINT64_MAX);
-    } else if (receiver->is_started) {
-        (void)send(*receiver, *session->egress, {});
+    } else {
+        receiver->receipts = asked.receipts;
+        if (receiver->is_started) {
+            (void)send(*receiver, *session->egress, {});
+        }
     }
     return true;
 }
@@ -229,6 +267,9 @@ void InboxRouter::forget(SourceId gateway) {
     if (receiver->selection.wants_published) {
         std::erase(subscribers_, gateway);
     }
+    if (receiver->is_waiting) {
+        std::erase(waiting_, gateway);
+    }
     if (receiver->is_due) {
         std::erase(short_, gateway);
         std::erase(long_, gateway);
@@ -263,6 +304,9 @@ int InboxRouter::serve(Instant now) {
             make_due(*slots_[subscriber].receiver, long_);
         }
     }
+    if (!waiting_.empty()) {
+        end_waits();
+    }
     const int frames = short_.empty() ? 0 : serve(short_, kFramesForShort);
     // Many long backlogs take many turns anyway, and short turns let the log move meanwhile.
     const int left = std::ssize(long_) > kFramesInRow ? kFramesInRow : kFramesInTurn - frames;
@@ -287,7 +331,10 @@ int InboxRouter::serve(std::vector<SourceId>& list, int frames_max) {
 }
 
 Instant InboxRouter::next_due(Instant now) const {
-    return short_.empty() && long_.empty() ? Instant::never() : now + base::kUnsteadyLook;
+    const Instant look = short_.empty() && long_.empty() ? Instant::never() : now + base::kUnsteadyLook;
+    return waiting_.empty()
+               ? look
+               : std::min({look, slots_[waiting_.front()].receiver->wait_until, now + kReceiptWait});
 }
 
 void InboxRouter::sweep() {

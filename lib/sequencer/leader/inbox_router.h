@@ -58,6 +58,10 @@ class InboxRouter {
     [[nodiscard]] bool holds(std::span<const std::byte> batch) const {
         return !long_.empty() && is_backlogged(batch);
     }
+    [[nodiscard]] bool has_receipts(SourceId gateway) const {
+        const Receiver* receiver = gateway < slots_.size() ? slots_[gateway].receiver.get() : nullptr;
+        return receiver != nullptr && receiver->receipts != Receipts::kNone;
+    }
     /// Sends what is due. Returns the number of frames.
     int poll(Instant now) { return gateways_ == 0 ? 0 : serve(now); }
     [[nodiscard]] Instant next_due(Instant now) const;
@@ -79,7 +83,10 @@ class InboxRouter {
         bool is_started = false;
         bool is_due = false;  ///< It is listed in short_ or in long_.
         bool was_started = false;
-        std::uint64_t number = 0;  ///< of the next Delivery
+        Receipts receipts = Receipts::kNone;
+        bool is_waiting = false;                ///< It is listed in waiting_.
+        Instant wait_until = Instant::never();  ///< The turn after its first unsent receipt sets this.
+        std::uint64_t number = 0;               ///< of the next Delivery
         std::uint64_t previous = 0;
         InboxBacklog backlog{};
         Instant full_since = Instant::never();  ///< Its stream has taken nothing since then.
@@ -105,6 +112,11 @@ class InboxRouter {
         Slot& to, std::uint64_t index, std::span<const std::byte> head, std::span<const std::byte> rest = {});
     void publish(std::uint64_t index, std::span<const std::byte> batch, const MessageRun& run);
     void keep(Receiver& receiver, std::span<const std::byte> head, std::span<const std::byte> rest = {});
+    void keep_receipt(Receiver& receiver, std::span<const std::byte> header);
+    /// Returns false if the receiver takes nothing now.
+    [[nodiscard]] bool add(
+        Receiver& receiver, std::span<const std::byte> head, std::span<const std::byte> rest);
+    void end_waits();
     static void make_due(Receiver& receiver, std::vector<SourceId>& list);
     void drop_backlog(Receiver& receiver);
     /// Adds the event that ends the gateway, sends what the stream takes now, and forgets the receiver.
@@ -144,9 +156,10 @@ class InboxRouter {
     std::vector<SourceId> subscribers_;  ///< the receivers that want published messages
     std::vector<SourceId> short_;        ///< the receivers with a new backlog of their own
     std::vector<SourceId> long_;         ///< the other receivers that may have a backlog
-    std::size_t backlogs_ = 0;           ///< the bytes that all backlogs have copied
-    raft::Term term_ = 0;                ///< in which the receivers have asked
-    std::uint64_t term_index_ = 0;       ///< Later indexes are of that term.
+    std::vector<SourceId> waiting_;  ///< the receivers whose receipts wait for an answer, the oldest first
+    std::size_t backlogs_ = 0;       ///< the bytes that all backlogs have copied
+    raft::Term term_ = 0;            ///< in which the receivers have asked
+    std::uint64_t term_index_ = 0;   ///< Later indexes are of that term.
     std::uint64_t backlogs_dropped_ = 0;
     std::size_t swept_ = 0;
     Instant sweep_at_{};

@@ -364,6 +364,9 @@ int Leader::poll(Instant now, const cluster::Leadership& leadership) {
     if (latency_.wants_commit(applied_.index())) [[unlikely]] {
         latency_.on_commit(applied_.index(), now);
     }
+    if (now >= postponed_due_) {
+        schedule_postponed();
+    }
     if (!scheduled_.empty() && now >= progress_due_) {
         progress_due_ = now + kProgressInterval;
         send_scheduled_progress();
@@ -403,7 +406,7 @@ Instant Leader::next_due(Instant now) const {
     if (!order_) {
         return Instant::never();
     }
-    Instant due = earlier(eager_.next_due(), scheduled_.empty() ? Instant::never() : progress_due_);
+    Instant due = earlier(eager_.next_due(), scheduled_.empty() ? postponed_due_ : progress_due_);
     if (has_left_) {
         due = earlier(due, admission_.next_due());
     }
@@ -417,7 +420,8 @@ Instant Leader::next_due(Instant now) const {
 void Leader::begin_leading(Instant now) {
     order_.emplace(applied_);
     scheduled_.clear();
-    is_scheduled_.clear();
+    postponed_.clear();
+    owed_.clear();
     reports_.clear();
     admission_.on_elected(now);
     admission_.queues().on_turn([this](SourceId gateway) {

@@ -36,6 +36,8 @@
 
 namespace fulmar::sequencer {
 
+class InboxRouter;
+
 class Leader {
   public:
     /// The longest name of a source or a replica.
@@ -94,6 +96,11 @@ class Leader {
 
     /// Gateways are told this history when they open.
     void set_history(const cluster::History& history) { history_ = &history; }
+
+    /// A gateway that gets receipts from there needs a Progress only now and then.
+    void set_inboxes(const InboxRouter& inboxes) { inboxes_ = &inboxes; }
+    /// Call this when a gateway may have given up its receipts.
+    void hasten_progress() { postponed_due_ = {}; }
 
     /// The applications' rules decide whose outputs are taken.
     void set_claims(const Claims& claims) {
@@ -310,6 +317,11 @@ class Leader {
     void refuse_opening(cluster::SessionId session, std::uint64_t open_id, std::string_view reason);
     /// The source's writers get a Progress at each interval, until all its messages are applied.
     void schedule_progress(SourceId source);
+    /// Schedules a Progress for a batch that was taken, or postpones it.
+    void acknowledge(SourceId source);
+    /// Returns false if the source gets no receipts, or is held.
+    [[nodiscard]] bool postpone_progress(SourceId source);
+    void schedule_postponed();
     void send_scheduled_progress();
     /// Sends a Progress to each of the source's writers.
     void broadcast_progress(const SourceState& source);
@@ -321,14 +333,20 @@ class Leader {
     const OrderState& applied_;
     const cluster::History* history_ = nullptr;
     const Claims* claims_ = nullptr;
+    const InboxRouter* inboxes_ = nullptr;
     bool is_superseded_ = false;
     bool is_suspended_ = false;
-    bool owes_tick_ = false;                  ///< An entry without an index waits for its Tick.
-    bool has_left_ = false;                   ///< A message has stayed in its stream since the last poll.
-    std::uint64_t ticked_records_ = 0;        ///< So many records of commands have their Tick.
-    std::optional<LeaderOrder> order_;        ///< only while this member leads
-    std::vector<SourceId> scheduled_;         ///< the sources whose writers are owed a Progress
-    std::vector<std::uint8_t> is_scheduled_;  ///< by source
+    bool owes_tick_ = false;            ///< An entry without an index waits for its Tick.
+    bool has_left_ = false;             ///< A message has stayed in its stream since the last poll.
+    std::uint64_t ticked_records_ = 0;  ///< So many records of commands have their Tick.
+    std::optional<LeaderOrder> order_;  ///< only while this member leads
+    std::vector<SourceId> scheduled_;   ///< the sources whose writers are owed a Progress
+    std::vector<SourceId> postponed_;   ///< those that join them at postponed_due_
+    struct Owed {
+        bool is_scheduled = false;
+        bool is_postponed = false;
+    };
+    std::vector<Owed> owed_;  ///< by source
     ReplicaReports reports_;
     ReplicaRoster roster_;
     AdmissionControl admission_;
@@ -344,6 +362,7 @@ class Leader {
     ReplicaInstructions instructions_;
     Instant now_;  ///< of the last poll
     Instant progress_due_;
+    Instant postponed_due_ = Instant::never();
     Instant removal_due_;
     Instant warnings_due_;
     Instant tenants_due_;

@@ -216,7 +216,7 @@ inline bool Leader::append_part(std::span<const std::byte> batch, SourceId sourc
         return false;
     }
     order_->on_taken(source, count);
-    schedule_progress(source);
+    acknowledge(source);
     ++counts_.batches;
     return true;
 }

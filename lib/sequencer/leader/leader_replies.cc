@@ -1,7 +1,9 @@
 // The answers that a sequencer's leader sends to writers.
 #include <algorithm>
+#include <utility>
 
 #include "base/plant.h"
+#include "sequencer/leader/inbox_router.h"
 #include "sequencer/leader/leader.h"
 #include "sequencer/order/inbox_schema.h"
 
@@ -60,19 +62,45 @@ void Leader::refuse_opening(cluster::SessionId session, std::uint64_t open_id, s
 }
 
 void Leader::schedule_progress(SourceId source) {
-    if (source >= is_scheduled_.size()) {
-        is_scheduled_.resize(source + std::size_t{1});
+    if (source >= owed_.size()) {
+        owed_.resize(source + std::size_t{1});
     }
-    if (is_scheduled_[source] == 0) {
-        is_scheduled_[source] = 1;
+    if (!std::exchange(owed_[source].is_scheduled, true)) {
         scheduled_.insert(
             applied_.find(source)->kind == SourceKind::kGroup ? scheduled_.begin() : scheduled_.end(),
             source);
     }
 }
 
+void Leader::acknowledge(SourceId source) {
+    if (source >= owed_.size() || (!owed_[source].is_scheduled && !postpone_progress(source))) {
+        schedule_progress(source);
+    }
+}
+
+inline bool Leader::postpone_progress(SourceId source) {
+    constexpr Duration kPostponedFor = milliseconds(20);
+    if (inboxes_ == nullptr || !inboxes_->has_receipts(source) || admission_.is_held(source, now_)) {
+        return false;
+    }
+    if (!std::exchange(owed_[source].is_postponed, true)) {
+        postponed_.push_back(source);
+        postponed_due_ = earlier(postponed_due_, now_ + kPostponedFor);
+    }
+    return true;
+}
+
+void Leader::schedule_postponed() {
+    for (const SourceId source : postponed_) {
+        owed_[source].is_postponed = false;
+        schedule_progress(source);
+    }
+    postponed_.clear();
+    postponed_due_ = Instant::never();
+}
+
 void Leader::send_scheduled_progress() {
-    FULMAR_SIM_ASSERT(std::ranges::count(is_scheduled_, 1) == std::ssize(scheduled_),
+    FULMAR_SIM_ASSERT(std::ranges::count(owed_, true, &Owed::is_scheduled) == std::ssize(scheduled_),
         "each flagged source is in the list once");
     constexpr std::ptrdiff_t kInTurnMax = 16;
     const std::ptrdiff_t count = std::min(std::ssize(scheduled_), kInTurnMax);
@@ -81,9 +109,8 @@ void Leader::send_scheduled_progress() {
         const SourceState* source = applied_.find(id);
         FULMAR_ASSERT(source != nullptr, "a source never leaves the order");
         broadcast_progress(*source);
-        const bool is_applied = source->sequence + 1 >= order_->next(id);
-        is_scheduled_[id] = is_applied ? 0 : 1;
-        return is_applied;
+        owed_[id].is_scheduled = source->sequence + 1 < order_->next(id) && !postpone_progress(id);
+        return !owed_[id].is_scheduled;
     });
     scheduled_.erase(end, scheduled_.end());
 }

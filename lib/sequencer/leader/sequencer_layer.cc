@@ -66,6 +66,7 @@ class SequencerLayer final : public OrderLayer {
         route_with(inboxes_);
         leader_.set_history(member.state.history());
         leader_.set_claims(claims());
+        leader_.set_inboxes(inboxes_);
         leader_.eager().enable(member.client, member.state);
         leader_.instructions().set_acceptances(acceptances_);
         leader_.instructions().set_retention(retention_handler_.retention());
@@ -110,8 +111,11 @@ class SequencerLayer final : public OrderLayer {
     }
 
     int read_log(Instant now, Image* source) override {
-        feed_.set_leader(member_.consensus.leader());
-        return feed_.poll(now, feed_limit(), source);
+        const std::int64_t limit = feed_limit();
+        if (limit != feed_.read_until()) {
+            feed_.set_leader(member_.consensus.leader(), member_.consensus.do_followers_commit());
+        }
+        return feed_.poll(now, limit, source);
     }
     [[nodiscard]] std::int64_t read_until() const override { return feed_.read_until(); }
 
@@ -147,6 +151,7 @@ class SequencerLayer final : public OrderLayer {
                            ? ControlledAction::kAbort
                            : leader_.on_batch(message, member_.state.is_suspended() && leads(), now);
             case WantInbox::kId:
+                leader_.hasten_progress();
                 return inboxes_.on_request(message, now) ? std::optional(ControlledAction::kContinue)
                                                          : std::nullopt;
             case EagerBatch::kId:

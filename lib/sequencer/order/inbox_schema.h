@@ -20,6 +20,13 @@ struct InboxOffer : sbe::Message<SequencerSchema, "InboxOffer", 46, SessionField
                         sbe::Field<"logTermLength", 8, std::int32_t>, sbe::Field<"isTenant", 9, std::uint8_t>,
                         sbe::Data<"name", 10, sbe::VarAscii>> {};
 
+/// A receipt is the header of a gateway's own Batch without the messages (lib/decisions/0150).
+enum class Receipts : std::uint8_t {
+    kNone,  ///< The gateway gets whole batches.
+    kAtOnce,
+    kWithAnswers,  ///< A receipt may wait a moment, so that it shares a datagram with the answer.
+};
+
 /// A gateway asks the leader to push its inbox from now on. The answer is Delivery 0, or a Denial
 /// if the log no longer has what the gateway has seen of it.
 /// historyHigh, historyLow, leadershipTerm, position: how far the gateway has seen the log.
@@ -33,11 +40,13 @@ struct WantInbox
 /// A longer form of WantInbox, which earlier leaders read as that.
 /// after: the gateway has or fetches everything up to this index. The leader begins there if it has the rest
 /// in memory.
+/// receipts: one of Receipts. A repeat may change it.
 struct WantInboxAfter
     : sbe::Message<SequencerSchema, "WantInboxAfter", WantInbox::kId, SessionField, OpenIdField,
           sbe::Field<"historyHigh", 8, std::uint64_t>, sbe::Field<"historyLow", 9, std::uint64_t>, TermField,
           sbe::Field<"position", 10, std::int64_t>, sbe::Field<"request", 11, std::uint32_t>, SourceField,
-          WantsPublishedField, sbe::Field<"after", 21, std::uint64_t>> {};
+          WantsPublishedField, sbe::Field<"after", 21, std::uint64_t>,
+          sbe::Field<"receipts", 22, std::uint8_t>> {};
 
 /// The next bytes of a gateway's inbox follow these fields. The bytes form the records of an InboxQueue, and
 /// may end anywhere in a record.

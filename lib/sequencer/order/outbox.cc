@@ -24,12 +24,12 @@ constexpr std::uint64_t kRunSpanMax = std::numeric_limits<std::uint16_t>::max();
 std::uint64_t Outbox::add(std::span<const std::byte> bytes, SourceId to, std::uint64_t cause) {
     FULMAR_ASSERT(bytes.size() <= kMessageLengthMax, "the caller has checked the length");
     const std::size_t length = length_in_batch(bytes.size());
-    if (size() == 0 || size() > mask_ || end_ + length > room_end_) [[unlikely]] {
+    if (stored() == 0 || stored() > mask_ || end_ + length > room_end_) [[unlikely]] {
         make_room(length);
     }
-    FULMAR_SIM_ASSERT(size() < entries_.size(), "there is a free entry");
+    FULMAR_SIM_ASSERT(stored() < entries_.size(), "there is a free entry");
     FULMAR_SIM_ASSERT(end_ + length <= buffer_.size(), "the message fits in the buffer");
-    FULMAR_SIM_ASSERT(size() == 0 || end_ > entry(first_).at || end_ + length < entry(first_).at,
+    FULMAR_SIM_ASSERT(stored() == 0 || end_ > entry(oldest_).at || end_ + length < entry(oldest_).at,
         "the message does not reach the oldest one in the ring");
     const std::uint64_t number = next_++;
     added_bytes_ += bytes.size();
@@ -79,6 +79,16 @@ bool Outbox::fill(Run& run, std::size_t length_max) {
     return number < next_;
 }
 
+std::span<const std::byte> Outbox::kept(std::uint64_t first, std::uint16_t count) const {
+    if (count == 0 || first < oldest_ || first >= next_ || count > next_ - first) {
+        return {};
+    }
+    const std::size_t begin = entry(first).at;
+    const Entry& last = entry(first + count - 1);
+    const std::size_t end = last.at + length_in_batch(message_of(last).bytes.size());
+    return std::span(buffer_).subspan(begin, end > begin ? end - begin : 0);  // No batch wraps around.
+}
+
 bool Outbox::equals(const Run& run, std::span<const std::byte> batch) const {
     if (run.count == 0 || run.first < first_ || run.first >= next_ || run.count > next_ - run.first) {
         return false;
@@ -118,7 +128,7 @@ void Outbox::sum_until(std::uint64_t number) const {
 }
 
 void Outbox::restart(std::uint64_t last) {
-    first_ = next_ = last + 1;
+    oldest_ = first_ = next_ = last + 1;
     summed_ = last;
     released_ = {added_bytes_};
 }
@@ -134,9 +144,9 @@ void Outbox::renumber(std::uint64_t last) {
 }
 
 void Outbox::grow_entries() {
-    FULMAR_ASSERT(size() == entries_.size(), "the entries grow exactly when they are full");
+    FULMAR_ASSERT(stored() == entries_.size(), "the entries grow exactly when they are full");
     std::vector<Entry> larger(entries_.size() * 2);
-    for (std::uint64_t number = first_; number < next_; ++number) {
+    for (std::uint64_t number = oldest_; number < next_; ++number) {
         larger[number & (larger.size() - 1)] = entry(number);
     }
     entries_ = std::move(larger);
@@ -144,13 +154,13 @@ void Outbox::grow_entries() {
 }
 
 void Outbox::make_room(std::size_t length) {
-    if (size() > mask_) {
+    if (stored() > mask_) {
         grow_entries();
     }
-    if (size() == 0) {
+    if (stored() == 0) {
         end_ = 0;
     }
-    const std::size_t begin = size() == 0 ? 0 : entry(first_).at;
+    const std::size_t begin = stored() == 0 ? 0 : entry(oldest_).at;
     if (end_ >= begin && buffer_.size() - end_ < length && length < begin) {
         end_ = 0;
     }
@@ -164,8 +174,8 @@ void Outbox::make_room(std::size_t length) {
 void Outbox::grow_buffer(std::size_t length) {
     std::vector<std::byte> larger(std::max((buffer_.size() + length) * 2, std::size_t{4096}));
     end_ = 0;
-    for (std::uint64_t number = first_; number < next_; ++number) {
-        const std::size_t taken = length_in_batch(at(number).bytes.size());
+    for (std::uint64_t number = oldest_; number < next_; ++number) {
+        const std::size_t taken = length_in_batch(message_of(entry(number)).bytes.size());
         Entry& moved = entries_[number & mask_];
         std::copy_n(buffer_.data() + moved.at, taken, larger.data() + end_);
         moved.at = std::exchange(end_, end_ + taken);

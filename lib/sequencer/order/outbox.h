@@ -71,13 +71,24 @@ class Outbox {
         }
         return number < first_ ? released_.sum : entry(number).total.sum;
     }
-    /// Drops the messages up to and including `number`, which are now in the order.
-    void release(std::uint64_t number) {
+    /// Drops the messages up to and including `number`, which are now in the order. kept() still has those
+    /// from `keep_from` on.
+    void release(std::uint64_t number, std::uint64_t keep_from = UINT64_MAX) {
         const std::uint64_t last = std::min(number, next_ - 1);
         if (last >= first_) {
             released_ = entry(last).total;
             first_ = last + 1;
         }
+        oldest_ = std::min(first_, std::max(oldest_, keep_from));
+    }
+    /// Returns the messages of a batch that was sent, or nothing if one of them is gone. They are valid until
+    /// the next add().
+    [[nodiscard]] std::span<const std::byte> kept(std::uint64_t first, std::uint16_t count) const;
+    /// About how much memory the released messages still take.
+    [[nodiscard]] std::size_t kept_bytes() const {
+        return oldest_ == first_
+                   ? 0
+                   : released_.bytes - entry(oldest_).total.bytes + (first_ - oldest_) * sizeof(Entry);
     }
     /// Drops all messages. The next one gets the sequence number `last` + 1.
     void restart(std::uint64_t last);
@@ -108,6 +119,7 @@ class Outbox {
         return {{buffer_.data() + found.at + kMessageHeader, head & kMessageLengthMax},
             static_cast<SourceId>(head >> kToShift), found.cause & ~kTimerBit};
     }
+    [[nodiscard]] std::uint64_t stored() const { return next_ - oldest_; }
     void sum_until(std::uint64_t number) const;
     void grow_entries();
     /// Makes room for one more entry, and for `length` bytes between end_ and room_end_.
@@ -122,6 +134,7 @@ class Outbox {
     std::size_t end_ = 0;            // the end of the newest message
     std::size_t room_end_ = 0;       // the buffer is known to be free from end_ to here
     std::size_t mask_ = entries_.size() - 1;
+    std::uint64_t oldest_ = 1;  // the first message whose bytes are there
     std::uint64_t first_ = 1;
     std::uint64_t next_ = 1;
     mutable std::uint64_t summed_ = 0;

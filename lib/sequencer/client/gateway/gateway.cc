@@ -64,7 +64,7 @@ bool Gateway::Core::begin(Instant now) {
                 !sequencer::GatewayFeed::takes_inbox(options_.reads, *writer_.opening()))) {
             return fail_to_resume();
         }
-        feed_.emplace(client_, visitor_, options_, writer_, *start_, owner_.on_long_answer);
+        begin_reading(options_.reads);
     }
     take_inbox_if_overdue(now);
     const bool has_feed = feed_->await(now);
@@ -90,11 +90,19 @@ bool Gateway::Core::fail_to_resume() {
     return false;
 }
 
+void Gateway::Core::begin_reading(Reads reads) {
+    options_.reads = reads;
+    feed_.emplace(client_, visitor_, options_, writer_, *start_, owner_.on_long_answer).want(receipts_);
+}
+
+void Gateway::Core::want(sequencer::Receipts receipts) {
+    receipts_ = receipts;
+    if (feed_) {
+        feed_->want(receipts);
+    }
+}
+
 void Gateway::Core::take_inbox_if_overdue(Instant now) {
-    const auto begin_reading = [this](Reads reads) {
-        options_.reads = reads;
-        feed_.emplace(client_, visitor_, options_, writer_, *start_, owner_.on_long_answer);
-    };
     if (!writer_.is_open() ||
         std::exchange(awaits_feed_in_term_, writer_.leader_term()) != writer_.leader_term()) {
         awaits_feed_since_ = now;
@@ -172,7 +180,7 @@ int Gateway::Core::poll(Instant now, const Handler& handler) {
         writer_.end(*feed_->error());
     }
     FULMAR_SIM_ASSERT(outbox_.size() <= kOpenMessagesMax, "send() bounds the outbox");
-    outbox_.release(std::max(feed_->inbox().sequenced(), writer_.sequenced()));
+    outbox_.release(std::max(feed_->inbox().sequenced(), writer_.sequenced()), feed_->needed_from());
     counters_->set_waiting(outbox_.size());
     // A complaint is withdrawn at once, since the program may be about to end.
     if (now >= show_at_ || (read > 0 && has_complained_)) [[unlikely]] {
@@ -186,6 +194,9 @@ void Gateway::Core::show(Instant now) {
     trouble_counter_.update(now, {inbox.sequenced(), inbox.refused(), inbox.why_refused(),
                                      open_messages() == 0 ? 0 : outbox_.first()});
     tell_leader(now);
+    if (outbox_.kept_bytes() > kOpenBytesMax) {
+        outbox_.release(0);  // The handler is far behind, so it gets these messages from the log.
+    }
     // A cluster that commits nothing has a silent feed too, and the inbox would not help there.
     if (silent_intervals_ >= kSilentIntervalsMax && can_take_inbox() &&
         (writer_.sequenced() > inbox.sequenced() || !client::own_lack_of_space(client_.counters()).empty())) {
@@ -245,6 +256,7 @@ void Gateway::Core::await_delivery() {
         return;
     }
     (void)flush();
+    want(sequencer::Receipts::kNone);  // The leader then sends each Progress at once.
     if (!client_.check_may_wait()) {
         return;
     }

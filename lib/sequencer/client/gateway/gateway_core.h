@@ -62,6 +62,8 @@ class Gateway::Core {
     int poll(Instant now, const Handler& handler);
     [[nodiscard]] Instant next_due(Instant now) const;
 
+    /// It may be called before begin(). The default is Receipts::kAtOnce.
+    void want(sequencer::Receipts receipts);
     void end(const sequencer::Ending& ending) { writer_.end(ending); }
 
     /// Inside the handler: whether the present message was sent by an application's timer.
@@ -96,6 +98,7 @@ class Gateway::Core {
     }
     /// Ends the gateway with the error of its start, and returns false.
     [[nodiscard]] bool fail_to_resume();
+    void begin_reading(Reads reads);
     /// Takes the inbox if one leader has served for a while, and the feed has not come.
     void take_inbox_if_overdue(Instant now);
     /// Idles for one round of a blocking wait.
@@ -123,6 +126,7 @@ class Gateway::Core {
     Instant told_at_{};  ///< when a leader was last told the recipient
     std::int64_t told_term_ = -1;
     std::int64_t silent_intervals_ = 0;
+    sequencer::Receipts receipts_ = sequencer::Receipts::kAtOnce;
     bool has_complained_ = false;
     Instant awaits_feed_since_{};
     std::int64_t awaits_feed_in_term_ = -1;

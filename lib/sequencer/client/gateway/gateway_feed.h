@@ -40,6 +40,16 @@ class GatewayFeed {
             now, [&](std::span<const std::byte> message) { return take(message, handler); }, messages_max);
     }
 
+    void want(Receipts receipts) {
+        if (selected_) {
+            selected_->want(receipts);
+        }
+    }
+    /// The outbox must keep the gateway's messages from this number on, since receipts lack them.
+    [[nodiscard]] std::uint64_t needed_from() const {
+        return selected_ ? inbox_.sequenced() + 1 : UINT64_MAX;
+    }
+
     [[nodiscard]] const Inbox& inbox() const { return inbox_; }
     [[nodiscard]] static bool takes_inbox(Reads wanted, const SourceWriter::Opening& opening) {
         return opening.log_term_length > 0 &&

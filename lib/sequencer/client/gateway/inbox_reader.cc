@@ -1,6 +1,7 @@
 #include "sequencer/client/gateway/inbox_reader.h"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "base/plant.h"
@@ -69,6 +70,19 @@ void InboxReader::watch(Instant now) {
             "the leader does not answer after a pause of this program, which connects again");
         return detach();
     }
+    const bool is_sent = (!is_attached_ || probes_left_ > 0 || asked_receipts_ != receipts_) && ask();
+    if (is_attached_ || is_sent) {
+        watch_at_ = now + kInboxWatchInterval;
+    }
+}
+
+void InboxReader::want(Receipts receipts) {
+    if (std::exchange(receipts_, receipts) != receipts && is_asked_leader()) {
+        ask();
+    }
+}
+
+bool InboxReader::ask() {
     const auto fill = [this](sbe::Encoder<WantInboxAfter>& request) {
         request.set<"openId">(selection_.open_id)
             .set<"historyHigh">(seen_.history.high)
@@ -76,13 +90,31 @@ void InboxReader::watch(Instant now) {
             .set<"leadershipTerm">(seen_.term)
             .set<"position">(seen_.position)
             .set<"request">(request_)
+            .set<"receipts">(static_cast<std::uint8_t>(receipts_))
             .set<"after">(std::max(index_, previous_))
             .set<"wantsPublished">(static_cast<std::uint8_t>(selection_.wants_published));
     };
-    const bool is_sent = (!is_attached_ || probes_left_ > 0) && writer_.send_control<WantInboxAfter>(fill);
-    if (is_attached_ || is_sent) {
-        watch_at_ = now + kInboxWatchInterval;
+    const bool is_sent = writer_.send_control<WantInboxAfter>(fill);
+    asked_receipts_ = is_sent ? receipts_ : asked_receipts_;
+    return is_sent;
+}
+
+std::span<const std::byte> InboxReader::complete(std::span<const std::byte> event) {
+    const auto batch = sbe::Decoder<Batch>::decode(event);
+    if (!batch || batch->get<"source">() != selection_.gateway) {
+        return event;
     }
+    const auto messages = writer_.outbox().kept(batch->get<"sequence">(), batch->get<"count">());
+    if (messages.empty() || batch->get<"epoch">() != writer_.opening()->epoch) [[unlikely]] {
+        pushed_.clear();
+        detach();
+        return {};
+    }
+    const std::size_t length = kBatchHeader + messages.size();
+    completed_.resize(std::max(completed_.size(), length));
+    std::memcpy(completed_.data(), event.data(), kBatchHeader);
+    std::memcpy(completed_.data() + kBatchHeader, messages.data(), messages.size());
+    return std::span(completed_).first(length);
 }
 
 void InboxReader::on_delivery(const sbe::Decoder<Delivery>& delivery, std::span<const std::byte> bytes) {

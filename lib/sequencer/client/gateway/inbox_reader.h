@@ -11,10 +11,12 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <vector>
 
 #include "sequencer/client/question.h"
 #include "sequencer/client/source_writer.h"
 #include "sequencer/client/trace.h"
+#include "sequencer/order/batch.h"
 #include "sequencer/order/inbox_selection.h"
 
 namespace fulmar::sequencer {
@@ -34,6 +36,9 @@ class InboxReader {
     int poll(Instant now, Take&& take, int events_max);
     /// Continues after another index.
     void seek(std::uint64_t index);
+    /// Tells the leader how the writer's next batches are to come back. poll() passes them on whole in any
+    /// case.
+    void want(Receipts receipts);
 
     /// Whether pushed events wait for poll(). The writer should then leave further ones in its stream, which
     /// makes the leader hold this gateway's messages.
@@ -59,6 +64,11 @@ class InboxReader {
     void detach();
     /// Asks the leader for the inbox, if that is due.
     void watch(Instant now);
+    /// Returns false if the stream has no room for the request.
+    bool ask();
+    /// Returns the event, with the outbox's messages if it is a receipt. If those are gone, it returns
+    /// nothing, and the rest of the inbox is fetched.
+    [[nodiscard]] std::span<const std::byte> complete(std::span<const std::byte> event);
     /// Returns the work done.
     int fetch(Instant now);
     void on_chunk(const cluster_client::VisitResult& result);
@@ -72,6 +82,9 @@ class InboxReader {
 
     // What the leader pushes. It is complete from previous_ on.
     InboxQueue pushed_;
+    std::vector<std::byte> completed_;  ///< A handler that sends may move the outbox's own bytes.
+    Receipts receipts_ = Receipts::kAtOnce;
+    Receipts asked_receipts_ = Receipts::kAtOnce;
     std::uint64_t previous_ = 0;
     Trace seen_;     ///< how far the leaders had applied the log
     Trace started_;  ///< the same when previous_ was told
@@ -104,7 +117,9 @@ int InboxReader::poll(Instant now, Take&& take, int events_max) {
             break;
         }
         if (const std::uint64_t last = last_index_of(queue.event()); last > index_) {
-            if (!take(queue.event())) {
+            const bool may_be_receipt = &queue == &pushed_ && queue.event().size() == kBatchHeader;
+            const auto event = may_be_receipt ? complete(queue.event()) : queue.event();
+            if (event.empty() || !take(event)) {
                 break;
             }
             index_ = last;

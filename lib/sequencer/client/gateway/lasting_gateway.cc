@@ -56,6 +56,10 @@ Status LastingGateway::request(
     if (requests_.size() == 0) {
         window_.forget_wait();
     }
+    if (awaits != Awaits::kAnswer && std::exchange(receipts_, Receipts::kAtOnce) != Receipts::kAtOnce &&
+        gateway_) {
+        gateway_->want(receipts_);
+    }
     return requests_.add(bytes, deadline, std::move(callback), awaits);
 }
 
@@ -155,6 +159,7 @@ void LastingGateway::open() {
                                   SourceId from, const LongAnswer& answer) { on_long_answer(from, answer); },
             .known = known_,
             .may_take_inbox = resumption_.may_take_inbox});
+    gateway_->want(receipts_);
 }
 
 bool LastingGateway::on_epoch(const SourceWriter::Opening& opening) {

@@ -144,6 +144,7 @@ class LastingGateway {
     bool is_replay_lost_ = false;  // The members have purged what follows the bookmark.
     std::size_t max_length_ = 0;
     OpenRequests requests_;
+    Receipts receipts_ = Receipts::kWithAnswers;  ///< until a caller awaits only the order
     RequestWindow window_;
     std::string why_held_;
     std::optional<Error> error_;
