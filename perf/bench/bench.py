@@ -27,7 +27,7 @@ import rows as catalogue  # noqa: E402
 import sealed  # noqa: E402
 import wires  # noqa: E402
 from hosts import Failed, Host, through_ssh  # noqa: E402
-from page import PERCENTILES, duration, page, rate, remarks  # noqa: E402
+from page import LOADS, PERCENTILES, duration, page, rate, remarks  # noqa: E402
 from programs import Figures, Programs  # noqa: E402
 from published import markdown, publish  # noqa: E402
 from rows import Ratio, Row  # noqa: E402
@@ -35,6 +35,9 @@ from rows import Ratio, Row  # noqa: E402
 TOP = pathlib.Path(__file__).resolve().parents[2]
 RATE_REACHED = 0.95
 RUNS = 5
+# A ratio may differ by this factor from that of its sides' medians. Otherwise a row gets more runs, and then shows a range.
+AGREEMENT = 1.15
+MORE_RUNS = 2
 
 
 def median_of(runs: list[Figures]) -> Figures:
@@ -44,18 +47,22 @@ def median_of(runs: list[Figures]) -> Figures:
         middle['rtt_ns'] = {name: statistics.median(run['rtt_ns'][name] for run in runs) for name in PERCENTILES}
     if 'longest_pause_ns' in runs[0]:
         middle['longest_pause_ns'] = max(run['longest_pause_ns'] for run in runs)
-    if 'path' in runs[0]:
-        middle['path'] = {name: statistics.median(run['path'][name] for run in runs) for name in runs[0]['path']}
+    middle.update({name: statistics.median(run[name] for run in runs) for name in LOADS if name in runs[0]})
     wanted = runs[0]['rate_target']
     middle['is_late'] = wanted != 'max' and middle['rate_msgs_per_s'] < RATE_REACHED * wanted
     middle['runs'] = runs
     return middle
 
 
-def median_ratio(ratio: Ratio, found: dict[str, list[Figures]]) -> float:
+def compare(ratio: Ratio, found: dict[str, list[Figures]]) -> dict[str, Any]:
+    """The value is the median of the ratios in each turn."""
     def of(run: Figures) -> float:
-        return float(run['rate_msgs_per_s'] if ratio.figure == 'rate' else run['rtt_ns'][ratio.figure])
-    return statistics.median(of(run) / of(other) for run, other in zip(found[ratio.side], found[ratio.other]))
+        return float({**run, **run.get('rtt_ns', {}), 'rate': run['rate_msgs_per_s']}[ratio.figure])
+    side, other = ([of(run) for run in found[name]] for name in (ratio.side, ratio.other))
+    turns = [one / another for one, another in zip(side, other)]
+    value = statistics.median(turns)
+    agrees = 1 / AGREEMENT <= value * statistics.median(other) / statistics.median(side) <= AGREEMENT
+    return {**dataclasses.asdict(ratio), 'value': value, **({} if agrees else {'range': [min(turns), max(turns)]})}
 
 
 def ratios_of(row: Row) -> list[Ratio]:
@@ -66,19 +73,21 @@ def ratios_of(row: Row) -> list[Ratio]:
     return [Ratio(f'Fulmar to {other.split(",")[0]}', catalogue.FULMAR, other, 'p50' if row.is_latency else 'rate')]
 
 
-def measure(row: Row, runs: int, host: Host) -> dict[str, Any]:
+def measure(row: Row, runs: int, host: Host, more_runs: int = 0) -> dict[str, Any]:
     found: dict[str, list[Figures]] = {name: [] for name in row.sides}
     before = host.ticks()
-    for _ in range(runs):
+    for turns in range(1, runs + more_runs + 1):
         for name, side in row.sides.items():
             found[name].append(side())
+        ratios = [compare(ratio, found) for ratio in ratios_of(row)]
+        if turns >= runs and not any('range' in ratio for ratio in ratios):
+            break
     stolen, worked = (now - then for now, then in zip(host.ticks(), before))
     if earlier := [run['ticks'] for side in found.values() for run in side if 'ticks' in run]:  # They ran for another row.
         stolen, worked = map(sum, zip(*earlier))
     return {'subject': row.subject, 'name': row.name, 'command': row.command, 'is_latency': row.is_latency,
             'picture': row.picture, 'sides': {name: median_of(figures) for name, figures in found.items()},
-            'ratios': [{**dataclasses.asdict(ratio), 'value': median_ratio(ratio, found)} for ratio in ratios_of(row)],
-            'runs': runs, 'stolen_percent': 100 * stolen / max(worked, 1)}
+            'ratios': ratios, 'runs': turns, 'stolen_percent': 100 * stolen / max(worked, 1)}
 
 
 def describe(row: dict[str, Any]) -> str:
@@ -148,7 +157,8 @@ def rows_of_one_machine(programs: Programs) -> list[Row]:
     loopback = wires.sockets((programs.here, programs.here), ('127.0.0.1', '127.0.0.1'))
     return [*catalogue.relay_rows(programs, loopback), *catalogue.ipc_rows(programs), *catalogue.archive_rows(programs),
             *catalogue.cluster_rows(programs), *catalogue.sequencer_rows(programs), *catalogue.separate_process_rows(programs),
-            *catalogue.language_rows(programs), *catalogue.full_book_rows(programs), *sealed.sequencer_rows(programs)]
+            *catalogue.language_rows(programs), *catalogue.full_book_rows(programs), *sealed.sequencer_rows(programs),
+            catalogue.five_process_row(programs)]
 
 
 def socket_rows(programs: Programs, wire: wires.Wire, hosts: tuple[Host, Host]) -> list[Row]:
@@ -164,8 +174,8 @@ def rows_here(options: argparse.Namespace) -> tuple[Programs, list[Row]]:
     rows = []
     if len(os.sched_getaffinity(0)) > 1:  # two that poll on one core would wait for each other
         rows += catalogue.device_rows(programs, wires.memif(here), wires.memif(here, is_as_card=True))
-        for device in ('af_packet', 'af_xdp') if wires.can_make_veth() else ():
-            rows += catalogue.second_device_rows(programs, wires.veth(here, device))
+        if wires.can_make_veth():
+            rows += catalogue.second_device_rows(programs, wires.veth(here, 'af_xdp'))
         rows += sealed.link_rows(programs, wires.memif(here), (here, here))
     return programs, rows + socket_rows(programs, loopback, (here, here)) + rows_of_one_machine(programs)
 
@@ -193,7 +203,7 @@ def measure_all(rows: list[Row], host: Host, env: dict[str, str], options: argpa
                               'env': env, 'rows': [], 'failed': {}}
     for number, row in enumerate(rows, 1):
         try:
-            found = measure(row, options.runs or row.runs or RUNS, host)
+            found = measure(row, options.runs or row.runs or RUNS, host, 0 if options.quick else MORE_RUNS)
         except Failed as why:
             told = result['failed'][title(row)] = str(why)
         else:

@@ -8,6 +8,9 @@ from typing import Any
 from programs import Figures
 
 PERCENTILES = {'p50': 50.0, 'p90': 90.0, 'p99': 99.0, 'p999': 99.9, 'p9999': 99.99}
+# What a side may say about its machine's load, each with its heading and its form.
+LOADS = {'leader_ns_per_message': ("the leader's time", '{:,.0f} ns'), 'idle_percent': ('idle', '{:.0f} %'),
+         'trips': ('trips', '{:.2f}')}
 COLOURS = ('#0b6e99', '#c0562b', '#6b7f2a', '#8a4f9e', '#b8860b', '#2f8f83')
 WIDTH, HEIGHT, LEFT, BOTTOM = 560, 220, 60, 28
 STYLE = '''body{font:15px/1.5 system-ui,sans-serif;max-width:76em;margin:2em auto;padding:0 1em;color:#222;background:#fff}
@@ -47,17 +50,20 @@ def ratio_name(ratio: dict[str, Any]) -> str:
     return f'{ratio["name"]}{limit}'
 
 
-def path_name(path: dict[str, float]) -> str:
-    return f'the turns on its path of {path["hops"]:g} hops, worked out from a trace'
+def ratio_text(ratio: dict[str, Any]) -> str:
+    return ' to '.join(f'{value:.2f}' for value in ratio.get('range', [ratio['value']]))
+
+
+def loads(figures: Figures) -> dict[str, str]:
+    return {heading: form.format(figures[name]) for name, (heading, form) in LOADS.items() if name in figures}
 
 
 def remarks(row: dict[str, Any]) -> list[str]:
     """What a row has besides its sides' rates and percentiles."""
     return [*(f'longest pause {duration(figures["longest_pause_ns"])}' for figures in row['sides'].values()
               if 'longest_pause_ns' in figures),
-            *(f'{path_name(figures["path"])}: {duration(figures["path"]["worked_out_ns"])}' for figures in row['sides'].values()
-              if 'path' in figures),
-            *(f'{ratio_name(ratio)}: {ratio["value"]:.2f}' for ratio in row['ratios']), f'stolen time {stolen(row)}']
+            *(f'{side}: {name} {text}' for side, figures in row['sides'].items() for name, text in loads(figures).items()),
+            *(f'{ratio_name(ratio)}: {ratio_text(ratio)}' for ratio in row['ratios']), f'stolen time {stolen(row)}']
 
 
 def _place(percentile: float) -> float:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import collections
 import contextlib
+import dataclasses
 import functools
 import os
 from collections.abc import Callable, Iterator, Sequence
@@ -11,10 +12,9 @@ from collections.abc import Callable, Iterator, Sequence
 from harness.config import config_text
 from hosts import Failed, Host
 from programs import PERF, Figures, Programs
-from rows import Ratio, Row, perf
+from rows import MIXED, Ratio, Row, perf
 
-SIZE, IN_FLIGHT = 288, 4096
-RATES = (1000, 10_000, 50_000, 0)  # 0 is the highest.
+IN_FLIGHT = 4096
 CLUSTER, SEQUENCER, AERON, NATS = 'our cluster', 'our sequencer', 'Aeron Cluster', 'NATS JetStream'
 JETSTREAM_LOAD = 'perf/peers/jetstream_load'
 ADDRESSES = [f'127.{os.getpid() % 250 + 1}.78.{number + 1}' for number in range(3)]
@@ -30,18 +30,26 @@ AERON_SETTINGS = {'aeron.threading.mode': 'SHARED', 'aeron.archive.threading.mod
 SYNC_LEVELS = ('aeron.archive.file.sync.level', 'aeron.archive.catalog.file.sync.level', 'aeron.cluster.file.sync.level')
 
 
+@dataclasses.dataclass(frozen=True)
+class Load:
+    """The rate 0 is the highest."""
+    is_synced: bool = False
+    size: str = '288'
+    rates: tuple[int, ...] = (10_000, 50_000, 0)
+
+
 class Series:
     """One start of a system measures all rates. Each row then takes its own figures."""
 
-    def __init__(self, host: Host, run: Callable[[], list[Figures]]) -> None:
+    def __init__(self, host: Host, load: Load, run: Callable[[], list[Figures]]) -> None:
         self._host, self._run = host, run
-        self._found: dict[int, collections.deque[Figures]] = {rate: collections.deque() for rate in RATES}
+        self._found: dict[int, collections.deque[Figures]] = {rate: collections.deque() for rate in load.rates}
 
     def take(self, rate: int) -> Figures:
         if not self._found[rate]:
             before, series = self._host.ticks(), self._run()
             ticks = [now - then for now, then in zip(self._host.ticks(), before)]
-            for each, figures in zip(RATES, series, strict=True):
+            for each, figures in zip(self._found, series, strict=True):
                 self._found[each].append({**figures, 'ticks': ticks})
         return self._found[rate].popleft()
 
@@ -64,44 +72,46 @@ def _write(host: Host, path: str, text: str) -> str:
     return path
 
 
-def _arguments(programs: Programs, test: str) -> list[str]:
-    return [test, '--ingress', INGRESS, '--size', str(SIZE), '--in-flight', str(IN_FLIGHT), '--duration', str(programs.seconds),
-            '--warmup', '500000', '--rates', ','.join(str(rate or 'max') for rate in RATES)]
+def _arguments(programs: Programs, test: str, load: Load) -> list[str]:
+    return [test, '--ingress', INGRESS, '--size', load.size, '--in-flight', str(IN_FLIGHT), '--duration', str(programs.seconds),
+            '--warmup', '500000', '--rates', ','.join(str(rate or 'max') for rate in load.rates),
+            *(['--reads', 'inbox'] if test == 'sequencer' else [])]
 
 
-def _ours(programs: Programs, test: str, is_synced: bool) -> list[Figures]:
+def _ours(programs: Programs, test: str, load: Load) -> list[Figures]:
     host = programs.here
     with _place(host) as (disk, memory, start):
         for number in range(3):
             # Aeron waits ten seconds for a leader, and NATS four.
             config = config_text({
                 'id': number, 'dir': f'{disk}/{number}', 'driver-dir': f'{memory}/{number}',
-                'durability': 'quorum' if is_synced else 'memory', 'election-timeout': '1s', 'services': ['echo'],
+                'durability': 'quorum' if load.is_synced else 'memory', 'election-timeout': '1s', 'services': ['echo'],
                 'members': {other: f'{address}:20000' for other, address in enumerate(ADDRESSES)},
                 'sequencer': {'enabled': test == 'sequencer'}})
             start([host.program('apps/fulmar-node/fulmar-node'), '--config', _write(host, f'{disk}/{number}.toml', config)])
-        figures = programs.run_series([host.program(PERF), *_arguments(programs, test), '--json'])
+        figures = programs.run_series([host.program(PERF), *_arguments(programs, test, load), '--json'])
     return figures
 
 
-def _load_words(programs: Programs) -> list[str]:
-    return [str(SIZE), str(programs.seconds), str(IN_FLIGHT), *map(str, RATES)]
+def _load_words(programs: Programs, load: Load) -> list[str]:
+    return [load.size, str(programs.seconds), str(IN_FLIGHT), *map(str, load.rates)]
 
 
-def _aeron(programs: Programs, jars: str, is_synced: bool) -> list[Figures]:
+def _aeron(programs: Programs, jars: str, load: Load) -> list[Figures]:
     host = programs.here
     with _place(host) as (disk, memory, start):
         sources = [str(host.top / f'tests/interop/programs/{name}.java') for name in ('ClusterEchoNode', 'ClusterLoad')]
         host.ask('javac', '-nowarn', '-cp', jars, '-d', disk, *sources)
-        settings = {**AERON_SETTINGS, **dict.fromkeys(SYNC_LEVELS, '1' if is_synced else '0')}
+        settings = {**AERON_SETTINGS, **dict.fromkeys(SYNC_LEVELS, '1' if load.is_synced else '0')}
         java = [*JAVA, *(f'-D{key}={value}' for key, value in settings.items()), '-cp', f'{jars}:{disk}']
         for number in range(3):
             start([*java, f'-Daeron.dir={memory}/{number}', 'ClusterEchoNode', str(number), INGRESS, disk])
-        figures = programs.run_series([*java, f'-Daeron.dir={memory}/client', 'ClusterLoad', INGRESS, *_load_words(programs)])
+        figures = programs.run_series([*java, f'-Daeron.dir={memory}/client', 'ClusterLoad', INGRESS,
+                                       *_load_words(programs, load)])
     return figures
 
 
-def _nats(programs: Programs) -> list[Figures]:
+def _nats(programs: Programs, load: Load) -> list[Figures]:
     host = programs.here
     with _place(host) as (disk, _, start):
         routes = ','.join(f'nats://{address}:6222' for address in ADDRESSES)
@@ -110,7 +120,7 @@ def _nats(programs: Programs) -> list[Figures]:
                    '--cluster_name', 'bench', '--cluster', f'nats://{address}:6222', '--routes', routes,
                    '--log', f'{disk}/{number}.log'])
         urls = ','.join(f'nats://{address}:4222' for address in ADDRESSES)
-        figures = programs.run_series([host.program(JETSTREAM_LOAD), urls, *_load_words(programs)])
+        figures = programs.run_series([host.program(JETSTREAM_LOAD), urls, *_load_words(programs, load)])
     return figures
 
 
@@ -121,21 +131,23 @@ def _has_nats(host: Host) -> bool:
     return False
 
 
-def _rows(programs: Programs, jars: str | None, is_synced: bool) -> list[Row]:
-    peers = {AERON: Series(programs.here, functools.partial(_aeron, programs, jars, is_synced))} if jars else {}
-    if not is_synced and _has_nats(programs.here):  # Its version 2.9 cannot sync before it acknowledges.
-        peers[NATS] = Series(programs.here, functools.partial(_nats, programs))
-    ours = {name: Series(programs.here, functools.partial(_ours, programs, test, is_synced))
-            for name, test in ((CLUSTER, 'cluster'), (SEQUENCER, 'sequencer'))}
+def _rows(programs: Programs, jars: str | None, load: Load) -> list[Row]:
+    def series(run: Callable[..., list[Figures]], *arguments: str) -> Series:
+        return Series(programs.here, load, functools.partial(run, programs, *arguments, load))
+    peers = {AERON: series(_aeron, jars)} if jars else {}
+    if load == Load() and _has_nats(programs.here):  # Its version 2.9 cannot sync before it acknowledges.
+        peers[NATS] = series(_nats)
+    ours = {CLUSTER: series(_ours, 'cluster'), SEQUENCER: series(_ours, 'sequencer')}
 
     def row(rate: int) -> Row:
-        name = f'{f"{rate:,}/s" if rate else "the highest rate"}, {"with" if is_synced else "without"} syncs'
-        sides = {side: functools.partial(series.take, rate) for side, series in {**ours, **peers}.items()}
-        ratios = [Ratio(f'{own} to {peer}', own, peer, 'p99' if rate else 'rate') for peer in peers for own in ours]
-        return Row('peers', name, perf(*_arguments(programs, 'cluster')), rate > 0, sides, is_quick=False, ratios=ratios, runs=3)
-    return [row(rate) for rate in RATES] if peers else []
+        name = f'{f"{rate:,}/s" if rate else "the highest rate"}, {"with" if load.is_synced else "without"} syncs'
+        sides = {side: functools.partial(each.take, rate) for side, each in {**ours, **peers}.items()}
+        ratios = [Ratio(f'{own} to {peer}', own, peer, 'p99' if rate else 'rate') for peer in list(peers)[:1] for own in ours]
+        return Row('peers', name + (f', {MIXED} B' if load.size == MIXED else ''), perf(*_arguments(programs, 'cluster', load)),
+                   rate > 0, sides, is_quick=False, ratios=ratios, runs=3)
+    return [row(rate) for rate in load.rates] if peers else []
 
 
 def rows(programs: Programs, jars: str | None) -> list[Row]:
     """`jars` is the class path of stock Aeron and HdrHistogram. NATS is measured if it is installed."""
-    return _rows(programs, jars, False) + _rows(programs, jars, True)
+    return [row for load in (Load(), Load(size=MIXED, rates=(0,)), Load(is_synced=True)) for row in _rows(programs, jars, load)]

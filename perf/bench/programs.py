@@ -32,7 +32,8 @@ class Programs:
         first, other = hosts or (self.here, self.here)
         with contextlib.ExitStack() as stack:
             def start(host: Host, words: Sequence[str]) -> Program:
-                program = host.start([host.program(PERF), *words, '--json'])
+                command = [host.program(PERF), *words, '--json']
+                program = host.start(self._metered(command) if '--rate' in words and words is arguments else command)
                 stack.callback(program.end)
                 return program
 
@@ -55,7 +56,7 @@ class Programs:
 
     def run_series(self, command: Sequence[str]) -> list[Figures]:
         """Runs a program that prints a line of JSON for each of its measurements."""
-        return self._series(self.here.start(command))
+        return self._series(self.here.start(self._metered(command)))
 
     @contextlib.contextmanager
     def driver(self, host: Host, is_peer: bool) -> Iterator[str]:
@@ -84,6 +85,10 @@ class Programs:
                 host.ask('test', '-x', str(folder / 'aeronmd'))
                 return str(folder / 'aeronmd')
         raise Failed(f'{self.peer} has no program aeronmd; name the directory where a stock Aeron was built')
+
+    def _metered(self, command: Sequence[str]) -> list[str]:
+        top = self.here.top
+        return ['env', f'PYTHONPATH={top}/tests', 'python3', '-B', f'{top}/perf/bench/metered.py', str(self.seconds), *command]
 
     def _figures(self, program: Program, more_seconds: float = 0) -> Figures:
         return self._series(program, more_seconds)[-1]

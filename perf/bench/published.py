@@ -9,10 +9,11 @@ import string
 from collections.abc import Callable
 from typing import Any
 
-from page import duration, machine, path_name, picture, rate, ratio_name, stolen
+from page import LOADS, duration, loads, machine, picture, rate, ratio_name, ratio_text, stolen
 
 TIMES = {'p50': 'p50', 'p99': 'p99', 'p999': 'p99.9', 'p9999': 'p99.99'}
-COLUMNS = ('row', 'side', 'figure', *TIMES.values(), 'messages', 'longest pause', 'stolen', 'runs')
+FIGURES = {**TIMES, 'rate': 'messages', 'pause': 'longest pause', **{name: heading for name, (heading, _) in LOADS.items()}}
+COLUMNS = ('row', 'side', 'figure', *FIGURES.values(), 'stolen', 'runs')
 # The text between the two comments is written here.
 BLOCK = re.compile(r'(<!-- scripts/bench: (?P<subject>[a-z ]+) -->\n)(?P<text>.*?)(<!-- end -->\n)', re.DOTALL)
 
@@ -28,14 +29,16 @@ SUMMARY = {
     'a request and its answer through a sequencer on one thread, without syncs': (ONE_ANSWER, 'memory, memif', ROUND_TRIP),
     'the same, synced to one disk': (ONE_ANSWER, 'quorum, memif', ROUND_TRIP),
     'the same, synced, with an eager replica': (ONE_ANSWER, 'quorum, memif, eager', ROUND_TRIP),
-    'requests through that sequencer, synced, 4,000 at a time': ('sequencer: 4,000 at a time', 'quorum, memif', '{rate}'),
-    'the same without syncs, with a core for the members and one for the clients':
-        ('sequencer: the rate of one order for 32 B', 'two threads', '{rate}'),
+    'requests of 32 B through that sequencer, without syncs, with a core for the members and one for the clients':
+        ('sequencer: 4,000 at a time on two threads', '32 B', '{rate}'),
+    'the same with 288 B': ('sequencer: 4,000 at a time on two threads', '288 B', '{rate}'),
+    'requests of 144 to 431 B through five processes on sockets, synced, with default settings':
+        ('separate processes: five processes at the highest rate', 'quorum', '{rate}'),
     'an order to the exchange as six processes, synced': ('separate processes: 200 orders/s, quorum', 'Fulmar', ROUND_TRIP),
     'the exchange at full load with a million open orders, snapshots and a backup':
-        ('full books: ten million orders', 'Fulmar', '{rate}, {p999} at p99.9, and a longest pause of {pause}'),
+        ('full books: five million orders', 'Fulmar', '{rate}, {p999} at p99.9, and a longest pause of {pause}'),
     'the same at half that rate':
-        ('full books: five million at half that rate', 'Fulmar', '{p50}, {p999} at p99.9, and a longest pause of {pause}'),
+        ('full books: two million at half that rate', 'Fulmar', '{p50}, {p999} at p99.9, and a longest pause of {pause}'),
 }
 
 Line = dict[str, str]  # its cells, by column
@@ -78,11 +81,8 @@ def _lines(row: dict[str, Any], runs: str) -> list[Line]:
         lines.append({'side': side + (' (rate not reached)' if figures['is_late'] else ''),
                       **{column: texts[name] for name, column in TIMES.items() if row['is_latency']},
                       'messages': texts['rate'] if 'pause' in texts or not row['is_latency'] else '',
-                      'longest pause': texts.get('pause', '')})
-        if 'path' in figures:
-            lines.append({'side': f'*{path_name(figures["path"])}*', 'p50': f'*{duration(figures["path"]["worked_out_ns"])}*'})
-    lines += [{'side': f'*{ratio_name(ratio)}*', TIMES.get(ratio['figure'], 'messages'): f'*{ratio["value"]:.2f}*'}
-              for ratio in row['ratios']]
+                      'longest pause': texts.get('pause', ''), **loads(figures)})
+    lines += [{'side': f'*{ratio_name(ratio)}*', FIGURES[ratio['figure']]: f'*{ratio_text(ratio)}*'} for ratio in row['ratios']]
     lines[0].update({'row': row['name'], 'stolen': stolen(row), 'runs': runs})
     return lines
 

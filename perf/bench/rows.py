@@ -17,13 +17,14 @@ ECHO, STREAM = ('ping', 'pong'), ('pub', 'sub')
 FULMAR = 'Fulmar'
 DEVICE = 'the device alone'
 PEER = 'stock driver'
+MIXED = '144-431'  # lengths with a mean of 288
 
 Side = Callable[[], Figures]
 
 
 @dataclasses.dataclass(frozen=True)
 class Ratio:
-    """Of one side's figure to another's in the same turn. `figure` is a percentile, or 'rate'."""
+    """Of one side's figure to another's in the same turn. `figure` is a percentile, 'rate', or a key of page.LOADS."""
     name: str
     side: str
     other: str
@@ -107,10 +108,10 @@ def _echo(programs: Programs, wire: Wire, size: int, rate: int | None = None, pi
                perf('echo', *arguments), True, sides, picture=picture)
 
 
-def _among_idle(programs: Programs, wire: Wire, name: str, pace: Sequence[str]) -> Row:
-    arguments = ['--size', '32', *pace]
+def _among_idle(programs: Programs, wire: Wire) -> Row:
+    arguments = ['--size', '32']
     idle = [*arguments, '--idle', '1000']
-    return Row('round trips', f'{name} over {wire.name}', perf('echo', *idle), True, {
+    return Row('round trips', f'a busy stream of 32 B over {wire.name}', perf('echo', *idle), True, {
         'beside 1,000 idle streams each way': inline(programs, wire, 'echo', ECHO, idle),
         'without them': inline(programs, wire, 'echo', ECHO, arguments)})
 
@@ -133,9 +134,7 @@ def device_rows(programs: Programs, wire: Wire, as_card: Wire | None = None) -> 
     """`as_card` is the same wire without the shortcuts that no card gets."""
     return [_echo(programs, wire, 32, picture='round-trip', as_card=as_card),
             _echo(programs, wire, 288), _echo(programs, wire, 32, 50_000),
-            _among_idle(programs, wire, 'a busy stream of 32 B', []),
-            # At this rate the measured stream rests between two messages, too.
-            _among_idle(programs, wire, 'a first message of 32 B', ['--rate', '200']),
+            _among_idle(programs, wire),
             *(_stream(programs, wire, size) for size in (32, 288, 1344)), _lossy_stream(programs, wire)]
 
 
@@ -149,44 +148,41 @@ def _with_peer(programs: Programs, side: Callable[[bool], Figures]) -> dict[str,
 
 
 def socket_rows(programs: Programs, wire: Wire) -> list[Row]:
-    def row(subject: str, size: int, test: str, roles: tuple[str, str], *more: str) -> Row:
+    def row(subject: str, size: int | str, test: str, roles: tuple[str, str], *more: str) -> Row:
         arguments = ['--size', str(size), *more]
         return Row(subject, f'{size} B over {wire.name}, through a separate driver', perf(test, *arguments), roles == ECHO,
                    _with_peer(programs, lambda is_peer: _attached(programs, wire, is_peer, test, roles, arguments)))
     return [row('round trips', 32, 'echo', ECHO, '--warmup', '1000'),
-            *(row('streams', size, 'stream', STREAM, '--check', 'header') for size in (32, 1344))]
+            *(row('streams', size, 'stream', STREAM, '--check', 'header') for size in ('32', MIXED, '1344'))]
 
 
 # ---- one machine
 
 
 def relay_rows(programs: Programs, loopback: Wire) -> list[Row]:
-    def relay(way: str, sockets: int) -> Side:
-        command = [programs.here.program('perf/micro/socket_relay'), way, str(sockets), str(programs.seconds)]
-        return functools.partial(programs.run, command)
+    relay = [programs.here.program('perf/micro/socket_relay'), 'recvmmsg', '1', str(programs.seconds)]
     return [Row('round trips', '32 B over kernel sockets on loopback', perf('echo --size 32 --inline --port udp'), True,
-                {FULMAR: inline(programs, loopback, 'echo', ECHO, ['--size', '32']), 'a bare relay': relay('recvmmsg', 1)}),
-            Row('sockets', 'a bare relay that watches 8 sockets', 'socket_relay WAY 8 SECONDS', True,
-                {way: relay(way, 8) for way in ('recvmmsg', 'epoll', 'io_uring', 'io_uring-deferred')}, is_quick=False)]
+                {FULMAR: inline(programs, loopback, 'echo', ECHO, ['--size', '32']),
+                 'a bare relay': functools.partial(programs.run, relay)})]
 
 
 def ipc_rows(programs: Programs) -> list[Row]:
-    def run(roles: tuple[str, str] | None, arguments: Sequence[str], offers: Sequence[str], is_peer: bool) -> Figures:
+    def run(roles: tuple[str, str] | None, arguments: Sequence[str], is_peer: bool) -> Figures:
         with programs.driver(programs.here, is_peer) as directory:
             both = ['ipc', '--dir', directory, *arguments]
-            first = [*both, *offers, '--duration', str(programs.seconds)]
+            first = [*both, '--duration', str(programs.seconds)]
             return programs.measure(first) if roles is None \
                 else programs.measure([*first, f'--role={roles[0]}'], [*both, f'--role={roles[1]}'])
 
-    def stream(size: int, name: str = '', *offers: str) -> Row:
+    def stream(size: int) -> Row:
         arguments = ['--size', str(size), '--check', 'header']
-        return Row('streams', f'{size} B over IPC{name}', perf('ipc', *arguments, *offers), False,
-                   _with_peer(programs, functools.partial(run, STREAM, arguments, offers)))
+        return Row('streams', f'{size} B over IPC', perf('ipc', *arguments), False,
+                   _with_peer(programs, functools.partial(run, STREAM, arguments)))
     # Single runs differ by more than the two drivers do.
     small = stream(32) if programs.peer is None else dataclasses.replace(stream(32), runs=15)
     return [Row('round trips', '32 B over IPC', perf('ipc --size 32'), True,
-                _with_peer(programs, functools.partial(run, None, ['--size', '32'], []))),
-            small, stream(32, ', 32 in one offer', '--batch', '32'), stream(1024)]
+                _with_peer(programs, functools.partial(run, None, ['--size', '32']))),
+            small, stream(1024)]
 
 
 def archive_rows(programs: Programs) -> list[Row]:
@@ -237,45 +233,25 @@ def cluster_rows(programs: Programs) -> list[Row]:
                      'quorum, memif': command(3, 'memif', 'quorum', *many)}, False)]
 
 
-def _lone_request(programs: Programs) -> Row:
-    sides = {'a request': members(programs, 'sequencer', 3, 'memif', 'memory', '--trace'),
-             'with an eager replica': members(programs, 'sequencer', 3, 'memif', 'memory', '--eager'),
-             "a cluster's command": members(programs, 'cluster', 3, 'memif', 'memory')}
-    *requests, command = sides
-    return _of_members(programs, 'sequencer', 'a lone request in memory over memif', sides, True,
-                       ratios=[Ratio(f'{side}, in commands', side, command, 'p50') for side in requests])
-
-
-def _both_ways(programs: Programs, durability: str, medium: str) -> Row:
-    sides = {f'by the {reads}': members(programs, 'sequencer', 3, medium, durability, '--reads', reads)
-             for reads in ('feed', 'inbox')}
-    return _of_members(programs, 'sequencer', f'the two ways of an answer, {durability}, {medium}', sides, True,
-                       ratios=[Ratio('inbox to feed at p50', 'by the inbox', 'by the feed', 'p50')])
-
-
-def _one_order(programs: Programs, size: int) -> Row:
-    """With two threads, the members have one core and the clients the other."""
-    command = members(programs, 'sequencer', 3, 'memif', 'memory', '--size', str(size), '--in-flight', '4000')
-    sides = {'two threads': [*command, '--apart'], 'one thread': command}
-    return _of_members(programs, 'sequencer', f'the rate of one order for {size} B', sides, False,
-                       ratios=[Ratio('two threads to one', 'two threads', 'one thread', 'rate')])
-
-
 def sequencer_rows(programs: Programs) -> list[Row]:
-    def commands(*more: str) -> dict[str, list[str]]:
-        return {f'{durability}, {medium}': members(programs, 'sequencer', 3, medium, durability, *more)
-                for durability in ('memory', 'quorum') for medium in ('memif', 'udp')}
-    many = ['--in-flight', '4000']
-    jumbo = {name: command for name, command in commands(*many, '--mtu', '8192').items() if 'memif' in name}
-    plain = 'quorum, memif'
-    beside, eager = f'{plain}, beside the leader', f'{plain}, eager'
-    single = {**commands(), beside: commands('--beside')[plain], eager: commands('--eager')[plain]}
+    def command(durability: str, medium: str, *more: str) -> list[str]:
+        return members(programs, 'sequencer', 3, medium, durability, *more)
+
+    def loaded(size: int, *more: str) -> list[str]:
+        return command('memory', 'memif', '--size', str(size), '--in-flight', '4000', *more)
+    plain, eager, jumbo = 'quorum, memif', 'quorum, memif, eager', 'an MTU of 8,192'
+    single = {'memory, memif': command('memory', 'memif'),
+              'memory, memif, by the inbox': command('memory', 'memif', '--reads', 'inbox'),
+              'memory, udp': command('memory', 'udp'),
+              plain: command('quorum', 'memif'), eager: command('quorum', 'memif', '--eager')}
     return [_of_members(programs, 'sequencer', 'one message and its answer at a time', single, True, picture='sequencer',
-                        ratios=[Ratio(f'eager to "{other}" at p50', eager, other, 'p50') for other in (plain, beside)]),
-            _lone_request(programs), _both_ways(programs, 'memory', 'memif'), _both_ways(programs, 'quorum', 'udp'),
-            _one_order(programs, 32), _one_order(programs, 288),
-            _of_members(programs, 'sequencer', '4,000 at a time', commands(*many), False),
-            _of_members(programs, 'sequencer', '4,000 at a time, with an MTU of 8,192', jumbo, False)]
+                        ratios=[Ratio(f'eager to "{plain}"', eager, plain, 'p50')]),
+            _of_members(programs, 'sequencer', '4,000 at a time on two threads',
+                        {f'{size} B': loaded(size, '--apart') for size in (32, 288)}, False),
+            _of_members(programs, 'sequencer', '4,000 of 288 B at a time on one thread',
+                        {'default settings': loaded(288), jumbo: loaded(288, '--mtu', '8192'),
+                         f'{jumbo}, by the inbox': loaded(288, '--mtu', '8192', '--reads', 'inbox')}, False,
+                        ratios=[Ratio('8,192 to the default', jumbo, 'default settings', 'leader_ns_per_message')])]
 
 
 def _lab(programs: Programs, script: str, *arguments: str, more_seconds: float = 0) -> Figures:
@@ -290,13 +266,26 @@ def separate_process_rows(programs: Programs) -> list[Row]:
         def run() -> tuple[Figures, Figures]:
             found = _lab(programs, 'separate_processes.py', *arguments, '--idle-seconds', '1')
             paced = {'rate_msgs_per_s': rate, 'rate_target': rate}
-            return ({**paced, 'rtt_ns': found['rows'][0]['rtt_ns'], 'idle': found['idle'][durability]},
+            return ({**paced, **found['rows'][0], 'idle': found['idle'][durability]},
                     {**paced, 'rtt_ns': found['rows'][0]['chain_ns']})
         return Row('separate processes', f'{rate:,} orders/s, {durability}',
                    ' '.join(['scripts/lab separate-processes', *arguments]), True,
                    dict(zip((FULMAR, 'a bare chain of relays'), _of_one_run(run))), is_quick=rate == 200,
                    picture='separate-processes' if (durability, rate) == ('memory', 200) else None)
-    return [row(durability, rate) for durability in ('memory', 'quorum') for rate in (200, 4000)]
+    return [row(durability, rate) for durability, rate in (('memory', 200), ('quorum', 200), ('quorum', 4000))]
+
+
+def five_process_row(programs: Programs) -> Row:
+    arguments = ['--five', '--length', '144', '--spread', '287', '--open', '4096', '--reads', 'inbox', '--warm-up', '150000',
+                 '--inputs', str(round(150_000 * programs.seconds))]
+
+    def run(*more: str) -> Figures:
+        found = _lab(programs, 'parties.py', *arguments, *more)
+        return {**found, 'rate_msgs_per_s': found['inputs_per_s'], 'rate_target': 'max'}
+    sides = {'memory': ['--durability', 'memory'], 'quorum': [], 'quorum, sealed': ['--secure'],
+             'quorum, sealed, an MTU of 8,192': ['--secure', '--mtu', '8192']}
+    return Row('separate processes', 'five processes at the highest rate', ' '.join(['scripts/lab parties', *arguments]), False,
+               {name: functools.partial(run, *more) for name, more in sides.items()}, is_quick=False)
 
 
 def language_rows(programs: Programs) -> list[Row]:
@@ -313,12 +302,11 @@ def language_rows(programs: Programs) -> list[Row]:
         return run
 
     def row(name: str, party: str, words: dict[str, str]) -> Row:
-        words = {title: word for title, word in words.items() if title.split()[0] not in missing}
+        words = {title: word for title, word in words.items() if title not in missing}
         return Row('languages', name, f'scripts/lab languages --{party} {"|".join(words.values())}', True,
                    {title: side(f'--{party}', word) for title, word in words.items()}, is_quick=False, runs=3,
                    ratios=[Ratio(f'{title} to C++', title, 'C++', 'rate') for title in ('C', 'Java') if title in words])
-    return [row('a gateway', 'gateway', {'C++': 'cpp', "C++'s plain Gateway": 'plain', 'C': 'c', 'Java': 'java',
-                                         'Python': 'python', 'Python with asyncio': 'asyncio'}),
+    return [row('a gateway', 'gateway', {'C++': 'cpp', 'C': 'c', 'Java': 'java', 'Python': 'python'}),
             row('an application', 'application', {'C++': 'cpp', 'C': 'c', 'Java': 'java', 'Python': 'python'})]
 
 
@@ -327,14 +315,15 @@ def full_book_rows(programs: Programs) -> list[Row]:
     rates: list[float] = []
 
     def highest() -> Figures:
-        found = _lab(programs, 'full_books.py', more_seconds=1800)
+        found = _lab(programs, 'full_books.py', '--orders', '5000000', more_seconds=1800)
         rates.append(found['rate'])
         return {**found, 'rate_msgs_per_s': found['rate'], 'rate_target': 'max'}
 
     def paced() -> Figures:
         rate = round((statistics.median(rates) if rates else highest()['rate']) / 2)
-        found = _lab(programs, 'full_books.py', '--orders', '5000000', '--rate', str(rate), more_seconds=1800)
+        found = _lab(programs, 'full_books.py', '--orders', '2000000', '--rate', str(rate), more_seconds=1800)
         return {**found, 'rate_msgs_per_s': found['rate'], 'rate_target': rate}
-    return [Row('full books', 'ten million orders', 'scripts/lab full-books', True, {FULMAR: highest}, is_quick=False, runs=1),
-            Row('full books', 'five million at half that rate', 'scripts/lab full-books --orders 5000000 --rate HALF', True,
+    return [Row('full books', 'five million orders', 'scripts/lab full-books --orders 5000000', True,
+                {FULMAR: highest}, is_quick=False, runs=1),
+            Row('full books', 'two million at half that rate', 'scripts/lab full-books --orders 2000000 --rate HALF', True,
                 {FULMAR: paced}, is_quick=False, runs=1)]

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from hosts import Host
 from programs import PERF, Figures, Programs
-from rows import ECHO, STREAM, Ratio, Row, Side, inline, members, perf
+from rows import ECHO, MIXED, STREAM, Ratio, Row, Side, inline, members, perf
 from wires import Wire
 
 SUBJECT = 'sealed links'
@@ -49,25 +49,18 @@ def link_rows(programs: Programs, wire: Wire, hosts: tuple[Host, Host], p99_max:
                 return inline(programs, wire, test, roles, arguments, own)()
         return sealed, inline(programs, wire, test, roles, arguments)
 
-    def stream(size: int) -> Row:
-        arguments = ['--size', str(size), '--check', 'header']
-        return _row(f'a stream of {size} B over {wire.name}', ['stream', *arguments], False, sides('stream', STREAM, arguments))
-    small = ['--size', '32']
+    small, mixed = ['--size', '32'], ['--size', MIXED, '--check', 'header']
     return [_row(f'a round trip of 32 B over {wire.name}', ['echo', *small], True, sides('echo', ECHO, small), p99_max),
-            stream(32), stream(1344)]
+            _row(f'a stream of {MIXED} B over {wire.name}', ['stream', *mixed], False, sides('stream', STREAM, mixed))]
 
 
 def sequencer_rows(programs: Programs) -> list[Row]:
     """One thread does the work of all parties, so it seals and opens each packet."""
-    def row(name: str, medium: str, *more: str) -> Row:
-        arguments = members(programs, 'sequencer', 3, medium, 'memory', *more)
+    arguments = members(programs, 'sequencer', 3, 'memif', 'memory')
 
-        def sealed() -> Figures:
-            with secure_dirs((programs.here, 'member'), (programs.here, 'gateway')) as (member, gateway):
-                # The variable reaches the members' drivers, and the setting overrides it for the gateway's.
-                return programs.run(['env', f'FULMAR_SECURE_DIR={member}', programs.here.program(PERF), *arguments,
-                                     '-D', f'secure-dir={gateway}', '--json'])
-        return _row(f'{name} through a sequencer over {medium}', arguments, not more,
-                    (sealed, lambda: programs.measure(arguments)))
-    return [row(name, medium, *more) for name, *more in (['one request'], ['4,000 requests at a time', '--in-flight', '4000'])
-            for medium in ('memif', 'udp')]
+    def sealed() -> Figures:
+        with secure_dirs((programs.here, 'member'), (programs.here, 'gateway')) as (member, gateway):
+            # The variable reaches the members' drivers, and the setting overrides it for the gateway's.
+            return programs.run(['env', f'FULMAR_SECURE_DIR={member}', programs.here.program(PERF), *arguments,
+                                 '-D', f'secure-dir={gateway}', '--json'])
+    return [_row('one request through a sequencer over memif', arguments, True, (sealed, lambda: programs.measure(arguments)))]

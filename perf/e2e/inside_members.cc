@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "perf/e2e/node.h"
+#include "perf/e2e/round_trips.h"
 #include "pmd_glue/placement.h"
 
 namespace fulmar::perf {
@@ -25,6 +26,7 @@ constexpr std::int32_t kLogTermLength = 4 << 20;
 constexpr std::int64_t kWarmUpMin = 150'000;
 /// The members' turns are timed in one round of this many, since the clock costs a tenth of a turn.
 constexpr std::uint32_t kRoundsPerSample = 17;
+constexpr int kLongTurnsInFlight = 1'000;
 
 cluster::MemberAddress address_of(int id, const std::string& host) {
     const auto at = [&host](int port) { return fmt::format("{}:{}", host, port); };
@@ -131,7 +133,8 @@ Result<std::unique_ptr<ClusterStage>> ClusterStage::open(
             .has_memif = cluster.has_memif,
             .mtu = cluster.mtu,
             .hugepages = options.hugepages,
-            .logs = stage->cluster.logs};
+            .logs = stage->cluster.logs,
+            .times_all_turns = options.in_flight >= kLongTurnsInFlight};
         inside.snapshot_interval = cluster.replay > 0 ? 0 : inside.snapshot_interval;
         if (cluster.is_apart) {
             FULMAR_TRY(theirs, free_core(options.cpu));
@@ -237,6 +240,17 @@ std::string InsideMembers::feed_of(int id) const {
 }
 
 void InsideMembers::poll() {
+    if (options_.times_all_turns && !on_turn) {
+        // Processor time leaves out the storage's threads, which may share the core.
+        std::int64_t begin = thread_cpu_ns();
+        for (std::size_t i = 0; i < nodes_.size(); ++i) {
+            const int work = nodes_[i]->poll();
+            const std::int64_t before = std::exchange(begin, thread_cpu_ns());
+            spent_ns_[i] += work > 0 ? begin - before : 0;
+        }
+        ++rounds_;
+        return;
+    }
     if (++polls_ % kRoundsPerSample != 0 && !on_turn) {
         for (const auto& node : nodes_) {
             (void)node->poll();

@@ -32,7 +32,8 @@ class InsideMembers {
         std::string logs = ".";  ///< folder in which theirs is made
         /// After so much log it is cut off behind a snapshot; 0: never.  units: bytes
         std::int64_t snapshot_interval = std::int64_t{1} << 30;
-        int cpu = -1;  ///< They get a thread on this core, and nobody may call poll().
+        int cpu = -1;                  ///< They get a thread on this core, and nobody may call poll().
+        bool times_all_turns = false;  ///< It suits long turns. Otherwise only some are timed.
     };
     /// A member's turn, and where its log stands afterwards. The leader's `member` is 0.
     struct Turn {
@@ -66,6 +67,9 @@ class InsideMembers {
 
     /// What a round of all of them has taken since the last call.  units: ns, by member, the leader first
     [[nodiscard]] std::vector<double> take_round_times();
+    /// What the leader's timed turns have taken since take_round_times().
+    [[nodiscard]] Duration leader_time() const { return Duration{spent_ns_.front()}; }
+    [[nodiscard]] bool times_all_turns() const { return options_.times_all_turns; }
     /// How long their own thread has had work so far.
     [[nodiscard]] Duration busy_time() const { return Duration{busy_ns_.load(std::memory_order_relaxed)}; }
 

@@ -23,13 +23,13 @@ constexpr double kFirstRate = 10'000;
 constexpr double kLeastRate = 100;
 constexpr double kRateReached = 0.95;
 
+}  // namespace
+
 std::int64_t thread_cpu_ns() {
     timespec t{};
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
     return std::int64_t{t.tv_sec} * 1'000'000'000 + t.tv_nsec;
 }
-
-}  // namespace
 
 RoundTrips::RoundTrips(std::string test, const Options& options, Node& node)
     : options_(options),
@@ -58,12 +58,17 @@ int RoundTrips::poll_timed() {
     return work;
 }
 
+std::size_t RoundTrips::next_size() {
+    const std::size_t spread = options_.size_max - options_.size_min;
+    return options_.size_min + (spread == 0 ? 0 : sizes_.below(spread + 1));
+}
+
 void RoundTrips::warm_up() {
     const std::uint64_t last = sent_ + static_cast<std::uint64_t>(options_.warmup);
     const Instant deadline = Node::clock_now() + kWarmUpMax;
     while (is_open() && !stop_requested() && Node::clock_now() < deadline && reader_.next_sequence() < last) {
         while (sent_ < last && sent_ - reader_.next_sequence() < kWarmUpInFlight &&
-               send(writer_.write(sent_, Node::clock_now().ns, options_.size_min))) {
+               send(writer_.write(sent_, Node::clock_now().ns, next_size()))) {
             ++sent_;
         }
         (void)poll_timed();
@@ -98,7 +103,7 @@ void RoundTrips::run(double rate, Duration length) {
         const Instant burst = rate == 0 && is_sending && has_room() ? Node::clock_now() : now;
         // At a rate, what is late is late: nothing is held back but by the other side's own window.
         while (is_sending && (rate > 0 || has_room()) && pacing.due(now)) {
-            if (!send(writer_.write(sent_, pacing.intended(burst).ns, options_.size_min))) {
+            if (!send(writer_.write(sent_, pacing.intended(burst).ns, next_size()))) {
                 break;
             }
             ++sent_;
@@ -177,7 +182,7 @@ std::optional<double> RoundTrips::find_rate(double percentile, Duration limit) {
 
 bool RoundTrips::pass_one() {
     const Instant begin = Node::clock_now();
-    if (!send(writer_.write(sent_, begin.ns, options_.size_min))) {
+    if (!send(writer_.write(sent_, begin.ns, next_size()))) {
         return false;
     }
     for (++sent_; reader_.next_sequence() < sent_ && node_.now() - begin < kSilenceMax;) {

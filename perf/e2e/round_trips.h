@@ -12,11 +12,14 @@
 #include <vector>
 
 #include "base/histogram.h"
+#include "base/prng.h"
 #include "perf/e2e/body.h"
 #include "perf/e2e/node.h"
 #include "perf/e2e/options.h"
 
 namespace fulmar::perf {
+
+[[nodiscard]] std::int64_t thread_cpu_ns();
 
 class RoundTrips {
   public:
@@ -68,6 +71,7 @@ class RoundTrips {
 
   private:
     int poll_timed();
+    [[nodiscard]] std::size_t next_size();
     void run(double rate, Duration length);
     /// A name for who counts instructions: perf/micro/cluster_instructions.
     [[gnu::noinline]] void run_measured(double rate, Duration length);
@@ -75,6 +79,7 @@ class RoundTrips {
     const std::string test_;
     BodyWriter writer_;
     BodyReader reader_;
+    base::Prng sizes_{1};
     base::Histogram rtt_;
     std::vector<std::int64_t> heard_;  // when those were sent that came back in this round
     std::uint64_t sent_ = 0;

@@ -207,6 +207,12 @@ void SequencerPing::describe_members(nlohmann::ordered_json& extra) {
                                       static_cast<double>((Node::clock_now() - reset_at_).ns);
         return;
     }
+    if (stage_.members->times_all_turns()) {
+        const double ordered =
+            2 * found().rate * static_cast<double>((Node::clock_now() - reset_at_).ns) / 1e9;
+        extra["leader_ns_per_message"] =
+            std::round(static_cast<double>(stage_.members->leader_time().ns) / ordered);
+    }
     extra["member_round_ns"] = stage_.members->take_round_times();
     if (cluster.has_trace) {
         extra["path"] = trace_path();

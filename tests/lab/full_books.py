@@ -9,6 +9,7 @@ import time
 import lab
 from harness import FULMAR, Process, await_that, json_lines, run
 from harness.cluster import COMMIT
+from harness.machine_load import MachineLoad
 from separate_processes import Exchange, text_of
 
 # An engine holds 1,000,000 orders, and rejects further ones. This leaves room for those that are on their way.
@@ -42,8 +43,10 @@ def play(run_):
         term = max(exchange.terms())
         run_.say('three members, two engines and a backup are at work')
 
+        before = MachineLoad()
         with exchange.start('load', '--rate', options.rate, '--open', options.open, '--count', options.orders) as load:
             assert load.wait(60 + (options.open + options.orders) / 2000) == 0, load.output()
+        machine = MachineLoad().since(before, options.open + options.orders)
         ended, end = time.monotonic(), cluster.leader().counter(COMMIT)
         found = json.loads(load.stdout)
         run_.say(f'{found["rate"]:.0f} orders/s: {text_of(found["rtt_ns"])}; '
@@ -54,7 +57,7 @@ def play(run_):
         backup_s = time.monotonic() - ended
         snapshots = await_that(lambda: snapshots_of(cluster.leader()), 'the members keep a snapshot of the engine')
         backup.stop()
-        return {'test': 'full-books', 'pass': True, 'orders': options.orders,
+        return {'test': 'full-books', 'pass': True, 'orders': options.orders, **machine,
                 **{key: found[key] for key in ('open_orders', 'seconds', 'rate', 'rtt_ns', 'longest_pause_ns')},
                 'log_bytes': end, 'snapshots_kept': len(snapshots), 'backup_complete_after_s': round(backup_s, 1),
                 'backup_gaps': json_lines(backup.stdout)[-1]['gaps'], 'elections': max(exchange.terms()) - term}

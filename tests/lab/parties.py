@@ -18,6 +18,7 @@ import time
 import lab
 from harness import FULMAR, Process, await_that
 from harness.cluster import COMMIT, PATIENT, TERM, Cluster
+from harness.machine_load import MachineLoad
 from harness.network import Loopback, Memif
 from harness.sealing import SEALING
 
@@ -66,9 +67,10 @@ class Parties(contextlib.ExitStack):
             self.processes = {'leader': self.leader.process,
                               **{f'follower {member.id}': member.process for member in followers}}
             self.start_peer(stack, 'replica', 'replica').await_line('live')
-            self.start_backup(stack)
+            if not options.five:
+                self.start_backup(stack)
             self.gateway = self.start_peer(stack, 'gateway', 'gateway', '--length', options.length, '--open', options.open,
-                                           stdin=subprocess.PIPE)
+                                           '--spread', options.spread, '--reads', options.reads, stdin=subprocess.PIPE)
             self.push(stack.pop_all())
 
     def add(self, stack, party, process):
@@ -101,8 +103,8 @@ class Parties(contextlib.ExitStack):
         self.gateway.send(f'{inputs}\n')
         self.gateway.await_line(f'answered {self.answered}\n', patience)
         took, end = time.monotonic() - begin, self.leader.counter(COMMIT)
-        await_that(lambda: self.backed_up() >= end - IDLE_LOG_MAX, 'the backup to have the log', patience,
-                   self.processes['backup'])
+        if backup := self.processes.get('backup'):
+            await_that(lambda: self.backed_up() >= end - IDLE_LOG_MAX, 'the backup to have the log', patience, backup)
         return took, end
 
     def replay(self):
@@ -118,24 +120,29 @@ def play(run):
         _, begin = parties.flood(options.warm_up)
         before = parties.spent()
         threads = {party: threads_of(process) for party, process in parties.processes.items()}
+        load = MachineLoad()
         took, end = parties.flood(options.inputs)
+        machine = MachineLoad().since(load, options.inputs)
         busiest = {party: busiest_thread(threads[party], threads_of(process), options.inputs)
                    for party, process in parties.processes.items()}
         seconds = {party: after - before[party] for party, after in parties.spent().items()}
         rates = {party: round(options.inputs / spent) for party, spent in seconds.items()}
-        rates['replay'] = round(parties.answered / parties.replay())
+        if not options.five:
+            rates['replay'] = round(parties.answered / parties.replay())
         assert parties.leader.counter(TERM) == parties.term, 'the members have held an election: run it on a quieter machine'
-    backup_pace = round((end - begin) / seconds['backup'] / 1e6)
+    backup_pace = None if options.five else round((end - begin) / seconds['backup'] / 1e6)
     for party, rate in sorted(rates.items(), key=lambda each: each[1]):
         thread = busiest.get(party)
         run.say(f'{party:<11} {rate / 1e6:5.2f} M inputs in a second of its processor time' +
                 (f', and {thread["inputs_per_processor_s"] / 1e6:5.2f} M for its busiest thread, {thread["name"]}'
                  if thread else ''))
-    run.say(f'the backup copies {backup_pace} MB in such a second; an input takes {(end - begin) / options.inputs:.0f} B of log')
+    if backup_pace:
+        run.say(f'the backup copies {backup_pace} MB in such a second')
+    run.say(f'an input takes {(end - begin) / options.inputs:.0f} B of log, and {machine["trips"]} trips through the kernel')
     run.say(f'all together on {len(os.sched_getaffinity(0))} cores: {options.inputs / took / 1e6:.2f} M inputs a second')
     return {'test': 'parties', 'pass': True, 'device': 'memif' if options.memif else 'udp', 'durability': options.durability,
             'size': options.length, 'inputs': options.inputs, 'log_bytes': end - begin, 'inputs_per_processor_s': rates,
-            'busiest_threads': busiest,
+            'busiest_threads': busiest, **machine,
             'backup_mb_per_processor_s': backup_pace, 'inputs_per_s': round(options.inputs / took)}
 
 
@@ -151,6 +158,9 @@ if __name__ == '__main__':
     arguments.add_argument('--warm-up', type=positive, default=1_500_000,
                            help='inputs before those, which touch the logs\' memory (default: %(default)s)')
     arguments.add_argument('--length', type=positive, default=64, help='bytes of an input or an answer (default: %(default)s)')
+    arguments.add_argument('--spread', type=positive, default=0, help='each input is longer by up to so many bytes')
+    arguments.add_argument('--reads', choices=['feed', 'inbox'], default='feed', help='of the gateway (default: %(default)s)')
+    arguments.add_argument('--five', action='store_true', help='only the members, the gateway and the replica')
     arguments.add_argument('--open', type=positive, default=16_384, help='inputs that await their answers (default: %(default)s)')
     arguments.add_argument('--mtu', type=positive, default=1408, help='bytes of the longest frame (default: %(default)s)')
     arguments.add_argument('--durability', choices=['quorum', 'memory'], default='quorum', help='(default: %(default)s)')

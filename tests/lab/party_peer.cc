@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "apps/examples/example.h"
+#include "base/prng.h"
 #include "drivers/output/output.h"
 #include "fulmar/driver.h"
 #include "fulmar/sequencer.h"
@@ -70,12 +71,19 @@ class Host {
 
 struct Load {
     std::size_t length = 64;
+    std::size_t spread = 0;
+    std::string reads = "feed";
     std::uint64_t open_max = 16'384;
 };
 
 int run_gateway(Host& host, const SequencerOptions& sequencer, const Load& load) {
-    const auto gateway = Gateway::open(host.client(), {.sequencer = sequencer, .name = "gateway"}).value();
-    const std::vector<std::byte> message(load.length);
+    const auto gateway =
+        Gateway::open(host.client(), {.sequencer = sequencer,
+                                         .name = "gateway",
+                                         .reads = load.reads == "inbox" ? Reads::kInbox : Reads::kFeed})
+            .value();
+    const std::vector<std::byte> message(load.length + load.spread);
+    base::Prng lengths(1);
     const SourceId id = gateway->id();
     std::uint64_t wanted = 0;
     std::uint64_t sent = 0;
@@ -99,7 +107,8 @@ int run_gateway(Host& host, const SequencerOptions& sequencer, const Load& load)
         }
         host.turn(*gateway, [&](Instant now) {
             const std::uint64_t before = sent;
-            while (sent < wanted && sent - answered < load.open_max && gateway->send(message)) {
+            while (sent < wanted && sent - answered < load.open_max &&
+                   gateway->send(std::span(message).first(load.length + lengths.below(load.spread + 1)))) {
                 ++sent;
             }
             return gateway->poll(now, hear) + (sent > before ? 1 : 0);
@@ -136,6 +145,8 @@ int main(int argc, char** argv) {
     command.add("--members", options.sequencer.members, "0=host:port,1=host:port,...");
     command.add("--replica", options.replica, "The replica's name");
     command.add("--length", load.length, "Bytes of each message that the gateway sends");
+    command.add("--spread", load.spread, "Each message is longer by up to so many bytes");
+    command.add("--reads", load.reads, "feed or inbox");
     command.add("--open", load.open_max, "How many messages may wait for their answers");
     command.parse(argc - 1, argv + 1);
     stop_on_signal();

@@ -14,6 +14,7 @@ import time
 import lab
 from harness import Process, run
 from harness.cluster import Cluster
+from harness.machine_load import MachineLoad
 from harness.network import Loopback
 from harness.sealing import SEALING
 
@@ -86,11 +87,11 @@ def bare(directory, seconds, *args):
 
 
 def measure_orders(exchange, durability, rate, seconds):
-    count = max(1, round(rate * seconds))
+    count, before = max(1, round(rate * seconds)), MachineLoad()
     with exchange.start('load', '--name', f'load{rate}', '--rate', rate, '--count', count) as load:
         assert load.wait(seconds + 60) == 0, load.output()
     orders = json.loads(load.stdout)['rtt_ns']
-    return {'durability': durability, 'rate': rate, 'count': count, 'rtt_ns': orders}
+    return {'durability': durability, 'rate': rate, 'count': count, 'rtt_ns': orders, **MachineLoad().since(before, count)}
 
 
 def text_of(times):

@@ -48,13 +48,19 @@ def host_with(*lines):
     return StandIn(pathlib.Path('/nowhere'))
 
 
-# A ratio is the median of those of each turn. That of the two medians would be 1.5 here.
+# A ratio is the median of those of each turn. That of the two medians is 1.5 here, so the page shows a range.
 ours, floor = (iter([figures(1, p50) for p50 in each]) for each in ((1000, 3000, 4000), (500, 2500, 2000)))
 durable = measure(Row('cluster', 'durable', '', True, {'ours': ours.__next__, 'floor': floor.__next__},
                       ratios=[Ratio('ours to floor', 'ours', 'floor', 'p999', 1.5)]),
                   3, host_with('cpu  100 0 0 100 0 0 0 100 0 0', 'cpu  150 5 10 900 70 5 5 125 0 0'))
 assert durable['ratios'][0]['value'] == 2 and durable['stolen_percent'] == 25, durable
-assert 'ours to floor, above its limit of 1.5: 2.00; stolen time 25.0 %' in page({**result, 'rows': [durable]})
+assert 'ours to floor, above its limit of 1.5: 1.20 to 2.00; stolen time 25.0 %' in page({**result, 'rows': [durable]})
+
+# Further runs may bring the two together.
+ours, floor = (iter([{**figures(1, p50), 'idle_percent': 40} for p50 in each]) for each in ((10, 30, 40, 50), (5, 25, 20, 20)))
+agreed = measure(Row('cluster', 'agreed', '', True, {'Fulmar': ours.__next__, 'floor': floor.__next__}),
+                 3, host_with(*['cpu  0 0 0 0 0 0 0 0 0 0'] * 2), 2)
+assert agreed['runs'] == 4 and 'floor: idle 40 %; Fulmar to floor: 2.00;' in page({**result, 'rows': [agreed]})
 
 PAGE = '''before
 <!-- scripts/bench: summary -->
@@ -89,7 +95,7 @@ with tempfile.TemporaryDirectory() as folder:
     for line in ('| a & b | Fulmar (rate not reached) | 2.00 us | 6.00 us | 80.0 us | 1.00 ms |  | 0.0 % | 3 on C |',
                  '| other | Fulmar |  |  |  |  | 3 |  | 5 on A |\n|  | peer |  |  |  |  | 4 |  |  |',
                  '| a stream of 32 B over memif | 0.1 k/s | 3 on C |\n| by hand | 51 ms | 1 on A |',
-                 '|  | *ours to floor, above its limit of 1.5* |  |  | *2.00* |  |  |  |',
+                 '|  | *ours to floor, above its limit of 1.5* |  |  | *1.20 to 2.00* |  |  |  |',
                  '- **A**: cpu first\n- **C**: cpu <i>, --seconds 1\n\n'):
         assert line in once, (line, once)
     assert len(xml.dom.minidom.parse(f'{folder}/curves/first.svg').getElementsByTagName('polyline')) == 2

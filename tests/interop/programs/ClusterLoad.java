@@ -1,6 +1,6 @@
 // Stock Aeron's cluster client with a stock driver inside, for scripts/bench. It times each echo from the moment at which
 // its message was due, and prints a line of JSON for each rate, as fulmar-perf does.
-// usage: ClusterLoad ID=HOST:PORT,... SIZE SECONDS IN_FLIGHT RATE...
+// usage: ClusterLoad ID=HOST:PORT,... SIZE[-LONGEST] SECONDS IN_FLIGHT RATE...
 // The rate 0 keeps IN_FLIGHT messages unanswered.
 
 import io.aeron.Aeron;
@@ -11,6 +11,7 @@ import io.aeron.exceptions.AeronException;
 import io.aeron.logbuffer.Header;
 import java.nio.ByteBuffer;
 import java.util.Locale;
+import java.util.SplittableRandom;
 import org.HdrHistogram.Histogram;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.BackoffIdleStrategy;
@@ -26,12 +27,15 @@ public class ClusterLoad implements EgressListener
     private final Histogram roundTrips = new Histogram(3);
     private final IdleStrategy idle = new BackoffIdleStrategy(10, 10, 1_000, 20_000);
     private final UnsafeBuffer message;
+    private final SplittableRandom lengths = new SplittableRandom(1);
+    private final int shortest;
     private final int inFlight;
     private long lastEchoAt;
 
-    ClusterLoad(final int size, final int inFlight)
+    ClusterLoad(final String[] sizes, final int inFlight)
     {
-        message = new UnsafeBuffer(ByteBuffer.allocateDirect(size));
+        shortest = Integer.parseInt(sizes[0]);
+        message = new UnsafeBuffer(ByteBuffer.allocateDirect(Integer.parseInt(sizes[sizes.length - 1])));
         this.inFlight = inFlight;
     }
 
@@ -58,7 +62,7 @@ public class ClusterLoad implements EgressListener
             {
                 final long due = rate > 0 ? start + (long)(sent * 1e9 / rate) : now;
                 message.putLong(0, due);
-                if (due > now || cluster.offer(message, 0, message.capacity()) < 0)
+                if (due > now || cluster.offer(message, 0, lengths.nextInt(shortest, message.capacity() + 1)) < 0)
                 {
                     break;
                 }
@@ -99,7 +103,7 @@ public class ClusterLoad implements EgressListener
 
     public static void main(final String[] args)
     {
-        final ClusterLoad load = new ClusterLoad(Integer.parseInt(args[1]), Integer.parseInt(args[3]));
+        final ClusterLoad load = new ClusterLoad(args[1].split("-"), Integer.parseInt(args[3]));
         try (MediaDriver driver = MediaDriver.launch(new MediaDriver.Context().dirDeleteOnStart(true));
             Aeron aeron = Aeron.connect(new Aeron.Context().aeronDirectoryName(driver.aeronDirectoryName()));
             AeronCluster cluster = load.connect(aeron, args[0]))
