@@ -148,6 +148,7 @@ std::size_t Sender::send_row(
         }
         const std::size_t taken = flush_copies(now, transport);
         row.copies_sent += taken;
+        transport.progress = taken > 0 ? now : transport.progress;
         if (taken < copies_.size()) {
             return 0;
         }
