@@ -40,8 +40,8 @@ void ClientService::on_change(const Leadership& leadership, Instant now) {
     }
 }
 
-int ClientService::poll(Instant now) {
-    const int work = ingress_.poll(now, leadership_, state_.is_suspended());
+int ClientService::poll(Instant now, bool is_behind) {
+    const int work = ingress_.poll(now, leadership_, is_behind || state_.is_suspended());
     if (!leadership_.is_ours) {
         return work;
     }

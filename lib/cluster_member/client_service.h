@@ -48,7 +48,9 @@ class ClientService {
     }
 
     /// Moves clients' messages into the log and replies to the clients. Returns the work done.
-    int poll(Instant now);
+    /// is_behind: the services have more committed messages than a turn takes, so new ones wait in their
+    /// streams.
+    int poll(Instant now, bool is_behind);
     /// Returns when a service's timer or the ingress needs a poll.
     [[nodiscard]] Instant next_due(Instant now) const;
     /// Serves clients that are connecting, and returns the work done.

@@ -36,7 +36,7 @@ class Ingress {
         layer_schema_ = layer.schema_id();
     }
 
-    /// `is_suspended`: an operator wants no messages taken.
+    /// `is_suspended`: no messages are taken, for an operator or for slow services.
     int poll(Instant now, const Leadership& leadership, bool is_suspended);
     [[nodiscard]] Instant next_due(Instant now) const { return images_.next_due(now); }
 

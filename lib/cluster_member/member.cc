@@ -396,7 +396,7 @@ void Member::after_applying() {
 
 int Member::serve_clients() {
     const int work = layer_ ? layer_->poll(now_) : 0;
-    return work + clients_.poll(now_);
+    return work + clients_.poll(now_, turn_.is_over() && reader_.position() < apply_limit());
 }
 
 void Member::on_visit(Visit& visit) {

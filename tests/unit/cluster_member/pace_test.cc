@@ -10,6 +10,17 @@ namespace {
 constexpr std::int32_t kUsualSocketBuffer = 2 * 208 * 1024;
 constexpr std::int32_t kLargeSocketBuffer = 2 * 4 * 1024 * 1024;
 
+struct Calling final : ClusterService {
+    explicit Calling(std::function<void()> given) : call(std::move(given)) {}
+    void on_message(const ClusterMessage& message, ClusterServiceContext& context) override {
+        call();
+        context.reply(message.bytes);
+    }
+    bool take_snapshot(SnapshotWriter& /*writer*/, std::size_t /*bytes_wanted*/) override { return true; }
+    Status load_snapshot(std::span<const std::byte> /*record*/) override { return Done{}; }
+    std::function<void()> call;
+};
+
 /// Three members and one gateway.
 struct PacedSequencer {
     explicit PacedSequencer(std::int32_t socket_buffer)
@@ -126,16 +137,6 @@ TEST_CASE("pace: a follower whose syncs take 5 s catches up with one replay") {
 }
 
 TEST_CASE("pace: a member's turn ends after a millisecond of its service") {
-    struct Calling final : ClusterService {
-        explicit Calling(std::function<void()> given) : call(std::move(given)) {}
-        void on_message(const ClusterMessage& message, ClusterServiceContext& context) override {
-            call();
-            context.reply(message.bytes);
-        }
-        bool take_snapshot(SnapshotWriter& /*writer*/, std::size_t /*bytes_wanted*/) override { return true; }
-        Status load_snapshot(std::span<const std::byte> /*record*/) override { return Done{}; }
-        std::function<void()> call;
-    };
     int slow = raft::kNobody;
     int handled = 0;
     ClusterScene scene(3, raft::Durability::kQuorum, [&](int id) {
@@ -153,6 +154,37 @@ TEST_CASE("pace: a member's turn ends after a millisecond of its service") {
         CHECK(handled - std::exchange(before, handled) <= 1);
         return handled >= 10;
     });
+}
+
+TEST_CASE("pace: a leader takes no more messages than its slow service handles") {
+    int leader = raft::kNobody;
+    int handled = 0;
+    ClusterScene scene(3, raft::Durability::kMemory, [&](int id) {
+        return std::make_unique<Calling>([&, id] {
+            handled += id == leader ? 1 : 0;
+            scene.spend(microseconds(id == leader ? 200 : 0));
+        });
+    });
+    leader = scene.await_leader();
+    ClusterClientOptions options;
+    options.ingress_endpoints = std::to_string(leader) + "=" + ClusterScene::address_of(leader).ingress;
+    options.egress_channel = scene.client_channel();
+    options.term_length = 64 * 1024;
+    const auto connecting = cluster_client::async_connect(scene.client(), std::move(options)).value();
+    std::unique_ptr<ClusterClient> session;
+    scene.await([&] { return (session = connecting->poll().value()) != nullptr; });
+
+    const std::array<std::byte, 32> message{};
+    const Member& member = scene.member(leader);
+    std::int64_t backlog = 0;
+    scene.await([&] {
+        (void)session->poll(scene.now());
+        while (session->offer(message).is_ok()) {
+        }
+        backlog = std::max(backlog, member.consensus().commit() - member.state().position());
+        return handled >= 10'000;
+    });
+    CHECK(backlog <= 2 * scene.options.log_term_length);
 }
 
 TEST_CASE("pace: members take no page in 10,000 paced messages, and go on if the resource thread hangs") {
