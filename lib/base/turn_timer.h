@@ -1,5 +1,6 @@
 /// Tells a loop that calls users' handlers when its turn has lasted a millisecond. Reading the clock costs as
-/// much as a quick handler, so the timer reads it after each message only while handlers are slow.
+/// much as a quick handler, so the timer reads it after a turn's first message, and then less often for as
+/// long as handlers are very quick.
 /// threads: one owner.
 #pragma once
 
@@ -16,24 +17,28 @@ class TurnTimer {
 
     void begin(Instant now) {
         began_ = looked_ = now;
+        left_ = stride_ = 1;
         is_over_ = false;
     }
     /// Counts a message. Returns true if the caller must call look().
     [[nodiscard]] bool count() { return --left_ == 0; }
     void look(Instant now) {
-        const bool is_slow = now - std::exchange(looked_, now) >= kTurn / 2;
-        careful_looks_ = is_slow ? kCarefulLooks : std::max(careful_looks_ - 1, 0);
-        left_ = careful_looks_ > 0 ? 1 : kStride;
+        const Duration spent = now - std::exchange(looked_, now);
+        careful_looks_ = spent >= kTurn / 2 ? kCarefulLooks : std::max(careful_looks_ - 1, 0);
+        left_ = stride_ =
+            careful_looks_ > 0 || spent >= kStrideTimeMax ? 1 : std::min(2 * stride_, kStrideMax);
         is_over_ = now - began_ >= kTurn;
     }
     [[nodiscard]] bool is_over() const { return is_over_; }
 
   private:
-    static constexpr int kStride = 32;
+    static constexpr int kStrideMax = 32;
+    static constexpr Duration kStrideTimeMax = microseconds(16);
     static constexpr int kCarefulLooks = 256;
 
     Instant began_;
     Instant looked_;
+    int stride_ = 1;  ///< the messages between two looks
     int left_ = 1;
     int careful_looks_ = kCarefulLooks;
     bool is_over_ = false;
