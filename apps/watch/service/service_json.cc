@@ -220,7 +220,9 @@ ordered_json gateways_part(const OrderStatus& order, const cluster::MemberHealth
         const auto recipient = applications.find(gateway.recipient);
         const std::string_view inputs =
             order.is_suspended ? "held"
-                               : inputs_word(gateway.recipient != 0 ? gateway.inputs : order.inputs, member);
+                               : inputs_word(gateway.recipient != 0 ? gateway.inputs
+                                                                    : std::max(gateway.inputs, order.inputs),
+                                     member);
         list.push_back({{"name", base::printable(gateway.name)}, {"state", gateway.is_gone ? "gone" : "open"},
             {"inputs", known_if(order.is_serving && member.has_leader && !gateway.is_gone, inputs)},
             {"recipient", recipient != applications.end() ? ordered_json(recipient->second) : ordered_json()},

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
 #include "base/plant.h"
 
@@ -11,9 +12,21 @@ namespace {
 constexpr Duration kAdmissionInterval = milliseconds(1);
 /// A gateway counts as held between two of its turns, too.
 constexpr Duration kHeldFor = milliseconds(100);
+/// The status shows a refusal by a limit for so long.
+constexpr Duration kShutOutFor = seconds(2);
 
 bool limits_queues(const LeaderOptions& options) {
     return options.lead_max > 0 && options.queue_time > Duration{};
+}
+
+/// Returns the last index that any replica has reported, or 0.
+std::uint64_t fastest_of(const SourceState& application, const ReplicaReports& reports) {
+    std::uint64_t fastest = 0;
+    for (const Writer& replica : application.writers) {
+        const ReplicaReport* report = reports.find(replica.session);
+        fastest = std::max(fastest, report == nullptr ? 0 : report->applied);
+    }
+    return fastest;
 }
 
 }  // namespace
@@ -50,14 +63,10 @@ ApplicationState AdmissionControl::state_of(
     if (stops_.contains(application.name)) {
         return ApplicationState::kAway;
     }
-    std::uint64_t fastest = 0;
-    bool is_any_starting = false;
-    for (const Writer& replica : application.writers) {
-        const ReplicaReport* report = reports.find(replica.session);
-        is_any_starting = is_any_starting || report == nullptr;
-        fastest = std::max(fastest, report == nullptr ? 0 : report->applied);
-    }
+    const std::uint64_t fastest = fastest_of(application, reports);
     if (fastest == 0) {
+        const bool is_any_starting = std::ranges::any_of(application.writers,
+            [&reports](const Writer& replica) { return reports.find(replica.session) == nullptr; });
         return is_any_starting ? ApplicationState::kStarting : ApplicationState::kAway;
     }
     const bool is_far_behind =
@@ -68,7 +77,10 @@ ApplicationState AdmissionControl::state_of(
 AdmissionControl::Verdict AdmissionControl::evaluate(const SourceState& application, Instant now) {
     const ApplicationState state = state_of(application, reports_);
     Instant& present_at = last_present(application.id);
-    gates_[application.id].is_behind = state == ApplicationState::kBehind;
+    Gate& gate = gates_[application.id];
+    gate.is_behind = state == ApplicationState::kBehind;
+    const std::uint64_t handled = gate.is_behind ? fastest_of(application, reports_) : 0;
+    gate.handled_at = std::exchange(gate.handled, handled) != handled ? now : gate.handled_at;
     FULMAR_SIM_ASSERT(present_at <= now, "the member's time does not go back");
     if (versions_.rules_of(application).hand_over() != nullptr) {
         present_at = now;
@@ -166,6 +178,8 @@ AdmissionControl::Allowance AdmissionControl::allowance(
                                             : limits_.allowance(*claims_, gateway, to, count, now);
     if (is_refusal) {
         limits_.on_taken(gateway.id, 1);
+        held_.resize(applied_.sources().size() + 1);
+        held_[gateway.id].shut_out_until = now + kShutOutFor;
         return {.is_shut_out = true};
     }
     if (const std::int64_t allowed = by_limit > 0 ? queues_.allowance(gateway, to, by_limit, now) : 0;
@@ -173,9 +187,17 @@ AdmissionControl::Allowance AdmissionControl::allowance(
         return {.count = static_cast<std::uint16_t>(allowed)};
     }
     held_.resize(applied_.sources().size() + 1);
-    const Held before =
-        std::exchange(held_[gateway.id], {by_limit > 0 ? Hold::kOverloaded : Hold::kLimited, now + kHeldFor});
-    return {.is_newly_held = now >= before.until};
+    Held& held = held_[gateway.id];
+    held.cause = by_limit > 0 ? Hold::kOverloaded : Hold::kLimited;
+    return {.is_newly_held = now >= std::exchange(held.until, now + kHeldFor)};
+}
+
+AdmissionControl::Verdict AdmissionControl::verdict_of(const SourceState& gateway) const {
+    const Held held = gateway.id < held_.size() ? held_[gateway.id] : Held{};
+    const bool is_limited = held.cause == Hold::kLimited && verdict_due_ < held.until;
+    return std::max(verdict_for(recipient_of(gateway)), verdict_due_ < held.shut_out_until ? Verdict::kRefuse
+                                                        : is_limited                       ? Verdict::kHold
+                                                                                           : Verdict::kTake);
 }
 
 void AdmissionControl::on_taken(
@@ -196,7 +218,8 @@ void AdmissionControl::describe(
             .set<"share">(static_cast<std::uint32_t>(std::max<std::int64_t>(1, budget->size() / gateways)))
             .set<"wait">(
                 static_cast<std::uint32_t>(std::min(budget->wait(), seconds(3600)).ns / microseconds(1).ns));
-        hold = gates_[to].is_behind ? Hold::kOverloaded : hold;
+        const Gate& gate = gates_[to];
+        hold = gate.is_behind && now - gate.handled_at <= WorkBudget::kStuckAfter ? Hold::kOverloaded : hold;
     }
     hold = is_held(writer.id, now) ? held_[writer.id].cause : hold;
     hold = hold == Hold::kOverloaded && queues_.is_stuck(to, now) ? Hold::kOther : hold;

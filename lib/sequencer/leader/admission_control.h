@@ -157,6 +157,9 @@ class AdmissionControl {
     [[nodiscard]] Verdict verdict_for(SourceId to) const {
         return has_gate(to) ? gates_[to].verdict : verdict_;
     }
+    /// The verdict for the gateway's application, or a stricter one if its limit has lately held or refused
+    /// it.
+    [[nodiscard]] Verdict verdict_of(const SourceState& gateway) const;
     /// The application that an open gateway writes to, or kEverybody.
     [[nodiscard]] SourceId recipient_of(const SourceState& gateway) const;
     /// Whether gateways write to this application alone. One that has closed counts too, because the next
@@ -185,6 +188,8 @@ class AdmissionControl {
         bool was_addressed = false;  ///< since the election
         Verdict verdict = Verdict::kTake;
         bool is_behind = false;
+        std::uint64_t handled = 0;  ///< by its fastest replica, while it is behind
+        Instant handled_at;
     };
     struct Address {
         std::uint32_t epoch = 0;
@@ -193,6 +198,7 @@ class AdmissionControl {
     struct Held {
         Hold cause = Hold::kNone;
         Instant until;
+        Instant shut_out_until;
     };
     struct Handled {
         SourceId application = kEverybody;

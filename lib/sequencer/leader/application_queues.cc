@@ -18,6 +18,8 @@ constexpr Duration kReservedFor = milliseconds(20);
 /// An application is overloaded when gateways have waited for so long, with no break of kBreak.
 constexpr Duration kOverloadedAfter = seconds(2);
 constexpr Duration kBreak = milliseconds(100);
+/// Slow handlers make gateways refuse in waves, so the trouble outlasts a report of refusals by this time.
+constexpr Duration kOverloadedAfterRefusals = seconds(5);
 
 /// Keeps only the first digit.
 std::int64_t rounded_down(std::int64_t number) {
@@ -57,7 +59,7 @@ void ApplicationQueues::update(SourceId application, bool is_required, Duration 
     }
     queue->is_required = is_required;
     queue->budget.age(now);
-    queue->sent.resize(applied_.sources().size() + 1);
+    queue->offers.resize(applied_.sources().size() + 1);
     watch(*queue, now);
 }
 
@@ -168,7 +170,7 @@ void ApplicationQueues::on_taken(
     for (Queue& queue : queues_) {
         if (queue.counts(to)) {
             queue.budget.on_taken(index, count, now);
-            queue.sent[gateway < queue.sent.size() ? gateway : kEverybody] += count;
+            queue.offers_of(gateway).taken += count;
         }
     }
     if (Seat& seat = seats_[gateway]; seat.granted > 0) [[unlikely]] {
@@ -188,38 +190,63 @@ void ApplicationQueues::on_handled(SourceId application, std::uint64_t index, In
 
 // ---- for the status
 
+void ApplicationQueues::on_refusals(
+    SourceId gateway, SourceId to, std::int64_t count, bool shares_name, Instant now) {
+    if (Queue* queue = find(to)) {
+        Offers& offers = queue->offers_of(gateway);
+        offers.refused += count;
+        offers.shares_name = shares_name;
+        queue->overloaded_until = now + kOverloadedAfterRefusals;
+    }
+}
+
 void ApplicationQueues::watch(Queue& queue, Instant now) {
     // An application that handles nothing has a trouble of another kind.
     if (!queue.line.empty() && now - queue.budget.handled_at() < kOverloadedAfter / 2) {
         queue.full_since = earlier(queue.full_since, now);
         queue.full_at = now;
         if (now - queue.full_since >= kOverloadedAfter) {
-            queue.overloaded_until = now + kOverloadedAfter;
+            queue.overloaded_until = std::max(queue.overloaded_until, now + kOverloadedAfter);
         }
     } else if (now - queue.full_at > kBreak) {
         queue.full_since = Instant::never();
     }
     if (now >= queue.halve_at) {
         queue.halve_at = now + seconds(1);
-        std::ranges::for_each(queue.sent, [](std::int64_t& each) { each /= 2; });
+        for (Offers& each : queue.offers) {
+            each = {each.taken / 2, each.refused / 2, each.shares_name};
+        }
     }
 }
 
-health::Trouble ApplicationQueues::trouble_of(const Queue& queue) const {
-    std::map<std::string_view, std::int64_t> sums;
+health::Trouble ApplicationQueues::trouble_of(const Queue& queue, Instant now) const {
+    // Turns give all senders about the same, so only their refusals show who offers the most.
+    std::map<std::string_view, Offers> sums;
+    std::int64_t total = 0;
     for (const SourceState& source : applied_.sources()) {
-        if (source.id < queue.sent.size() && queue.sent[source.id] > 0) {
+        const Offers offers = source.id < queue.offers.size() ? queue.offers[source.id] : Offers{};
+        if (offers.taken + offers.refused > 0) {
             const std::string_view tenant = cluster::tenant_label(source.principal);
-            sums[tenant.empty() ? source.name : tenant] += queue.sent[source.id];
+            const std::string_view name = source.name;
+            Offers& sum = sums[!tenant.empty()      ? tenant
+                               : offers.shares_name ? name.substr(0, name.rfind('-'))
+                                                    : name];
+            sum.taken += offers.taken;
+            sum.refused += offers.refused;
+            total += offers.taken + offers.refused;
         }
     }
-    const auto largest = std::ranges::max_element(sums, {}, [](const auto& each) { return each.second; });
+    const auto largest = std::ranges::max_element(
+        sums, {}, [](const auto& each) { return each.second.taken + each.second.refused; });
     health::Trouble trouble{health::Kind::kOverloaded, applied_.find(queue.application)->name};
     if (largest != sums.end()) {
-        // The sum covers one to two seconds, so this is at most half of what the sender gets. A limit helps
-        // only others.
+        const Offers& offers = largest->second;
+        // A limit helps only others, only against a large sender, and only while the application works.
+        const bool would_help = sums.size() > 1 && 3 * (offers.taken + offers.refused) > total &&
+                                now - queue.budget.handled_at() < kOverloadedAfter / 2;
+        // The sum covers one to two seconds, so this is at most half of what the sender gets.
         trouble.with("sender", largest->first)
-            .with("rate", sums.size() > 1 ? std::to_string(rounded_down(largest->second / 4 + 1)) : "");
+            .with("rate", would_help ? std::to_string(rounded_down(offers.taken / 4 + 1)) : "");
     }
     return trouble;
 }
@@ -237,7 +264,7 @@ bool ApplicationQueues::is_overloaded(SourceId application, Instant now) const {
 void ApplicationQueues::add_troubles(health::Troubles& troubles, Instant now) const {
     for (const Queue& queue : queues_) {
         if (now < queue.overloaded_until) {
-            troubles.push_back(trouble_of(queue));
+            troubles.push_back(trouble_of(queue, now));
         }
     }
 }

@@ -48,11 +48,14 @@ class ApplicationQueues {
     /// What allowance() has allowed was appended, up to `index`.
     void on_taken(SourceId gateway, SourceId to, std::int64_t count, std::uint64_t index, Instant now);
     void on_handled(SourceId application, std::uint64_t index, Instant now);
+    /// A gateway reports that it has given up `count` requests, because their answers would be late.
+    void on_refusals(SourceId gateway, SourceId to, std::int64_t count, bool shares_name, Instant now);
 
     /// Returns null for an application without a limit.
     [[nodiscard]] const WorkBudget* budget_of(SourceId application) const;
     [[nodiscard]] bool is_stuck(SourceId to, Instant now) const;
-    /// Whether gateways have lately waited for this application for some time without a break.
+    /// Whether gateways have lately refused requests for this application, or have waited for some time
+    /// without a break.
     [[nodiscard]] bool is_overloaded(SourceId application, Instant now) const;
     void add_troubles(health::Troubles& troubles, Instant now) const;
 
@@ -70,6 +73,12 @@ class ApplicationQueues {
 
         auto operator<=>(const Ticket&) const = default;
     };
+    /// A gateway's recent messages. The counts are halved each second.
+    struct Offers {
+        std::int64_t taken = 0;
+        std::int64_t refused = 0;
+        bool shares_name = false;
+    };
     struct Queue {
         SourceId application = 0;
         WorkBudget budget;
@@ -83,13 +92,16 @@ class ApplicationQueues {
         Instant full_since = Instant::never();
         Instant full_at{};
         Instant overloaded_until{};
-        std::vector<std::int64_t> sent{};  ///< by gateway; it is halved each second
+        std::vector<Offers> offers{};  ///< by gateway
         Instant halve_at{};
 
         [[nodiscard]] std::int64_t room() const { return budget.room() - reserved; }
         /// The messages of one turn, so that `turns` of them take at most half of the budget. It is at
         /// least 1.
         [[nodiscard]] std::int64_t turn_size(std::int64_t turns = 1) const;
+        [[nodiscard]] Offers& offers_of(SourceId gateway) {
+            return offers[gateway < offers.size() ? gateway : kEverybody];
+        }
         void on_left(const Ticket& ticket) { principals_waiting -= --ticket.principal->waiting == 0 ? 1 : 0; }
         [[nodiscard]] bool counts(SourceId to) const {
             return to == application || (to == kEverybody && is_required);
@@ -113,7 +125,7 @@ class ApplicationQueues {
     void call_next(Queue& queue, Instant now);
     void release(Seat& seat);
     static void watch(Queue& queue, Instant now);
-    [[nodiscard]] health::Trouble trouble_of(const Queue& queue) const;
+    [[nodiscard]] health::Trouble trouble_of(const Queue& queue, Instant now) const;
 
     const OrderState& applied_;
     std::function<void(SourceId)> on_turn_ = [](SourceId) {};

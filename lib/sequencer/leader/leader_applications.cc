@@ -2,6 +2,7 @@
 #include "base/printable.h"
 #include "sequencer/leader/leader.h"
 #include "sequencer/order/everybody.h"
+#include "sequencer/order/overload_schema.h"
 #include "sequencer/order/refusal.h"
 
 namespace fulmar::sequencer {
@@ -102,6 +103,11 @@ ControlledAction Leader::on_recipient(std::span<const std::byte> message) {
     }
     const SourceState& writer = *applied_.find(said->get<"source">());
     admission_.set_recipient(writer, said->get<"application">());
+    if (const auto report = sbe::Decoder<RecipientAndRefusals>::decode(message)) {
+        admission_.queues().on_refusals(writer.id, report->get<"application">(), report->get<"refused">(),
+            report->get<"sharesName">() != 0, now_);
+        return ControlledAction::kContinue;
+    }
     const auto state = sbe::Decoder<RecipientAndState>::decode(message);
     if (state && state->get<"lacksFrom">() != 0) {
         feeds_.on_complaint(writer, state->get<"lacksFrom">() - 1, now_);

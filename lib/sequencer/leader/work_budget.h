@@ -23,6 +23,8 @@ class WorkBudget {
     /// The budget grows at once up to here if the application is quick enough. Beyond it, it only doubles
     /// what is used, since later messages may cost far more.
     static constexpr std::int64_t kUnusedMax = 64;
+    /// An application that has work, and handles nothing for so long, no longer counts as overloaded.
+    static constexpr Duration kStuckAfter = seconds(30);
 
     explicit WorkBudget(Duration queue_time) : queue_time_(queue_time) { batches_.reserve(16 * kUnusedMax); }
 
@@ -38,7 +40,7 @@ class WorkBudget {
     /// Whether messages have waited for long without any progress. Waiting gateways then let their timeouts
     /// run.
     [[nodiscard]] bool is_stuck(Instant now) const {
-        return pending_ > 0 && now - std::max(handled_at_, batches_[first_].taken_at) > seconds(30);
+        return pending_ > 0 && now - std::max(handled_at_, batches_[first_].taken_at) > kStuckAfter;
     }
 
     /// `count` messages were appended, and the last one has this index.

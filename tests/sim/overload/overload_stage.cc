@@ -135,6 +135,12 @@ bool OverloadStage::shows(health::Kind kind) {
     return std::ranges::count(leader().layer()->troubles(), kind, &health::Trouble::kind) > 0;
 }
 
+std::string OverloadStage::says(health::Kind kind, const std::string& figure) {
+    health::Troubles troubles = leader().layer()->troubles();
+    const auto found = std::ranges::find(troubles, kind, &health::Trouble::kind);
+    return found != troubles.end() ? found->figures[figure] : "";
+}
+
 void OverloadStage::check(bool holds, const std::string& text) {
     ++checked_;
     holds ? stage_.verdict().note(text) : stage_.verdict().fail(text);

@@ -46,6 +46,8 @@ class OverloadStage {
     void run_for(Duration duration);
     void await(Duration bound, const std::string& what, const std::function<bool()>& is_done);
     [[nodiscard]] bool shows(health::Kind kind);
+    /// Returns a figure of the leader's trouble of this kind, or an empty text.
+    [[nodiscard]] std::string says(health::Kind kind, const std::string& figure);
     void at_most(const std::string& what, std::int64_t figure, std::int64_t bound);
     void at_most(const std::string& what, Duration figure, Duration bound);
     void at_least(const std::string& what, std::int64_t figure, std::int64_t bound);

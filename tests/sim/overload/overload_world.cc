@@ -65,6 +65,18 @@ void too_much(OverloadStage& stage, int times, int gateways) {
     expect_normal(stage, callers);
 }
 
+/// One request of each gateway is more than the application handles within a timeout.
+void too_many_gateways(OverloadStage& stage, int times, int gateways) {
+    const Duration round = stage.bank.cost * gateways;
+    Callers& callers = stage.open({.name = "desk"}, kLoudMachine, gateways);
+    callers.offer(stage.bank.cost / times);
+    stage.run_for(round * 5);
+    stage.at_least("% of the capacity answered", percent_answered(stage, callers, round * 5), 80);
+    callers.offer(stage.bank.cost * 2);
+    stage.run_for(round * 2);
+    expect_normal(stage, callers);
+}
+
 void pause_with_retries(OverloadStage& stage) {
     Callers& callers = stage.open({.name = "desk"}, kLoudMachine, 2);
     callers.tries = 3;
@@ -116,6 +128,18 @@ void cost_jumps(OverloadStage& stage) {
     stage.bank.cost = stage.bank.cost / 1000;
     stage.run_for(seconds(1));
     expect_normal(stage, callers);
+}
+
+/// Refusals keep emptying the leader's line, and turns give both senders the same.
+void slow_handler_shows(OverloadStage& stage) {
+    stage.open({.name = "desk"}, kQuietMachine).offer(milliseconds(200));
+    stage.open({.name = "web", .shares_name = true}, kLoudMachine).offer(milliseconds(10));
+    stage.run_for(seconds(4));
+    for (int second = 0; second < 15; ++second) {
+        stage.run_for(seconds(1));
+        stage.at_least("troubles of overload that name the largest sender",
+            stage.says(Kind::kOverloaded, "sender") == "web-0" ? 1 : 0, 1);
+    }
 }
 
 void saturated(OverloadStage& stage, Duration distance) {
@@ -312,6 +336,9 @@ std::vector<Scene> scenes() {
         {"beside a burst", {}, [](auto& stage) { beside_burst(stage, "loud", 1); }},
         {"beside a loop of openings", {}, beside_openings},
         {"beside a slow application", {kSlow}, beside_slow_application},
+        {"a slow handler in the status", {milliseconds(200)}, slow_handler_shows},
+        {"a round of turns takes two timeouts", {milliseconds(50)},
+            [](auto& stage) { too_many_gateways(stage, 2, 40); }},
         {"bursts that are just in time", {}, just_in_time},
         {"a send and an election behind a burst", {}, send_and_election},
         {"one saturated gateway", {kQuick}, [](auto& stage) { saturated(stage, {}); }},
@@ -327,6 +354,8 @@ std::vector<Scene> scenes() {
             }
         }
     }
+    all.push_back({"a round of turns takes four timeouts", {kSlow},
+        [](auto& stage) { too_many_gateways(stage, 10, 200); }});
     all.push_back({"2 MB are published to 1,000 gateways", crowded(1'000),
         [](auto& stage) { published(stage, 1'000); }});
     all.push_back({"the leader dies under 2,000 gateways", crowded(2'000),

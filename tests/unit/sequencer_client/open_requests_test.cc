@@ -126,6 +126,17 @@ TEST_CASE_FIXTURE(RequestScene, "open requests: what has timed out needs no repl
     CHECK(ends == "a: open; b: y; ");
 }
 
+TEST_CASE("open requests: a message that waits unsent keeps its whole timeout") {
+    const auto at = [](int second) { return Instant() + seconds(second); };
+    OpenRequests requests;
+    REQUIRE(requests.add({}, at(10), nullptr, OpenRequests::Awaits::kOrder));
+    const auto none = [](Instant /*deadline*/, std::int64_t /*before*/) { return false; };
+    requests.screen_new(at(0), none, "");
+    CHECK(requests.expire(at(12), {}, at(12)) == 0);
+    CHECK(requests.expire(at(21), {}, at(12)) == 0);
+    CHECK(requests.expire(at(22), {}, at(12)) == 1);
+}
+
 TEST_CASE_FIXTURE(RequestScene, "open requests: after a cut no request is said to be in the order") {
     ask("a");
     (void)send();

@@ -6,6 +6,7 @@
 
 #include "sequencer/leader/inbox_backlog.h"
 #include "sequencer/leader/work_budget.h"
+#include "sequencer/order/overload_schema.h"
 #include "tests/unit/sequencer_leader/leader_scene.h"
 
 namespace fulmar::sequencer::test {
@@ -94,6 +95,72 @@ TEST_CASE("application queues: either setting of 0 turns them off") {
         by_lead ? void(at.leader_options.lead_max = 0) : void(at.leader_options.queue_time = {});
         CHECK(at.offer_batch() == 100);
     }
+}
+
+TEST_CASE("application queues: an application that stays behind is not called overloaded for ever") {
+    LeaderScene at;
+    const TestWriter desk = at.open("desk");
+    const TestWriter bank = at.open("bank", SourceKind::kGroup, "a");
+    const std::uint64_t handled = at.applied.index();
+    at.report(bank, handled);
+    at.write(bank, 1, {"1", "2", "3", "4"});
+    at.leader_options = {.lead_max = 2};
+    at.run(milliseconds(5));
+
+    ReplicaReports reports;
+    AdmissionControl admission(at.leader_options, at.applied, reports);
+    const auto hold_after = [&](Duration time, std::uint64_t index) {
+        reports.take({bank.session, index});
+        admission.poll(at.now() + time);
+        admission.set_recipient(*at.applied.find(desk.source), bank.source);
+        const Bytes progress = encode<ProgressAndQueue>([&](auto& each) {
+            admission.describe(each, *at.applied.find(desk.source), true, at.now() + time);
+        });
+        return sbe::Decoder<ProgressAndQueue>::decode(progress)->get<"hold">();
+    };
+    CHECK(hold_after(seconds(0), handled) == Hold::kOverloaded);
+    CHECK(hold_after(seconds(29), handled) == Hold::kOverloaded);
+    CHECK(hold_after(seconds(31), handled) == Hold::kOther);
+    CHECK(hold_after(seconds(32), handled + 1) == Hold::kOverloaded);
+}
+
+TEST_CASE("application queues: the largest sender is the one that offers the most") {
+    TwoApplications at;
+    const auto report = [&at](const TestWriter& gateway, std::uint32_t refused, bool shares_name) {
+        at.say(encode<RecipientAndRefusals>([&](auto& message) {
+            message.template set<"clusterSessionId">(gateway.session)
+                .template set<"source">(gateway.source)
+                .template set<"application">(at.slow.source)
+                .template set<"refused">(refused)
+                .template set<"sharesName">(static_cast<std::uint8_t>(shares_name));
+        }));
+    };
+    const auto sender = [&at](Duration later = {}) {
+        health::Troubles troubles;
+        at.leader.admission().add_troubles(troubles, at.now() + later);
+        return troubles.empty() ? "" : troubles.front().figures["sender"];
+    };
+    CHECK(at.offer_batch() == WorkBudget::kMin);
+    CHECK(sender().empty());
+    report(at.open("desk-1"), 100, false);
+    CHECK(sender() == "desk-1");
+    report(at.open("web-0"), 90, true);
+    report(at.open("web-1"), 90, true);
+    CHECK(sender() == "web");
+    CHECK(sender(seconds(6)).empty());
+}
+
+TEST_CASE("application queues: the status shows a gateway that is shut out") {
+    Claims claims;
+    claims.set_limit("flood", "", 0);
+    TwoApplications at;
+    at.leader.set_claims(claims);
+    const auto verdict = [&at] { return at.leader.admission().verdict_of(*at.applied.find("flood")); };
+    CHECK(verdict() == AdmissionControl::Verdict::kTake);
+    (void)at.offer_batch();
+    CHECK(verdict() == AdmissionControl::Verdict::kRefuse);
+    at.run(seconds(2));
+    CHECK(verdict() == AdmissionControl::Verdict::kTake);
 }
 
 TEST_CASE("recent inboxes: events are found until the memory has wrapped around") {

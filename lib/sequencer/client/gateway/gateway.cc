@@ -11,6 +11,7 @@
 #include "sequencer/client/cluster_wait.h"
 #include "sequencer/client/ends.h"
 #include "sequencer/client/gateway/gateway_core.h"
+#include "sequencer/order/overload_schema.h"
 
 namespace fulmar {
 
@@ -221,6 +222,14 @@ void Gateway::Core::tell_leader(Instant now) {
         told_at_ = now;
         told_term_ = writer_.leader_term();
     }
+}
+
+bool Gateway::Core::tell_refusals(std::uint32_t count, bool shares_name) {
+    return writer_.send_control<sequencer::RecipientAndRefusals>([&](auto& message) {
+        message.template set<"application">(writer_.recipient())
+            .template set<"refused">(count)
+            .template set<"sharesName">(static_cast<std::uint8_t>(shares_name));
+    });
 }
 
 bool Gateway::Core::owes_recipient(Instant now) const {

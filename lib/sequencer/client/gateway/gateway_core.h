@@ -64,6 +64,9 @@ class Gateway::Core {
 
     /// It may be called before begin(). The default is Receipts::kAtOnce.
     void want(sequencer::Receipts receipts);
+    /// Tells the leader how many requests were given up in an overload. Returns false if the stream has no
+    /// room.
+    [[nodiscard]] bool tell_refusals(std::uint32_t count, bool shares_name);
     void end(const sequencer::Ending& ending) { writer_.end(ending); }
 
     /// Inside the handler: whether the present message was sent by an application's timer.

@@ -101,7 +101,12 @@ int LastingGateway::expire(Instant now) {
         }
         return {.cause = is_held && window_.is_held() ? why_held_ : "", .hint = link_refusal()};
     };
-    return requests_.expire(now, suspect, is_open_ ? gateway_->writer().queue().waited_at : Instant{});
+    const int expired =
+        requests_.expire(now, suspect, is_open_ ? gateway_->writer().queue().waited_at : Instant{});
+    if (is_held) {
+        count_refusals(static_cast<std::uint64_t>(expired));
+    }
+    return expired;
 }
 
 Instant LastingGateway::next_due(Instant now) const {
@@ -205,6 +210,12 @@ int LastingGateway::serve(Instant now) {
     if ((work > 0 || window_.is_held() || requests_.next_to_send()) && gateway_->writer().is_open()) {
         work += send_waiting(now);
     }
+    if (untold_refusals_ > 0 && now >= tell_refusals_at_ &&
+        gateway_->tell_refusals(untold_refusals_, options_.shares_name)) [[unlikely]] {
+        constexpr Duration kRefusalsInterval = milliseconds(250);
+        untold_refusals_ = 0;
+        tell_refusals_at_ = now + kRefusalsInterval;
+    }
     return work + gateway_->flush();
 }
 
@@ -215,6 +226,7 @@ int LastingGateway::send_waiting(Instant now) {
     if (window_.is_held()) [[unlikely]] {
         explain_hold();
         requests_.screen_new(
+            now,
             [this, now](Instant deadline, std::int64_t before) {
                 return window_.is_hopeless(deadline - now, before, now);
             },
@@ -226,21 +238,34 @@ int LastingGateway::send_waiting(Instant now) {
         if (!bytes || !may_send()) {
             break;
         }
-        if (window_.is_late(requests_.next_deadline() - now)) [[unlikely]] {
+        const Instant deadline = requests_.next_deadline();
+        if (window_.is_late(deadline, now)) [[unlikely]] {
             window_.on_failure();
             requests_.refuse_next(why_held_);
         } else if (const SendResult sent = gateway_->send(*bytes); sent.is_ok()) {
             requests_.on_sent(sent.number(), now);
-            window_.on_numbered(sent.number(), now);
+            window_.on_numbered(sent.number(), deadline, now);
         } else {
             break;
         }
     }
-    return requests_.ended() != ended ? 1 : 0;
+    if (requests_.ended() == ended) [[likely]] {
+        return 0;
+    }
+    count_refusals(requests_.ended() - ended);
+    return 1;
+}
+
+void LastingGateway::count_refusals(std::uint64_t count) {
+    if (last_hold_ == Hold::kOverloaded) {
+        untold_refusals_ =
+            static_cast<std::uint32_t>(std::min<std::uint64_t>(untold_refusals_ + count, UINT32_MAX));
+    }
 }
 
 void LastingGateway::explain_hold() {
     const QueueNews& news = gateway_->writer().queue();
+    last_hold_ = news.hold;
     if (news.hold == Hold::kLimited) {
         why_held_ =
             "this gateway has reached its limit: send less, or ask the operator about `fulmar sequencer limit`";

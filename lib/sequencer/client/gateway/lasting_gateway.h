@@ -109,6 +109,9 @@ class LastingGateway {
         return requests_.has_unsent() && (window_.has_room() || requests_.has_urgent());
     }
     void explain_hold();
+    /// Counts requests that were given up while the gateway was held. Those of an overload are reported to
+    /// the leader.
+    void count_refusals(std::uint64_t count);
     void on_message(const Sequenced& message);
     void on_long_answer(SourceId from, const LongAnswer& answer);
     void on_gateway_end(Instant now);
@@ -146,7 +149,10 @@ class LastingGateway {
     OpenRequests requests_;
     Receipts receipts_ = Receipts::kWithAnswers;  ///< until a caller awaits only the order
     RequestWindow window_;
+    Hold last_hold_ = Hold::kNone;
     std::string why_held_;
+    std::uint32_t untold_refusals_ = 0;
+    Instant tell_refusals_at_{};
     std::optional<Error> error_;
     EndReason end_reason_ = EndReason::kNone;
 };

@@ -47,11 +47,12 @@ void OpenRequests::on_sent(std::uint64_t sequence, Instant now) {
 }
 
 void OpenRequests::screen_new(
-    const std::function<bool(Instant, std::int64_t)>& is_hopeless, std::string_view why) {
+    Instant now, const std::function<bool(Instant, std::int64_t)>& is_hopeless, std::string_view why) {
     const std::uint64_t end = bytes_.next();  // A callback may add further requests.
     std::uint64_t number = std::max(std::exchange(unscreened_, end), unsent_);
     std::int64_t before = std::max<std::int64_t>(0, waiting_ - static_cast<std::int64_t>(end - number));
     for (; number < end; ++number) {
+        at(number).timeout = std::max(at(number).timeout, at(number).deadline - now);
         if (at(number).may_wait() && is_hopeless(at(number).deadline, before)) {
             give_up(number, why);
         }

@@ -55,8 +55,9 @@ class OpenRequests {
     /// cannot wait, so those before it cannot either.
     [[nodiscard]] bool has_urgent() const { return unsent_ <= last_urgent_ || !at(unsent_).may_wait(); }
     /// Refuses each request that was added since the last call, if is_hopeless(deadline, unsent requests
-    /// before it).
-    void screen_new(const std::function<bool(Instant, std::int64_t)>& is_hopeless, std::string_view why);
+    /// before it). Call this in each turn in which the gateway is held.
+    void screen_new(
+        Instant now, const std::function<bool(Instant, std::int64_t)>& is_hopeless, std::string_view why);
     /// The deadline by which the request of next_to_send() may be refused, or never().
     [[nodiscard]] Instant next_deadline() const {
         return at(unsent_).may_wait() ? at(unsent_).deadline : Instant::never();
@@ -115,7 +116,7 @@ class OpenRequests {
     struct Entry {
         Requester::Callback callback{};
         Instant deadline{};
-        Duration timeout{};  ///< what was left when it was sent
+        Duration timeout{};  ///< what was left when it was sent, or first held
         std::uint64_t sequence = 0;
         std::uint64_t index = 0;
         std::uint32_t long_answer = 0;  ///< the length of an answer that the log has refused

@@ -12,6 +12,7 @@ namespace {
 constexpr Duration kRoundOfTurns = milliseconds(50);
 /// A window that is not needed for so long is halved.
 constexpr Duration kWindowHalfLife = seconds(1);
+constexpr Duration kRestMax = seconds(30);
 
 }  // namespace
 
@@ -35,10 +36,12 @@ void RequestWindow::update(const QueueNews& news, std::int64_t term, std::uint64
 
 void RequestWindow::on_probe(const QueueNews& news, Instant now) {
     const Pace before = std::exchange(pace_, {probe_->ahead, now - probe_->sent_at});
+    const Duration allowed = probe_->deadline - probe_->sent_at;
     probe_.reset();
     // A pause lengthens only one probe, and says nothing about the next request.
     const Duration took = std::min(pace_.time, before.time);
     wait_ = took + news.wait;
+    plan_rest(wait_ - allowed / 2, now);
     round_trip_ = is_held_ || before.time == Duration{} ? std::min(round_trip_, pace_.time) : took;
     const Duration target = round_trip_ * 2 + kRoundOfTurns;
     const std::int64_t wanted =
@@ -49,14 +52,32 @@ void RequestWindow::on_probe(const QueueNews& news, Instant now) {
     }
 }
 
-void RequestWindow::on_numbered(std::uint64_t number, Instant now) {
+/// Each gateway in the leader's line has a request that cannot be withdrawn. Its wait and its rest add up to
+/// one round of turns, so the waits shrink by as much as the rests grow.
+void RequestWindow::plan_rest(Duration excess, Instant now) {
+    const bool is_in_trouble =
+        std::exchange(has_failed_, false) || (rest_ > Duration{} && excess > Duration{});
+    if (!is_held_ || !is_in_trouble || pace_.messages > 1) [[likely]] {
+        rest_ = rest_ > kRoundOfTurns ? rest_ / 2 : Duration{};
+        return;
+    }
+    rest_ = std::clamp(rest_ + excess, Duration{}, kRestMax);
+    rests_until_ = now + rest_;
+    round_ = rest_ + wait_;
+}
+
+void RequestWindow::on_numbered(std::uint64_t number, Instant deadline, Instant now) {
     numbered_ = number;
     if (!probe_ || probe_->sent_at == now) {
-        probe_ = {number, static_cast<std::int64_t>(number - taken_), now};
+        probe_ = {number, static_cast<std::int64_t>(number - taken_), now, deadline};
     }
 }
 
-bool RequestWindow::is_late(Duration left) const {
+bool RequestWindow::is_late(Instant deadline, Instant now) const {
+    const Duration left = deadline - now;
+    if (now < rests_until_) [[unlikely]] {
+        return left < round_ * 2;
+    }
     return is_held_ && left < (is_shedding_ ? wait_ * 3 / 2 : wait_ * 3 / 4) &&
            !FULMAR_PLANTED(kOnlyExpiredDropped);
 }

@@ -88,7 +88,7 @@ void add_sources(
         } else if (view.leads) {
             const SourceId to = leader.admission().recipient_of(source);
             entry.set<"recipient">(to).set<"inputs">(
-                static_cast<std::uint8_t>(leader.admission().verdict_for(to)));
+                static_cast<std::uint8_t>(leader.admission().verdict_of(source)));
         }
         auto replicas = entry.group<"replicas">();
         for (std::size_t i = 0; i < replicas_named(source); ++i) {
