@@ -197,6 +197,11 @@ int Receiver::transmit(Instant now) {
         if (now < image->turn.quiet_until) {
             continue;
         }
+        // A crowd comes this way too, in a cycle that has received a single packet.
+        if (work >= kClientPacketsMax && crowd_.is_limited() && !image->options().is_of_service)
+            [[unlikely]] {
+            continue;
+        }
         work += transmit(now, *image);
         if (const Instant next = end_turn(now, *image); next > now) {
             FULMAR_SIM_ASSERT(at_rest_.size() < at_rest_.capacity(), "a duty cycle does not allocate");
