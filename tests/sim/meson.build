@@ -193,7 +193,7 @@ test('sim together_plants', simulate, args: ['--profile', 'together', '--check-p
 test('sim bugs_plants', simulate, args: ['--profile', 'bugs', '--check-plants'], suite: 'long', timeout: 900)
 test('sim inboxes_plants', simulate, args: ['--profile', 'inboxes', '--check-plants'], suite: 'long', timeout: 900)
 test('sim tenants_plants', simulate, args: ['--profile', 'sequencer-sealed', '--seed', '4', '--check-plants'], suite: 'long', timeout: 900)
-test('sim overload_large', simulate, args: ['--profile', 'overload', '--seed', '21', '--count', '14'], suite: 'long', timeout: 1800)
+test('sim overload_large', simulate, args: ['--profile', 'overload', '--seed', '21', '--count', '15'], suite: 'long', timeout: 1800)
 test('sim overload_plants', simulate, args: ['--profile', 'overload', '--check-plants'], suite: 'long', timeout: 900)
 test('sim gateways', simulate, args: ['--profile', 'gateways'], suite: 'long', timeout: 900)
 test('sim archive_plants', simulate, args: ['--profile', 'archive', '--check-plants'], suite: 'sim', timeout: 300)

@@ -66,9 +66,10 @@ void too_much(OverloadStage& stage, int times, int gateways) {
 }
 
 /// One request of each gateway is more than the application handles within a timeout.
-void too_many_gateways(OverloadStage& stage, int times, int gateways) {
+void too_many_gateways(OverloadStage& stage, int times, int gateways, Duration timeout = seconds(1)) {
     const Duration round = stage.bank.cost * gateways;
     Callers& callers = stage.open({.name = "desk"}, kLoudMachine, gateways);
+    callers.timeout = timeout;
     callers.offer(stage.bank.cost / times);
     stage.run_for(round * 5);
     stage.at_least("% of the capacity answered", percent_answered(stage, callers, round * 5), 80);
@@ -339,6 +340,8 @@ std::vector<Scene> scenes() {
         {"a slow handler in the status", {milliseconds(200)}, slow_handler_shows},
         {"a round of turns takes two timeouts", {milliseconds(50)},
             [](auto& stage) { too_many_gateways(stage, 2, 40); }},
+        {"a round of turns, and a short timeout", {milliseconds(10)},
+            [](auto& stage) { too_many_gateways(stage, 10, 40, milliseconds(300)); }},
         {"bursts that are just in time", {}, just_in_time},
         {"a send and an election behind a burst", {}, send_and_election},
         {"one saturated gateway", {kQuick}, [](auto& stage) { saturated(stage, {}); }},

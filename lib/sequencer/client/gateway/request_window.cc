@@ -30,18 +30,20 @@ void RequestWindow::update(const QueueNews& news, std::int64_t term, std::uint64
     for (; size_ > 1 && now >= halve_at_; halve_at_ = halve_at_ + kWindowHalfLife) {
         size_ /= 2;
     }
-    const std::int64_t size = is_held_ ? size_ : std::max<std::int64_t>(size_, news.share);
+    const std::int64_t size = now < rests_until_ + round_ ? 1
+                              : is_held_                  ? size_
+                                                          : std::max<std::int64_t>(size_, news.share);
     limit_ = news.share == 0 ? UINT64_MAX : taken_ + static_cast<std::uint64_t>(size);
 }
 
 void RequestWindow::on_probe(const QueueNews& news, Instant now) {
     const Pace before = std::exchange(pace_, {probe_->ahead, now - probe_->sent_at});
-    const Duration allowed = probe_->deadline - probe_->sent_at;
+    const Duration allowed = std::max(probe_->deadline - probe_->sent_at, Duration{});
     probe_.reset();
     // A pause lengthens only one probe, and says nothing about the next request.
     const Duration took = std::min(pace_.time, before.time);
     wait_ = took + news.wait;
-    plan_rest(wait_ - allowed / 2, now);
+    plan_rest(rest_ > Duration{} ? pace_.time + news.wait : wait_, allowed / 2, now);
     round_trip_ = is_held_ || before.time == Duration{} ? std::min(round_trip_, pace_.time) : took;
     const Duration target = round_trip_ * 2 + kRoundOfTurns;
     const std::int64_t wanted =
@@ -54,16 +56,22 @@ void RequestWindow::on_probe(const QueueNews& news, Instant now) {
 
 /// Each gateway in the leader's line has a request that cannot be withdrawn. Its wait and its rest add up to
 /// one round of turns, so the waits shrink by as much as the rests grow.
-void RequestWindow::plan_rest(Duration excess, Instant now) {
-    const bool is_in_trouble =
-        std::exchange(has_failed_, false) || (rest_ > Duration{} && excess > Duration{});
-    if (!is_held_ || !is_in_trouble || pace_.messages > 1) [[likely]] {
-        rest_ = rest_ > kRoundOfTurns ? rest_ / 2 : Duration{};
+void RequestWindow::plan_rest(Duration wait, Duration wanted, Instant now) {
+    const bool has_failed = std::exchange(has_failed_, false);
+    if (rest_ == Duration{} && !(is_held_ && has_failed && pace_.messages == 1 && wait > wanted)) [[likely]] {
         return;
     }
-    rest_ = std::clamp(rest_ + excess, Duration{}, kRestMax);
-    rests_until_ = now + rest_;
-    round_ = rest_ + wait_;
+    // Long rests shrink by more than short ones, so all gateways get about the same.
+    const double spare = static_cast<double>((wanted - wait).ns) / static_cast<double>(wanted.ns + 1) / 2;
+    rest_ = wait > wanted
+                ? std::min(rest_ + wait - wanted, kRestMax)
+                : nanoseconds(static_cast<std::int64_t>(static_cast<double>(rest_.ns) * (1 - spare)));
+    rest_ = rest_ > milliseconds(1) ? rest_ : Duration{};
+    // The line may be empty while the rests are right, but the application's queue is then still long.
+    if (wait > wanted || (has_failed && (is_held_ || wait > wanted / 2))) {
+        rests_until_ = now + rest_;
+        round_ = rest_ + wait;
+    }
 }
 
 void RequestWindow::on_numbered(std::uint64_t number, Instant deadline, Instant now) {

@@ -50,8 +50,8 @@ class RequestWindow {
     };
 
     void on_probe(const QueueNews& news, Instant now);
-    /// excess: by how much the last probe has waited too long. It may be negative.
-    void plan_rest(Duration excess, Instant now);
+    /// wait: from the last probe's number to its answer.
+    void plan_rest(Duration wait, Duration wanted, Instant now);
 
     Duration round_trip_;
     std::int64_t size_ = 1;
