@@ -14,6 +14,11 @@ constexpr std::size_t kJoinedMax = 65'000;
 constexpr std::uint8_t kDropped = UINT8_MAX;
 constexpr std::array<std::byte, kJoinedMax> kZeros{};
 
+/// A socket that is not full takes a message of any length. A long one would defeat a small `so-sndbuf`.
+std::size_t joined_max(const UdpBinding& binding) {
+    return std::min(kJoinedMax, static_cast<std::size_t>(binding.sndbuf_length() / 2));
+}
+
 bool is_full(int error) {
     return error == EAGAIN || error == EWOULDBLOCK || error == ENOBUFS || error == ENOMEM;
 }
@@ -68,7 +73,7 @@ std::size_t TxBurst::message_for(
         const Message& message = messages_[count_ - 1];
         if (message.last == message.datagram && filled <= message.datagram && added.length > 0 &&
             message.packets < kDatagramsMax &&
-            message.packets * message.datagram + added.length <= kJoinedMax &&
+            message.packets * message.datagram + added.length <= joined_max(binding) &&
             binding.cuts(now, added, message.datagram)) {
             return count_ - 1;
         }
