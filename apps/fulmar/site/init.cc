@@ -75,8 +75,7 @@ site::Words first_commands(const InitOptions& options) {
     const std::string deploy = options.word("deploy");
     site::Words next(
         options.programs.empty() ? 1 : 0, "fulmar site application " + options.word() + " PROGRAM");
-    next.insert(
-        next.end(), {deploy + " --dry-run", deploy, "fulmar status --wait --cluster " + options.word()});
+    next.insert(next.end(), {deploy, "fulmar status --wait --cluster " + options.word()});
     for (const std::string& gateway : options.gateways) {
         next.push_back(fmt::format("{} {} MACHINE", deploy, gateway));
     }

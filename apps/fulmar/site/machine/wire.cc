@@ -170,8 +170,8 @@ class WireReader {
 
   private:
     static const WireJson& field_of(const WireJson& from, const std::string& name) {
-        static const WireJson kMissing;
-        return from.is_object() && !from.contains(name) ? kMissing : from.at(name);
+        static const WireJson missing;
+        return from.is_object() && !from.contains(name) ? missing : from.at(name);
     }
     static std::string bytes_of(const WireJson& from) {
         return characters_as_bytes(from.get_ref<const std::string&>());
