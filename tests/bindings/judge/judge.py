@@ -58,6 +58,10 @@ class Together(JudgeTest):
             return all(indexes) and indexes
         indexes = await_that(last_requests, 'the requests in the order', 60)
         self.missed = {gateway.name: gateway.requests[-6:] for gateway in self.gateways}
+        # The leader may take a batch in parts, so its last requests may follow its first answers.
+        logged = {each.get('hex'): each['index'] for each in self.log()}
+        self.earlier = {gateway.name: [each for each in gateway.requests[-11:] if logged[each.encode().hex()] > place.index]
+                        for gateway, place in zip(self.gateways, places)}
         for gateway in self.gateways:
             gateway.process.kill()
         for replica in self.replicas.values():
@@ -152,7 +156,8 @@ class Together(JudgeTest):
                 self.assertEqual([(line.kind, line.data[:-64].decode()) for line in lines if line.kind != 'message'],
                                  [(f'answers:{each}', each) for each in gateway.requests
                                   if each not in self.missed[gateway.name]])
-                self.assertEqual([line.data.decode()[0] for line in gateway.lines() if line.kind == 'earlier'], list('ast'))
+                self.assertEqual([line.data.decode() for line in gateway.lines() if line.kind == 'earlier'],
+                                 self.earlier[gateway.name])
                 due = [(each['index'], bytes.fromhex(each['hex'])) for each in log
                        if each['event'] == 'message' and each['from'] == 'tally' and each.get('to') in (gateway.name, '', None)]
                 settled = answers[-1].index

@@ -184,7 +184,7 @@ TEST_CASE("fast path: a handler gets only the next frame, and only if it passes 
         [](Forged& f) { f.header.term_offset += 64; },
         [](Forged& f) { f.header.term_offset -= 64; },
         [](Forged& f) { f.header.frame_length = 65; },
-        [](Forged& f) { f.header.frame_length = 32; },
+        [](Forged& f) { f.header.frame_length = 32, f.length = 48; },
         [](Forged& f) { f.header.frame_length = -64; },
         [](Forged& f) { f.header.frame_length = INT32_MAX; },
         [](Forged& f) { f.header.frame_length = 31, f.length = 32; },

@@ -71,7 +71,7 @@ TEST_CASE("filling: mixed lengths arrive whole across terms, in few runs and wit
 TEST_CASE("filling: a receiver behind a bottleneck withdraws its offer") {
     const auto offers_zeros = [](const test::SharedPath::Options& options) {
         test::SharedPath path(options);
-        path.run(milliseconds(1'500));
+        path.run(milliseconds(2'500));  // It takes two slow probes.
         return (path.pairs.front().publication->offers() & transport::kSmTakesZeros) != 0;
     };
     CHECK(offers_zeros({.queue = 400'000, .bytes_per_s = 40'000'000}));
