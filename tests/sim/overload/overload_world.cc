@@ -59,6 +59,7 @@ void too_much(OverloadStage& stage, int times, int gateways) {
     stage.at_least("troubles of overload by then", stage.shows(Kind::kOverloaded) ? 1 : 0, 1);
     if (is_long) {
         const std::int64_t later = percent_answered(stage, callers, seconds(27));
+        stage.at_least("% answered in the next 27 s", later, 80);
         stage.at_least("% answered in all 30 s", (at_first + 9 * later) / 10, 80);
     }
     stage.at_most("% executed late", 100 * stage.bank.late / (stage.bank.executed - before), 4);
