@@ -146,7 +146,9 @@ void SnapshotKeeper::take() {
         }
     }
     output_->poll();
-    if (encoder_ == nullptr && output_->is_done() && !shelf_.is_busy()) {
+    // A member applies what a quorum has, and its own disk may lag. A start takes a snapshot beyond the
+    // stored log for an installed one, and drops that log with all that claims keep there.
+    if (encoder_ == nullptr && output_->is_done() && !shelf_.is_busy() && taken_ <= node_.durable()) {
         put_taken();
     }
 }

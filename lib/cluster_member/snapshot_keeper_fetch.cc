@@ -157,8 +157,10 @@ void SnapshotKeeper::use_fetched(const SnapshotHead& head, bool is_ordered) {
     if (head.position <= node_.commit() && !is_of_this_log(head)) {
         fetch_.refuse("it belongs to a different history than this member's log");
     } else if (head.position <= node_.commit()) {
-        shelf_.put(fetch_.file_name(), head.position);
-        fetch_.take();
+        if (head.position <= node_.durable()) {  // Otherwise it waits, as in take().
+            shelf_.put(fetch_.file_name(), head.position);
+            fetch_.take();
+        }
     } else if (!would_skip_claims && (head.position > log_.end() || (is_ordered && !is_of_this_log(head)))) {
         installing_ = head.position;
         install_ = Install::kStopping;

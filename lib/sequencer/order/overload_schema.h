@@ -1,4 +1,4 @@
-/// What a requester tells the leader about an overload (lib/decisions/0146). It is not logged.
+/// A requester reports its refusals to the leader with this message (lib/decisions/0146). It is not logged.
 /// threads: plain values, with no shared state.
 #pragma once
 

@@ -42,6 +42,11 @@ std::uint64_t Tally::weight(const Sequenced& input) {
 void HistoryOracle::follow() {
     for (const auto& host : hosts_) {
         const cluster::Member* member = is_member(host->id()) ? host->member() : nullptr;
+        if (member != nullptr && !member->snapshots().is_installing() &&
+            member->snapshots().newest() > member->consensus().durable()) {
+            verdict_.fail("member " + std::to_string(host->id()) +
+                          " has a snapshot beyond its durable log, so a restart would drop that log");
+        }
         const std::int64_t limit =
             member == nullptr ? 0 : std::min(member->consensus().commit(), member->consensus().durable());
         while (end() < limit && !verdict_.failed()) {
@@ -350,9 +355,13 @@ void HistoryOracle::check_log_of(ClusterHost& host) {
         return has_log_from(cluster::snapshot_position(entry.name).value_or(INT64_MAX));
     };
     if (!has_log_from(0) && std::ranges::none_of(host.disk().list(), is_start)) {
+        std::string files;
+        for (const port::DirectoryEntry& entry : host.disk().list()) {
+            files += " " + entry.name;
+        }
         verdict_.fail("member " + std::to_string(host.id()) +
                       " votes, and lacks a snapshot with its log at or before the released position " +
-                      std::to_string(released));
+                      std::to_string(released) + "; its disk has" + files);
     }
 }
 

@@ -126,4 +126,20 @@ TEST_CASE("memory: a leader names its voters' disks although the membership has 
     CHECK(raft::is_given_up(scene.member(0).consensus().membership(), {99, 99}));
 }
 
+TEST_CASE("memory: a snapshot gets its name only when the log before it is durable") {
+    ClusterScene scene(3, raft::Durability::kMemory);
+    scene.options.snapshot_interval = 2'000;
+    for (int id = 0; id < 3; ++id) {
+        scene.cut_power(id);
+        scene.empty_disk(id);
+        scene.start(id);
+    }
+    await_votes(scene, 3);
+    scene.connect();
+    const int follower = (scene.serving() + 1) % 3;
+    scene.await([&] { return scene.member(follower).snapshots().newest() > 0; });
+    const std::int64_t position = scene.member(follower).snapshots().newest();
+    CHECK(scene.member(follower).consensus().durable() >= position);
+}
+
 }  // namespace fulmar::cluster::test
