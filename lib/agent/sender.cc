@@ -419,13 +419,16 @@ void Sender::on_datagram(
         case wire::FrameType::kStatusMessage: {
             endpoint.transport.on_heard(now);
             packet.binding->is_unreachable = false;
-            const wire::StatusMessage message = wire::read_status_message(packet.bytes);
+            wire::StatusMessage message = wire::read_status_message(packet.bytes);
             context_.system[SystemCounter::kStatusMessagesReceived].increment_relaxed();
             if (endpoint.call_tag != 0 && !is_relayed && !calls_.admits(now, endpoint, message)) {
                 context_.system[SystemCounter::kStatusMessagesRejected].increment_relaxed();
                 break;
             }
             auto* publication = find(message.session_id, message.stream_id);
+            if (publication != nullptr && packet.binding->is_socket) {
+                transport::decline_zeros_if_behind(message, packet.source, *publication);
+            }
             const bool accepted =
                 publication == nullptr || on_status_message(now, *publication, message, packet.source);
             if (accepted && endpoint.destinations != nullptr &&

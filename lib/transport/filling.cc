@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/position.h"
+#include "transport/network_publication.h"
 #include "transport/transmit_batch.h"
 
 namespace fulmar::transport {
@@ -30,7 +32,22 @@ FilledRun first_run(std::span<const port::TxPacket> packets) {
     return run;
 }
 
+bool is_loopback(const port::IpAddress& ip) {
+    constexpr port::IpAddress kOfV6{
+        {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}, port::IpAddress::Family::kV6};
+    return ip.is_v4() ? ip.bytes[0] == 127 : ip == kOfV6;
+}
+
 }  // namespace
+
+void decline_zeros_if_behind(
+    wire::StatusMessage& message, const port::Endpoint& source, const NetworkPublication& publication) {
+    const std::int64_t consumed = base::compute_position(message.consumption_term_id,
+        message.consumption_term_offset, publication.log().shift(), publication.options().initial_term_id);
+    if (consumed + message.receiver_window / 2 < publication.sender_position() && !is_loopback(source.ip)) {
+        message.flags &= static_cast<std::uint8_t>(~kSmTakesZeros);
+    }
+}
 
 void plan_zeros(std::span<port::TxPacket> packets) {
     while (packets.size() > 1) {

@@ -8,8 +8,11 @@
 #include <span>
 
 #include "port/packet_port.h"
+#include "wire/frame.h"
 
 namespace fulmar::transport {
+
+class NetworkPublication;
 
 // Flags of a status message.
 inline constexpr std::uint8_t kSmTakesZeros = 0x02;
@@ -19,6 +22,12 @@ inline constexpr std::uint8_t kSmOffers = kSmTakesZeros | kSmHasSocket;
 /// Splits the packets into runs, and sets the zeros of all but the last one in each. Zeros add at most a
 /// quarter to a run.
 void plan_zeros(std::span<port::TxPacket> packets);
+
+/// Takes the offer of zeros from a message whose receiver is over half its window behind. Zeros save the
+/// sender's time, which is not what holds that stream up, and on a full link they would lengthen the queue.
+/// Loopback has no link, so its offers stay.
+void decline_zeros_if_behind(
+    wire::StatusMessage& message, const port::Endpoint& source, const NetworkPublication& publication);
 
 /// Fits a packet to a receiver whose last status message had these flags.
 inline void fit_to_offers(port::TxPacket& packet, std::uint8_t flags) {

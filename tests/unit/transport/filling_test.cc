@@ -79,6 +79,25 @@ TEST_CASE("filling: a receiver behind a bottleneck withdraws its offer") {
     CHECK_FALSE(offers_zeros({.queue = 400'000, .bytes_per_s = 2'500'000}));
 }
 
+TEST_CASE("filling: a receiver that is half a window behind gets no zeros, except on loopback") {
+    test::StreamPair pair;
+    connect(pair);
+    (void)pair.publication->update_publisher_limit();
+    REQUIRE(pair.offer(test::message(1, 992)) == 1024);
+    REQUIRE_FALSE(pair.sender_out().empty());
+    const auto gets_zeros = [&](std::int32_t window, const port::IpAddress& from) {
+        wire::StatusMessage message;
+        message.flags = transport::kSmOffers;
+        message.consumption_term_id = pair.publication->options().initial_term_id;
+        message.receiver_window = window;
+        transport::decline_zeros_if_behind(message, {from, 1}, *pair.publication);
+        return message.flags == transport::kSmOffers;
+    };
+    CHECK(gets_zeros(2048, port::IpAddress::v4(10, 0, 0, 1)));
+    CHECK_FALSE(gets_zeros(2000, port::IpAddress::v4(10, 0, 0, 1)));
+    CHECK(gets_zeros(2000, port::IpAddress::v4(127, 0, 0, 1)));
+}
+
 TEST_CASE("filling: another driver at a destination's address ends the offer of the one before") {
     const port::Endpoint address{port::IpAddress::v4(10, 0, 0, 1), 1};
     test::CounterPage page;
