@@ -57,8 +57,7 @@ class Parties(contextlib.ExitStack):
             self.cluster = stack.enter_context(Cluster(Memif() if options.memif else Loopback(), out))
             # The replay needs the whole log.
             self.cluster.settings = {'durability': options.durability, 'snapshot-interval': 0, **PATIENT,
-                                     'log-mtu': options.mtu, 'driver-settings': [f'mtu-length={options.mtu}'],
-                                     'sequencer': {'enabled': True}}
+                                     'log-mtu': options.mtu, 'sequencer': {'enabled': True}}
             self.cluster.start_all()
             self.leader = self.cluster.leader()
             self.term = self.leader.counter(TERM)

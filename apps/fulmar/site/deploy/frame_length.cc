@@ -58,8 +58,8 @@ Result<std::string> check_frame_length(Situation& now, Fleet& fleet) {
     }
     return fmt::format(
         "all paths take long frames, which raise the highest rate: if those of all later machines and of your own will too, "
-        "put `log-mtu = {0}` and `driver-settings = [\"mtu-length={0}\"]` below [settings] in site.toml, and "
-        "`mtu-length = {0}` below each [gateway.NAME.driver]; `log-mtu` cannot change after the first deploy",
+        "put `log-mtu = {0}` below [settings] in site.toml, and `mtu-length = {0}` below each "
+        "[gateway.NAME.driver]; `log-mtu` cannot change after the first deploy",
         kLongFrame);
 }
 
