@@ -38,14 +38,13 @@ struct Desk {
     EndReason last_end = EndReason::kNone;
 };
 
-/// Sends orders as its desk says, and resumes by the desk's bookmark.
+/// Sends orders as its desk says, and resumes by the desk's bookmark. It draws its kind of receipts.
 class DeskLife final : public SimProcess::Life {
   public:
     DeskLife(Client& client, Desk& desk, std::uint64_t seed, InboxLedger& ledger)
-        : desk_(desk),
-          draws_(seed, 103),
-          core_(client, desk.options),
-          witness_(ledger, core_, desk.options) {}
+        : desk_(desk), draws_(seed, 103), core_(client, desk.options), witness_(ledger, core_, desk.options) {
+        core_.want(static_cast<sequencer::Receipts>(base::Prng(seed, 104).below(3)));
+    }
 
     int poll(Instant now) override;
     [[nodiscard]] std::string end() const override { return core_.error() ? core_.error()->message : ""; }
