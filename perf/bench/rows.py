@@ -240,6 +240,8 @@ def sequencer_rows(programs: Programs) -> list[Row]:
     def loaded(size: int, *more: str) -> list[str]:
         return command('memory', 'memif', '--size', str(size), '--in-flight', '4000', *more)
     plain, eager, jumbo = 'quorum, memif', 'quorum, memif, eager', 'an MTU of 8,192'
+    bare = "the leader's copies and checksum alone"
+    bare_leader = [programs.here.program('perf/micro/bare_leader'), '8192', str(programs.seconds)]
     single = {'memory, memif': command('memory', 'memif'),
               'memory, memif, by the inbox': command('memory', 'memif', '--reads', 'inbox'),
               'memory, udp': command('memory', 'udp'),
@@ -251,7 +253,9 @@ def sequencer_rows(programs: Programs) -> list[Row]:
             _of_members(programs, 'sequencer', '4,000 of 288 B at a time on one thread',
                         {'default settings': loaded(288), jumbo: loaded(288, '--mtu', '8192'),
                          f'{jumbo}, by the inbox': loaded(288, '--mtu', '8192', '--reads', 'inbox')}, False,
-                        ratios=[Ratio('8,192 to the default', jumbo, 'default settings', 'leader_ns_per_message')])]
+                        {bare: functools.partial(programs.run, bare_leader)},
+                        ratios=[Ratio('8,192 to the default', jumbo, 'default settings', 'leader_ns_per_message'),
+                                Ratio('8,192 to the bare copies', jumbo, bare, 'leader_ns_per_message')])]
 
 
 def _lab(programs: Programs, script: str, *arguments: str, more_seconds: float = 0) -> Figures:

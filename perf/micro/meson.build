@@ -34,7 +34,8 @@ endif
 # Counted by sbe_instructions and recording_instructions, not timed.
 recording_calls_exe = executable('recording_calls', 'recording_calls.cc', include_directories: root_inc,
     dependencies: [archive_dep, client_dep])
-# The floor under kernel sockets, for scripts/bench.
+# The floors under a leader and under kernel sockets, for scripts/bench.
+micro_programs += executable('bare_leader', 'bare_leader.cc', dependencies: archive_dep, build_by_default: false)
 micro_programs += executable('socket_relay', 'socket_relay.cc', dependencies: [base_dep, liburing_dep], build_by_default: false)
 micro_programs += executable('sbe_calls', 'sbe_calls.cc', 'sbe_kernels.cc', include_directories: root_inc,
     dependencies: fulmar_dep, build_by_default: false)
