@@ -175,9 +175,9 @@ foreach row : pinned_seeds
     test('sim @0@ @1@'.format(row[0], row[1]), simulate, suite: 'sim', timeout: 300,
         args: ['--profile', row[0], '--search', '--seed', row[2], '--stride', row[3], '--count', search_bounds[row[0]], '--expect', row[4]])
 endforeach
-# These seeds once found a fault of that table, but do not reach its scene now. They must still pass.
-foreach profile, seeds : {'transport': ['7700461', '1976823211', '2559304852'], 'archive': ['1976817674'], 'sequencer': ['953'],
-    'together': ['261'], 'bugs': ['77']}
+# These seeds once failed, and may not reach their scenes now. They must still pass.
+foreach profile, seeds : {'transport': ['7700461', '1976823211', '2559304852'], 'archive': ['1976817674'], 'sequencer': ['953', '173'],
+    'sequencer-sealed': ['118'], 'together': ['261'], 'bugs': ['77']}
     foreach seed : seeds
         test('sim @0@ seed @1@'.format(profile, seed), simulate, args: ['--profile', profile, '--seed', seed], suite: 'sim')
     endforeach

@@ -56,6 +56,12 @@ std::uint64_t passage_of(secure::Bytes frame, int from, int to, bool dials, std:
     return stand_in::stir(digest(frame), std::as_bytes(std::span(way)));
 }
 
+std::uint64_t handshakes_of(secure::Links& links) {
+    std::uint64_t handshakes = 0;
+    links.journal().change([&](const secure::LinkReport& report) { handshakes = report.handshakes; });
+    return handshakes;
+}
+
 }  // namespace
 
 SimNet::Options Sealing::widened(SimNet::Options net) {
@@ -295,7 +301,8 @@ void Sealing::on_sent(
         return verdict_.fail(at(host).name + " has sent a packet in the clear");
     }
     if (kind == secure::DatagramKind::kSealed) {
-        if (host == stranger()) {
+        // Reflected packets can give the stranger a link with itself, which counts as no handshake.
+        if (host == stranger() && handshakes_of(at(host).process->links()) > 0) {
             return verdict_.fail("the stranger has a link, although everybody has refused it");
         }
         const auto number = base::load_le<std::uint32_t>(bytes.data(), 0) & secure::word::kKeyNumber;
