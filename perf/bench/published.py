@@ -38,7 +38,7 @@ SUMMARY = {
     'the exchange at full load with a million open orders, snapshots and a backup':
         ('full books: five million orders', 'Fulmar', '{rate}, {p999} at p99.9, and a longest pause of {pause}'),
     'the same at half that rate':
-        ('full books: two million at half that rate', 'Fulmar', '{p50}, {p999} at p99.9, and a longest pause of {pause}'),
+        ('full books: the same at half that rate', 'Fulmar', '{p50}, {p999} at p99.9, and a longest pause of {pause}'),
 }
 
 Line = dict[str, str]  # its cells, by column

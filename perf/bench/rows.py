@@ -325,9 +325,9 @@ def full_book_rows(programs: Programs) -> list[Row]:
 
     def paced() -> Figures:
         rate = round((statistics.median(rates) if rates else highest()['rate']) / 2)
-        found = _lab(programs, 'full_books.py', '--orders', '2000000', '--rate', str(rate), more_seconds=1800)
+        found = _lab(programs, 'full_books.py', '--orders', '5000000', '--rate', str(rate), more_seconds=1800)
         return {**found, 'rate_msgs_per_s': found['rate'], 'rate_target': rate}
     return [Row('full books', 'five million orders', 'scripts/lab full-books --orders 5000000', True,
                 {FULMAR: highest}, is_quick=False, runs=1),
-            Row('full books', 'two million at half that rate', 'scripts/lab full-books --orders 2000000 --rate HALF', True,
+            Row('full books', 'the same at half that rate', 'scripts/lab full-books --orders 5000000 --rate HALF', True,
                 {FULMAR: paced}, is_quick=False, runs=1)]
