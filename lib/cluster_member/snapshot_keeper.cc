@@ -148,7 +148,8 @@ void SnapshotKeeper::take() {
     output_->poll();
     // A member applies what a quorum has, and its own disk may lag. A start takes a snapshot beyond the
     // stored log for an installed one, and drops that log with all that claims keep there.
-    if (encoder_ == nullptr && output_->is_done() && !shelf_.is_busy() && taken_ <= node_.durable()) {
+    const bool may_end = output_->error() || taken_ <= node_.durable();
+    if (encoder_ == nullptr && output_->is_done() && !shelf_.is_busy() && may_end) {
         put_taken();
     }
 }
