@@ -164,6 +164,10 @@ Status record(const RecordOptions& options) {
             watched.error().code, "the recording has stopped, so start the archive and this command again: " +
                                       watched.error().message);
     }
+    if (!watched && watched.error().code == ErrorCode::kStorageSpace && !options.auto_stop) {
+        // A subscription that stayed would refuse this command's next start.
+        (void)session->stop_recording(subscription_id);
+    }
     return watched;
 }
 
@@ -172,6 +176,7 @@ struct StopOptions : ArchiveServer {
     std::optional<std::int64_t> subscription_id;
     std::string channel;
     std::int32_t stream = 0;
+    std::optional<std::int64_t> replayed_id;
 };
 
 Status stop(const StopOptions& options) {
@@ -180,6 +185,10 @@ Status stop(const StopOptions& options) {
         FULMAR_TRY_VOID(session->stop_recording(*options.subscription_id));
     } else if (!options.channel.empty()) {
         FULMAR_TRY_VOID(session->stop_recording(options.channel, options.stream));
+    }
+    if (options.replayed_id) {
+        FULMAR_TRY_VOID(session->list_recording(*options.replayed_id));  // A mistyped id is an error.
+        FULMAR_TRY_VOID(session->stop_all_replays(*options.replayed_id));
     }
     for (const std::int64_t id : options.ids) {
         FULMAR_TRY(was_active, session->stop_recording_by_identity(id));
@@ -219,7 +228,7 @@ Run add_archive_record(CLI::App& archive) {
 
 Run add_archive_stop(CLI::App& archive) {
     auto options = std::make_shared<StopOptions>();
-    auto* verb = archive.add_subcommand("stop", "have a running archive stop recordings");
+    auto* verb = archive.add_subcommand("stop", "have a running archive stop recordings or replays");
     auto* ids = verb->add_option("ID", options->ids, "recordings")->check(drivers::non_negative());
     auto* subscription = verb->add_option(
         "--subscription", options->subscription_id, "stop what this subscription of the archive records");
@@ -227,12 +236,14 @@ Run add_archive_stop(CLI::App& archive) {
         verb->add_option("--channel", options->channel, "stop what was started with this channel URI");
     auto* stream = verb->add_option("--stream", options->stream, "and this stream id")->needs(channel);
     channel->needs(stream);
+    auto* replays = verb->add_option("--replays", options->replayed_id, "stop all replays of this recording")
+                        ->check(drivers::non_negative());
     add_server_options(*verb, *options);
     return [=] {
-        if (ids->count() + subscription->count() + channel->count() == 0) {
+        if (ids->count() + subscription->count() + channel->count() + replays->count() == 0) {
             return report("archive stop",
                 {ErrorCode::kGeneric,
-                    "say what to stop: recording ids, --subscription, or --channel and --stream"},
+                    "say what to stop: recording ids, --subscription, --channel and --stream, or --replays"},
                 kExitUsage);
         }
         watch_signals();

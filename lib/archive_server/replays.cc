@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "archive_server/channels.h"
+#include "base/printable.h"
 
 namespace fulmar::archive {
 namespace {
@@ -32,6 +33,9 @@ void Replays::start(Asker asker, const Request& request) {
     auto replay = std::make_unique<Replay>();
     replay->asker = asker;
     replay->rights = request.rights;
+    if (const ControlSession* session = context_.sessions.find(asker.control_session_id)) {
+        replay->client = session->description();
+    }
     if (!set_range(asker, request, recording, replay->init)) {
         return;
     }
@@ -312,15 +316,27 @@ bool Replays::is_replaying(std::int64_t recording_id) const {
     return lowest_position(recording_id) != INT64_MAX;
 }
 
-std::int64_t Replays::lowest_position(std::int64_t recording_id) const {
-    std::int64_t lowest = INT64_MAX;
+const Replays::Replay* Replays::find_lowest(std::int64_t recording_id) const {
+    const Replay* lowest = nullptr;
     for (const auto& replay : replays_) {
-        if (replay->init.recording_id == recording_id && !replay->is_over) {
-            lowest = std::min(
-                lowest, replay->session != nullptr ? replay->session->position() : replay->init.position);
+        if (replay->init.recording_id == recording_id && !replay->is_over &&
+            (lowest == nullptr || replay->position() < lowest->position())) {
+            lowest = replay.get();
         }
     }
     return lowest;
+}
+
+std::int64_t Replays::lowest_position(std::int64_t recording_id) const {
+    const Replay* lowest = find_lowest(recording_id);
+    return lowest != nullptr ? lowest->position() : INT64_MAX;
+}
+
+std::string Replays::explain_lowest(std::int64_t recording_id) const {
+    const Replay& lowest = *find_lowest(recording_id);
+    return "; the replay for " + base::printable(lowest.client) + " is at position " +
+           std::to_string(lowest.position()) + ": wait for it, or run `fulmar archive stop --replays " +
+           std::to_string(recording_id) + "`";
 }
 
 }  // namespace fulmar::archive

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
@@ -57,6 +58,8 @@ class Replays {
     [[nodiscard]] bool is_replaying(std::int64_t recording_id) const;
     /// Lowest position that some replay of a recording reads; INT64_MAX where there is none.
     [[nodiscard]] std::int64_t lowest_position(std::int64_t recording_id) const;
+    /// Returns the end of a refusal: whose replay that is, and how to stop it. There must be one.
+    [[nodiscard]] std::string explain_lowest(std::int64_t recording_id) const;
 
   private:
     struct Replay {
@@ -69,6 +72,11 @@ class Replays {
         bool is_answered = false;
         bool is_stopping = false;
         bool is_over = false;
+        std::string client;  ///< A replay may outlive its control session.
+
+        [[nodiscard]] std::int64_t position() const {
+            return session != nullptr ? session->position() : init.position;
+        }
     };
     /// A request to stop, which is answered when no replay of the recording is stopping any more.
     struct Stop {
@@ -82,6 +90,7 @@ class Replays {
         Instant until;
     };
 
+    [[nodiscard]] const Replay* find_lowest(std::int64_t recording_id) const;
     void stop(Replay& replay);
     void end(Replay& replay);
     int answer_stops();

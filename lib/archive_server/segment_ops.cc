@@ -126,7 +126,8 @@ void SegmentOps::purge_recording(Asker asker, std::int64_t recording_id) {
     }
     if (replays_.is_replaying(recording_id)) {
         context_.sessions.error(asker, ArchiveErrorCode::kActiveRecording,
-            "cannot purge recording with active replay " + std::to_string(recording_id));
+            "cannot purge recording with active replay " + std::to_string(recording_id) +
+                replays_.explain_lowest(recording_id));
         return;
     }
     if (recordings_.is_active(recording_id)) {
@@ -164,8 +165,8 @@ bool SegmentOps::may_detach(Asker asker, const Recording& recording, std::int64_
     }
     const std::int64_t replayed = replays_.lowest_position(recording.id);
     if (replayed != INT64_MAX && new_start_position > base_of(replayed)) {
-        return refuse("invalid detach: replay in progress, " + wanted +
-                      " upperBound=" + std::to_string(base_of(replayed)));
+        return refuse("invalid detach: replay in progress, " + wanted + " upperBound=" +
+                      std::to_string(base_of(replayed)) + replays_.explain_lowest(recording.id));
     }
     return true;
 }
@@ -271,7 +272,8 @@ void SegmentOps::migrate(Asker asker, std::int64_t source_id, std::int64_t desti
     }
     if (replays_.is_replaying(source_id)) {
         context_.sessions.error(asker, ArchiveErrorCode::kActiveRecording,
-            "cannot migrate recording with active replay " + std::to_string(source_id));
+            "cannot migrate recording with active replay " + std::to_string(source_id) +
+                replays_.explain_lowest(source_id));
         return;
     }
     if (recordings_.is_active(destination_id)) {

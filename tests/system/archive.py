@@ -9,9 +9,8 @@ import struct
 import subprocess
 import threading
 import time
-import unittest
 
-from harness import FULMAR, IS_ROOT, SystemTest, await_that, json_lines, limit, main, run, udp_port
+from harness import FULMAR, SystemTest, await_that, json_lines, limit, main, run, udp_port
 from harness.frames import data, setup
 
 ARCHIVE = os.environ['FULMAR_ARCHIVE']
@@ -210,14 +209,40 @@ class Directory(ArchiveTest):
         self.assert_replays(0, 1000)
         self.assert_replays(1, 100)
 
-    @unittest.skipUnless(IS_ROOT, 'mounting a small disk takes root')
-    def test_a_full_disk_ends_recordings_not_the_archive(self):
+    def archive_on_small_disk(self):
         os.mkdir(self.archive_dir)
         mounted = subprocess.run(['mount', '-t', 'tmpfs', '-o', 'size=12m', 'fulmar', self.archive_dir], capture_output=True)
         if mounted.returncode != 0:
-            self.skipTest('no mounts here')
+            self.skipTest('mounting a small disk takes root')
         self.addCleanup(ctypes.CDLL(None).umount2, self.archive_dir.encode(), 2)
-        archive = self.archive('--low-storage-space-threshold', '1m')
+        return self.archive('--low-storage-space-threshold', '1m')
+
+    def test_record_starts_again_after_a_full_disk(self):
+        self.archive_on_small_disk()
+        record = self.start([FULMAR, 'archive', 'record', 'aeron:ipc', '1001', '--dir', self.dir])
+        record.await_line('is recorded')
+        self.publish(1001, 1, 250_000)
+        self.assertEqual(record.wait(), 1)
+        await_that(lambda: run([FULMAR, 'archive', 'purge', '0', '--dir', self.dir]).returncode == 0, 'it is purged')
+        await_that(lambda: self.try_record(1001), 'the stream is recorded again', seconds=10)
+
+    def test_a_refused_purge_names_the_replay_and_its_remedy_works(self):
+        self.archive()
+        recording = str(self.record(1001, 100_000))
+        replay = subprocess.Popen([FULMAR, 'archive', 'replay', recording, '--dir', self.dir], stdout=subprocess.PIPE,
+                                  stderr=subprocess.DEVNULL)
+        self.enterContext(replay)
+        self.addCleanup(replay.kill)
+        self.assertEqual(replay.stdout.readline(), b'1\n')  # Nobody reads the rest.
+        for purge in ([recording], [recording, '--before', str(5 << 20)]):
+            self.assertRegex(self.verb('purge', *purge, status=1).stderr,
+                             f'the replay for .*archive-replay.* `fulmar archive stop --replays {recording}`')
+        self.verb('stop', '--replays', '99', status=1)
+        self.verb('stop', '--replays', recording)
+        self.verb('purge', recording)
+
+    def test_a_full_disk_ends_recordings_not_the_archive(self):
+        archive = self.archive_on_small_disk()
         self.verb('record', 'aeron:ipc', '1001', '--detach')
         self.publish(1001, 1, 250_000)  # 16 MB
         row = await_that(lambda: next((row for row in self.lines('list') if not row['active']), None), 'the recording ends')
