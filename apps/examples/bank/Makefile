@@ -12,7 +12,12 @@ check: bank_test
 	./bank_test
 
 clean:
-	rm -f bank teller bank_test
+	rm -f bank teller bank_test .fulmar-*driver
 
 %: %.cc $(wildcard *.h)
 	$(CXX) $(CXXFLAGS) $< -o $@ $(or $(FULMAR),$(error $(NO_FULMAR)))
+
+# This empty file makes a change of DRIVER link again.
+.$(DRIVER):
+	@rm -f .fulmar-*driver && touch $@
+teller: .$(DRIVER)

@@ -12,7 +12,11 @@ check: stream_test
 	./stream_test
 
 clean:
-	rm -f publisher subscriber stream_test
+	rm -f publisher subscriber stream_test .fulmar-*driver
 
-%: %.cc $(wildcard *.h)
+%: %.cc $(wildcard *.h) .$(DRIVER)
 	$(CXX) $(CXXFLAGS) $< -o $@ $(or $(FULMAR),$(error $(NO_FULMAR)))
+
+# This empty file makes a change of DRIVER link again.
+.$(DRIVER):
+	@rm -f .fulmar-*driver && touch $@

@@ -53,6 +53,18 @@ class New(DevTest):
                          ['.gitignore', 'Makefile', 'order-book.cc', 'order-book.h', 'order-book_test.cc', 'teller.cc'])
         self.assertIn('follow_checked<OrderBook>("order-book"', pathlib.Path('order-book/order-book.cc').read_text())
 
+    @unittest.skipUnless(shutil.which('make'), 'needs make')
+    def test_another_driver_links_a_built_project_again(self):
+        for name, kind, program in (('feed', ['--stream'], 'publisher'), ('bank', [], 'teller')):
+            self.assertEqual(run([TOOL, 'new', name, *kind]).returncode, 0)
+            make = ['make', '-C', name, program, f'CXX=touch {program}; echo linked', 'FULMAR=libraries']
+            linked = []
+            for driver in ('fulmar-socket-driver', 'fulmar-socket-driver', 'fulmar-driver', 'fulmar-socket-driver'):
+                linked.append('linked' in run([*make, f'DRIVER={driver}']).stdout)
+                for file in pathlib.Path(name).iterdir():
+                    os.utime(file, (1e9, 1e9))
+            self.assertEqual(linked, [True, False, True, True], name)
+
     def test_a_bad_name_and_an_existing_folder_change_nothing(self):
         for name in ('../x', 'a"b', "a'b", 'a b', '$(x)', '', '1st', 'check', 'x' * 41, 'two\nlines'):
             self.assert_refused(run([TOOL, 'new', name]), 2, 'name')
