@@ -3,12 +3,14 @@
 #pragma once
 
 #include <algorithm>
+#include <cstdio>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/printable.h"
 #include "fulmar/result.h"
 
 namespace fulmar::drivers {
@@ -18,7 +20,7 @@ struct OwnFlag {
     std::optional<std::string>* value;
 };
 
-/// Returns the other words, which all those after `--` are.
+/// Returns the other words, which all those after `--` are. It warns of an unknown `--fulmar-` flag.
 /// errors: a flag has no value, or `--help` is the only word. The error is `help` then.
 [[nodiscard]] inline Result<std::vector<std::string>> take_own_flags(
     int argc, char** argv, std::span<const OwnFlag> flags, std::string_view help) {
@@ -35,6 +37,12 @@ struct OwnFlag {
             return fail(ErrorCode::kGeneric, std::string(help));
         }
         if (flag == flags.end()) {
+            if (name.starts_with("--fulmar-")) {
+                (void)std::fprintf(stderr,
+                    "fulmar: %s is ignored, since Fulmar has no such flag: try --fulmar-port, --fulmar-cpu or "
+                    "--fulmar-idle\n",
+                    base::printable(name).c_str());
+            }
             others.emplace_back(word);
         } else if (name != word) {
             *flag->value = word.substr(name.size() + 1);

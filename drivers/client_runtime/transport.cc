@@ -6,6 +6,7 @@
 #include <csignal>
 #include <cstdio>
 
+#include "drivers/client_runtime/late_driver.h"
 #include "drivers/client_runtime/polling_thread.h"
 #include "drivers/client_runtime/private_driver.h"
 #include "fulmar/waiter.h"
@@ -43,7 +44,8 @@ class Transport::Core : Round {
             (void)std::fprintf(stderr, "fulmar: %s\n", error.message.c_str());
         };
         const auto sealing = drivers::Sealing::of("", "");
-        if (!wishes.has_port() && drivers::lacks_driver(options.dir, sealing)) {
+        const bool lacks_driver = !wishes.has_port() && drivers::lacks_driver(options.dir, sealing);
+        if (lacks_driver) {
             wishes.port = "udp";
         }
         if (!wishes.has_port() && !options.settings.empty()) {
@@ -60,6 +62,7 @@ class Transport::Core : Round {
             .quiet_destruction = true};
         client.name.resize(std::min(client.name.size(), kNameMax));
         core->tell_ = tell;
+        core->lacked_driver_ = lacks_driver ? std::optional(sealing) : std::nullopt;
         FULMAR_TRY_VOID(core->connect(wishes, std::move(client)));
         FULMAR_TRY_VOID(sealing.check(*core->client_));
         if (options.ends_at_signal) {
@@ -131,6 +134,11 @@ class Transport::Core : Round {
                 tell_({ErrorCode::kGeneric, std::move(why)});
             }
         }
+        if (lacked_driver_ && !publications_.empty()) {
+            if (auto warning = late_driver_.look(now, *lacked_driver_)) {
+                tell_({ErrorCode::kGeneric, *std::move(warning)});
+            }
+        }
         return driver != nullptr ? client_->poll(now) : 0;
     }
     /// An OfferResult has room for only a word. Each kind is explained once.
@@ -156,6 +164,8 @@ class Transport::Core : Round {
     std::vector<std::string> arguments_;
     std::unique_ptr<Counter> placement_;
     Waiter waiter_;
+    std::optional<drivers::Sealing> lacked_driver_;  // what it looked for in vain at the start
+    drivers::LateDriver late_driver_;
     Instant link_due_ = Instant::never();
     bool ends_at_signal_ = false;
     bool has_told_length_ = false;

@@ -62,7 +62,7 @@ Result<std::shared_ptr<OwnDriver>> OwnDriver::unless_found(
             }
         };
         FULMAR_TRY(driver, drivers::start_driver(std::move(options)));
-        running->by_sealing[sealing] = own = std::make_shared<OwnDriver>(std::move(driver));
+        running->by_sealing[sealing] = own = std::make_shared<OwnDriver>(std::move(driver), sealing);
     }
     dir = own->driver_->dir();
     return own;
@@ -71,6 +71,13 @@ Result<std::shared_ptr<OwnDriver>> OwnDriver::unless_found(
 void OwnDriver::drain_at_end() {
     const std::lock_guard guard(mutex_);
     drains_ = true;
+}
+
+void OwnDriver::look_for_late_driver(Instant now) {
+    const std::lock_guard guard(mutex_);
+    if (const auto warning = late_driver_.look(now, sealing_)) {
+        print(*warning);
+    }
 }
 
 void OwnDriver::end() {

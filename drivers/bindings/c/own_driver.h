@@ -6,6 +6,7 @@
 #include <mutex>
 #include <string>
 
+#include "drivers/client_runtime/late_driver.h"
 #include "drivers/client_runtime/sealing.h"
 #include "fulmar/driver.h"
 
@@ -19,7 +20,8 @@ class OwnDriver {
     [[nodiscard]] static Result<std::shared_ptr<OwnDriver>> unless_found(
         std::string& dir, const drivers::Sealing& sealing);
 
-    explicit OwnDriver(std::unique_ptr<MediaDriver> driver) : driver_(std::move(driver)) {}
+    OwnDriver(std::unique_ptr<MediaDriver> driver, drivers::Sealing sealing)
+        : driver_(std::move(driver)), sealing_(std::move(sealing)) {}
     ~OwnDriver() { end(); }
     OwnDriver(const OwnDriver&) = delete;
     OwnDriver& operator=(const OwnDriver&) = delete;
@@ -27,12 +29,16 @@ class OwnDriver {
     /// Makes end() deliver what publications have taken. Sessions need no such wait, because their protocol
     /// tells what has arrived.
     void drain_at_end();
+    /// Prints a warning, once, if the driver that it lacked has started.
+    void look_for_late_driver(Instant now);
     /// The process's exit calls it too, since the directory would stay otherwise.
     void end();
 
   private:
     const std::unique_ptr<MediaDriver> driver_;
+    const drivers::Sealing sealing_;
     std::mutex mutex_;
+    drivers::LateDriver late_driver_;
     bool drains_ = false;
 };
 

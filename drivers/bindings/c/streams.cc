@@ -68,6 +68,7 @@ class PublicationObject final : public StreamObject {
     }
 
     fulmar_status offer(std::span<const std::byte> bytes, std::uint64_t* position) {
+        look_for_late_driver();
         OfferResult offered = publication_->offer(bytes);
         while (offered.is_admin_action()) {
             offered = publication_->offer(bytes);
@@ -83,6 +84,15 @@ class PublicationObject final : public StreamObject {
     }
 
   private:
+    void look_for_late_driver() {
+        if (OwnDriver* driver = loop()->own_driver()) {
+            if (const Instant now = loop()->now(); now >= next_driver_look_) {
+                next_driver_look_ = now + seconds(1);
+                driver->look_for_late_driver(now);
+            }
+        }
+    }
+
     /// A program may offer at full speed while nobody listens, so the driver is seldom asked.
     [[nodiscard]] std::string_view why_not_connected() {
         if (const Instant now = loop()->now(); now >= next_look_) {
@@ -122,6 +132,7 @@ class PublicationObject final : public StreamObject {
 
     const std::unique_ptr<ExclusivePublication> publication_;
     const bool is_confined_;
+    Instant next_driver_look_;
     Instant next_look_;
     std::string why_not_connected_;
 };

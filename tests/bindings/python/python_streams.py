@@ -1,10 +1,11 @@
 """Streams, and the client of a cluster's service."""
+import os
 import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 import fulmar
-from harness import main, udp_port
+from harness import await_that, main, udp_port
 from python_rig import MemberTest, PythonTest, python
 
 
@@ -58,6 +59,21 @@ class Streams(PythonTest):
                     publication.offer(bytes(1000))
                 ''', self.channel))
         self.assertIn('bytes that no receiver has confirmed', publisher.stderr)
+
+    def test_a_publisher_warns_of_a_driver_that_starts_after_it(self):
+        user = f'late-{os.getpid()}'
+        with fulmar.Subscription(self.channel, 7) as subscription:
+            publisher = self.start(python('''
+                import fulmar, sys, time
+                publication = fulmar.Publication(sys.argv[1], 7)
+                while True:
+                    publication.offer(b"quote")
+                    time.sleep(0.05)
+                ''', self.channel), env={'USER': user})
+            subscription.receive(30)
+            driver = self.driver('--dir-delete-on-shutdown', 'true', directory=f'/dev/shm/aeron-{user}')
+            await_that(lambda: f'a driver has started in {driver.dir}' in publisher.stderr, 'the warning')
+            self.assertEqual(driver.stop(), 0)
 
     def test_a_subscriber_says_why_it_refuses_a_sender(self):
         with fulmar.Publication(self.channel + '|mtu=8k', 7):

@@ -30,6 +30,20 @@ class Transports(SystemTest):
         driver.stop()
         self.assertEqual(subscriber.wait(), 1)
 
+    def test_a_mistyped_flag_is_a_warning(self):
+        subscriber = self.deliver('localhost', ['--fulmar-prot=udp'], [])
+        self.assertRegex(subscriber.stderr, '^fulmar: --fulmar-prot is ignored.* --fulmar-port')
+
+    def test_a_publisher_warns_of_a_driver_that_starts_after_it(self):
+        user = {'USER': f'late-{os.getpid()}'}
+        channel = f'aeron:udp?endpoint=localhost:{udp_port()}|term-length=64k'
+        subscriber = self.start([SUBSCRIBER, channel], env=user)
+        publisher = self.start([PUBLISHER, channel, '1000'], env=user)
+        subscriber.await_line('quote 1:')
+        driver = self.driver('--dir-delete-on-shutdown', 'true', directory=f'/dev/shm/aeron-{user["USER"]}')
+        await_that(lambda: f'a driver has started in {driver.dir}' in publisher.stderr, 'the warning')
+        self.assertEqual((driver.stop(), subscriber.stderr), (0, ''))
+
     def test_on_memif_with_a_core(self):
         server, client = self.ends_of_memif()
         subscriber = self.deliver('10.77.0.2', [*server, '--fulmar-cpu', CPUS[-1]], client)
