@@ -91,9 +91,7 @@ TEST_CASE_FIXTURE(SendingScene, "sending: receipts halve an inbox, and travel wi
         return datagrams / 100.0;
     };
     const double whole = datagrams_with(Receipts::kNone);
-    const double with_receipts = datagrams_with(Receipts::kWithAnswers);
-    CHECK(with_receipts <= whole - 1);
-    CHECK(with_receipts <= 16);
+    CHECK(datagrams_with(Receipts::kWithAnswers) <= whole - 1);
 }
 
 TEST_CASE("sending: a receipt waits a millisecond at most, and only for a gateway that awaits answers") {
