@@ -206,6 +206,8 @@ Status RunningNode::prepare_links() {
     description_ = settle_daemon_settings(options_.cpu, options_.driver.settings);
     FULMAR_TRY(driver, settings_of(options_.driver));
     link_mode_ = link_mode_of(driver);
+    const std::int32_t usual_mtu = agent::DriverOptions().mtu;
+    options_.member.answer_mtu = driver.mtu > usual_mtu ? usual_mtu : 0;
     return check_links(options_, driver, has_log());
 }
 

@@ -219,6 +219,7 @@ void Visitor::Core::on_not_leader(
             parse_endpoints(std::to_string(leader_) + "=" + std::string(answer.data<"leader">()));
         if (told) {
             links_.push_back(std::make_unique<VisitLink>(sender_, told->front(), links_.size()));
+            known_->note(told->front(), options_.members);
         }
     }
 }

@@ -112,6 +112,8 @@ struct MemberOptions {
     std::int32_t feed_stream_id = 110;
     std::int32_t log_term_length = 16 * 1024 * 1024;
     std::int32_t log_mtu = 1408;
+    /// The MTU of inboxes and of answers to visits, or 0 for the driver's. Their readers may be on any path.
+    std::int32_t answer_mtu = 0;
     std::int32_t segment_length = 64 * 1024 * 1024;
     /// After this many bytes of log the leader asks for a snapshot, so that older log can go. 0: only
     /// operators ask.

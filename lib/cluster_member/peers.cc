@@ -2,6 +2,7 @@
 
 #include "cluster_member/options.h"
 #include "cluster_member/tenants.h"
+#include "config/aliases.h"
 #include "config/channel_uri.h"
 #include "layout/link_counters.h"
 #include "port/peer_rule.h"
@@ -102,12 +103,15 @@ std::string logged_tenant(std::string_view channel) {
 
 SessionWay session_way(const MemberOptions& options, const std::string& logged) {
     const bool is_plain = options.link_mode == layout::LinkMode::kOff;
-    if (is_plain && logged.find("peer=") == std::string::npos) {
+    if (is_plain && options.answer_mtu == 0 && logged.find("peer=") == std::string::npos) {
         return {.channel = logged};
     }
     auto channel = config::ChannelUri::parse(logged);
     if (!channel) {
         return {.channel = logged};
+    }
+    if (options.answer_mtu != 0 && channel->find("alias") == config::kIdleAlias && !channel->find("mtu")) {
+        channel->set("mtu", std::to_string(options.answer_mtu));
     }
     // A leader of an older version logs whatever the client has written.
     const std::string_view named = channel->find("peer").value_or("");

@@ -158,7 +158,8 @@ if __name__ == '__main__':
                            help='inputs before those, which touch the logs\' memory (default: %(default)s)')
     arguments.add_argument('--length', type=positive, default=64, help='bytes of an input or an answer (default: %(default)s)')
     arguments.add_argument('--spread', type=positive, default=0, help='each input is longer by up to so many bytes')
-    arguments.add_argument('--reads', choices=['feed', 'inbox'], default='feed', help='of the gateway (default: %(default)s)')
+    arguments.add_argument('--reads', choices=['feed', 'inbox', 'calls'], default='feed',
+                           help='of the gateway; calls is a Requester with one open request (default: %(default)s)')
     arguments.add_argument('--five', action='store_true', help='only the members, the gateway and the replica')
     arguments.add_argument('--open', type=positive, default=16_384, help='inputs that await their answers (default: %(default)s)')
     arguments.add_argument('--mtu', type=positive, default=1408, help='bytes of the longest frame (default: %(default)s)')

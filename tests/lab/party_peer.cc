@@ -1,8 +1,7 @@
 // A gateway or a replica with its driver inside, so that the process's time is the party's (parties.py).
 //
 //     party_peer gateway FLAGS   reads numbers from its input, sends so many messages for each, and says when
-//     all
-//                                are answered
+//                                all are answered
 //     party_peer replica FLAGS   answers each message with the same bytes, and says when it is live
 #include <cstdint>
 #include <iostream>
@@ -16,6 +15,7 @@
 #include "base/prng.h"
 #include "drivers/output/output.h"
 #include "fulmar/driver.h"
+#include "fulmar/requester.h"
 #include "fulmar/sequencer.h"
 #include "fulmar/waiter.h"
 
@@ -117,6 +117,24 @@ int run_gateway(Host& host, const SequencerOptions& sequencer, const Load& load)
     return gateway->error() ? failed(*gateway->error()) : static_cast<int>(answered < wanted);
 }
 
+/// Has one request open at a time.
+int run_requester(const SequencerOptions& sequencer, const Load& load) {
+    Requester requester = Requester::open({.sequencer = sequencer, .name = "gateway", .port = "udp"}).value();
+    const std::vector<std::byte> message(load.length + load.spread);
+    base::Prng lengths(1);
+    std::uint64_t answered = 0;
+    for (std::string line; std::getline(std::cin, line);) {
+        for (const std::uint64_t wanted = answered + std::stoull(line); answered < wanted; ++answered) {
+            const auto request = std::span(message).first(load.length + lengths.below(load.spread + 1));
+            if (const Answer& answer = requester.call(request, seconds(10)); !answer) {
+                return failed({ErrorCode::kGeneric, std::string(answer.text())});
+            }
+        }
+        drivers::print_line("answered " + std::to_string(answered));
+    }
+    return 0;
+}
+
 int run_replica(Host& host, FollowerOptions options) {
     Echo echo;
     const auto follower = Follower::join(host.client(), std::move(options)).value();
@@ -146,9 +164,12 @@ int main(int argc, char** argv) {
     command.add("--replica", options.replica, "The replica's name");
     command.add("--length", load.length, "Bytes of each message that the gateway sends");
     command.add("--spread", load.spread, "Each message is longer by up to so many bytes");
-    command.add("--reads", load.reads, "feed or inbox");
+    command.add("--reads", load.reads, "feed, inbox, or calls for a Requester's single calls");
     command.add("--open", load.open_max, "How many messages may wait for their answers");
     command.parse(argc - 1, argv + 1);
+    if (load.reads == "calls") {
+        return run_requester(options.sequencer, load);
+    }
     stop_on_signal();
     Host host;
     return role == "gateway" ? run_gateway(host, options.sequencer, load)

@@ -78,6 +78,17 @@ TEST_CASE_FIXTURE(SendingScene, "sending: the leader feeds writers only while a 
     CHECK(slowest_of(desk, 20) < milliseconds(100));
 }
 
+TEST_CASE_FIXTURE(SendingScene, "sending: a writer whose list has one follower goes on without that member") {
+    const int listed = kMembers - leader() - beside;
+    SequencerOptions options = options_at(kClients);
+    options.members = cluster_client::endpoints_text(
+        {cluster_client::parse_endpoints(options.members).value()[static_cast<std::size_t>(listed)]});
+    Desk& desk = open({.sequencer = options, .name = "desk", .reads = Reads::kFeed});
+    (void)slowest_of(desk, 1);
+    host(listed).kill(std::nullopt);
+    CHECK(slowest_of(desk, 1) < seconds(2));
+}
+
 TEST_CASE_FIXTURE(SendingScene, "sending: receipts halve an inbox, and travel with the answers") {
     Desk& desk = open();
     desk.core->want(Receipts::kNone);

@@ -159,8 +159,16 @@ void FeedReader::poll_visits(Instant now) {
     if (shunned_ != visitor_.known()->survey.shunned()) [[unlikely]] {
         follow_survey();
     }
-    if (news_.poll(now, now - progress_at_ > FeedTiming::kTick * 3 / 2)) [[unlikely]] {
-        follow_members();
+    const bool is_silent = now - progress_at_ > FeedTiming::kTick * 3 / 2;
+    if (const cluster_client::KnownMembers& known = *visitor_.known(); news_.poll(now, is_silent))
+        [[unlikely]] {
+        follow_members(known.members);
+    } else if (is_silent && known.members.empty() && known.others.size() > others_followed_) [[unlikely]] {
+        // The list names only some of the members, and those are down. Leaders have named themselves.
+        others_followed_ = known.others.size();
+        if (const auto all = cluster_client::parse_endpoints(known.endpoints(members_))) {
+            follow_members(*all);
+        }
     }
     // The first fragments of a message may lie beyond a cut.
     guard_.poll(now, message_.empty() ? position_ : next_frame_);
@@ -181,11 +189,12 @@ void FeedReader::follow_survey() {
     replay_->stop();
     has_joined_ = is_probing_ = false;
     leader_mark_ = 0;
+    others_followed_ = 0;
     open(known.empty() ? members_ : cluster_client::endpoints_text(known));
 }
 
-void FeedReader::follow_members() {
-    const std::vector<cluster_client::MemberEndpoint> members = unshunned(visitor_.known()->members);
+void FeedReader::follow_members(const std::vector<cluster_client::MemberEndpoint>& known) {
+    const std::vector<cluster_client::MemberEndpoint> members = unshunned(known);
     std::vector<FeedLive::Feed> feeds;
     for (const cluster_client::MemberEndpoint& member : members) {
         if (std::string endpoint = feed_endpoint(member.endpoint); !endpoint.empty()) {

@@ -119,7 +119,7 @@ class FeedReader {
         std::span<const std::byte> message, std::int64_t position, const Handler& handler);
     /// Polls the requests to the members, and sets error() if their answers call for it.
     void poll_visits(Instant now);
-    void follow_members();
+    void follow_members(const std::vector<cluster_client::MemberEndpoint>& known);
     void end_as_purged();
     void skip_ahead(Image& live) const;
     void note_leader(std::int64_t mark);
@@ -145,6 +145,7 @@ class FeedReader {
     cluster_client::Visitor& visitor_;
     HistoryGuard guard_;
     MemberNews news_{visitor_};
+    std::size_t others_followed_ = 0;  // so many of KnownMembers::others supply feeds and replays
     // finds the oldest index for the error, once position_ is known to be purged.
     std::optional<Locator> oldest_;
     Instant purged_at_;

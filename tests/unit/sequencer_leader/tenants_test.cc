@@ -208,6 +208,15 @@ TEST_CASE("sequencer_leader: the log tells each leader which sessions are tenant
     CHECK_FALSE(way_of({"a.gateway.x", LinkRole::kGateway}, "|peer-role=tenant").is_tenant);
 }
 
+TEST_CASE("sequencer_leader: an inbox has short frames, unless its gateway has named a length") {
+    MemberOptions options;
+    options.answer_mtu = 1408;
+    const std::string inbox = "aeron:udp?endpoint=a:1|alias=fulmar-mostly-idle";
+    CHECK(cluster::session_way(options, inbox).channel == inbox + "|mtu=1408");
+    CHECK(cluster::session_way(options, inbox + "|mtu=8k").channel == inbox + "|mtu=8k");
+    CHECK(cluster::session_way(options, "aeron:udp?endpoint=a:1").channel == "aeron:udp?endpoint=a:1");
+}
+
 TEST_CASE("sequencer_leader: a tenant's session needs required links, level 5 and room") {
     using cluster::Level;
     MemberOptions options;
