@@ -51,7 +51,7 @@ struct Configuration {
                 "to a running one.",
                 "Arguments without dashes are Java properties files. Command line > -D > file > environment "
                 "(FULMAR_ARCHIVE_..., AERON_ARCHIVE_...).\n"
-                "SIGHUP reads the credentials-file again.\n"
+                "SIGHUP reads the topics and the credentials-file again.\n"
                 "An example: fulmar-archive --archive-dir /data/archive --control-channel "
                 "'aeron:udp?endpoint=localhost:8010'"},
             argc, argv, environ, loader);
@@ -79,8 +79,9 @@ struct Reloader {
         if (const auto invocation = fresh.read(argc, argv); !invocation) {
             (void)archive.reload(Unexpected{invocation.error()});
         } else if (archive.reload(fresh.options)) {
-            daemon::tell_restart_needs(at_start, daemon::values_of(fresh.table), {"credentials-file"});
-            drivers::print_line("reloaded the logins");
+            daemon::tell_restart_needs(
+                at_start, daemon::values_of(fresh.table), {"credentials-file", "topic", "topics"});
+            drivers::print_line("reloaded the logins and the topics");
         }
     }
 

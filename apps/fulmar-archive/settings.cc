@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "apps/fulmar-archive/topic_settings.h"
 #include "config/channel_uri.h"
 #include "config/duration.h"
 #include "drivers/memory_map/user_path.h"
@@ -163,7 +164,7 @@ void add_recording(SettingTable& table, ArchiveOptions& o) {
     table.add({"max-recordings", "aeron.archive.max.concurrent.recordings"}, s.max_concurrent_recordings,
         kSessions, "Maximum number of recording subscriptions");
     table.add({"max-replays", "aeron.archive.max.concurrent.replays"}, s.max_concurrent_replays, kSessions,
-        "Maximum number of concurrent replays");
+        "Maximum number of concurrent replays. Unless it is set, topics may have 1000 readers besides");
     table.add({"record-checksum", "aeron.archive.record.checksum"}, s.writer.checksum_frames,
         Words<bool>{kChecksumWords},
         "crc32c: also store Aeron's own checksum inside each frame, in place of its session id");
@@ -256,7 +257,7 @@ Status check(const ArchiveOptions& options) {
 
 SettingTable setting_table(ArchiveOptions& options) {
     SettingTable table;
-    for (const auto add : {add_places, add_channels, add_recording, add_sessions, add_threads}) {
+    for (const auto add : {add_places, add_channels, add_topics, add_recording, add_sessions, add_threads}) {
         add(table, options);
     }
     return table;
@@ -278,6 +279,9 @@ Status complete(const config::SettingsLoader& loader, ArchiveOptions& options) {
         options.attach_to.clear();  // A directory that was named goes before one that the environment names.
     }
     settings.insert(settings.begin(), loader.others().begin(), loader.others().end());
+    if (loader.origin("max-replays").layer != SettingLayer::kDefault) {
+        options.server.max_topic_replays = options.server.max_concurrent_replays;
+    }
     const auto is_implied = [&](std::string_view name) {
         return !options.cpu.empty() && loader.origin(name).layer == SettingLayer::kDefault;
     };

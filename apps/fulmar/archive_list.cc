@@ -6,6 +6,7 @@
 #include "apps/fulmar/archive_session.h"
 #include "apps/fulmar/archive_text.h"
 #include "apps/fulmar/archive_verbs.h"
+#include "apps/fulmar/topic_verbs.h"
 #include "base/printable.h"
 #include "drivers/flags/number_flags.h"
 
@@ -20,6 +21,7 @@ struct ListOptions : ArchiveServer {
     std::vector<std::int64_t> ids;
     std::string channel_part;
     std::optional<std::int32_t> stream;
+    bool only_topics = false;
 
     [[nodiscard]] bool wants(const RecordingDescriptor& each) const {
         return each.original_channel.find(channel_part) != std::string::npos &&
@@ -90,6 +92,14 @@ Status show_all(ArchiveSession& session, const ListOptions& options) {
 
 Status list(const ListOptions& options) {
     FULMAR_TRY(session, ArchiveSession::open(options, "archive-list"));
+    // Programs that read the JSON expect only recordings, unless they ask.
+    if (options.only_topics || (!options.common.json && options.ids.empty())) {
+        FULMAR_TRY(topics, session->list_topics());
+        print_topics(topics, options.common.json);
+    }
+    if (options.only_topics) {
+        return Done{};
+    }
     if (!options.common.json) {
         print_heading();
     }
@@ -107,10 +117,14 @@ Status list(const ListOptions& options) {
 
 Run add_archive_list(CLI::App& archive) {
     auto options = std::make_shared<ListOptions>();
-    auto* verb = archive.add_subcommand("list", "list the recordings of a running archive, one per line");
+    auto* verb =
+        archive.add_subcommand("list", "list the topics and recordings of a running archive, one per line");
     verb->add_option("ID", options->ids, "recordings; none: all of them")->check(drivers::non_negative());
     verb->add_option("--channel", options->channel_part, "only those whose channel contains this");
     verb->add_option("--stream", options->stream, "only those of this stream id");
+    verb->add_flag(
+            "--topics", options->only_topics, "only the topics; without it, --json has only recordings")
+        ->excludes("ID");
     add_server_options(*verb, *options);
     verb->footer(
         "If the archive has found damage in a recording, at start or later, a line below it and the\n"

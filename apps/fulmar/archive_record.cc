@@ -147,11 +147,16 @@ Status record(const RecordOptions& options) {
                 subscribed.error().message, config::shell_word(options.channel), options.stream));
     }
     FULMAR_TRY(subscription_id, std::move(subscribed));
+    const bool may_last = options.detach && !options.auto_stop && !options.extend;
+    FULMAR_TRY(is_lasting, may_last ? session->keep_recording(subscription_id) : ArchiveResult<bool>(false));
     if (options.common.json) {
         print_json({{"event", "subscribed"}, {"subscription_id", subscription_id}, {"pass", true}});
     } else {
         fmt::print("{} stream {} is recorded by subscription {}{}\n", options.channel, options.stream,
-            subscription_id, options.detach ? " until the archive ends" : "; interrupt to stop it");
+            subscription_id,
+            is_lasting       ? ", also after a restart, until `fulmar archive stop`"
+            : options.detach ? " until the archive ends"
+                             : "; interrupt to stop it");
         if (!options.is_remote && !options.channel.starts_with("aeron:ipc")) {
             fmt::print(
                 "only publishers on the archive's driver count; --remote records those on other drivers\n");
@@ -217,7 +222,8 @@ Run add_archive_record(CLI::App& archive) {
         ->check(drivers::non_negative());
     verb->add_flag("--remote", options->is_remote, "subscribe over the network, not to the archive's driver");
     verb->add_flag("--auto-stop", options->auto_stop, "stop when the first recording ends");
-    verb->add_flag("--detach", options->detach, "exit at once; the archive keeps recording until it ends");
+    verb->add_flag(
+        "--detach", options->detach, "exit at once; the archive keeps recording, also after its restart");
     add_server_options(*verb, *options);
     return [options] {
         watch_signals();

@@ -10,6 +10,8 @@
 #include "apps/fulmar/archive_verbs.h"
 #include "apps/fulmar/message_text.h"
 #include "apps/fulmar/stream_options.h"
+#include "apps/fulmar/topic_verbs.h"
+#include "base/utc_text.h"
 #include "client/link_state.h"
 #include "drivers/flags/number_flags.h"
 #include "fulmar/fragment_assembler.h"
@@ -20,6 +22,8 @@ namespace {
 
 struct ReplayOptions : ArchiveServer {
     std::int64_t id = 0;
+    std::string topic;
+    std::string from_text;
     std::int64_t from = kNullPosition;
     std::int64_t length = kReplayAllAndStop;
     std::string channel;
@@ -169,9 +173,53 @@ Status print(ArchiveSession& session, const ReplayOptions& options) {
                                options.id, printed.position, printed.messages, done.error().message));
 }
 
-Status replay(const ReplayOptions& options) {
+/// Returns false if the recording has nothing from that time on.
+Result<bool> find_time(ArchiveSession& session, ReplayOptions& options, std::int64_t time_ns) {
+    FULMAR_TRY(position, session->position_at(options.id, time_ns));
+    options.from = position;
+    if (position == kNullPosition) {
+        fmt::print(stderr,
+            "fulmar archive replay: recording {} has no marks of time, so it begins at its start\n",
+            options.id);
+        return true;
+    }
+    FULMAR_TRY(recording, session->list_recording(options.id));
+    FULMAR_TRY(end, session->max_recorded_position(options.id));
+    return position < end || (options.follow && recording.is_active());
+}
+
+Status replay(ReplayOptions options) {
     FULMAR_TRY(session, ArchiveSession::open(options, "archive-replay"));
+    if (const auto time_ns = base::parse_utc(options.from_text)) {
+        FULMAR_TRY(has_messages, find_time(session, options, *time_ns));
+        if (!has_messages) {
+            options.common.json ? print_json({{"messages", 0}, {"pass", true}}) : void();
+            return Done{};
+        }
+    }
     return options.to.empty() ? print(session, options) : hand_on(session, options);
+}
+
+int run_replay(ReplayOptions& options, bool has_id) {
+    const auto misuse = [](const std::string& why) {
+        return report("archive replay", {ErrorCode::kGeneric, why}, kExitUsage);
+    };
+    if (!has_id && options.topic.empty()) {
+        return misuse("say what to replay: a recording's ID, or --topic NAME");
+    }
+    const std::string& from = options.from_text;
+    if (has_id && !from.empty() && !base::parse_utc(from) &&
+        !(CLI::detail::lexical_cast(from, options.from) && options.from >= 0)) {
+        return misuse(
+            fmt::format("--from: '{}' is neither a position nor a time such as 2026-01-31T12:34:56Z", from));
+    }
+    watch_signals();
+    const Status done =
+        has_id ? replay(options)
+               : print_topic(options,
+                     {options.topic, from.empty() ? "beginning" : from, options.count, options.follow},
+                     "archive replay");
+    return done ? kExitPass : report("archive replay", done.error());
 }
 
 }  // namespace
@@ -179,9 +227,10 @@ Status replay(const ReplayOptions& options) {
 Run add_archive_replay(CLI::App& archive) {
     auto options = std::make_shared<ReplayOptions>();
     auto* verb = archive.add_subcommand("replay", "print what a running archive recorded");
-    verb->add_option("ID", options->id, "recording")->required()->check(drivers::non_negative());
-    verb->add_option("--from", options->from, "position to begin at [the recording's start]")
-        ->check(drivers::non_negative());
+    auto* id = verb->add_option("ID", options->id, "recording")->check(drivers::non_negative());
+    auto* topic = verb->add_option("--topic", options->topic, "this topic in place of a recording");
+    verb->add_option("--from", options->from_text,
+        "a time such as 2026-01-31T12:34:56Z, a recording's position, or a topic's cursor [the start]");
     auto* length =
         drivers::add_size(*verb, "--length", options->length, "bytes to replay [all that is there now]")
             ->check(drivers::positive());
@@ -194,11 +243,10 @@ Run add_archive_replay(CLI::App& archive) {
     verb->add_option("--to", options->to, "publish it to this channel instead of printing it")
         ->excludes(count);
     add_server_options(*verb, *options);
-    return [options] {
-        watch_signals();
-        const Status done = replay(*options);
-        return done ? kExitPass : report("archive replay", done.error());
-    };
+    for (const char* other : {"ID", "--length", "--channel", "--stream", "--to"}) {
+        topic->excludes(other);
+    }
+    return [options, id] { return run_replay(*options, id->count() > 0); };
 }
 
 }  // namespace fulmar::cli

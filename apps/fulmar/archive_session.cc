@@ -36,11 +36,10 @@ std::string channel_for_archive(Client& client, const std::string& control_chann
 
 }  // namespace
 
-void add_server_options(CLI::App& verb, ArchiveServer& server) {
+void add_archive_address(CLI::App& verb, ArchiveServer& server) {
     // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing here changes the environment
     const char* named = std::getenv("AERON_ARCHIVE_CONTROL_CHANNEL");
     server.control_channel = named != nullptr ? named : "aeron:ipc";
-    add_common(verb, server.common);
     verb.add_option("--archive", server.control_channel,
             "where the archive takes requests (AERON_ARCHIVE_CONTROL_CHANNEL)")
         ->capture_default_str();
@@ -49,30 +48,40 @@ void add_server_options(CLI::App& verb, ArchiveServer& server) {
         "where it sends responses [aeron:ipc, or a free port of the address that reaches the archive]");
     verb.add_option("--credentials-file", server.credentials_file,
         "file with the credentials: one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]");
+}
+
+void add_server_options(CLI::App& verb, ArchiveServer& server) {
+    add_common(verb, server.common);
+    add_archive_address(verb, server);
     drivers::add_time(verb, "--timeout", server.timeout_s, "seconds to wait for the archive's answers")
         ->capture_default_str()
         ->check(drivers::positive());
 }
 
-Result<ArchiveSession> ArchiveSession::open(const ArchiveServer& server, std::string_view verb) {
-    ArchiveSession session;
-    CredentialsSupplier credentials;
+Result<ArchiveClientOptions> client_options(const ArchiveServer& server, std::string_view verb) {
+    ArchiveClientOptions options;
     if (!server.credentials_file.empty()) {
         FULMAR_TRY(read, drivers::read_credentials(server.credentials_file));
-        credentials = std::move(read);
+        options.credentials = std::move(read);
     }
+    options.control_request_channel = server.control_channel;
+    options.control_request_stream_id = server.control_stream;
+    options.control_response_channel = server.response_channel;
+    options.message_timeout = nanoseconds(static_cast<std::int64_t>(server.timeout_s * 1e9));
+    options.client_name = fmt::format("fulmar-{}", verb);
+    return options;
+}
+
+Result<ArchiveSession> ArchiveSession::open(const ArchiveServer& server, std::string_view verb) {
+    ArchiveSession session;
+    FULMAR_TRY(options, client_options(server, verb));
     FULMAR_TRY(client, connect(server.common, verb));
     session.client_ = std::move(client);
     session.heard_ = std::make_unique<Heard>();
-    ArchiveClientOptions options;
-    options.control_request_channel = server.control_channel;
-    options.control_request_stream_id = server.control_stream;
     session.own_channel_ = channel_for_archive(*session.client_, server.control_channel);
-    options.control_response_channel =
-        server.response_channel.empty() ? session.own_channel_ : server.response_channel;
-    options.message_timeout = nanoseconds(static_cast<std::int64_t>(server.timeout_s * 1e9));
-    options.credentials = std::move(credentials);
-    options.client_name = fmt::format("fulmar-{}", verb);
+    if (server.response_channel.empty()) {
+        options.control_response_channel = session.own_channel_;
+    }
     options.on_signal = [heard = session.heard_.get()](
                             const RecordingSignalEvent& event) { heard->signals.push_back(event); };
     options.on_error = [heard = session.heard_.get()](const ArchiveError& error) {

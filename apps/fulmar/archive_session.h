@@ -26,8 +26,11 @@ struct ArchiveServer {
 /// Adds --archive, --archive-stream, --response-channel, --credentials-file, --timeout, --dir and --json.
 void add_server_options(CLI::App& verb, ArchiveServer& server);
 
-/// What a client shows to an archive, and answers to it, by the one line of this file.
-/// errors: the file cannot be read, or others can read it, too; it does not have one line.
+/// Adds only the first four.
+void add_archive_address(CLI::App& verb, ArchiveServer& server);
+
+/// errors: the credentials-file cannot be used.
+[[nodiscard]] Result<ArchiveClientOptions> client_options(const ArchiveServer& server, std::string_view verb);
 
 class ArchiveSession {
   public:

@@ -13,8 +13,8 @@
 #include "apps/fulmar/stored/member_log.h"
 #include "apps/fulmar/stored/order_notes.h"
 #include "archive/segment.h"
-#include "backup/utc_text.h"
 #include "base/printable.h"
+#include "base/utc_text.h"
 #include "cluster/command_record.h"
 #include "cluster/command_schema.h"
 #include "cluster/history_entries.h"
@@ -137,7 +137,7 @@ class LogText {
     bool say_record(std::int64_t position, std::span<const std::byte> entry) {
         const auto record = cluster::record_in(entry);
         return !record || say(position, "operator",
-                              fmt::format("{} {} {} {}", backup::utc_text(record->time_ns), record->author,
+                              fmt::format("{} {} {} {}", base::utc_text(record->time_ns), record->author,
                                   to_string(record->stage), record->command));
     }
 

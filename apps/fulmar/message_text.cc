@@ -14,11 +14,16 @@ std::string printable(std::span<const std::byte> bytes) {
     return base::printable({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 
-void print_message(bool json, std::span<const std::byte> message, const Header& header) {
+void print_message(
+    bool json, std::span<const std::byte> message, const Header& header, const std::string& cursor) {
     const std::string_view text(reinterpret_cast<const char*>(message.data()), message.size());
     if (json) {
-        print_json({{"session_id", header.session_id()}, {"stream_id", header.stream_id()},
-            {"position", header.position()}, {"length", message.size()}, {"message", text}});
+        nlohmann::ordered_json line{{"session_id", header.session_id()}, {"stream_id", header.stream_id()},
+            {"position", header.position()}, {"length", message.size()}, {"message", text}};
+        if (!cursor.empty()) {
+            line["cursor"] = cursor;
+        }
+        print_json(line);
     } else {
         fmt::print("{}\n", printable(message));
         std::fflush(stdout);

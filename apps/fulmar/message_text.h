@@ -14,6 +14,7 @@ namespace fulmar::cli {
 
 /// One line: the text, anything else in it as \xNN, so that a stream of numbers leaves the terminal alone; or
 /// an object with session, stream, position and length too.
-void print_message(bool json, std::span<const std::byte> message, const Header& header);
+void print_message(
+    bool json, std::span<const std::byte> message, const Header& header, const std::string& cursor = "");
 
 }  // namespace fulmar::cli

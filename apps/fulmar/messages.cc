@@ -7,6 +7,8 @@
 
 #include "apps/fulmar/message_text.h"
 #include "apps/fulmar/stream_options.h"
+#include "apps/fulmar/topic_verbs.h"
+#include "drivers/client_runtime/stream_events.h"
 #include "drivers/flags/number_flags.h"
 #include "fulmar/fragment_assembler.h"
 
@@ -14,7 +16,28 @@ namespace fulmar::cli {
 
 namespace {
 
-struct PubOptions : StreamOptions {
+struct MessageOptions : StreamOptions {
+    TopicReadOptions topic{.name = "", .from = "now"};
+    ArchiveServer archive;
+
+    [[nodiscard]] ArchiveServer server() const {
+        ArchiveServer server = archive;
+        server.common = common;
+        server.timeout_s = timeout_s;
+        return server;
+    }
+};
+
+CLI::Option* add_topic_options(CLI::App& verb, MessageOptions& options, const char* what) {
+    auto* topic = verb.add_option("--topic", options.topic.name, what);
+    for (const char* other : {"--channel", "--stream", "--destination"}) {
+        topic->excludes(other);
+    }
+    add_archive_address(verb, options.archive);
+    return topic;
+}
+
+struct PubOptions : MessageOptions {
     std::string message;
     bool from_stdin = true;
 };
@@ -48,6 +71,17 @@ Status send_all(const PubOptions& options, ExclusivePublication& publication, st
         FULMAR_TRY_VOID(send_one(options, publication, line));
     }
     return Done{};
+}
+
+int run_topic_pub(const PubOptions& options) {
+    std::string line = options.message;
+    std::int64_t left = std::max<std::int64_t>(1, options.count);
+    const Status done = publish_topic(options.server(), options.topic.name, [&] {
+        const bool has_more =
+            !stop_requested() && (options.from_stdin ? !std::getline(std::cin, line).fail() : left-- > 0);
+        return has_more ? std::optional<std::string_view>(line) : std::nullopt;
+    });
+    return done ? kExitPass : report("pub", done.error());
 }
 
 int run_pub(const PubOptions& options) {
@@ -89,7 +123,10 @@ int run_sub(const StreamOptions& options) {
     if (!client) {
         return report("sub", client.error());
     }
-    auto subscription = (*client)->add_subscription(options.channel, options.stream);
+    const auto events = std::make_shared<drivers::StreamEvents>(
+        StreamHandlers{}, [](const Error& gap) { fmt::print(stderr, "fulmar sub: {}\n", gap.message); });
+    auto subscription =
+        (*client)->add_subscription(options.channel, options.stream, events->image_handlers());
     if (!subscription) {
         return report("sub", subscription.error());
     }
@@ -132,23 +169,37 @@ Run add_pub(CLI::App& app) {
     add_timeout_option(*verb, *options, "seconds to wait for a subscriber, at first and whenever it is away");
     add_destination_option(
         *verb, *options, "a destination to send to, if --channel has control-mode=manual; may be repeated");
-    return [options, message] {
+    auto* topic = add_topic_options(
+        *verb, *options, "publish to this topic of an archive, and wait until all is durable");
+    return [options, message, topic] {
         watch_signals();
         options->from_stdin = message->count() == 0;
-        return run_pub(*options);
+        return topic->count() > 0 ? run_topic_pub(*options) : run_pub(*options);
     };
 }
 
 Run add_sub(CLI::App& app) {
-    auto options = std::make_shared<StreamOptions>();
+    auto options = std::make_shared<MessageOptions>();
     auto* verb = app.add_subcommand("sub", "print the messages of a stream until interrupted");
     add_stream_options(*verb, *options);
     verb->add_option("--count", options->count, "stop after so many messages")->check(drivers::positive());
     add_destination_option(*verb, *options,
         "a destination to receive on, if --channel has control-mode=manual; may be repeated");
-    return [options] {
+    auto* topic = add_topic_options(*verb, *options, "read this topic of an archive");
+    verb->add_option("--from", options->topic.from,
+            "beginning, now, a time such as 2026-01-31T12:34:56Z, or a cursor of --json")
+        ->capture_default_str()
+        ->needs(topic);
+    verb->add_flag("--live", options->topic.is_live, "join the topic's own stream after catching up")
+        ->needs(topic);
+    return [options, topic] {
         watch_signals();
-        return run_sub(*options);
+        if (topic->count() == 0) {
+            return run_sub(*options);
+        }
+        options->topic.count = options->count;
+        const Status done = print_topic(options->server(), options->topic, "sub");
+        return done ? kExitPass : report("sub", done.error());
     };
 }
 

@@ -142,6 +142,17 @@ Table table_of(const std::vector<metrics::ArchiveRow>& rows) {
     return table;
 }
 
+Table table_of(const std::vector<metrics::TopicRow>& rows) {
+    Table table("<>>>>>", {"topic", "size", "span", "last message", "readers", "gaps"});
+    for (const auto& row : rows) {
+        table.add({row.name, size_cell(row.bytes), time_cell(row.span),
+                      time_cell(row.age) + (row.age ? " ago" : ""), std::to_string(row.readers),
+                      std::to_string(row.gaps)},
+            row.severity, row.matter);
+    }
+    return table;
+}
+
 Table table_of(const std::vector<metrics::RecordingRow>& rows) {
     Table table("<~>?>>>", {"recording", "channel", "stream", "position", "rate", "unsynced", "delay"});
     for (const auto& row : rows) {
@@ -270,8 +281,8 @@ void show_causes_once(watch::Overview& overview, const health::Verdict& verdict,
         }
     };
     [&](auto&... lists) { (point_rows(lists), ...); }(overview.clusters, overview.members, overview.sources,
-        overview.applications, overview.archives, overview.recordings, overview.ports, overview.paths,
-        overview.links);
+        overview.applications, overview.archives, overview.topics, overview.recordings, overview.ports,
+        overview.paths, overview.links);
     for (metrics::StreamRow& row : overview.streams) {
         if (watch::follows_cause(verdict, row)) {
             row.severity = Severity::kNone;
@@ -360,9 +371,9 @@ std::vector<std::string> top_lines(
             {gateways_of(overview.sources)}};
     }
     const Table streams = table_of(overview.streams, view.shows_all);
-    for (const Table& table :
-        {table_of(overview.applications), table_of(overview.archives), table_of(overview.recordings),
-            table_of(overview.ports), table_of(overview.paths), table_of(overview.links), streams}) {
+    for (const Table& table : {table_of(overview.applications), table_of(overview.archives),
+             table_of(overview.topics), table_of(overview.recordings), table_of(overview.ports),
+             table_of(overview.paths), table_of(overview.links), streams}) {
         sections.push_back({table});
     }
     std::vector<std::string> lines = stacked(std::move(head), std::move(sections), screen, has_service);

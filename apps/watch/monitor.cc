@@ -96,6 +96,7 @@ Overview Monitor::read(const DriverView& driver) {
     overview.paths = metrics::path_rows(look);
     overview.links = metrics::link_rows(look);
     overview.archives = metrics::archive_rows(look);
+    overview.topics = metrics::topic_rows(look);
     overview.members = watches_.members.rows(look);
     overview.recordings = watches_.recordings.rows(look);
     overview.applications = watches_.applications.rows(look);

@@ -63,6 +63,12 @@ ordered_json fields_of(const metrics::ArchiveRow& row) {
         {"disk_free", or_null(row.disk_free)}};
 }
 
+ordered_json fields_of(const metrics::TopicRow& row) {
+    return {{"kind", "topic"}, {"archive_id", row.archive}, {"name", row.name}, {"bytes", or_null(row.bytes)},
+        {"span_s", or_null(row.span)}, {"last_message_age_s", or_null(row.age)}, {"readers", row.readers},
+        {"gaps", row.gaps}};
+}
+
 ordered_json fields_of(const metrics::RecordingRow& row) {
     return {{"kind", "recording"}, {"archive_id", row.archive}, {"recording_id", row.recording},
         {"channel", row.channel}, {"stream_id", row.stream}, {"session_id", row.session},
@@ -201,6 +207,7 @@ ordered_json to_json(const Overview& overview) {
                                      : ordered_json()},
         {"clusters", list_of(overview.clusters, overview)}, {"sources", list_of(overview.sources, overview)},
         {"archives", list_of(overview.archives, overview)}, {"members", list_of(overview.members, overview)},
+        {"topics", list_of(overview.topics, overview)},
         {"recordings", list_of(overview.recordings, overview)},
         {"applications", list_of(overview.applications, overview)},
         {"ports", list_of(overview.ports, overview)}, {"paths", list_of(overview.paths, overview)},

@@ -36,6 +36,7 @@ struct Overview {
     std::vector<metrics::ClusterRow> clusters;
     std::vector<metrics::SourceRow> sources;  ///< the applications and gateways that a member here knows
     std::vector<metrics::ArchiveRow> archives;
+    std::vector<metrics::TopicRow> topics;
     std::vector<metrics::PortRow> ports;
     std::vector<metrics::PathRow> paths;
     std::vector<metrics::LinkRow> links;
@@ -51,7 +52,7 @@ struct Overview {
             }
         };
         [&](const auto&... lists) { (visit_rows(lists), ...); }(
-            clusters, members, sources, applications, archives, recordings, ports, paths, links);
+            clusters, members, sources, applications, archives, topics, recordings, ports, paths, links);
     }
 };
 
@@ -82,7 +83,7 @@ template <class Row>
 
 /// The keys of an overview's JSON that hold a list of rows.
 inline constexpr const char* kOverviewLists[] = {"streams", "members", "recordings", "applications",
-    "clusters", "sources", "archives", "ports", "paths", "links"};
+    "clusters", "sources", "archives", "topics", "ports", "paths", "links"};
 
 [[nodiscard]] nlohmann::ordered_json to_json(const Overview& overview);
 [[nodiscard]] nlohmann::ordered_json to_json(const health::Troubles& troubles, const health::Reader& reader);

@@ -67,6 +67,17 @@ Status refuse_segments_without_catalog(const std::filesystem::path& directory) {
     return Done{};
 }
 
+Result<std::vector<archive::TopicSettings>> topics_of(const ArchiveOptions& options) {
+    std::vector<archive::TopicSettings> topics = options.server.topics;
+    for (const std::string& name : options.plain_topics) {
+        if (std::ranges::count(topics, name, &archive::TopicSettings::name) == 0) {
+            topics.push_back({.name = name});
+        }
+    }
+    FULMAR_TRY_VOID(archive::check_topics(topics));
+    return topics;
+}
+
 class RunningArchive final : public Archive {
   public:
     explicit RunningArchive(ArchiveOptions options) : options_(std::move(options)) {}
@@ -92,7 +103,7 @@ class RunningArchive final : public Archive {
 
   private:
     Status read_credentials();
-    Status replace_credentials(const std::string& path);
+    Status take_over(const ArchiveOptions& fresh);
     Status open_directory();
     Status open_mark();
     void open_errors();
@@ -114,6 +125,7 @@ class RunningArchive final : public Archive {
     [[nodiscard]] bool touch_mark(Instant now);
     int poll_inline_driver(Instant now);
     void check_directory();
+    void take_fresh_topics();
     int poll_all(Instant now);
     void on_error(const Error& error);
 
@@ -143,11 +155,14 @@ class RunningArchive final : public Archive {
     std::function<void(const Error&)> listener_;
     bool is_closed_ = false;
     mutable std::mutex mutex_;
+    std::optional<std::vector<archive::TopicSettings>> fresh_topics_;
     std::optional<Error> error_;
     archive::WriterCounts written_;
 };
 
 Status RunningArchive::start() {
+    FULMAR_TRY(topics, topics_of(options_));
+    options_.server.topics = std::move(topics);
     listener_ = std::move(options_.server.on_error);
     options_.server.on_error = [this](const Error& error) { on_error(error); };
     std::error_code unknown;
@@ -176,6 +191,7 @@ Status RunningArchive::start() {
 }
 
 Status RunningArchive::check_options() {
+    FULMAR_TRY_VOID(topics_of(options_));
     FULMAR_TRY_VOID(read_credentials());
     FULMAR_TRY_VOID(check_storage_fault());
     if (options_.threading == Threading::kInline) {
@@ -213,17 +229,21 @@ Status RunningArchive::read_credentials() {
     return Done{};
 }
 
-Status RunningArchive::replace_credentials(const std::string& path) {
+Status RunningArchive::take_over(const ArchiveOptions& fresh) {
+    FULMAR_TRY(topics, topics_of(fresh));
+    const std::string& path = fresh.credentials_file;
     FULMAR_TRY_VOID(check_logins_stay(credentials_ != nullptr, !path.empty()));
     if (credentials_ != nullptr) {
         FULMAR_TRY(logins, read_logins_again(path));
         credentials_->replace(std::move(logins));
     }
+    const std::scoped_lock lock(mutex_);
+    fresh_topics_ = std::move(topics);
     return Done{};
 }
 
 bool RunningArchive::reload(const Result<ArchiveOptions>& fresh) {
-    const Status done = fresh ? replace_credentials(fresh->credentials_file) : Unexpected{fresh.error()};
+    const Status done = fresh ? take_over(*fresh) : Unexpected{fresh.error()};
     reload_alarm_->set(done ? 0 : 1);
     if (!done) {
         on_error({ErrorCode::kGeneric, "nothing is reloaded: " + done.error().message});
@@ -440,6 +460,9 @@ Status RunningArchive::start_server() {
         }
     }
     description_.push_back("recordings: " + std::to_string(server_->catalog().size()));
+    for (const archive::TopicSettings& topic : options_.server.topics) {
+        description_.push_back("topic: " + topic.name + " on " + topic.channel);
+    }
     for (const std::string& address : server_->control_addresses()) {
         description_.push_back("control: " + address);
     }
@@ -528,6 +551,7 @@ int RunningArchive::poll_inline_driver(Instant now) {
 int RunningArchive::poll_conductor(Instant now) {
     if (touch_mark(now)) {
         check_directory();
+        take_fresh_topics();
     }
     const int work = server_->poll_conductor(now);
     if (server_->error() || server_->written().writes != written_.writes) {
@@ -536,6 +560,13 @@ int RunningArchive::poll_conductor(Instant now) {
         written_ = server_->written();
     }
     return work;
+}
+
+void RunningArchive::take_fresh_topics() {
+    const std::scoped_lock lock(mutex_);
+    if (auto topics = std::exchange(fresh_topics_, std::nullopt)) {
+        server_->configure(*std::move(topics));
+    }
 }
 
 void RunningArchive::check_directory() {

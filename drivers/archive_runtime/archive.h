@@ -33,6 +33,8 @@ struct ArchiveOptions {
     /// Faults for its disk (drivers/storage_fault); empty: none. Needs a threading of one thread.
     std::string storage_fault;
     archive::ServerOptions server;
+    /// Topics with default settings, unless `server.topics` has them.
+    std::vector<std::string> plain_topics;
     /// Who may connect, a line each (lib/archive_server/credentials.h); empty: everybody.
     std::string credentials_file;
 
@@ -68,8 +70,8 @@ class Archive {
     [[nodiscard]] virtual bool has_polled() = 0;
     /// Of all recordings that have ended. Any thread.
     [[nodiscard]] virtual archive::WriterCounts written() const = 0;
-    /// Takes the logins of `fresh`, and ends the sessions of principals that they lack. If `fresh` is an
-    /// error or cannot be used, the former logins stay, and an alarm lasts until a reload succeeds.
+    /// Takes the topics and logins of `fresh`, and ends the sessions of principals that it lacks. If `fresh`
+    /// is an error or cannot be used, nothing changes, and an alarm lasts until a reload succeeds.
     [[nodiscard]] virtual bool reload(const Result<ArchiveOptions>& fresh) = 0;
     /// Ends recordings in order and gives the directory back. Idempotent.
     virtual void close() = 0;

@@ -7,5 +7,5 @@ client_runtime_lib = static_library('fulmar_client_runtime',
 # A program that has only streams need not wait for the clients of archive and cluster to compile.
 bare_client_dep = declare_dependency(link_with: client_runtime_lib, include_directories: [lib_inc, root_inc], dependencies: bare_client_deps)
 client_runtime_deps = [bare_client_dep, archive_client_dep, cluster_client_dep]
-session_connect_lib = static_library('fulmar_session_connect', 'session_connect.cc', dependencies: client_runtime_deps)
+session_connect_lib = static_library('fulmar_session_connect', 'session_connect.cc', 'topics.cc', dependencies: client_runtime_deps)
 client_runtime_dep = declare_dependency(link_with: session_connect_lib, dependencies: client_runtime_deps)

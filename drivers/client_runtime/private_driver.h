@@ -44,6 +44,13 @@ namespace fulmar::drivers {
            client::own_link_name((*client)->counters()) == name;
 }
 
+/// For a program on a driver of its own, which looks for a topic's archive there.
+[[nodiscard]] inline std::string why_no_archive(const std::string& topic) {
+    return "topic " + topic + ": no driver runs in " + default_directory() +
+           ", so no archive does: start `fulmar-archive --topic " + topic +
+           "` first, set FULMAR_DIR to its driver's directory, or name a remote archive";
+}
+
 /// Whether the program can start a driver, and nobody has named one, and no suitable one runs.
 [[nodiscard]] inline bool lacks_driver(const std::string& dir, const Sealing& sealing) {
     return linked_driver() != nullptr && !is_driver_named(dir) &&

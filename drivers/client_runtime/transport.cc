@@ -9,6 +9,7 @@
 #include "drivers/client_runtime/late_driver.h"
 #include "drivers/client_runtime/polling_thread.h"
 #include "drivers/client_runtime/private_driver.h"
+#include "drivers/client_runtime/stream_events.h"
 #include "fulmar/waiter.h"
 
 namespace fulmar {
@@ -85,8 +86,16 @@ class Transport::Core : Round {
             if (is_done(frames) || now >= deadline || !is_open()) {
                 return thread_.idle(1, waiter_, deadline);
             }
-            thread_.idle(frames + other, waiter_, deadline);
+            thread_.idle(frames + other, waiter_, has_topics_ ? earlier(deadline, next_due(now)) : deadline);
         }
+    }
+
+    [[nodiscard]] Instant next_due(Instant now) const {
+        Instant due = Instant::never();
+        for (const Polled* each = readers.get(); each != nullptr; each = each->next.get()) {
+            due = earlier(due, each->next_due(now));
+        }
+        return due;
     }
 
     [[nodiscard]] bool is_open() const {
@@ -161,6 +170,7 @@ class Transport::Core : Round {
     drivers::PollingThread thread_;  // Its driver ends last.
     std::unique_ptr<Client> client_;
     std::vector<std::unique_ptr<ExclusivePublication>> publications_;
+    std::unique_ptr<Polled> unadopted_;  // the events of the subscription that is adopted next
     std::vector<std::string> arguments_;
     std::unique_ptr<Counter> placement_;
     Waiter waiter_;
@@ -168,6 +178,7 @@ class Transport::Core : Round {
     drivers::LateDriver late_driver_;
     Instant link_due_ = Instant::never();
     bool ends_at_signal_ = false;
+    bool has_topics_ = false;
     bool has_told_length_ = false;
     bool has_told_absence_ = false;
 };
@@ -215,23 +226,59 @@ Transport::Transport(std::unique_ptr<Core> core) : core_(std::move(core)), round
 Transport::Transport(Transport&& other) noexcept = default;
 Transport::~Transport() = default;
 
+struct Transport::Events final : Polled {
+    explicit Events(std::shared_ptr<drivers::StreamEvents> given) : events(std::move(given)) {}
+    int poll() override {
+        events->deliver();
+        return 0;
+    }
+
+    std::shared_ptr<drivers::StreamEvents> events;
+};
+
 Result<std::unique_ptr<Subscription>> Transport::add_subscription(
-    const std::string& channel, std::int32_t stream_id) {
-    const auto on_end = [tell = core_->tell_, stream_id](Image& image) {
-        if (!image.is_end_of_stream() && !image.is_publication_revoked()) {
-            tell({ErrorCode::kGeneric,
-                "stream " + std::to_string(stream_id) + " from " + image.source_identity() +
-                    " broke off before its end, so messages may be missing: check that both programs run and poll"});
-        }
-    };
-    return client().add_subscription(channel, stream_id,
-        {.on_available_image = {}, .on_unavailable_image = on_end, .quiet_destruction = true});
+    const std::string& channel, std::int32_t stream_id, StreamHandlers events) {
+    const bool is_heard = events.on_gap || events.on_publisher;
+    auto queue = std::make_shared<drivers::StreamEvents>(std::move(events), core_->tell_);
+    FULMAR_TRY(subscription, client().add_subscription(channel, stream_id, queue->image_handlers()));
+    if (is_heard) {
+        core_->unadopted_ = std::make_unique<Events>(std::move(queue));
+    }
+    return subscription;
 }
 
-Subscription* Transport::adopt(std::unique_ptr<Reader> reader) {
-    reader->next = std::move(core_->readers);
-    core_->readers = std::move(reader);
-    return core_->readers->subscription.get();
+void Transport::adopt(std::unique_ptr<Polled> polled) {
+    polled->next = std::move(core_->readers);
+    core_->readers = std::move(polled);
+    // A stream's events are polled before its messages.
+    if (core_->unadopted_ != nullptr) {
+        adopt(std::move(core_->unadopted_));
+    }
+}
+
+void Transport::poll_until(Duration wait, const std::function<bool()>& is_done) {
+    core_->wait(wait, [&is_done](int /*frames*/) { return is_done(); });
+}
+
+Status Transport::prepare(const std::string& topic, TopicOptions& options) const {
+    options.on_error = options.on_error ? options.on_error : core_->tell_;
+    core_->has_topics_ = true;
+    if (core_->lacked_driver_ && !options.archive.control_request_channel.starts_with("aeron:udp")) {
+        return fail(ErrorCode::kGeneric, drivers::why_no_archive(topic));
+    }
+    return Done{};
+}
+
+void Transport::after_send(
+    const ExclusivePublication* too_short, std::size_t length, const std::string& trouble) {
+    if (too_short != nullptr) {
+        core_->explain(*too_short, length, OfferResult(OfferResult::kBadLength));
+    } else if (!trouble.empty()) {
+        core_->tell_({ErrorCode::kGeneric, trouble});
+    }
+    if (!core_->is_in_handler) {
+        core_->flush();
+    }
 }
 
 Result<ExclusivePublication*> Transport::publish(const std::string& channel, std::int32_t stream_id) {

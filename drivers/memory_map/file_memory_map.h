@@ -41,6 +41,7 @@ class FileMemoryMap final : public port::MemoryMap {
         const std::string& path, std::int64_t length) override;
     [[nodiscard]] Result<port::DirectoryHold> hold_directory(const std::string& path) override;
     [[nodiscard]] bool let_others_run(Duration length) override;
+    [[nodiscard]] std::unique_ptr<port::LifeSigns> life_signs(const std::string& path) override;
     [[nodiscard]] port::Wakeups* wakeups() override;
 
     /// Page size of the file system that holds `path`: 4096 on most, 2 MiB or 1 GiB on hugetlbfs.

@@ -239,12 +239,13 @@ void give_to_owner(int directory_fd, int fd) {
     }
 }
 
-SystemOutcome zero_range(int fd, std::uint64_t offset, std::uint64_t length) {
+SystemOutcome zero_range(int fd, std::uint64_t offset, std::uint64_t length, bool frees_blocks) {
     if (length == 0) {
         return {};
     }
-    int error = error_of([fd, offset, length] {
-        return ::fallocate(fd, FALLOC_FL_ZERO_RANGE, static_cast<off_t>(offset), static_cast<off_t>(length));
+    const int mode = frees_blocks ? FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE : FALLOC_FL_ZERO_RANGE;
+    int error = error_of([fd, mode, offset, length] {
+        return ::fallocate(fd, mode, static_cast<off_t>(offset), static_cast<off_t>(length));
     });
     if (error == EOPNOTSUPP) {
         error = write_zeros(fd, offset, length);

@@ -66,7 +66,7 @@ class Directory {
 /// If root has just created the file in another user's directory, it becomes that user's. Their service could
 /// not open it otherwise.
 void give_to_owner(int directory_fd, int fd);
-[[nodiscard]] SystemOutcome zero_range(int fd, std::uint64_t offset, std::uint64_t length);
+[[nodiscard]] SystemOutcome zero_range(int fd, std::uint64_t offset, std::uint64_t length, bool frees_blocks);
 [[nodiscard]] SystemOutcome resize_file(int fd, std::uint64_t length);
 /// Drops the file's clean pages from the kernel's cache.
 [[nodiscard]] SystemOutcome evict_file(int fd);

@@ -118,7 +118,9 @@ void Writer::sort_in_on_file(StorageSlot& slot) {
                 file.writes.push(slot);
             }
             break;
-        case Op::kZero: finish(slot, zero_range(file.fd, request.offset, request.length)); break;
+        case Op::kZero:
+            finish(slot, zero_range(file.fd, request.offset, request.length, request.frees_blocks));
+            break;
         case Op::kResize: finish(slot, resize_file(file.fd, request.length)); break;
         case Op::kEvict: finish(slot, evict_file(file.fd)); break;
         default:

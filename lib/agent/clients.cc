@@ -30,7 +30,9 @@ Status Clients::admit(std::int64_t client_id) {
         return fail(ErrorCode::kGeneric, ConductorServices::kNoCounter);
     }
     const bool rings = services_.bells == nullptr || services_.bells->file().is_ringing(client_id);
-    clients_.push_back({client_id, heartbeat, {}, false, rings});
+    const bool has_life_sign =
+        services_.life_signs != nullptr && services_.life_signs->is_shown(client_id).value_or(false);
+    clients_.push_back({client_id, heartbeat, {}, false, rings, has_life_sign});
     if (!rings) {
         count_without_bell(1);
     }
@@ -72,8 +74,14 @@ void Clients::restart_liveness() {
 }
 
 bool Clients::is_silent(Client& client, Instant now) const {
-    const Duration silence = client.watch.look(now, client.heartbeat.get_acquire());
-    return !client.is_closed && silence > services_.options.client_liveness_timeout &&
+    // A client beats twice a second, so one that lives costs no system call.
+    constexpr Duration kOverdue = milliseconds(620);
+    const std::int64_t beat_ms = client.heartbeat.get_acquire();
+    const Duration silence = client.watch.look(now, beat_ms);
+    const bool has_died = client.has_life_sign &&
+                          (silence > kOverdue || beat_ms < services_.epoch_ms() - kOverdue.ns / 1'000'000) &&
+                          services_.life_signs->is_shown(client.id) == false;
+    return !client.is_closed && (has_died || silence > services_.options.client_liveness_timeout) &&
            !FULMAR_PLANTED(kClientNeverTimesOut);
 }
 

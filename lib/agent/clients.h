@@ -2,6 +2,7 @@
 /// threads: the conductor.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -32,17 +33,20 @@ class Clients {
     template <class Release>
     int release_closed(Release&& release);
     /// The same for each that has fallen silent, except where is_busy(client_id): it waits for us. Call
-    /// often: it looks at each client once in a timer interval.
+    /// often: it looks at each client once in a timer interval, and at least every kLookInterval.
     template <class IsBusy, class Release>
     void release_silent(Instant now, IsBusy&& is_busy, Release&& release);
 
   private:
+    static constexpr Duration kLookInterval = milliseconds(150);
+
     struct Client {
         std::int64_t id = 0;
         observe::Counter heartbeat;  ///< epoch ms, written by the client
         base::HeartbeatWatch watch;
         bool is_closed = false;
         bool rings = true;
+        bool has_life_sign = false;
     };
 
     [[nodiscard]] Client* find(std::int64_t client_id);
@@ -74,7 +78,8 @@ int Clients::release_closed(Release&& release) {
 
 template <class IsBusy, class Release>
 void Clients::release_silent(Instant now, IsBusy&& is_busy, Release&& release) {
-    silence_checks_.take(now, services_.options.timer_interval, clients_.size(), [&](std::size_t i) {
+    const Duration interval = std::min(services_.options.timer_interval, kLookInterval);
+    silence_checks_.take(now, interval, clients_.size(), [&](std::size_t i) {
         if (is_silent(clients_[i], services_.now()) && !is_busy(clients_[i].id)) {
             announce_timeout(clients_[i]);
             release(clients_[i].id);

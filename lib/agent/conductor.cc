@@ -248,6 +248,10 @@ int Conductor::poll_agent_events() {
 int Conductor::poll_life_cycles(Instant now) {
     const std::size_t streams = network_publications_.size() + ipc_publications_.size() + images_.size();
     next_life_cycle_ = now + (std::cmp_greater(streams, Turns::kFew) ? kLifeCycleStep : Turns::kPeriod);
+    if (services_.life_signs != nullptr && !shutting_down_) {
+        // Clients look at the driver's sign of life only while this is old.
+        services_.commands.set_consumer_heartbeat_ms(services_.epoch_ms());
+    }
     images_.report_losses();
     link_counters_.poll(now);
     if (subscriber_links_.is_check_due(now)) {

@@ -62,8 +62,9 @@ struct ConductorContext {
     std::array<SealedPeerQueue*, 2> sealed_peers{};
     ResourceQueue* to_resource = nullptr;
     ResourceQueue* from_resource = nullptr;
-    const wake::Bells* bells = nullptr;  ///< none: nobody sleeps on one
-    secure::Links* links = nullptr;      ///< none: all packets are plain
+    const wake::Bells* bells = nullptr;           ///< none: nobody sleeps on one
+    const port::LifeSigns* life_signs = nullptr;  ///< none: only heartbeats tell who lives
+    secure::Links* links = nullptr;               ///< none: all packets are plain
     layout::LinkMode link_mode = layout::LinkMode::kOff;
     std::uint64_t seed = 0;
 };
@@ -75,6 +76,7 @@ class ConductorServices {
           ports(context.ports),
           system(context.system),
           bells(context.bells),
+          life_signs(context.life_signs),
           link_mode(context.link_mode),
           commands(context.commands),
           events(context.events, [this](std::int32_t type,
@@ -155,6 +157,7 @@ class ConductorServices {
     const PortTable ports;
     const transport::SystemCounters system;
     const wake::Bells* const bells;
+    const port::LifeSigns* const life_signs;
     const layout::LinkMode link_mode;
     ring::ShmMpscRing commands;  ///< from clients
     ClientEvents events;

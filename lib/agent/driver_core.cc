@@ -107,6 +107,7 @@ Status DriverCore::start() {
     context.to_resource = &to_resource_;
     context.from_resource = &from_resource_;
     context.bells = files_.bells.get();
+    context.life_signs = files_.life_signs.get();
     context.links = parts_.links;
     context.link_mode = parts_.links != nullptr ? parts_.links->mode() : layout::LinkMode::kOff;
     context.seed = parts_.seed;

@@ -145,6 +145,10 @@ Result<SharedFiles> create_shared_files(
     params.file_page_size = options.page_size;
     FULMAR_TRY(cnc, layout::CncFile::create(files.cnc_mapping->bytes(), params));
     files.cnc = cnc;
+    files.life_signs = memory.life_signs(cnc_path(options.dir));
+    if (files.life_signs != nullptr && files.life_signs->show(layout::kDriversLifeSign)) {
+        cnc.show_life_sign();
+    }
     const std::string report = options.dir + "/" + std::string(layout::kLossReportFileName);
     FULMAR_TRY(loss_report, memory.create_growing(report, options.loss_report_length));
     files.loss_report = std::move(loss_report);

@@ -30,6 +30,7 @@ namespace fulmar::agent {
 struct SharedFiles {
     std::unique_ptr<port::Mapping> cnc_mapping;
     layout::CncFile cnc;
+    std::unique_ptr<port::LifeSigns> life_signs;  ///< may be null
     std::unique_ptr<port::Mapping> loss_report;
     std::unique_ptr<port::Mapping> history;
     std::shared_ptr<wake::Bells> bells;  ///< none: nobody can be woken

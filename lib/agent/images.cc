@@ -20,6 +20,7 @@ namespace {
 /// How a channel's nak-delay stretches to repeats. source: Aeron's unicast retry ratio.
 constexpr std::int64_t kNakRetryRatio = 100;
 constexpr Duration kNakDelayMin = microseconds(1);
+constexpr int kLeftBehindLingerShare = 10;
 
 /// Receive windows where nobody chose one. A socket's buffer bounds what may be under way, as Aeron's
 /// default says; behind a device there is none, and half of a small term or this is right.
@@ -456,7 +457,10 @@ bool Images::advance(Instant now, ImageState& image) {
             // SYNC(image.released): acquire; pairs with the receiver's release after removal.
             if (image.core->released_by_receiver.load(std::memory_order_acquire)) {
                 image.phase = ImageState::Phase::kLinger;
-                image.linger_deadline = now + services_.options.image_liveness_timeout;
+                // A subscriber that is always too slow leaves several of these a second.
+                image.linger_deadline =
+                    now + services_.options.image_liveness_timeout /
+                              (image.core->was_left_behind() ? kLeftBehindLingerShare : 1);
                 if (image.rejoin && !shutting_down_ && !FULMAR_PLANTED(kNeverRejoins)) {
                     ReceiverCommand command;
                     command.kind = ReceiverCommand::Kind::kEndCoolDown;

@@ -108,14 +108,15 @@ bool SubscribedStream::is_end_held_by(std::int64_t position) const {
            position < newest_position();
 }
 
-bool SubscribedStream::add_reader(ConductorServices& services, const observe::Counter& position) const {
+bool SubscribedStream::add_reader(ConductorServices& services, const observe::Counter& position,
+    std::optional<std::int64_t> group_tag) const {
     return std::visit(
         ByKind{[&](const ImageState* image) {
                    tell_receiver(services, ReceiverCommand::Kind::kAddSubscriber, *image, position);
                    return true;
                },
             [&](IpcPublicationState* publication) { return publication->core->add_subscriber(position); },
-            [&](NetworkPublicationState* spied) { return spied->core->add_spy(position); }},
+            [&](NetworkPublicationState* spied) { return spied->core->add_spy(position, group_tag); }},
         stream_);
 }
 

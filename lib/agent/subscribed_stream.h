@@ -58,7 +58,8 @@ class SubscribedStream {
 
     /// False: a publication has its maximum of readers; an image's is Image::kSubscribersMax. The counter
     /// must already hold the position it joins at.
-    [[nodiscard]] bool add_reader(ConductorServices& services, const observe::Counter& position) const;
+    [[nodiscard]] bool add_reader(ConductorServices& services, const observe::Counter& position,
+        std::optional<std::int64_t> group_tag) const;
     /// Its position counts for nothing until it is added again.
     void rest_reader(ConductorServices& services, const observe::Counter& position) const;
     void remove_reader(ConductorServices& services, const observe::Counter& position) const;

@@ -60,7 +60,7 @@ bool SubscriberLinks::try_add(SubscriptionState& subscription, const SubscribedS
     const observe::Counter position =
         allocate_position(subscription, described, stream.join_position(readers));
     if (position.id() == layout::kNullCounterId || readers.count >= transport::Image::kSubscribersMax ||
-        !stream.add_reader(services_, position)) {
+        !stream.add_reader(services_, position, subscription.params.group_tag)) {
         services_.free_counter(position.id());
         return false;
     }
@@ -223,7 +223,7 @@ bool SubscriberLinks::come_back(const Link& link) {
             {stream.session_id, stream.stream_id, link.subscription->channel, stream.source},
             layout::loss_mark::kSkipped, join - left_at);
     }
-    if (!link.stream.add_reader(services_, link.position)) {
+    if (!link.stream.add_reader(services_, link.position, link.subscription->params.group_tag)) {
         return false;
     }
     announce(link);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "archive/recording_writer.h"
+#include "archive/time_marks.h"
 
 namespace fulmar::archive {
 
@@ -93,6 +94,12 @@ void Recovery::sort_in(const std::vector<DirectoryEntry>& entries) {
             segment->has_sidecar = true;
         } else {
             leftovers_.push_back(sidecar_name(sidecar.recording_id, sidecar.base));
+        }
+    }
+    for (const DirectoryEntry& entry : entries) {
+        if (const auto marks = parse_marks_name(entry.name);
+            marks && !file_at(marks->recording_id, marks->base)) {
+            leftovers_.push_back(entry.name);
         }
     }
     if (!leftovers_.empty()) {

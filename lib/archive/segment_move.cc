@@ -6,6 +6,7 @@
 
 #include "archive/segment.h"
 #include "archive/sidecar.h"
+#include "archive/time_marks.h"
 
 namespace fulmar::archive {
 namespace {
@@ -43,10 +44,10 @@ void SegmentMove::look(const std::vector<port::DirectoryEntry>& entries) {
     for (const port::DirectoryEntry& entry : entries) {
         const auto segment = parse_segment_name(entry.name);
         const auto sidecar = parse_sidecar_name(entry.name);
-        const auto file = segment ? segment : sidecar;
+        const auto file = segment ? segment : sidecar ? sidecar : parse_marks_name(entry.name);
         if (file && file->recording_id == from_ && file->base >= first_ && file->base < until_) {
-            names_.emplace_back(
-                entry.name, segment ? segment_name(to_, file->base) : sidecar_name(to_, file->base));
+            const auto name_of = segment ? segment_name : sidecar ? sidecar_name : marks_name;
+            names_.emplace_back(entry.name, name_of(to_, file->base));
         }
     }
     // In an order that does not depend on the file system's.

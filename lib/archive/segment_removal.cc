@@ -5,6 +5,7 @@
 
 #include "archive/segment.h"
 #include "archive/sidecar.h"
+#include "archive/time_marks.h"
 
 namespace fulmar::archive {
 namespace {
@@ -102,6 +103,7 @@ void SegmentRemoval::on_tried(const port::StorageCompletion& completion) {
         if (exists) {
             bases_.push_back(base);
             names_.push_back(segment_name(range_.recording_id, base));
+            sidecars_.push_back(marks_name(range_.recording_id, base));
         }
         state_ = State::kTryingSidecar;
         return;
@@ -131,6 +133,8 @@ void SegmentRemoval::sort_in(const std::vector<port::DirectoryEntry>& entries) {
         if (const auto segment = parse_segment_name(name); segment && is_in_range(*segment)) {
             segments.push_back({segment->base, entry.name});
         } else if (const auto sidecar = parse_sidecar_name(name); sidecar && is_in_range(*sidecar)) {
+            sidecars_.push_back(entry.name);
+        } else if (const auto marks = parse_marks_name(name); marks && is_in_range(*marks)) {
             sidecars_.push_back(entry.name);
         }
     }

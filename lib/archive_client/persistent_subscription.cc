@@ -1,6 +1,7 @@
 #include "fulmar/archive/persistent_subscription.h"
 
 #include "archive_client/channels.h"
+#include "archive_client/connector.h"
 #include "archive_client/images.h"
 #include "client/wildcard_port.h"
 
@@ -60,7 +61,7 @@ ArchiveResult<std::unique_ptr<PersistentSubscription>> PersistentSubscription::c
 }
 
 PersistentSubscription::PersistentSubscription(ArchiveClient& archive, PersistentSubscriptionOptions options)
-    : archive_(archive), options_(std::move(options)), position_(options_.start_position) {}
+    : archive_(&archive), options_(std::move(options)), position_(options_.start_position) {}
 
 Image* PersistentSubscription::readable_image() {
     switch (state_) {
@@ -83,8 +84,12 @@ int PersistentSubscription::do_work() {
     if (state_ == State::kFailed || state_ == State::kClosed) {
         return 0;
     }
-    const int polled = archive_.poll();
-    const auto work = step();
+    const int polled = archive_->poll();
+    auto work = connecting_ != nullptr ? reconnect() : step();
+    if (!work && connecting_ == nullptr && !archive_->is_connected() &&
+        work.error().archive_code == ArchiveErrorCode::kNotConnected) {
+        work = reconnect();
+    }
     if (!work) {
         error_ = work.error();
         close();
@@ -92,6 +97,28 @@ int PersistentSubscription::do_work() {
         return 1;
     }
     return polled + *work;
+}
+
+ArchiveResult<int> PersistentSubscription::reconnect() {
+    if (connecting_ == nullptr) {
+        go_back_to_recording();
+        ArchiveClientOptions options = archive_->options();
+        options.on_signal = nullptr;
+        options.on_error = nullptr;
+        FULMAR_TRY(connecting, archive_client::async_connect(archive_->client(), std::move(options)));
+        connecting_ = std::move(connecting);
+    }
+    auto connected = connecting_->poll();
+    if (!connected) {
+        return failure(ArchiveErrorCode::kNotConnected, "has lost its archive: " + connected.error().message);
+    }
+    if (*connected == nullptr) {
+        return 0;
+    }
+    own_archive_ = *std::move(connected);
+    archive_ = own_archive_.get();
+    connecting_.reset();
+    return 1;
 }
 
 ArchiveResult<int> PersistentSubscription::step() {
@@ -109,17 +136,17 @@ ArchiveResult<int> PersistentSubscription::step() {
 }
 
 ArchiveResult<bool> PersistentSubscription::poll_descriptor() {
-    const Instant now = archive_.client().now();
+    const Instant now = archive_->client().now();
     if (request_ == -1) {
         if (now >= next_ask_) {
             next_ask_ = now + kAskPause;
-            FULMAR_TRY(id, archive_.async_list_recording(options_.recording_id,
+            FULMAR_TRY(id, archive_->async_list_recording(options_.recording_id,
                                [this](const RecordingDescriptor& found) { descriptor_ = found; }));
             request_ = id;
         }
         return false;
     }
-    FULMAR_TRY(listed, archive_.find_response(request_));
+    FULMAR_TRY(listed, archive_->find_response(request_));
     if (!listed) {
         return false;
     }
@@ -168,7 +195,7 @@ ArchiveResult<int> PersistentSubscription::start_replay() {
     if (client::has_wildcard_port(channel)) {
         std::string own;
         if (!replay_.is_asked()) {
-            own = archive_client::prepare_replay(archive_.client(), channel, archive_.options());
+            own = archive_client::prepare_replay(archive_->client(), channel, archive_->options());
             options_.replay_channel = channel.text();
         }
         FULMAR_TRY_VOID(poll_replay_subscription(own));
@@ -190,7 +217,7 @@ ArchiveResult<int> PersistentSubscription::start_replay() {
     if (state_ != State::kStartReplay || replay_session_id_ == -1 || replay_ == nullptr) {
         return 0;
     }
-    replay_deadline_ = archive_.client().now() + archive_.options().message_timeout;
+    replay_deadline_ = archive_->client().now() + archive_->options().message_timeout;
     state_ = State::kReplay;
     return 1;
 }
@@ -202,12 +229,12 @@ ArchiveStatus PersistentSubscription::ask_for_replay(const std::string& channel)
     if (request_ == -1) {
         ReplayParams params;
         params.position = position_;
-        FULMAR_TRY(id, archive_.async_start_replay(options_.recording_id,
+        FULMAR_TRY(id, archive_->async_start_replay(options_.recording_id,
                            archive_client::for_archive(channel), options_.replay_stream_id, params));
         request_ = id;
         return Done{};
     }
-    const auto answer = archive_.find_response(request_);
+    const auto answer = archive_->find_response(request_);
     if (answer && !*answer) {
         return Done{};
     }
@@ -226,7 +253,7 @@ ArchiveStatus PersistentSubscription::ask_for_replay(const std::string& channel)
 
 ArchiveStatus PersistentSubscription::poll_replay_subscription(const std::string& channel) {
     if (replay_ == nullptr) {
-        FULMAR_TRY_VOID(replay_.await(archive_.client(), channel, options_.replay_stream_id));
+        FULMAR_TRY_VOID(replay_.await(archive_->client(), channel, options_.replay_stream_id));
     }
     return Done{};
 }
@@ -235,7 +262,7 @@ ArchiveResult<int> PersistentSubscription::replay() {
     if (replay_image_ == nullptr) {
         replay_image_ = replay_->image_by_session_id(static_cast<std::int32_t>(replay_session_id_));
         if (replay_image_ == nullptr) {
-            if (archive_.client().now() >= replay_deadline_) {
+            if (archive_->client().now() >= replay_deadline_) {
                 go_back_to_recording();
                 return 1;
             }
@@ -282,16 +309,16 @@ ArchiveStatus PersistentSubscription::approach_live() {
 }
 
 ArchiveResult<std::optional<std::int64_t>> PersistentSubscription::poll_recorded_position() {
-    const Instant now = archive_.client().now();
+    const Instant now = archive_->client().now();
     if (request_ == -1) {
         if (now >= next_ask_) {
             next_ask_ = now + kAskPause;
-            FULMAR_TRY(id, archive_.async_max_recorded_position(options_.recording_id));
+            FULMAR_TRY(id, archive_->async_max_recorded_position(options_.recording_id));
             request_ = id;
         }
         return std::optional<std::int64_t>();
     }
-    FULMAR_TRY(answer, archive_.find_response(request_));
+    FULMAR_TRY(answer, archive_->find_response(request_));
     if (answer) {
         request_ = -1;
     }
@@ -300,7 +327,7 @@ ArchiveResult<std::optional<std::int64_t>> PersistentSubscription::poll_recorded
 
 ArchiveResult<std::span<Image* const>> PersistentSubscription::poll_live_subscription() {
     if (live_ == nullptr) {
-        FULMAR_TRY_VOID(live_.await(archive_.client(), options_.live_channel, options_.live_stream_id));
+        FULMAR_TRY_VOID(live_.await(archive_->client(), options_.live_channel, options_.live_stream_id));
     }
     return live_ == nullptr ? std::span<Image* const>() : live_->images();
 }
@@ -395,18 +422,18 @@ void PersistentSubscription::go_back_to_recording() {
     message_.reset();
     end_replay();
     end_live();
-    next_ask_ = archive_.client().now() + kAskPause;
+    next_ask_ = archive_->client().now() + kAskPause;
     state_ = State::kDescribe;
 }
 
 void PersistentSubscription::end_replay() {
     if (request_ != -1) {
-        archive_.cancel(std::exchange(request_, -1));
+        archive_->cancel(std::exchange(request_, -1));
     }
     const std::int64_t session_id = std::exchange(replay_session_id_, -1);
-    if (session_id != -1 && archive_.is_connected()) {
-        if (const auto id = archive_.async_stop_replay(session_id); id) {
-            archive_.cancel(*id);
+    if (session_id != -1 && archive_->is_connected()) {
+        if (const auto id = archive_->async_stop_replay(session_id); id) {
+            archive_->cancel(*id);
         }
     }
     replay_image_ = nullptr;
@@ -424,7 +451,7 @@ Unexpected<ArchiveError> PersistentSubscription::failure(ArchiveErrorCode code, 
 }
 
 void PersistentSubscription::close() {
-    if (state_ == State::kClosed || state_ == State::kFailed || archive_.client().is_inherited()) {
+    if (state_ == State::kClosed || state_ == State::kFailed || archive_->client().is_inherited()) {
         return;
     }
     closed_ = being_read().take();
@@ -433,6 +460,7 @@ void PersistentSubscription::close() {
     }
     end_replay();
     end_live();
+    connecting_.reset();
     state_ = State::kClosed;
 }
 

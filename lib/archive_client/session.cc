@@ -87,6 +87,11 @@ struct Session::Receiver {
                     event.get<"subscriptionId">(), event.get<"position">(), event.get<"signal">()});
         }
     }
+    void operator()(const sbe::Decoder<archive::TopicAnswer>& answer) const {
+        if (is_ours(answer)) {
+            session->on_listed<TopicAnswerHandler>(answer.get<"correlationId">(), answer);
+        }
+    }
     /// Having read it is the answer: the archive looks at whether its response stream is connected.
     void operator()(const sbe::Decoder<archive::Ping>&) const {}
 };
@@ -118,6 +123,15 @@ int Session::poll() {
         time_out(init_.client->now());
     }
     return *sent + received + ran;
+}
+
+bool Session::has_news() const {
+    const client::ImageSet::PollScope scope(init_.responses->image_set());
+    const auto images = init_.responses->images();
+    return images.empty() || std::ranges::any_of(images, [](const Image* image) {
+        return image->block_peek(
+                   image->position(), [](std::span<const std::byte>, const BlockInfo&) {}, image->mtu()) > 0;
+    });
 }
 
 ArchiveResult<std::optional<std::int64_t>> Session::find(std::int64_t correlation_id) {
@@ -244,7 +258,10 @@ void Session::on_message(std::span<const std::byte> message) {
     if (ended_) {
         return;
     }
-    const sbe::Error error = sbe::dispatch<SessionResponse>(message, Receiver{this, message});
+    const sbe::Error error =
+        sbe::read_header<archive::TopicSchema>(message)
+            ? sbe::dispatch<sbe::Messages<archive::TopicAnswer>>(message, Receiver{this, message})
+            : sbe::dispatch<SessionResponse>(message, Receiver{this, message});
     // Later versions may send what we do not know; the rest has to be right.
     if (error && error.fault != sbe::Fault::kWrongTemplate) {
         report({ArchiveErrorCode::kBadResponse, "the archive sent an invalid message: " + text_of(error)});

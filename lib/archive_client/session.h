@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "archive/messages.h"
+#include "archive/topic_messages.h"
 #include "archive_client/errand.h"
 #include "archive_client/request_writer.h"
 #include "fulmar/archive_client.h"
@@ -34,9 +35,11 @@ struct SessionInit {
     std::int32_t protocol_version = 0;
 };
 
+using TopicAnswerHandler = std::function<void(const sbe::Decoder<archive::TopicAnswer>&)>;
+
 /// What a listing is asked for: the handler of each thing listed, and how many there may be.
 struct Listing {
-    std::variant<std::monostate, RecordingHandler, RecordingSubscriptionHandler> handler;
+    std::variant<std::monostate, RecordingHandler, RecordingSubscriptionHandler, TopicAnswerHandler> handler;
     std::int64_t limit = 0;
 };
 
@@ -80,6 +83,8 @@ class Session {
     }
 
     int poll();
+    /// Returns whether the archive has sent something, or has gone. It takes nothing in, and reads no clock.
+    [[nodiscard]] bool has_news() const;
     [[nodiscard]] Instant next_due(Instant now) const;
     [[nodiscard]] ArchiveResult<std::optional<std::int64_t>> find(std::int64_t correlation_id);
     void cancel(std::int64_t correlation_id);

@@ -38,6 +38,13 @@ inline constexpr std::int32_t kFreeSpace = 7201;
 inline constexpr std::int32_t kDamagedRecordings = 7202;
 /// Ours: the recordings that had segments but no entry in the catalog when the archive started.
 inline constexpr std::int32_t kUnlistedRecordings = 7203;
+/// Ours, for each topic. The label has `topic=NAME`. A detached recording has only the first.
+inline constexpr std::int32_t kTopicUnrecorded = 7204;
+inline constexpr std::int32_t kTopicBytes = 7205;
+inline constexpr std::int32_t kTopicOldestMs = 7206;
+inline constexpr std::int32_t kTopicNewestMs = 7207;
+inline constexpr std::int32_t kTopicReaders = 7208;
+inline constexpr std::int32_t kTopicGaps = 7209;
 }  // namespace counter_type
 
 [[nodiscard]] PendingCounter recording_position_counter(

@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "archive/recording_writer.h"
 #include "fulmar/error.h"
@@ -16,6 +17,16 @@ namespace fulmar::archive {
 
 class Authenticator;
 class Authoriser;
+
+/// One entry of the table `topics`.
+struct TopicSettings {
+    std::string name;
+    std::string channel = "aeron:ipc?term-length=1m";
+    std::optional<std::int32_t> stream_id{};  ///< Without one, the archive chooses one and stores it.
+    bool is_remote = false;
+    std::optional<Duration> keep{};
+    std::optional<std::int64_t> keep_bytes{};
+};
 
 struct ServerOptions {
     /// Where requests come over the network; empty: only the local channel is served.
@@ -43,6 +54,10 @@ struct ServerOptions {
     std::int32_t file_io_max_length = 1024 * 1024;
     std::int32_t max_concurrent_recordings = 20;
     std::int32_t max_concurrent_replays = 20;
+    /// Readers of topics need little memory. Their replays count only here, where they add to all others.
+    std::int32_t max_topic_replays = 1000;
+    /// They have passed check_topics().
+    std::vector<TopicSettings> topics;
 
     /// For a control session to become active, a replay to find its subscriber, a response to be taken.
     Duration connect_timeout = seconds(5);

@@ -1,6 +1,7 @@
 #include "archive_server/recordings.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "archive_server/channels.h"
 #include "base/assert.h"
@@ -12,7 +13,8 @@ Recordings::Recordings(ServerContext& context, Recorder& recorder) : context_(co
 
 ArchiveStatus Recordings::may_start(const StartRequest& request) const {
     const auto count = static_cast<std::size_t>(context_.options.max_concurrent_recordings);
-    if (subscribers_.size() >= count) {
+    const auto asked = std::ranges::count(subscribers_, nullptr, &Subscriber::owner);
+    if (request.owner == nullptr && std::cmp_greater_equal(asked, count)) {
         return fail(
             ArchiveErrorCode::kMaxRecordings, "max concurrent recordings reached " + std::to_string(count));
     }
@@ -97,14 +99,22 @@ ArchiveResult<std::int64_t> Recordings::begin(Asker asker, const StartRequest& r
     if (!channel) {
         return fail(ArchiveErrorCode::kGeneric, channel.error().message);
     }
-    for (const Subscriber& other : subscribers_) {
+    for (Subscriber& other : subscribers_) {
         const bool overlaps =
             other.sender.empty() || request.sender.empty() || other.sender == request.sender;
-        if (other.key == channel->key && overlaps && !other.is_stopping) {
+        if (other.key != channel->key || !overlaps || other.is_stopping) {
+            continue;
+        }
+        // A client cannot know that the archive has resumed a recording by itself, and asks for it again.
+        const bool is_resumed = other.owner != nullptr && other.is_quiet &&
+                                (request.sender.empty() || request.sender == other.sender);
+        const std::string why = is_resumed ? other.owner->give_up() : "";
+        if (!is_resumed || !why.empty()) {
             return fail(ArchiveErrorCode::kActiveSubscription,
                 "recording exists for streamId=" + std::to_string(request.stream_id) +
-                    " channel=" + std::string(request.channel));
+                    " channel=" + std::string(request.channel) + (why.empty() ? "" : ": " + why));
         }
+        stop(other);
     }
     Subscriber& subscriber = subscribers_.emplace_back();
     subscriber.asker = asker;
@@ -113,6 +123,8 @@ ArchiveResult<std::int64_t> Recordings::begin(Asker asker, const StartRequest& r
     subscriber.original = std::string(request.channel);
     subscriber.sender = request.sender;
     subscriber.stream_id = request.stream_id;
+    subscriber.source = request.source;
+    subscriber.owner = request.owner;
     subscriber.auto_stop = request.auto_stop;
     subscriber.extends = request.extends;
     subscriber.is_quiet = is_quiet;
@@ -143,6 +155,7 @@ void Recordings::forget(const Image& image) {
     }
     for (auto& [id, active] : active_) {
         if (active->image == &image) {
+            note_end_of_stream(*active);
             active->image = nullptr;
         }
         if (active->init.image == &image) {
@@ -209,6 +222,11 @@ void Recordings::stop_for(Asker asker, const Rights& rights, Subscriber& subscri
     if (!rights.may_stop(subscriber.sender)) {
         context_.deny(
             asker, rights.refusal("only an operator may stop a recording that another has started"));
+        return;
+    }
+    if (const std::string why = subscriber.owner != nullptr ? subscriber.owner->give_up() : "";
+        !why.empty()) {
+        context_.sessions.error(asker, ArchiveErrorCode::kGeneric, "cannot stop the recording: " + why);
         return;
     }
     subscriber.stop_askers.push_back(asker);

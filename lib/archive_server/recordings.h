@@ -27,6 +27,23 @@ namespace fulmar::archive {
 
 class Recordings {
   public:
+    /// A part of the archive that keeps a subscription going. It outlives its subscriber.
+    class Owner {
+      public:
+        [[nodiscard]] virtual std::int32_t segment_length() const = 0;
+        /// A new recording is in the catalog. It takes no message before a call has returned true.
+        [[nodiscard]] virtual bool admit(const Recording& recording, std::int64_t image_id) = 0;
+        /// The stop position is durable. `is_whole`: it is the end of the stream.
+        virtual void on_end(std::int64_t recording_id, bool is_whole) = 0;
+        /// A stream is not recorded, and the error log says why.
+        virtual void on_failure() = 0;
+        /// A client wants to stop or replace the subscription. Returns why it may not, or an empty text.
+        [[nodiscard]] virtual std::string give_up() = 0;
+
+      protected:
+        ~Owner() = default;
+    };
+
     /// A subscription that records each of its images.
     struct Subscriber {
         Asker asker;
@@ -35,6 +52,8 @@ class Recordings {
         std::string original;
         std::string sender;  ///< see StartRequest
         std::int32_t stream_id = 0;
+        SourceLocation source = SourceLocation::kLocal;
+        Owner* owner = nullptr;
         bool auto_stop = false;
         std::int64_t extends = -1;            ///< a recording that its image goes on with
         std::unique_ptr<FrameSearch> search;  ///< whether that one ends behind a whole frame
@@ -57,6 +76,7 @@ class Recordings {
         std::int64_t extends = -1;
         /// Only this peer's streams are recorded, and it may stop that. Empty: all streams are.
         std::string sender{};
+        Owner* owner = nullptr;
     };
 
     Recordings(ServerContext& context, Recorder& recorder);
@@ -66,6 +86,10 @@ class Recordings {
     /// The same for a part of the archive: the id, of a subscriber that find_subscriber knows until it ends.
     /// Signals go to the asker, but STOP is kept back until release_stops.
     [[nodiscard]] ArchiveResult<std::int64_t> start_quietly(Asker asker, const StartRequest& request);
+    /// The same for an owner, who gets no signals.
+    [[nodiscard]] ArchiveResult<std::int64_t> start_owned(const StartRequest& request) {
+        return begin({}, request, true);
+    }
     /// Sends the STOP signals that were kept back. Later ones are sent at once.
     void release_stops(Asker asker, std::int64_t subscription_id);
     void stop(Asker asker, const Rights& rights, std::string_view channel, std::int32_t stream_id);
@@ -81,12 +105,18 @@ class Recordings {
     [[nodiscard]] bool is_active(std::int64_t recording_id) const { return active_.contains(recording_id); }
     /// It is active only until its stop position is durable.
     [[nodiscard]] bool is_ending(std::int64_t recording_id) const;
+    /// It is active, and its stream has not gone.
+    [[nodiscard]] bool has_image(std::int64_t recording_id) const {
+        const auto found = active_.find(recording_id);
+        return found != active_.end() && found->second->image != nullptr;
+    }
     [[nodiscard]] std::size_t active_count() const { return active_.size(); }
     /// Null when the recording is not active.
     [[nodiscard]] std::shared_ptr<const LivePosition> progress(std::int64_t recording_id) const;
     [[nodiscard]] const std::list<Subscriber>& subscribers() const { return subscribers_; }
     [[nodiscard]] Subscriber* find_subscriber(std::int64_t id);
 
+    [[nodiscard]] std::uint64_t free_space() const { return free_space_; }
     void set_free_space(std::uint64_t bytes) { free_space_ = bytes; }
     /// Of all recordings that have ended.
     [[nodiscard]] const WriterCounts& written() const { return written_; }
@@ -99,6 +129,8 @@ class Recordings {
         Subscriber* subscriber = nullptr;
         Image* image = nullptr;  ///< null when it is gone
         State state = State::kBeginning;
+        std::int64_t image_id = -1;
+        std::int64_t end_of_stream = INT64_MAX;  ///< of an image that is gone
         bool is_extension = false;
         bool is_stopping = false;
         CatalogFile::Ticket ticket = 0;
@@ -148,6 +180,9 @@ class Recordings {
     void end_before_begin(Active& active, const std::string& why);
     /// Its recording has failed; the stream goes on.
     static void pass_on(Active& active);
+    static void let_pass(Subscriber& subscriber, Image& image);
+    static void note_end_of_stream(Active& active);
+    void stop_unbegun(Active& active);
     void on_ended(RecordingSession& session);
     void cut_behind(Active& active, std::int64_t until);
     void extend(Active& active);

@@ -39,13 +39,15 @@ void Recordings::on_image(const Arrival& arrival) {
     auto active = std::make_unique<Active>();
     active->subscriber = &subscriber;
     active->image = &image;
+    active->image_id = image.correlation_id();
     active->is_extension = subscriber.extends >= 0;
-    const bool begun =
-        admit(subscriber, image) && (active->is_extension ? begin_extension(subscriber, image, *active)
-                                                          : begin_new(subscriber, image, *active));
-    if (!begun) {
+    if (!admit(subscriber, image)) {
         subscriber.let_pass.push_back(&image);
         return;
+    }
+    if (!(active->is_extension ? begin_extension(subscriber, image, *active)
+                               : begin_new(subscriber, image, *active))) {
+        return let_pass(subscriber, image);
     }
     const Catalog& catalog = context_.catalog.catalog();
     const Recording recording = catalog.at(catalog.find(active->id));
@@ -54,6 +56,8 @@ void Recordings::on_image(const Arrival& arrival) {
     }
     active->progress = std::make_shared<LivePosition>();
     active->progress->position.store(image.join_position(), std::memory_order_relaxed);
+    active->progress->taken.store(image.join_position(), std::memory_order_relaxed);
+    active->progress->latest_ns.store(context_.clock.epoch_ns(), std::memory_order_relaxed);
     auto shape = SegmentShape::of(recording);
     FULMAR_ASSERT(shape.has_value(), "a recording of an image has a shape");
     active->init = {.recording_id = active->id,
@@ -66,7 +70,8 @@ void Recordings::on_image(const Arrival& arrival) {
         .block_length_max = std::min(context_.options.file_io_max_length, recording.term_buffer_length),
         .recorded = nullptr,
         .written = nullptr,
-        .progress = active->progress};
+        .progress = active->progress,
+        .clock = &context_.clock};
     ++subscriber.active;
     active_.emplace(active->id, std::move(active));
 }
@@ -78,7 +83,10 @@ bool Recordings::begin_new(Subscriber& subscriber, Image& image, Active& active)
     recording.start_timestamp = context_.clock.epoch_ms();
     recording.start_position = image.join_position();
     recording.initial_term_id = image.initial_term_id();
-    recording.segment_file_length = std::max(context_.options.segment_file_length, image.term_length());
+    recording.segment_file_length =
+        std::max(subscriber.owner != nullptr ? subscriber.owner->segment_length()
+                                             : context_.options.segment_file_length,
+            image.term_length());
     recording.term_buffer_length = image.term_length();
     recording.mtu_length = image.mtu();
     recording.session_id = image.session_id();
@@ -157,6 +165,16 @@ int Recordings::poll_active(Active& active) {
         if (!context_.catalog.is_persisted(active.ticket)) {
             return 0;
         }
+        if (Owner* owner = active.subscriber->owner; owner != nullptr && active.counter_attempts == 0) {
+            if (active.is_stopping) {
+                stop_unbegun(active);
+                return 1;
+            }
+            const Catalog& catalog = context_.catalog.catalog();
+            if (!owner->admit(catalog.at(catalog.find(active.id)), active.image_id)) {
+                return 0;
+            }
+        }
         return await_counters(active);
     }
     if (active.state == Active::State::kRunning) {
@@ -217,11 +235,15 @@ void Recordings::end_before_begin(Active& active, const std::string& why) {
     const std::string message = "recording " + std::to_string(active.id) + " cannot begin: " + why;
     context_.sessions.error(active.subscriber->asker, ArchiveErrorCode::kGeneric, message);
     context_.report(ErrorCode::kGeneric, message);  // The asker may have left long ago.
+    stop_unbegun(active);
+    pass_on(active);
+}
+
+void Recordings::stop_unbegun(Active& active) {
     Catalog& catalog = context_.catalog.catalog();
     catalog.set_stop(catalog.find(active.id), active.init.position, context_.clock.epoch_ms());
     active.ticket = context_.catalog.commit();
     active.state = Active::State::kEnding;
-    pass_on(active);
 }
 
 void Recordings::run(Active& active) {
@@ -269,7 +291,22 @@ void add(WriterCounts& sum, const WriterCounts& more) {
 
 void Recordings::pass_on(Active& active) {
     if (active.image != nullptr) {
-        active.subscriber->let_pass.push_back(active.image);
+        let_pass(*active.subscriber, *active.image);
+    }
+}
+
+/// An owner subscribes again, and then gets what the stream still has.
+void Recordings::let_pass(Subscriber& subscriber, Image& image) {
+    if (subscriber.owner != nullptr) {
+        subscriber.owner->on_failure();
+    } else {
+        subscriber.let_pass.push_back(&image);
+    }
+}
+
+void Recordings::note_end_of_stream(Active& active) {
+    if (active.image != nullptr && !active.image->is_publication_revoked()) {
+        active.end_of_stream = active.image->end_of_stream_position();
     }
 }
 
@@ -277,7 +314,10 @@ void Recordings::on_ended(RecordingSession& session) {
     Active& active = *active_.at(session.recording_id());
     add(written_, session.counts());
     Catalog& catalog = context_.catalog.catalog();
-    catalog.set_stop(catalog.find(active.id), session.end_position(), context_.clock.epoch_ms());
+    // A search by time trusts that no message came later, even if the clock was set back.
+    const std::int64_t latest_ms = active.progress->latest_ns.load(std::memory_order_relaxed) / 1'000'000;
+    catalog.set_stop(
+        catalog.find(active.id), session.end_position(), std::max(context_.clock.epoch_ms(), latest_ms));
     active.ticket = context_.catalog.commit();
     active.state = Active::State::kEnding;
     // SYNC(recording.position): release, though nothing of the files changes: after an error it may go back.
@@ -337,6 +377,10 @@ void Recordings::end(Active& active) {
         .position = active.progress->position.load(std::memory_order_relaxed)};
     if (active.session != nullptr) {
         context_.events.stopped(active.id, active.begun_at, signal.position);
+    }
+    if (subscriber.owner != nullptr) {
+        note_end_of_stream(active);
+        subscriber.owner->on_end(active.id, signal.position >= active.end_of_stream);
     }
     --subscriber.active;
     if (subscriber.auto_stop && !subscriber.is_stopping) {

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "archive/topic_messages.h"
 #include "archive_server/channels.h"
 #include "base/printable.h"
+#include "config/channel_uri.h"
 
 namespace fulmar::archive {
 namespace {
@@ -17,8 +19,12 @@ Replays::Replays(ServerContext& context, Recordings& recordings, Replayer& repla
     : context_(context), recordings_(recordings), replayer_(replayer), draws_(seed, 1) {}
 
 void Replays::start(Asker asker, const Request& request) {
-    const auto count = static_cast<std::size_t>(context_.options.max_concurrent_replays);
-    if (replays_.size() >= count) {
+    const auto uri = config::ChannelUri::parse(request.channel);
+    const bool is_of_topic = uri && uri->find("alias") == kTopicReplayAlias;
+    const ServerOptions& options = context_.options;
+    const std::int32_t count = is_of_topic ? options.max_topic_replays : options.max_concurrent_replays;
+    if (std::ranges::count_if(
+            replays_, [&](const auto& other) { return is_of_topic || !other->is_of_topic; }) >= count) {
         context_.sessions.error(
             asker, ArchiveErrorCode::kMaxReplays, "max concurrent replays reached " + std::to_string(count));
         return;
@@ -32,6 +38,7 @@ void Replays::start(Asker asker, const Request& request) {
     const Recording recording = context_.recording_at(index);
     auto replay = std::make_unique<Replay>();
     replay->asker = asker;
+    replay->is_of_topic = is_of_topic;
     replay->rights = request.rights;
     if (const ControlSession* session = context_.sessions.find(asker.control_session_id)) {
         replay->client = session->description();
@@ -183,6 +190,14 @@ void Replays::stop_all_quietly(std::int64_t recording_id, const Rights& rights) 
     for (auto& replay : replays_) {
         if ((recording_id == kNullValue || replay->init.recording_id == recording_id) &&
             rights.may_stop(replay->rights.peer.name)) {
+            stop(*replay);
+        }
+    }
+}
+
+void Replays::stop_before(std::int64_t recording_id, std::int64_t position) {
+    for (auto& replay : replays_) {
+        if (replay->init.recording_id == recording_id && replay->position() < position) {
             stop(*replay);
         }
     }

@@ -45,6 +45,8 @@ class Replays {
     /// Stops those that the asker may stop. recording_id -1: of all recordings.
     void stop_all(Asker asker, const Rights& rights, std::int64_t recording_id);
     void stop_all_quietly(std::int64_t recording_id, const Rights& rights = {});
+    /// Stops those of a recording that still read before this position.
+    void stop_before(std::int64_t recording_id, std::int64_t position);
 
     /// A token for a replay of this recording by a second request stream.
     void give_token(Asker asker, std::int64_t recording_id);
@@ -69,6 +71,7 @@ class Replays {
         client::Requested<ExclusivePublication> publication;
         ReplaySession::Init init;
         std::unique_ptr<ReplaySession> session;
+        bool is_of_topic = false;
         bool is_answered = false;
         bool is_stopping = false;
         bool is_over = false;

@@ -29,8 +29,14 @@ inline constexpr bool kIsReplay = std::is_same_v<M, ReplayRequest> || std::is_sa
 }  // namespace
 
 void Requests::on_message(const Image& image, std::span<const std::byte> message) {
-    const sbe::Error error =
-        sbe::dispatch<ControlRequests>(message, [&](const auto& request) { accept(image, request); });
+    if (sbe::read_header<TopicSchema>(message)) {
+        return on_own_message(image, message);
+    }
+    report_fault(
+        image, sbe::dispatch<ControlRequests>(message, [&](const auto& request) { accept(image, request); }));
+}
+
+void Requests::report_fault(const Image& image, const sbe::Error& error) {
     // A kind of message that we do not know may be one of a later protocol.
     if (error && error.fault != sbe::Fault::kWrongTemplate) {
         context_.report(ErrorCode::kGeneric, "dropped a message of " + image.source_identity() +
@@ -244,6 +250,10 @@ void Requests::handle(ControlSession& session, const sbe::Decoder<ExtendRecordin
 }
 
 void Requests::handle(ControlSession& session, const sbe::Decoder<StopRecordingRequest>& request) {
+    if (session.rights().peer.acts_as(LinkRole::kOperator) &&
+        topics_.detached().forget(request.data<"channel">(), request.get<"streamId">())) {
+        return context_.sessions.ok(asker_of(request));
+    }
     recordings_.stop(
         asker_of(request), session.rights(), request.data<"channel">(), request.get<"streamId">());
 }

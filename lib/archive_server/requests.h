@@ -15,6 +15,7 @@
 #include "archive_server/replays.h"
 #include "archive_server/replications.h"
 #include "archive_server/segment_ops.h"
+#include "archive_server/topics.h"
 #include "archive_server/waiting_requests.h"
 #include "fulmar/image.h"
 
@@ -23,18 +24,21 @@ namespace fulmar::archive {
 class Requests {
   public:
     Requests(ServerContext& context, Recordings& recordings, Replays& replays, SegmentOps& segments,
-        Replications& replications, WaitingRequests& waiting)
+        Replications& replications, WaitingRequests& waiting, Topics& topics)
         : context_(context),
           recordings_(recordings),
           replays_(replays),
           segments_(segments),
           replications_(replications),
-          waiting_(waiting) {}
+          waiting_(waiting),
+          topics_(topics) {}
 
     /// One whole message of a control stream.
     void on_message(const Image& image, std::span<const std::byte> message);
 
   private:
+    void on_own_message(const Image& image, std::span<const std::byte> message);
+    void report_fault(const Image& image, const sbe::Error& error);
     template <class M>
     void accept(const Image& image, const sbe::Decoder<M>& request);
     template <class M>
@@ -89,6 +93,9 @@ class Requests {
     void handle(ControlSession&, const sbe::Decoder<TaggedReplicateRequest>&);
     void handle(ControlSession&, const sbe::Decoder<ReplicateRequest2>&);
     void handle(ControlSession&, const sbe::Decoder<StopReplicationRequest>&);
+    void handle(ControlSession&, Asker, const sbe::Decoder<TopicRequest>&);
+    void handle(ControlSession&, Asker, const sbe::Decoder<TimeRequest>&);
+    void handle(ControlSession&, Asker, const sbe::Decoder<KeepRecordingRequest>&);
     /// Kinds that travel the other way.
     template <class M>
     void handle(ControlSession&, const sbe::Decoder<M>&) {}
@@ -99,6 +106,7 @@ class Requests {
     SegmentOps& segments_;
     Replications& replications_;
     WaitingRequests& waiting_;
+    Topics& topics_;
 };
 
 }  // namespace fulmar::archive

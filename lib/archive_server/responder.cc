@@ -1,5 +1,6 @@
 #include "archive_server/responder.h"
 
+#include "archive/topic_messages.h"
 #include "client/offer_again.h"
 
 namespace fulmar::archive {
@@ -11,7 +12,7 @@ void Responder::response(std::int64_t correlation_id, ControlResponseCode code, 
             encoder.template set<"correlationId">(correlation_id)
                 .template set<"relevantId">(relevant_id)
                 .template set<"code">(code)
-                .template set<"version">(kControlProtocolVersion);
+                .template set<"version">(kTopicsProtocolVersion);
             encoder.template data<"errorMessage">(message.substr(0, kTextMax));
         },
         now);

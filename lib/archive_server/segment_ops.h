@@ -14,6 +14,7 @@
 
 #include "archive/catalog_file.h"
 #include "archive/frame_search.h"
+#include "archive/mark_writer.h"
 #include "archive/migration.h"
 #include "archive/segment_attach.h"
 #include "archive/segment_removal.h"
@@ -58,6 +59,7 @@ class SegmentOps {
         std::unique_ptr<FrameSearch> search;  ///< of a truncation, before anything is changed
         std::optional<Truncation::Cut> cut;
         std::unique_ptr<Truncation> truncation;
+        std::unique_ptr<MarkCut> marks;
         std::unique_ptr<SegmentAttach> attach;
         MigrationPlan plan{};
         std::unique_ptr<Migration> migration;

@@ -132,6 +132,15 @@ int SegmentOps::poll_truncation(Job& job) {
     if (!job.truncation->is_done()) {
         return 0;
     }
+    if (job.marks == nullptr) {
+        const Truncation::Cut& cut = *job.cut;
+        job.marks = std::make_unique<MarkCut>(context_.storage,
+            MarkSearch::Subject{cut.recording_id, cut.shape, cut.start_position, cut.position});
+    }
+    job.marks->poll();
+    if (!job.marks->is_done()) {
+        return 0;
+    }
     if (job.truncation->error()) {
         fail(job, *job.truncation->error());
     } else {

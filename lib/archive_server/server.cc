@@ -59,7 +59,9 @@ Server::Server(ServerOptions options, const ServerPorts& ports, StartUp& start_u
       segments_(context_, recordings_, replays_),
       replications_(context_, recordings_),
       waiting_(context_, recordings_, segments_),
-      requests_(context_, recordings_, replays_, segments_, replications_, waiting_),
+      topics_(
+          context_, recordings_, replays_, segments_, static_cast<std::uint64_t>(ports.clock->epoch_ns())),
+      requests_(context_, recordings_, replays_, segments_, replications_, waiting_, topics_),
       counters_(*ports.client, options_, context_.archive_id),
       unlisted_recordings_(std::ssize(start_up.unlisted())) {
     // A new recording of such an id would overwrite those segments, or take them for its own after a crash.
@@ -106,6 +108,7 @@ int Server::poll_conductor(Instant now) {
     work += poll_streams();
     work += sessions_.poll(now, [this](ControlSession& session) {
         replays_.forget_tokens(session.id());
+        topics_.forget_reader(session.id());
         if (session.ended_abnormally()) {
             context_.report(ErrorCode::kGeneric, "control session " + std::to_string(session.id()) + " of " +
                                                      session.description() +
@@ -117,6 +120,12 @@ int Server::poll_conductor(Instant now) {
     work += segments_.poll();
     work += waiting_.poll();
     work += replications_.poll();
+    // A topic does not begin on a disk whose space is not known.
+    if (const Result<int> polled = space_.is_known ? topics_.poll() : Result<int>(0)) {
+        work += *polled;
+    } else {
+        error_ = error_ ? error_ : polled.error();
+    }
     work += events_.poll();
     if (!space_.is_asked && now >= space_.next_time) {
         ask_for_space();
@@ -153,7 +162,7 @@ void Server::count_damaged() {
 
 int Server::poll_streams() {
     int work = 0;
-    bool all_there = space_.is_known;
+    bool all_there = space_.is_known && topics_.is_ready();
     for (client::Requested<Subscription>& stream : streams_) {
         if (const Status looked = stream.look(); !looked) {
             error_ = error_ ? error_ : looked.error();
@@ -162,7 +171,7 @@ int Server::poll_streams() {
             all_there = false;
             continue;
         }
-        if (!is_closing_) {
+        if (!is_closing_ && topics_.is_ready()) {
             // A session id does not tell who has sent a request: a new image may have that of one that ends.
             for (Image* image : stream->images()) {
                 polled_ = image;
@@ -203,6 +212,7 @@ void Server::Space::on_storage(port::StorageCompletion& completion) {
 void Server::close() {
     is_closing_ = true;
     waiting_.clear();
+    topics_.close();
     replications_.stop_all();
     recordings_.stop_all();
     replays_.stop_all_quietly(kNullValue);
@@ -210,7 +220,7 @@ void Server::close() {
 
 bool Server::is_closed() const {
     return is_closing_ && recordings_.subscribers().empty() && replays_.size() == 0 && segments_.is_idle() &&
-           replications_.is_idle() && catalog_.is_idle() && !space_.is_asked;
+           replications_.is_idle() && (topics_.is_idle() || error_) && catalog_.is_idle() && !space_.is_asked;
 }
 
 std::vector<std::string> Server::control_addresses() const {

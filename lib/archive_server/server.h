@@ -23,6 +23,7 @@
 #include "archive_server/requests.h"
 #include "archive_server/segment_ops.h"
 #include "archive_server/server_counters.h"
+#include "archive_server/topics.h"
 #include "archive_server/waiting_requests.h"
 #include "client/requested.h"
 #include "fulmar/client.h"
@@ -59,6 +60,9 @@ class Server {
     [[nodiscard]] bool is_ready() const { return is_ready_; }
     /// Why it cannot go on; nothing while it can.
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
+
+    /// Replaces the table of topics with one that has passed check_topics().
+    void configure(std::vector<TopicSettings> topics) { topics_.configure(std::move(topics)); }
 
     /// Ends recordings and replays in order; go on polling until is_closed.
     void close();
@@ -114,6 +118,7 @@ class Server {
     SegmentOps segments_;
     Replications replications_;
     WaitingRequests waiting_;
+    Topics topics_;
     Requests requests_;
     FragmentAssembler<OnFragment> assembler_{OnFragment{this}};
     std::vector<client::Requested<Subscription>> streams_;  ///< their handlers use the members above

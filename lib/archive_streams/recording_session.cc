@@ -20,6 +20,7 @@ RecordingSession::RecordingSession(Init init, StorageHub& storage, const WriterO
     : init_(std::move(init)),
       writer_(storage, init_.recording_id, init_.shape, init_.start_position, init_.position,
           extending(options, init_.extends)),
+      marks_(storage, {init_.recording_id, init_.shape, init_.start_position, init_.position}, init_.extends),
       told_(init_.position),
       written_told_(init_.position) {}
 
@@ -28,15 +29,17 @@ int RecordingSession::poll(Instant now) {
     if (init_.image != nullptr && init_.image->is_closed()) {
         init_.image = nullptr;  // the client frees it in a while; what is under way lies in the mapping
     }
-    if (!is_finishing_) {
+    if (!is_finishing_ && marks_.is_ready()) {
         work += take_blocks();
     }
+    marks_.poll();
     work += publish();
     const bool is_over = is_stopping_ || writer_.error().has_value() || init_.image == nullptr ||
                          writer_.submitted_position() >= init_.image->end_of_stream_position();
     if (is_over && !is_finishing_) {
         is_finishing_ = true;
         writer_.finish();
+        marks_.close(writer_.submitted_position());
         ++work;
     }
     return work;
@@ -52,12 +55,19 @@ int RecordingSession::take_blocks() {
             writer_.submitted_position(),
             [&](std::span<const std::byte> block, const BlockInfo& info) {
                 was_taken = writer_.write(block, info.position);
+                if (was_taken) {
+                    marks_.note(block, info.position, init_.clock->epoch_ns());
+                }
             },
             length_max);
         if (taken <= 0 || !was_taken) {
             break;
         }
         ++blocks;
+    }
+    if (blocks > 0) {
+        init_.progress->taken.store(writer_.submitted_position(), std::memory_order_relaxed);
+        init_.progress->latest_ns.store(marks_.latest_ns(), std::memory_order_relaxed);
     }
     return blocks;
 }

@@ -10,9 +10,11 @@
 #include <memory>
 #include <optional>
 
+#include "archive/mark_writer.h"
 #include "archive/recording_writer.h"
 #include "fulmar/counter.h"
 #include "fulmar/image.h"
+#include "port/clock.h"
 
 namespace fulmar::archive {
 
@@ -24,6 +26,10 @@ struct LivePosition {
     /// position is final.
     // SYNC(recording.ended): release by the conductor, acquire by replays.
     std::atomic<bool> has_ended{false};
+    /// How far blocks were taken, and when the last one arrived, in nanoseconds since 1970. They are
+    /// relaxed, and are stored before a `position` that includes the block.
+    std::atomic<std::int64_t> taken{0};
+    std::atomic<std::int64_t> latest_ns{0};
 };
 
 class RecordingSession {
@@ -40,6 +46,7 @@ class RecordingSession {
         Counter* recorded = nullptr;  ///< outlives the session
         Counter* written = nullptr;   ///< may be null
         std::shared_ptr<LivePosition> progress;
+        port::Clock* clock = nullptr;
     };
 
     RecordingSession(Init init, StorageHub& storage, const WriterOptions& options);
@@ -48,7 +55,7 @@ class RecordingSession {
     /// No more blocks; what was taken is finished.
     void stop() { is_stopping_ = true; }
     /// Nothing is under way any more; the image and its log are not needed. error() and position() are final.
-    [[nodiscard]] bool has_ended() const { return writer_.is_finished(); }
+    [[nodiscard]] bool has_ended() const { return writer_.is_finished() && marks_.is_done(); }
 
     [[nodiscard]] std::int64_t recording_id() const { return init_.recording_id; }
     /// Where the recording ends, once the session has.
@@ -64,6 +71,7 @@ class RecordingSession {
 
     Init init_;
     RecordingWriter writer_;
+    MarkWriter marks_;
     std::int64_t told_;
     std::int64_t written_told_;
     bool is_stopping_ = false;

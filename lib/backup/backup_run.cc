@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
-#include "backup/utc_text.h"
 #include "base/assert.h"
+#include "base/utc_text.h"
 
 namespace fulmar::backup {
 namespace {
@@ -49,7 +49,7 @@ std::string gap_notice(const Gap& gap, bool is_sequencer) {
         is_sequencer
             ? "index " + std::to_string(gap.begin.index + 1) + " to " + std::to_string(gap.end.index)
             : "position " + std::to_string(gap.begin.position) + " to " + std::to_string(gap.end.position);
-    return "gap: the members have purged " + what + " (until " + utc_text(gap.end.time_ns) +
+    return "gap: the members have purged " + what + " (until " + base::utc_text(gap.end.time_ns) +
            ") before the backup could copy it, so it goes on from their snapshot";
 }
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "backup/utc_text.h"
+#include "base/utc_text.h"
 
 namespace fulmar::backup {
 
@@ -23,7 +23,7 @@ struct Bound {
         if (is(Kind::kNumber)) {
             return std::string(noun) + " " + std::to_string(number);
         }
-        return is(Kind::kTime) ? utc_text(time_ns) : "the end";
+        return is(Kind::kTime) ? base::utc_text(time_ns) : "the end";
     }
 };
 

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "backup/manifest.h"
-#include "backup/utc_text.h"
 #include "base/hex.h"
+#include "base/utc_text.h"
 
 namespace fulmar::backup {
 namespace {
@@ -31,7 +31,7 @@ class KeyWriter {
     void value(const char* key, const T& value) {
         to_[key] = value;
     }
-    void time(const char* key, std::int64_t time_ns) { to_[key] = utc_text(time_ns); }
+    void time(const char* key, std::int64_t time_ns) { to_[key] = base::utc_text(time_ns); }
     void hash(const char* key, const Hash& hash) { to_[key] = base::to_hex(hash); }
     /// Many readers of JSON would round such a number.
     void bits(const char* key, std::uint64_t bits) { to_[key] = cluster::to_string({0, bits}).substr(16); }
@@ -82,7 +82,7 @@ class KeyReader {
             value = found.get<T>();
         }
     }
-    void time(const char* key, std::int64_t& time_ns) { take(key, parse_utc(text(key)), time_ns); }
+    void time(const char* key, std::int64_t& time_ns) { take(key, base::parse_utc(text(key)), time_ns); }
     void hash(const char* key, Hash& hash) { take(key, parse_hash(text(key)), hash); }
     void bits(const char* key, std::uint64_t& bits) { take(key, parse_bits(text(key)), bits); }
     void history(const char* key, std::uint64_t& high, std::uint64_t& low) {

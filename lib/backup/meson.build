@@ -1,5 +1,4 @@
-utc_text_dep = declare_dependency(link_with: static_library('fulmar_utc_text', 'utc_text.cc', include_directories: lib_inc))
-backup_deps = [utc_text_dep, sequencer_leader_dep, cluster_client_dep, cluster_log_dep, cluster_dep, archive_dep, wire_dep, base_dep, crypto_dep]
+backup_deps = [sequencer_leader_dep, cluster_client_dep, cluster_log_dep, cluster_dep, archive_dep, wire_dep, base_dep, crypto_dep]
 backup_sources = files(
     'backup_reader.cc', 'backup_run.cc', 'catalog.cc', 'catalog_load.cc', 'chain_writer.cc', 'claim_report.cc',
     'cluster_survey.cc', 'eras.cc', 'file_read.cc', 'log_copy.cc', 'manifest.cc', 'manifest_json.cc', 'member_snapshot_scan.cc',

@@ -62,6 +62,7 @@ Conductor::Conductor(ClientOptions options, ClientPorts ports, DriverLink link)
       last_poll_(ports.clock->now()),
       next_keepalive_(last_poll_ + options_.keepalive_interval),
       next_timer_(next_keepalive_) {
+    link_.show_life(client_id_);
     if (options_.lane != nullptr) {
         options_.lane->attach_client();
     }
@@ -139,7 +140,7 @@ int Conductor::on_timer(Instant now) {
 }
 
 void Conductor::keep_alive(Instant now) {
-    if (auto alive = link_.check_driver(now, options_.driver_timeout); !alive) {
+    if (auto alive = link_.check_driver(now, ports_.clock->epoch_ms(), options_.driver_timeout); !alive) {
         terminate(std::move(alive).error());
         return;
     }

@@ -7,6 +7,8 @@ namespace fulmar::client {
 namespace {
 
 constexpr std::int64_t kHeartbeatOfDriverThatLeft = -1;
+/// A driver that shows a sign of life beats more often, so one that lives costs no system call.
+constexpr std::int64_t kHeartbeatOverdueMs = 250;
 constexpr const char* kHasShutDown = "the media driver has shut down";
 
 Unexpected<Error> not_yet(port::MemoryMap& memory, const std::string& dir, const std::string& why) {
@@ -55,6 +57,10 @@ Result<DriverLink> DriverLink::open(const std::string& dir, port::MemoryMap& mem
     if (const auto alive = check_first_sight(ring.consumer_heartbeat_ms(), sight); !alive) {
         return not_yet(memory_map, dir, alive.error().message);
     }
+    link.life_signs_ = cnc.has_life_sign() ? memory_map.life_signs(path) : nullptr;
+    if (link.has_driver_died()) {
+        return not_yet(memory_map, dir, "the last one has died");
+    }
     link.watch_ = sight.watch;
     if (cnc.has_bells() && memory_map.wakeups() != nullptr) {
         // A client without bells works as a stock one does, and the driver takes it for one.
@@ -65,12 +71,15 @@ Result<DriverLink> DriverLink::open(const std::string& dir, port::MemoryMap& mem
     return link;
 }
 
-Status DriverLink::check_driver(Instant now, Duration driver_timeout) {
+Status DriverLink::check_driver(Instant now, std::int64_t epoch_ms, Duration driver_timeout) {
     const std::int64_t heartbeat = ring_.consumer_heartbeat_ms();
     if (heartbeat == kHeartbeatOfDriverThatLeft) {
         return fail(ErrorCode::kGeneric, kHasShutDown);
     }
     const Duration silence = watch_.look(now, heartbeat);
+    if ((silence > Duration{} || heartbeat < epoch_ms - kHeartbeatOverdueMs) && has_driver_died()) {
+        return fail(ErrorCode::kGeneric, "the media driver has died: start it, and connect again");
+    }
     if (silence > driver_timeout) {
         return fail(ErrorCode::kGeneric,
             "the media driver shows no life: its heartbeat has not changed for " +

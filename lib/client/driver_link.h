@@ -75,15 +75,25 @@ class DriverLink {
     [[nodiscard]] Duration client_liveness_timeout() const { return {cnc_.client_liveness_timeout_ns()}; }
 
     /// errors: kGeneric, why the driver counts as gone.
-    [[nodiscard]] Status check_driver(Instant now, Duration driver_timeout);
+    [[nodiscard]] Status check_driver(Instant now, std::int64_t epoch_ms, Duration driver_timeout);
+    /// Lets the driver notice at once when this process dies. Call it before the first command.
+    void show_life(std::int64_t client_id) {
+        if (life_signs_ != nullptr) {
+            (void)life_signs_->show(client_id);
+        }
+    }
     /// This process has stood still, and a driver inside it has too.
     void forgive_driver(Instant now) { watch_.forgive(now); }
 
   private:
+    [[nodiscard]] bool has_driver_died() const {
+        return life_signs_ != nullptr && life_signs_->is_shown(layout::kDriversLifeSign) == false;
+    }
     [[nodiscard]] static Status refused(ring::ShmWriteResult result, std::size_t length);
 
     std::unique_ptr<port::Mapping> mapping_;
     layout::CncFile cnc_;
+    std::unique_ptr<port::LifeSigns> life_signs_;  // null if the driver shows none
     std::shared_ptr<wake::Bells> bells_;
     ring::ShmMpscRing ring_;
     ring::BroadcastReceiver events_;

@@ -48,6 +48,8 @@ struct SettingRow {
     std::function<void()> clear;  ///< of lists
     /// A value under Aeron's name that we cannot follow is unused, not an error: its own driver takes more.
     bool is_lenient = false;
+    /// The keys of this map are `NAME.KEY`. An empty table `[name.NAME]` is given as NAME alone.
+    bool has_tables = false;
 
     [[nodiscard]] bool takes_many() const { return kind == Kind::kList || kind == Kind::kMap; }
     /// For where the value itself does not tell: `by topology`.

@@ -196,7 +196,11 @@ void SettingsLoader::note_empty(const TomlKey& key, const std::string& where) {
     const SettingRow* row = table_.find(key.name);
     const bool is_table = std::any_of(table_.rows().begin(), table_.rows().end(),
         [&key](const SettingRow& each) { return each.names.name.starts_with(key.name + "."); });
-    if (is_table) {
+    const std::size_t dot = key.name.find('.');
+    const SettingRow* map = dot != std::string::npos ? table_.find(key.name.substr(0, dot)) : nullptr;
+    if (map != nullptr && map->has_tables && key.kind == TomlKey::Kind::kEmptyTable) {
+        give(*map, key.name.substr(dot + 1), SettingLayer::kFile, where, false);
+    } else if (is_table) {
         empty_tables_.emplace(key.name, where);
     } else if (row == nullptr && !is_aeron_name(key.name + ".")) {
         warnings_.push_back(

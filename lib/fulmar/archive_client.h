@@ -20,8 +20,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "fulmar/archive/options.h"
+#include "fulmar/archive/topic_summary.h"
 #include "fulmar/client.h"
 
 namespace fulmar {
@@ -251,12 +253,27 @@ class ArchiveClient {
     [[nodiscard]] ArchiveStatus stop_replication(std::int64_t replication_id);
     [[nodiscard]] ArchiveResult<std::int64_t> async_stop_replication(std::int64_t replication_id);
 
+    // --- only with Fulmar's archive ---
+
+    /// Returns none for an archive that knows no topics.
+    [[nodiscard]] ArchiveResult<std::vector<TopicSummary>> list_topics();
+    /// Answers where a replay begins that skips no message from this time on, in nanoseconds since 1970. It
+    /// answers kNullPosition for a recording without marks of time.
+    [[nodiscard]] ArchiveResult<std::int64_t> position_at(std::int64_t recording_id, std::int64_t time_ns);
+    [[nodiscard]] ArchiveResult<std::int64_t> async_position_at(
+        std::int64_t recording_id, std::int64_t time_ns);
+    /// Has what start_recording began return after the archive's restart or a failure, until it is stopped.
+    /// Answers false if this archive cannot do that.
+    [[nodiscard]] ArchiveResult<bool> keep_recording(std::int64_t subscription_id);
+
     // --- the session ---
 
     /// Sends a sign of life, which nothing answers.
     [[nodiscard]] ArchiveStatus keep_alive();
     /// Asks again for archive_id().
     [[nodiscard]] ArchiveResult<std::int64_t> async_archive_id();
+    /// Internal: for Fulmar's own libraries; programs should not use it.
+    [[nodiscard]] archive_client::Session& session() const { return *session_; }
 
   private:
     [[nodiscard]] ArchiveResult<std::int64_t> await(ArchiveResult<std::int64_t> correlation_id);

@@ -26,6 +26,7 @@
 #include "fulmar/cpu.h"
 #include "fulmar/driver.h"
 #include "fulmar/fragment_assembler.h"
+#include "fulmar/topic.h"
 
 namespace fulmar {
 
@@ -72,12 +73,27 @@ class Transport {
     /// `handler(std::span<const std::byte> message, const Header& header)`. The transport owns the result.
     template <class Handler>
     [[nodiscard]] Result<Subscription*> subscribe(
-        const std::string& channel, std::int32_t stream_id, Handler handler) {
-        FULMAR_TRY(subscription, add_subscription(channel, stream_id));
-        return adopt(std::make_unique<ReaderFor<Handler>>(std::move(subscription), std::move(handler)));
+        const std::string& channel, std::int32_t stream_id, Handler handler, StreamHandlers events = {}) {
+        FULMAR_TRY(subscription, add_subscription(channel, stream_id, std::move(events)));
+        Subscription* const result = subscription.get();
+        adopt(std::make_unique<ReaderFor<Handler>>(std::move(subscription), std::move(handler)));
+        return result;
     }
     /// Opens a stream for writing. The transport owns the result.
     [[nodiscard]] Result<ExclusivePublication*> publish(const std::string& channel, std::int32_t stream_id);
+
+    /// From now on poll() gives each message of a topic to the handler. The call waits for the archive for up
+    /// to `options.archive.message_timeout`. The transport owns the result.
+    /// errors: there is no such archive or topic, or the start is refused.
+    [[nodiscard]] Result<TopicReader*> read_topic(
+        std::string name, const TopicStart& start, TopicHandler handler, TopicOptions options = {});
+    /// Opens a topic for writing. It waits and fails as read_topic() does.
+    [[nodiscard]] Result<TopicWriter*> publish_topic(std::string name, TopicOptions options = {});
+    /// Like the overload below. It succeeds only while the archive records the topic.
+    OfferResult send(TopicWriter& topic, std::span<const std::byte> message, Duration wait = seconds(10));
+    /// Polls until all that was sent to the topic is durable.
+    /// errors: the time is up, or messages were not recorded. The text says how far they are durable.
+    [[nodiscard]] Status flush(TopicWriter& topic, Duration wait = seconds(10));
 
     /// Sends a message at once. While the stream has no subscriber or is back-pressured, the call polls and
     /// retries for up to `wait`. Inside a handler it polls only the driver, so no handler is re-entered.
@@ -105,18 +121,26 @@ class Transport {
   private:
     static constexpr int kFramesPerPoll = 64;
 
-    struct Reader {
-        explicit Reader(std::unique_ptr<Subscription> stream);
-        virtual ~Reader() = default;
-        Reader(const Reader&) = delete;
-        Reader& operator=(const Reader&) = delete;
+    struct Polled {
+        Polled() = default;
+        virtual ~Polled() = default;
+        Polled(const Polled&) = delete;
+        Polled& operator=(const Polled&) = delete;
         virtual int poll() = 0;
+        [[nodiscard]] virtual Instant next_due(Instant /*now*/) const { return Instant::never(); }
+
+        std::unique_ptr<Polled> next;
+    };
+    struct Events;
+    template <class End>
+    struct TopicEnd;
+    struct Reader : Polled {
+        explicit Reader(std::unique_ptr<Subscription> stream);
         /// Returns whether the fragment completes a message. If so, `whole` and `whole_header` hold that
         /// message.
         bool assemble(std::span<const std::byte> fragment, const Header& header);
 
         std::unique_ptr<Subscription> subscription;
-        std::unique_ptr<Reader> next;
         FragmentAssembler<std::function<void(std::span<const std::byte>, const Header&)>> assembler;
         std::span<const std::byte> whole;
         std::optional<Header> whole_header;
@@ -161,7 +185,7 @@ class Transport {
             int frames = 0;
             {
                 const InHandler scope(is_in_handler);
-                for (Reader* reader = readers.get(); reader != nullptr; reader = reader->next.get()) {
+                for (Polled* reader = readers.get(); reader != nullptr; reader = reader->next.get()) {
                     frames += reader->poll();
                 }
             }
@@ -172,15 +196,22 @@ class Transport {
         }
         int finish(Instant now, int frames);
 
-        std::unique_ptr<Reader> readers;
+        std::unique_ptr<Polled> readers;
         MediaDriver* driver = nullptr;
         Instant client_due;
         bool is_in_handler = false;
     };
 
     Result<std::unique_ptr<Subscription>> add_subscription(
-        const std::string& channel, std::int32_t stream_id);
-    Subscription* adopt(std::unique_ptr<Reader> reader);
+        const std::string& channel, std::int32_t stream_id, StreamHandlers events);
+    void adopt(std::unique_ptr<Polled> polled);
+    /// Polls until `is_done`, the time's end, or the transport's.
+    void poll_until(Duration wait, const std::function<bool()>& is_done);
+    void after_send(const ExclusivePublication* too_short, std::size_t length, const std::string& trouble);
+    /// Gives the options the transport's error handler.  errors: no archive can be on this driver.
+    [[nodiscard]] Status prepare(const std::string& topic, TopicOptions& options) const;
+    template <class End>
+    [[nodiscard]] Result<End*> await_topic(std::unique_ptr<End> end, Duration wait);
     OfferResult finish_send(ExclusivePublication& publication, std::span<const std::byte> message,
         Duration wait, OfferResult result);
 

@@ -408,6 +408,8 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kRecordingNotSynced, "recording_not_synced", kWarning, kProcess,
         "fulmar_recording_written_position_bytes", "FulmarRecordingNotSynced",
         "it waits for its disk to sync"},
+    {Kind::kNotRecorded, "not_recorded", kCritical, kProcess, "fulmar_topic_unrecorded",
+        "FulmarTopicNotRecorded", "its archive cannot record it, and keeps trying", "<errors> says why"},
     {Kind::kPortCannotSend, "port_cannot_send", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
         "it cannot send some packets[[ ({reason})]]",
         "[[the path's MTU is {mtu}, so lower the channel's `mtu`|"

@@ -95,6 +95,7 @@ enum class Kind : std::uint8_t {
     kRecordingDamaged,
     kRecordingUnlisted,
     kRecordingNotSynced,
+    kNotRecorded,
     kPortCannotSend,
     kPortWithoutLink,
     kPortRefusesGroups,

@@ -20,6 +20,9 @@ inline constexpr std::int32_t kCncVersion = 0 << 16 | 2 << 8 | 0;  ///< 0.2.0; r
 inline constexpr std::int32_t kCncHeaderLength = 128;
 inline constexpr std::int32_t kDriverControlProtocolVersion = 1 << 16;  ///< 1.0.0, value of system counter 43
 
+/// A client shows its sign of life in this file under its id, which is never this.
+inline constexpr std::int64_t kDriversLifeSign = 0;
+
 /// What follows the power-of-two capacity in the two queue sections.
 inline constexpr std::int32_t kRingTrailerLength = 768;
 inline constexpr std::int32_t kBroadcastTrailerLength = 128;
@@ -45,7 +48,8 @@ inline constexpr std::size_t kStartTimestampMs = 32;         // i64
 inline constexpr std::size_t kPid = 40;                      // i64
 inline constexpr std::size_t kFilePageSize = 48;             // i32
 // Ours, far behind what Aeron may add:
-inline constexpr std::size_t kHasBells = 72;  // i32: this driver made bells.dat and rings
+inline constexpr std::size_t kHasBells = 72;     // i32: this driver made bells.dat and rings
+inline constexpr std::size_t kHasLifeSign = 76;  // i32: this driver shows one, under kDriversLifeSign
 inline constexpr std::size_t kArrivals = 80;
 inline constexpr std::size_t kBell = 120;  // u64
 static_assert(kArrivals + Arrivals::kBytes <= kBell);
@@ -108,6 +112,13 @@ class CncFile {
     void show_bells() const { base::store_relaxed<std::int32_t>(mapping_.data(), cnc_field::kHasBells, 1); }
     [[nodiscard]] bool has_bells() const {
         return base::load_relaxed<std::int32_t>(mapping_.data(), cnc_field::kHasBells) == 1;
+    }
+    /// The driver says this before mark_ready() too.
+    void show_life_sign() const {
+        base::store_relaxed<std::int32_t>(mapping_.data(), cnc_field::kHasLifeSign, 1);
+    }
+    [[nodiscard]] bool has_life_sign() const {
+        return base::load_relaxed<std::int32_t>(mapping_.data(), cnc_field::kHasLifeSign) == 1;
     }
 
     [[nodiscard]] std::int64_t client_liveness_timeout_ns() const {

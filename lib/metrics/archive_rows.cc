@@ -62,4 +62,39 @@ std::vector<ArchiveRow> archive_rows(const Look& look) {
     return rows;
 }
 
+std::vector<TopicRow> topic_rows(const Look& look) {
+    namespace type = archive::counter_type;
+    std::map<std::pair<std::string_view, std::int64_t>, CounterValues> topics;
+    for (const observe::CounterView& counter : look.counters()) {
+        if (counter.type_id >= type::kTopicUnrecorded && counter.type_id <= type::kTopicGaps) {
+            topics[{label_field(counter.label, "topic="), key_field<std::int64_t>(counter.key, 0)}].set(
+                counter.type_id, counter.value);
+        }
+    }
+    const auto between = [](std::int64_t from_ms, std::int64_t to_ms) {
+        return milliseconds(std::clamp<std::int64_t>(to_ms - from_ms, 0, INT64_MAX / 1'000'000));
+    };
+    std::vector<TopicRow> rows;
+    for (const auto& [key, values] : topics) {
+        TopicRow row;
+        row.name = key.first;
+        row.archive = key.second;
+        row.bytes = values.known(type::kTopicBytes);
+        row.readers = values.known(type::kTopicReaders).value_or(0);
+        row.gaps = values.known(type::kTopicGaps).value_or(0);
+        const auto oldest_ms = values.known(type::kTopicOldestMs);
+        if (const auto newest_ms = values.known(type::kTopicNewestMs); newest_ms > 0 && oldest_ms) {
+            row.span = between(*oldest_ms, *newest_ms);
+            row.age = between(*newest_ms, look.epoch_ms());
+        }
+        if (values.is_set(type::kTopicUnrecorded)) {
+            add_trouble(row, {health::Kind::kNotRecorded}, look);
+        }
+        if (row.bytes || !row.troubles.empty()) {
+            rows.push_back(std::move(row));
+        }
+    }
+    return rows;
+}
+
 }  // namespace fulmar::metrics

@@ -29,6 +29,22 @@ struct ArchiveRow {
     static constexpr health::About kAbout = health::About::kProcess;
 };
 
+/// A detached recording has such a row too, while it is not recorded.
+struct TopicRow {
+    std::int64_t archive = -1;
+    std::string name;
+    std::optional<std::int64_t> bytes;
+    std::optional<Duration> span;  ///< from its oldest message to its newest
+    std::optional<Duration> age;   ///< of its newest message
+    std::int64_t readers = 0;
+    std::int64_t gaps = 0;
+    Severity severity = Severity::kNone;
+    std::string matter;
+    health::Troubles troubles{};
+    static constexpr health::About kAbout = health::About::kProcess;
+};
+
 [[nodiscard]] std::vector<ArchiveRow> archive_rows(const Look& look);
+[[nodiscard]] std::vector<TopicRow> topic_rows(const Look& look);
 
 }  // namespace fulmar::metrics

@@ -88,6 +88,9 @@ std::string labels_of(const Family& family, const observe::CounterView& counter)
         case Family::By::kRecording:
             return label("recording", first_number(counter.key)) + "," +
                    label("archive", label_field(counter.label, "archiveId="));
+        case Family::By::kTopic:
+            return label("topic", label_field(counter.label, "topic=")) + "," +
+                   label("archive", label_field(counter.label, "archiveId="));
         case Family::By::kCluster: return label("cluster", label_field(counter.label, "clusterId="));
         case Family::By::kMember: return member_labels(counter.key);
         case Family::By::kSource:

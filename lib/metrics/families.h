@@ -30,6 +30,7 @@ struct Family {
         kPort,
         kArchive,
         kRecording,
+        kTopic,
         kCluster,
         kMember,
         kSource,       ///< cluster, member, and the name of an application or a gateway

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -36,6 +37,18 @@ class Mapping {
 /// Keeps a directory for one process while a copy of it lives, and no longer than the process, however that
 /// ends.
 using DirectoryHold = std::shared_ptr<void>;
+
+/// Tells whether the processes that share a file still exist, also across containers. Each shows a sign under
+/// a number of its own. The sign ends with this object or with the process, and stays while that is stopped.
+/// threads: one at a time. Each call is a few system calls.
+class LifeSigns {
+  public:
+    virtual ~LifeSigns() = default;
+    /// Returns whether others can see the sign from now on. Call it once.
+    virtual bool show(std::int64_t number) = 0;
+    /// Returns nothing if it cannot tell.
+    [[nodiscard]] virtual std::optional<bool> is_shown(std::int64_t number) const = 0;
+};
 
 /// May block; called from the resource agent or at start-up, never on a data path.
 /// threads: create, remove and usable_space: any; all else: one at a time.
@@ -71,6 +84,10 @@ class MemoryMap {
     /// Blocks while the other processes that share these files run on; for start-up only. False: there are
     /// none, as in a simulation.
     [[nodiscard]] virtual bool let_others_run(Duration /*length*/) { return false; }
+    /// Returns null where there are none, as in a simulation.
+    [[nodiscard]] virtual std::unique_ptr<LifeSigns> life_signs(const std::string& /*path*/) {
+        return nullptr;
+    }
     /// How those processes wake each other; null: they cannot block, as in a simulation. threads: any.
     [[nodiscard]] virtual Wakeups* wakeups() { return nullptr; }
 };

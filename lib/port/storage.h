@@ -56,6 +56,7 @@ struct StorageRequest {
     };
 
     Op op = Op::kSyncDirectory;
+    bool frees_blocks = false;  ///< of kZero: the range need not keep its blocks, and lies within the file
     /// The submitter's own; comes back with the completion.
     std::uint64_t token = 0;
     FileHandle file = FileHandle::kNone;

@@ -51,6 +51,7 @@ class GroupFlowControl {
     [[nodiscard]] bool has_required_receivers() const {
         return count_ >= static_cast<std::size_t>(options_.size_min);
     }
+    [[nodiscard]] std::optional<std::int64_t> tag() const { return options_.tag; }
     [[nodiscard]] bool is_quorum() const { return options_.is_quorum; }
     [[nodiscard]] bool is_free() const { return options_.is_free; }
     [[nodiscard]] std::size_t size() const { return count_; }

@@ -13,9 +13,6 @@ namespace fulmar::transport {
 namespace {
 /// Status messages with EOS go out for this many intervals before the image leaves.
 constexpr int kDrainStatusMessages = 5;
-/// An image that missed its sender's start ends after this part of its liveness time-out: one that begins
-/// where the sender is may miss it as well, and each one's memory stays for that time-out.
-constexpr int kMissedStartShare = 4;
 /// How often an image that rests looks where its subscribers are while they have not read everything.
 constexpr Duration kReadersInterval = milliseconds(1);
 }  // namespace
@@ -170,7 +167,7 @@ Instant Image::next_turn(Instant now) const {
     if (state == State::kLinger) {
         return Instant::never();
     }
-    if (state == State::kDraining || sm_due_ || gaps_.size() > 0 || beyond_since_ != Instant::never()) {
+    if (state == State::kDraining || sm_due_ || gaps_.size() > 0 || is_left_behind_) {
         return now;
     }
     const Instant next = earlier(sm_deadline_, last_packet_ + options_.liveness_timeout);
@@ -201,16 +198,15 @@ void Image::on_timer(Instant now) {
             const bool deserted = had_subscriber_ && subscriber_count_ == 0;
             const bool silent = now - last_packet_ >= options_.liveness_timeout;
             const bool ended = end_position_ >= 0 && gaps_.contiguous() >= end_position_;
-            const bool is_useless = gaps_.contiguous() == options_.initial_position &&
-                                    now - beyond_since_ >= options_.liveness_timeout / kMissedStartShare;
-            if (deserted || silent || ended || revoked_ || is_useless) {
+            if (deserted || silent || ended || revoked_ || is_left_behind_) {
                 is_deserted_.store(deserted, std::memory_order_relaxed);  // relaxed: see takes_subscribers()
                 start_draining(now);
             }
             break;
         }
         case State::kDraining: {
-            const bool makes_way = is_in_the_way_ && !sm_due_ && !FULMAR_PLANTED(kDesertedImageStays);
+            const bool makes_way =
+                (is_in_the_way_ || is_left_behind_) && !sm_due_ && !FULMAR_PLANTED(kDesertedImageStays);
             const bool told =
                 makes_way || now - drain_started_ >= options_.status_message_timeout * kDrainStatusMessages;
             if (revoked_ || FULMAR_PLANTED(kEarlyLinger) || (told && subscribers_at(gaps_.contiguous()))) {

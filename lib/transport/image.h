@@ -182,6 +182,8 @@ class Image {
                    consumed_position() < rebuild_position());
     }
     [[nodiscard]] bool is_end_of_stream() const { return end_of_stream_.load(std::memory_order_acquire); }
+    /// It has ended because its sender could not repair it any more. Ask only in State::kLinger.
+    [[nodiscard]] bool was_left_behind() const { return is_left_behind_; }
     /// Whether packets were dropped since the last call, because the log's file got no more pages.
     /// relaxed: it tells of nothing else.
     [[nodiscard]] bool take_lack_of_space() {
@@ -208,7 +210,9 @@ class Image {
     [[nodiscard]] bool packet_extent(
         const std::byte* packet, std::int32_t& length, std::int64_t& extent) const;
     void stop_readers_at(std::int64_t position);
-    void check_for_missed_start(Instant now, const PacketOrigin& origin, std::int64_t position);
+    void on_beyond_window(Instant now, const PacketOrigin& origin, std::int64_t position);
+    /// Since the last packet that the image could use, its sender has been seen beyond the window.
+    [[nodiscard]] bool is_overtaken() const { return beyond_since_ > last_packet_; }
     void publish_positions();
     /// The furthest that anything we ever sent invites.
     [[nodiscard]] std::int64_t window_end() const { return last_sm_position_ + (log_.term_length() >> 1); }
@@ -266,8 +270,8 @@ class Image {
     Instant last_packet_;
     Instant last_data_;
     Instant drain_started_;
-    Instant beyond_since_ =
-        Instant::never();  ///< since when the sender cannot send what the image begins with
+    Instant beyond_since_;  ///< since when the sender is beyond the window, and no subscriber is the reason
+    bool is_left_behind_ = false;
     bool had_subscriber_ = false;
     bool is_in_the_way_ = false;  ///< of a subscription that waits for a new image
     bool sm_due_ = true;

@@ -88,7 +88,7 @@ void Image::on_setup(Instant now, const PacketOrigin& origin, std::int64_t posit
         sm_due_ = true;
         show_paths();
     }
-    check_for_missed_start(now, origin, position);
+    on_beyond_window(now, origin, position);
 }
 
 void Image::on_data(Instant now, const PacketOrigin& origin, const std::byte* packet, std::int32_t length) {
@@ -126,7 +126,7 @@ void Image::on_data(Instant now, const PacketOrigin& origin, const std::byte* pa
     // A window counts what travels: padding that begins in it may take the stream beyond its end.
     if (position + length > window_end()) {
         system_[SystemCounter::kFlowControlOverRuns].increment_relaxed();
-        check_for_missed_start(now, origin, position);
+        on_beyond_window(now, origin, position);
         return;
     }
     heard(now, origin);
@@ -209,13 +209,29 @@ void Image::on_next(Instant now, const PacketOrigin& origin, const std::byte* pa
     publish_positions();
 }
 
-/// While this image was made, other receivers or spies may have let the sender go on by more than it can send
-/// again. An image that has nothing to be read then ends soon, so that one where the sender is now can take
+/// Other receivers or spies may let the sender go on by more than it can send again. The image ends if its
+/// subscribers have read everything and nothing useful comes, so that one where the sender is now can take
 /// its place. A single packet proves nothing: it may be forged.
-void Image::check_for_missed_start(Instant now, const PacketOrigin& origin, std::int64_t position) {
+[[gnu::noinline]] void Image::on_beyond_window(
+    Instant now, const PacketOrigin& origin, std::int64_t position) {
+    // The part of the liveness timeout after which it ends. An image that has missed its very start waits
+    // longer, since the next one may miss it too.
+    constexpr int kLeftBehindShare = 25;
+    constexpr int kMissedStartShare = 4;
+    constexpr int kRoundTrips = 4;
     const bool is_of_only_sender = paths_.size() == 1 && paths_.all().front().binding == origin.binding;
-    if (is_of_only_sender && position > options_.initial_position + log_.term_length()) {
-        beyond_since_ = earlier(beyond_since_, now);
+    if (!is_of_only_sender || position + options_.mtu <= window_end() ||
+        state_.load(std::memory_order_relaxed) != State::kActive) {
+        return;
+    }
+    const bool has_nothing = gaps_.contiguous() == options_.initial_position;
+    const Duration patience =
+        options_.liveness_timeout / (has_nothing ? kMissedStartShare : kLeftBehindShare) +
+        round_trip_.least() * kRoundTrips;
+    if (!is_overtaken() || consumed_position_ < gaps_.contiguous()) {
+        beyond_since_ = now;
+    } else if (now - beyond_since_ >= patience) {
+        is_left_behind_ = sm_due_ = true;
     }
 }
 
@@ -262,15 +278,16 @@ void Image::on_heartbeat(Instant now, const PacketOrigin& origin, std::int64_t p
     const bool is_ahead = position > window_end();
     const bool is_behind_padding = position == base::align_up<std::int64_t>(window_end(), log_.term_length());
     if (is_ahead && !is_behind_padding && position > last_sm_position_ + log_.term_length()) {
-        // It has left us behind, and can no longer send what we lack: the image ends in silence.
+        // It has left us behind, and can no longer send what we lack.
         system_[SystemCounter::kFlowControlOverRuns].increment_relaxed();
-        check_for_missed_start(now, origin, position);
+        on_beyond_window(now, origin, position);
         return;
     }
-    beyond_since_ = Instant::never();
     // While we lack what the window has room for, only data shows that such a sender still serves us.
     if (!is_ahead || gaps_.contiguous() + options_.mtu > window_end()) {
         heard(now, origin);
+    } else {
+        on_beyond_window(now, origin, position);
     }
     const std::int64_t hwm = gaps_.hwm();
     if (position > hwm && has_pages(position) && gaps_.announce(position, now + nak_delay_)) {

@@ -157,9 +157,9 @@ std::int64_t Image::late_bytes(Instant now, std::int64_t begin, std::int64_t end
     return 0;
 }
 
-/// Probes come back, and the repairs in front of them never do.
+/// Probes come back, and the repairs in front of them never do. A sender that has moved on sends none.
 bool Image::loses_long_packets(Instant now) const {
-    return gaps_.size() > 0 && gaps_[0].naks >= kNaksInVain && is_heeded() &&
+    return gaps_.size() > 0 && gaps_[0].naks >= kNaksInVain && is_heeded() && !is_overtaken() &&
            std::min<std::int64_t>(gaps_[0].end - gaps_[0].begin, options_.mtu) > kSafePayload &&
            round_trip_.is_answered_since(now - kAnsweredLately);
 }

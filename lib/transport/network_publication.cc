@@ -37,7 +37,8 @@ NetworkPublication::NetworkPublication(const NetworkPublicationOptions& options,
 }
 
 void NetworkPublication::update_connected() {
-    const bool spied = spied_position_.load(std::memory_order_relaxed) != base::kNullPosition;
+    const bool spied = options_.spies_simulate_connection &&
+                       spied_position_.load(std::memory_order_relaxed) != base::kNullPosition;
     set_connected((has_required_receivers() || spied) && !end_of_stream_.load(std::memory_order_acquire));
 }
 

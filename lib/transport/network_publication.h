@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/backoff.h"
 #include "base/position.h"
@@ -191,8 +192,9 @@ class NetworkPublication {
 
     /// Spies read the log itself, ahead of the sender or behind it, and hold the publisher limit as the
     /// sender does. False: LogReaders::kReadersMax reached. The counter must already hold the sender's
-    /// position.
-    [[nodiscard]] bool add_spy(const observe::Counter& position);
+    /// position. A spy with the tag of the flow control sets the sender's pace while no receiver has that
+    /// tag.
+    [[nodiscard]] bool add_spy(const observe::Counter& position, std::optional<std::int64_t> tag = {});
     void remove_spy(std::int32_t counter_id);
     /// Whoever joins finds something to read: not so when all is sent and only lingers.
     [[nodiscard]] bool takes_spies() const {
@@ -303,6 +305,8 @@ class NetworkPublication {
     std::atomic<bool> revoked_{false};
     /// How far the furthest spy has read; kNullPosition without one, or where spies simulate nothing.
     std::atomic<std::int64_t> spied_position_{base::kNullPosition};
+    std::atomic<bool> has_tagged_spy_{false};  // relaxed: it tells of nothing else
+    std::vector<std::int32_t> tagged_spies_;   ///< their counters; the conductor's
 
     // conductor only
     State state_ = State::kActive;

@@ -62,9 +62,13 @@ int NetworkPublication::update_publisher_limit() {
     return raise_limit(pages_.limit(wanted, producer, claim_room(log_.term_length())), consumed);
 }
 
-bool NetworkPublication::add_spy(const observe::Counter& position) {
+bool NetworkPublication::add_spy(const observe::Counter& position, std::optional<std::int64_t> tag) {
     if (!spies_.add(position, sender_position())) {
         return false;
+    }
+    if (tag && group_ && group_->tag() == tag) {
+        tagged_spies_.push_back(position.id());
+        has_tagged_spy_.store(true, std::memory_order_relaxed);
     }
     read_spies();
     return true;
@@ -72,6 +76,9 @@ bool NetworkPublication::add_spy(const observe::Counter& position) {
 
 void NetworkPublication::remove_spy(std::int32_t counter_id) {
     spies_.remove(counter_id);
+    if (std::erase(tagged_spies_, counter_id) > 0) {
+        has_tagged_spy_.store(!tagged_spies_.empty(), std::memory_order_relaxed);
+    }
     read_spies();
 }
 
@@ -81,7 +88,8 @@ LogReaders::Span NetworkPublication::read_spies() {
     const LogReaders::Span span =
         spies_.empty() ? LogReaders::Span{sent, sent} : spies_.read(log_.producer_position(), {sent, sent});
     // Once the stream ends, the sender still gets as far as its spies did, also when they are gone already.
-    if (options_.spies_simulate_connection && (state_ == State::kActive || !spies_.empty())) {
+    if ((options_.spies_simulate_connection || !tagged_spies_.empty()) &&
+        (state_ == State::kActive || !spies_.empty())) {
         const std::int64_t spied = spies_.empty() ? base::kNullPosition : span.max;
         if (spied_position_.load(std::memory_order_relaxed) != spied) {
             // SYNC(publication.spied): release; pairs with the sender's acquire before it follows.

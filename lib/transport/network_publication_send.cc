@@ -30,7 +30,7 @@ constexpr Duration kJoining = milliseconds(250);
 void NetworkPublication::poll_transmit(Instant now, TransmitBatch& batch) {
     FULMAR_SIM_ASSERT(
         next_frame_ == log_.at(sender_position_), "the cached frame is at the sender's position");
-    if (options_.spies_simulate_connection) {
+    if (options_.spies_simulate_connection || (group_ && group_->tag())) {
         follow_spies();
     }
     if (!has_initial_connection_ || setup_elicited_) {
@@ -50,7 +50,8 @@ void NetworkPublication::poll_transmit(Instant now, TransmitBatch& batch) {
 
 Instant NetworkPublication::next_turn(Instant now) const {
     // Where spies go, only the log says.
-    if (has_just_sent() || options_.spies_simulate_connection) {
+    if (has_just_sent() || options_.spies_simulate_connection ||
+        has_tagged_spy_.load(std::memory_order_relaxed)) {
         return now;
     }
     // Behind a closed window data waits for a status message; a claim is followed by its frame.
@@ -61,7 +62,8 @@ Instant NetworkPublication::next_turn(Instant now) const {
 }
 
 void NetworkPublication::end_turn(Instant now) {
-    const bool is_behind_spies = spied_seen_ > sender_position_ && receivers_.empty();
+    const bool is_behind_spies =
+        spied_seen_ > sender_position_ && receivers_.empty() && options_.spies_simulate_connection;
     turn.quiet_until = is_behind_spies ? now : next_timer(now);
 }
 
@@ -139,7 +141,9 @@ void NetworkPublication::follow_spies() {
     // SYNC(publication.spied): acquire; pairs with the conductor's release after it read the positions.
     const std::int64_t spied = spied_position_.load(std::memory_order_acquire);
     spied_seen_ = spied;
-    if (spied > sender_position_ && receivers_.empty()) {
+    if (!receivers_.empty() && has_tagged_spy_.load(std::memory_order_relaxed) && group_->size() == 0) {
+        set_sender_limit(spied);
+    } else if (spied > sender_position_ && receivers_.empty() && options_.spies_simulate_connection) {
         const auto limit =
             static_cast<std::int32_t>(std::min<std::int64_t>(spied - sender_position_, kSpiedBytesMax));
         const std::byte* term = log_.term(base::partition_of_position(sender_position_, log_.shift()));

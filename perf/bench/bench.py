@@ -226,7 +226,7 @@ def main() -> int:
     except (Failed, OSError) as why:
         print(f'scripts/bench: {why}', file=sys.stderr)
         return 2
-    rows += peers.rows(programs, options.java)
+    rows += peers.topic_rows(programs) + peers.rows(programs, options.java)
     subjects = list(dict.fromkeys(row.subject for row in rows))
     rows = sorted((row for row in rows if row.is_quick or not options.quick), key=lambda row: subjects.index(row.subject))
     for only in options.only:

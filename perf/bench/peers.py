@@ -1,5 +1,5 @@
-"""Rows beside what a user would pick instead. Each system has three members as processes on loopback, with their logs on one
-disk, and is loaded by its own client."""
+"""Rows beside what a user would pick instead. Each cluster has three members as processes on loopback, with their logs on one
+disk. Each system is loaded by its own client."""
 from __future__ import annotations
 
 import collections
@@ -7,15 +7,16 @@ import contextlib
 import dataclasses
 import functools
 import os
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from harness.config import config_text
 from hosts import Failed, Host
-from programs import PERF, Figures, Programs
+from programs import AWAIT_FILE, PERF, Figures, Programs
 from rows import MIXED, Ratio, Row, perf
 
 IN_FLIGHT = 4096
 CLUSTER, SEQUENCER, AERON, NATS = 'our cluster', 'our sequencer', 'Aeron Cluster', 'NATS JetStream'
+TOPIC, RECORDING = 'a topic', 'a plain recording'
 JETSTREAM_LOAD = 'perf/peers/jetstream_load'
 ADDRESSES = [f'127.{os.getpid() % 250 + 1}.78.{number + 1}' for number in range(3)]
 INGRESS = ','.join(f'{number}={address}:20000' for number, address in enumerate(ADDRESSES))
@@ -41,9 +42,9 @@ class Load:
 class Series:
     """One start of a system measures all rates. Each row then takes its own figures."""
 
-    def __init__(self, host: Host, load: Load, run: Callable[[], list[Figures]]) -> None:
+    def __init__(self, host: Host, rates: Iterable[int], run: Callable[[], list[Figures]]) -> None:
         self._host, self._run = host, run
-        self._found: dict[int, collections.deque[Figures]] = {rate: collections.deque() for rate in load.rates}
+        self._found: dict[int, collections.deque[Figures]] = {rate: collections.deque() for rate in rates}
 
     def take(self, rate: int) -> Figures:
         if not self._found[rate]:
@@ -133,7 +134,7 @@ def _has_nats(host: Host) -> bool:
 
 def _rows(programs: Programs, jars: str | None, load: Load) -> list[Row]:
     def series(run: Callable[..., list[Figures]], *arguments: str) -> Series:
-        return Series(programs.here, load, functools.partial(run, programs, *arguments, load))
+        return Series(programs.here, load.rates, functools.partial(run, programs, *arguments, load))
     peers = {AERON: series(_aeron, jars)} if jars else {}
     if load == Load() and _has_nats(programs.here):  # Its version 2.9 cannot sync before it acknowledges.
         peers[NATS] = series(_nats)
@@ -146,6 +147,40 @@ def _rows(programs: Programs, jars: str | None, load: Load) -> list[Row]:
         return Row('peers', name + (f', {MIXED} B' if load.size == MIXED else ''), perf(*_arguments(programs, 'cluster', load)),
                    rate > 0, sides, is_quick=False, ratios=ratios, runs=3)
     return [row(rate) for rate in load.rates] if peers else []
+
+
+def _stored(programs: Programs, side: str, words: Sequence[str]) -> list[Figures]:
+    host = programs.here
+    with _place(host) as (disk, memory, start):
+        if side == NATS:
+            start(['nats-server', '--addr', ADDRESSES[0], '--jetstream', '--store_dir', disk, '--log', f'{disk}/log'])
+            command = [host.program('perf/peers/jetstream_topic_load'), f'nats://{ADDRESSES[0]}:4222', *words]
+        else:
+            start([host.program('apps/fulmar-archive/fulmar-archive'), '--dir', f'{memory}/driver', '--archive-dir', disk,
+                   '--sync', 'none', '--topic', 'orders'])
+            host.ask('sh', '-c', AWAIT_FILE, f'{memory}/driver/cnc.dat')
+            command = [host.program('perf/peers/topic_load'), f'{memory}/driver', *words, side.split()[-1]]
+        figures = programs.run_series(command, is_metered=False)
+    return figures
+
+
+def _topic_rows(programs: Programs, size: str, count: int, steps: Sequence[str], others: Sequence[str] = ()) -> list[Row]:
+    """`steps` names writing, reading and starting at a time. One without a name gets no row."""
+    words = [str(count), size.split('-')[0], size.split('-')[-1]]
+    sides = {side: Series(programs.here, range(3 if side == TOPIC else 2), functools.partial(_stored, programs, side, words))
+             for side in (TOPIC, *others)}
+    return [Row('topics', name, ' '.join(['topic_load', *words]), step == 2,
+                {side: functools.partial(each.take, step) for side, each in sides.items()}, is_quick=False,
+                ratios=[Ratio(f'{TOPIC} to {other}', TOPIC, other, 'rate') for other in others], runs=3 if others else 1)
+            for step, name in enumerate(steps) if name]
+
+
+def topic_rows(programs: Programs) -> list[Row]:
+    others = [RECORDING, *([NATS] if _has_nats(programs.here) else [])]
+    return [*(row for size in ('288', MIXED)
+              for row in _topic_rows(programs, size, 1_500_000, [f'writing {size} B', f'reading {size} B'], others)),
+            *(row for gigabytes in (1, 10)
+              for row in _topic_rows(programs, '968', gigabytes * 10**6, ['', '', f'a start at a time in {gigabytes} GB']))]
 
 
 def rows(programs: Programs, jars: str | None) -> list[Row]:

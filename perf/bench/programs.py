@@ -54,9 +54,9 @@ class Programs:
         """Runs another program, whose last line is JSON. It may take `more_seconds` longer than others."""
         return self._figures(self.here.start(command), more_seconds)
 
-    def run_series(self, command: Sequence[str]) -> list[Figures]:
+    def run_series(self, command: Sequence[str], is_metered: bool = True) -> list[Figures]:
         """Runs a program that prints a line of JSON for each of its measurements."""
-        return self._series(self.here.start(self._metered(command)))
+        return self._series(self.here.start(self._metered(command) if is_metered else command))
 
     @contextlib.contextmanager
     def driver(self, host: Host, is_peer: bool) -> Iterator[str]:

@@ -1,6 +1,7 @@
-# The client with which scripts/bench loads NATS JetStream.
+# The clients with which scripts/bench loads a topic and NATS JetStream.
+peer_programs = [executable('topic_load', 'topic_load.cc', dependencies: [perf_core_dep, client_runtime_dep], build_by_default: false)]
 nats_dep = dependency('libnats', method: 'pkg-config', required: false)
-if nats_dep.found()
-    jetstream_load = executable('jetstream_load', 'jetstream_load.cc', dependencies: [perf_core_dep, nats_dep], build_by_default: false)
-endif
-alias_target('peer-programs', nats_dep.found() ? jetstream_load : fulmar_perf_exe)
+foreach name : nats_dep.found() ? ['jetstream_load', 'jetstream_topic_load'] : []
+    peer_programs += executable(name, name + '.cc', dependencies: [perf_core_dep, nats_dep], build_by_default: false)
+endforeach
+alias_target('peer-programs', peer_programs)

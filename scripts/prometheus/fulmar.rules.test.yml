@@ -881,6 +881,18 @@ tests:
               description: "`fulmar archive list --dir DRIVER-DIR` names it. Stop the archive and repair the recording, or purge it."
   - interval: 5s
     input_series:
+      - {series: 'fulmar_topic_unrecorded{topic="quotes",archive="5"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarTopicNotRecorded}
+      - eval_time: 3m
+        alertname: FulmarTopicNotRecorded
+        exp_alerts:
+          - exp_labels: {severity: critical, topic: quotes, archive: "5"}
+            exp_annotations:
+              summary: Archive 5 cannot record the topic quotes.
+              description: "`fulmar errors --dir DRIVER-DIR` says why. The archive keeps trying."
+  - interval: 5s
+    input_series:
       - {series: 'fulmar_archive_recordings_unlisted{archive="5"}', values: '0x12 1x24'}
     alert_rule_test:
       - {eval_time: 1m, alertname: FulmarRecordingUnlisted}

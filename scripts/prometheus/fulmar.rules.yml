@@ -555,6 +555,13 @@ groups:
         annotations:
           summary: The catalog of archive {{ $labels.archive }} lacks recordings whose segments are there.
           description: "Stop the archive, and move those segments elsewhere or restore a catalog that has them."
+      - alert: FulmarTopicNotRecorded
+        expr: fulmar_topic_unrecorded == 1
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: Archive {{ $labels.archive }} cannot record the topic {{ $labels.topic }}.
+          description: "`fulmar errors --dir DRIVER-DIR` says why. The archive keeps trying."
       - alert: FulmarArchiveDiskLow
         expr: fulmar_archive_disk_low == 1
         for: 5s

@@ -135,7 +135,7 @@ class Bypass(PageTest):
 
     def test_the_first_part(self):
         printed = {'first-stream': {'quote 5:': 2}, 'one-to-many': {'quote 1:': 5, 'quote 5:': 5, 'quote 20:': 1},
-                   'recording': {'quote 5:': 1, 'late quote': 50}, 'bypass': {'quote 5:': 1 + IS_ROOT, 'p50': 2 + IS_ROOT}}
+                   'recording': {'late quote': 50, 'market closed': 1}, 'bypass': {'quote 5:': 1 + IS_ROOT, 'p50': 2 + IS_ROOT}}
         script = ''.join(f'echo "== {page}"\n' + ''.join(block for block in blocks(page) if IS_ROOT or 'af_xdp' not in block)
                          for page in STREAM_GUIDE)
         shell = self.run_script(f'{TRAP}{QUICK_BUILDS}{script}test -z "$(jobs -r)"\n', 900)

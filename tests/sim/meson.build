@@ -5,8 +5,8 @@ sim_deps = [transport_dep, agent_dep, client_dep, archive_server_dep, archive_cl
 # unplanted functions. These libraries are linked whole, so a shipped copy beside one of them is an error of the linker.
 sim_planted = []
 planted_sources = []
-foreach name : ['agent', 'archive', 'archive_streams', 'cluster', 'cluster_log', 'cluster_member', 'raft', 'secure', 'sequencer_application',
-        'sequencer_client', 'sequencer_layer', 'sequencer_order', 'term', 'transport']
+foreach name : ['agent', 'archive', 'archive_client', 'archive_server', 'archive_streams', 'cluster', 'cluster_log', 'cluster_member', 'raft',
+        'secure', 'sequencer_application', 'sequencer_client', 'sequencer_layer', 'sequencer_order', 'term', 'transport']
     sources = get_variable(name + '_sources')
     planted_sources += sources
     sim_planted += static_library('planted_' + name, sources,
@@ -39,6 +39,10 @@ sim_history = static_library('sim_history',
     dependencies: sim_deps,
     override_options: lightly_optimized)
 sim_pauses = static_library('sim_pauses', 'pauses/pauses_world.cc',
+    include_directories: [lib_inc, root_inc],
+    dependencies: sim_deps,
+    override_options: lightly_optimized)
+sim_topics = static_library('sim_topics', 'topics/topic_world.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: sim_deps,
     override_options: lightly_optimized)
@@ -76,7 +80,7 @@ endforeach
 simulate = executable('simulate', 'main.cc', 'plants.cc', 'profiles.cc', 'runner.cc', 'version.cc',
     cpp_args: '-DFULMAR_PLANT',
     link_whole: sim_planted,
-    link_with: [sim_history, sim_inboxes, sim_overload, sim_pauses, sim_profiles, sim_status, sim_site, sim_planted_site, embedded_lib],
+    link_with: [sim_history, sim_inboxes, sim_overload, sim_pauses, sim_topics, sim_profiles, sim_status, sim_site, sim_planted_site, embedded_lib],
     dependencies: [sim_world_dep, cluster_services_dep, flags_dep, site_core_deps],
     override_options: lightly_optimized)
 test('sim planted objects', find_program('python3'),
@@ -109,7 +113,7 @@ endforeach
 test('sim sealed_plants', simulate, args: ['--profile', 'transport-sealed', '--check-plants'], suite: 'sim', timeout: 300)
 # The same simulator without the planted libraries. It runs the shipped objects, so --plant has no effect on it.
 simulate_shipped = executable('simulate_shipped', objects: simulate.extract_all_objects(recursive: false),
-    link_with: [sim_history, sim_inboxes, sim_overload, sim_pauses, sim_profiles, sim_status, sim_site],
+    link_with: [sim_history, sim_inboxes, sim_overload, sim_pauses, sim_topics, sim_profiles, sim_status, sim_site],
     dependencies: [sim_world_dep, cluster_services_dep, flags_dep, site_core_dep, quick_link_dep])
 foreach profile : ['transport', 'archive', 'raft', 'log', 'cluster', 'sequencer', 'history', 'together', 'bugs', 'site']
     test('sim shipped ' + profile, simulate_shipped, args: ['--profile', profile, '--seed', '1', '--count', '3'],

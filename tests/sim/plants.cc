@@ -98,6 +98,16 @@ constexpr std::array kArchive{
     PlantRow{Plant::kMemoryFreedEarly, "memory-freed-early",
         "a block's memory is given back before it is written"},
     PlantRow{Plant::kReplayUnchecked, "replay-unchecked", "what is replayed is not checked"},
+    PlantRow{Plant::kTopicGivenUp, "topic-given-up", "a topic is not recorded again after a failure"},
+    PlantRow{Plant::kRunNotedLate, "run-noted-late", "a run takes messages before it is in the notes"},
+    PlantRow{Plant::kRunRepeats, "run-repeats", "a later run of a stream is read from its own start"},
+    PlantRow{Plant::kGapUntold, "gap-untold", "a reader passes purged messages without a word"},
+    PlantRow{Plant::kCursorBehind, "cursor-behind", "a cursor lacks the message that is being handled"},
+    PlantRow{Plant::kYoungPurged, "young-purged", "retention judges a segment by the age of its run"},
+    PlantRow{Plant::kBytesUnbounded, "bytes-unbounded", "retention ignores keep-bytes"},
+    PlantRow{Plant::kTimeSkipsAhead, "time-skips-ahead", "a start at a time always takes the mark after it"},
+    PlantRow{
+        Plant::kFlushedEarly, "flushed-early", "a writer counts what the archive has only taken as durable"},
 };
 constexpr std::array kRaft{
     PlantRow{Plant::kVoteNotPersisted, "vote-not-persisted", "a vote is given before it is durable"},

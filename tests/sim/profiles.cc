@@ -18,6 +18,7 @@
 #include "tests/sim/raft_world.h"
 #include "tests/sim/sequencer/sequencer_world.h"
 #include "tests/sim/site/site_world.h"
+#include "tests/sim/topics/topic_world.h"
 #include "tests/sim/world.h"
 
 namespace fulmar::sim {
@@ -62,9 +63,10 @@ RunResult run_transport(std::uint64_t seed, bool verbose, SealedCounts* sealed) 
 }
 
 constexpr auto kArchiveNames = [] {
-    std::array<std::string_view, kArchiveCounts + kDiskCounts> names{};
+    std::array<std::string_view, kArchiveCounts + kDiskCounts + kTopicCountNames.size()> names{};
     std::copy(kArchiveCountNames.begin(), kArchiveCountNames.end(), names.begin());
     std::copy(kDiskCountNames.begin(), kDiskCountNames.end(), names.begin() + kArchiveCounts);
+    std::ranges::copy(kTopicCountNames, names.begin() + kArchiveCounts + kDiskCounts);
     return names;
 }();
 static_assert(kArchiveNames.size() <= kCountKinds);
@@ -81,6 +83,13 @@ RunResult run_archive(std::uint64_t seed, bool verbose) {
     std::copy(archive.counts.begin(), archive.counts.end(), result.counts.values.begin());
     std::copy(disk.counts.begin(), disk.counts.end(), result.counts.values.begin() + kArchiveCounts);
     result.failure = disk.failure.empty() ? archive.failure : "on its disk: " + disk.failure;
+    // A topic's world takes longer than both others.
+    if (seed % 4 == 3 && result.failure.empty()) {
+        const TopicWorldResult topic = run_topic_world(seed, verbose);
+        result.hash ^= topic.hash;
+        std::ranges::copy(topic.counts, result.counts.values.begin() + kArchiveCounts + kDiskCounts);
+        result.failure = topic.failure.empty() ? "" : "with a topic: " + topic.failure;
+    }
     return result;
 }
 

@@ -18,7 +18,8 @@ endforeach
 # The longest starts first.
 sharing += {'bad_clients': patient + {'priority': 1}}
 foreach name : ['addresses', 'archive_damage', 'archive_directory', 'archive_positions', 'destinations', 'history', 'lifecycle', 'limits',
-        'metrics', 'multicast', 'privileges', 'sbe', 'sequencer', 'sequencer_disputes', 'sequencer_feed', 'sequencer_stored', 'small_memory', 'streams']
+        'metrics', 'multicast', 'privileges', 'sbe', 'sequencer', 'sequencer_disputes', 'sequencer_feed', 'sequencer_stored', 'small_memory', 'streams',
+        'topics']
     sharing += {name: side_by_side}
 endforeach
 # Seconds are far above what a free machine needs: two busy cores stretch a second to ten.
@@ -47,7 +48,7 @@ test('system node config', system_python, args: files('node_config.py'), env: sy
 # The archive: as a process, and by its own client in the library and in the tool.
 system_env.set('FULMAR_ARCHIVE', fulmar_archive_exe.full_path())
 system_env.set('ARCHIVE_PEER', archive_peer_exe.full_path())
-foreach name : ['archive', 'archive_client', 'archive_positions', 'archive_damage']
+foreach name : ['archive', 'archive_client', 'archive_positions', 'archive_damage', 'topics']
     test('system ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env,
         depends: [fulmard_exe, fulmar_archive_exe, fulmar_exe, archive_peer_exe],

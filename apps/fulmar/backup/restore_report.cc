@@ -43,7 +43,7 @@ std::string restored_settings(const backup::ClusterFacts& cluster) {
 std::string RestoreReport::text_of(const backup::Place& place) const {
     const std::string where = plan_.cluster.is_sequencer ? fmt::format("index {}", place.index)
                                                          : fmt::format("position {}", place.position);
-    return place.time_ns == 0 ? where : where + " of " + backup::utc_text(place.time_ns);
+    return place.time_ns == 0 ? where : where + " of " + base::utc_text(place.time_ns);
 }
 
 void RestoreReport::print_plan() const {
@@ -115,7 +115,7 @@ void RestoreReport::print_next_steps(const std::optional<NewHistory>& made) cons
 void RestoreReport::print_as_json(const std::optional<NewHistory>& made) const {
     const auto json_of = [](const backup::Place& place) {
         return Json{{"position", place.position}, {"index", place.index}, {"time_ns", place.time_ns},
-            {"time", backup::utc_text(place.time_ns)}};
+            {"time", base::utc_text(place.time_ns)}};
     };
     Json snapshots = Json::array();
     for (const backup::ApplicationSnapshot& snapshot : plan_.application_snapshots) {

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "backup/utc_text.h"
 #include "base/units.h"
+#include "base/utc_text.h"
 #include "config/advice.h"
 
 namespace fulmar::cli {
@@ -13,11 +13,11 @@ std::string backup_place_text(const backup::Catalog& catalog, const backup::Plac
     const auto& cluster = catalog.cluster();
     const std::string text = cluster && cluster->is_sequencer ? fmt::format("index {}", place.index)
                                                               : fmt::format("position {}", place.position);
-    return place.time_ns == 0 ? text : text + " (" + backup::utc_text(place.time_ns) + ")";
+    return place.time_ns == 0 ? text : text + " (" + base::utc_text(place.time_ns) + ")";
 }
 
 nlohmann::ordered_json backup_place_json(const backup::Place& place) {
-    return {{"position", place.position}, {"index", place.index}, {"time", backup::utc_text(place.time_ns)},
+    return {{"position", place.position}, {"index", place.index}, {"time", base::utc_text(place.time_ns)},
         {"time_ns", place.time_ns}};
 }
 

@@ -12,11 +12,11 @@
 #include "apps/fulmar/backup/verbs.h"
 #include "apps/fulmar/stored/backup_directory.h"
 #include "apps/fulmar/work_progress.h"
-#include "backup/utc_text.h"
 #include "backup/verification.h"
 #include "base/hex.h"
 #include "base/printable.h"
 #include "base/units.h"
+#include "base/utc_text.h"
 #include "config/advice.h"
 
 namespace fulmar::cli {
@@ -176,7 +176,7 @@ void print_verdict_text(const backup::Catalog& catalog, const BackupVerdict& ver
     }
     if (verdict.claim) {
         fmt::print("the members have the head that '{}' reported at {}\n",
-            base::printable(verdict.claim->name), backup::utc_text(verdict.claim->time_ns));
+            base::printable(verdict.claim->name), base::utc_text(verdict.claim->time_ns));
     }
     if (verdict.confirmed_until) {
         fmt::print("the chain is confirmed up to manifest {}\n", *verdict.confirmed_until);

@@ -16,7 +16,7 @@
 #include "apps/fulmar/cluster/member_line.h"
 #include "apps/fulmar/cluster/survivor.h"
 #include "apps/fulmar/cluster_verbs.h"
-#include "backup/utc_text.h"
+#include "base/utc_text.h"
 #include "cluster/export_advice.h"
 #include "cluster/snapshot_search.h"
 #include "cluster_log/log_opening.h"
@@ -135,7 +135,7 @@ void print_plan(
         "  commands after position {} are lost, even if they were acknowledged\n"
         "  all commands in this log count as committed, even unacknowledged ones after position {}\n"
         "  a term of at least {} begins, in which member {} is the only voter\n",
-        cut.index > 0 ? fmt::format("index {}", cut.index) : "its entry", backup::utc_text(cut.time_ns),
+        cut.index > 0 ? fmt::format("index {}", cut.index) : "its entry", base::utc_text(cut.time_ns),
         survivor.log_end, survivor.snapshot, survivor.least_next_term(), own);
     if (!fates.kept.empty()) {
         fmt::print(
@@ -308,7 +308,7 @@ Status recover(const RecoverOptions& options) {
         nlohmann::ordered_json result = json_of(survivor, fates, done);
         result["lost_applications"] = stateless;
         result["last_index"] = cut.index > 0 ? nlohmann::ordered_json(cut.index) : nullptr;
-        result["last_time"] = backup::utc_text(cut.time_ns);
+        result["last_time"] = base::utc_text(cut.time_ns);
         result["last_time_ns"] = cut.time_ns;
         print_json(result);
     } else if (done) {

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <utility>
 
-#include "backup/utc_text.h"
 #include "base/units.h"
+#include "base/utc_text.h"
 #include "sequencer/leader/control/operator_wire.h"
 
 namespace fulmar::cli {
@@ -150,7 +150,7 @@ nlohmann::ordered_json retention_json(const OrderStatus& status) {
 void print_retention(const OrderStatus& status) {
     const RetentionView& view = status.retention;
     fmt::print("the oldest index is {}{}; {} of log cover {}{}; the limit is {}{}\n", view.oldest.index + 1,
-        view.oldest.time_ns == 0 ? "" : ", from " + backup::utc_text(view.oldest.time_ns),
+        view.oldest.time_ns == 0 ? "" : ", from " + base::utc_text(view.oldest.time_ns),
         base::size_text(view.log_bytes),
         (view.oldest.time_ns == 0 ? "at least " : "") + base::duration_text(view.time_kept),
         view.is_shortened ? ", less than the retention of " + base::duration_text(view.retention) : "",

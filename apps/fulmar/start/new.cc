@@ -43,6 +43,9 @@ constexpr std::array kStreamLanguages{
     Language{"python", "stream-python",
         "a publisher, a subscriber, their message (quote.xml) and a test (make check)",
         "    python3 subscriber.py &\n    python3 publisher.py\n"},
+    Language{"java", "stream-java",
+        "a publisher, a subscriber, their message (Quote.java) and a test (java -cp quotes.jar StreamTest)",
+        "    sh build.sh\n    java -cp quotes.jar Subscriber &\n    java -cp quotes.jar Publisher\n"},
 };
 /// The Makefile uses these for something else.
 constexpr std::array kMakeNames{"all", "check", "clean", "makefile", "gnumakefile"};
@@ -152,14 +155,7 @@ Status check_project_name(const std::string& name, const Language& language) {
 
 int run_new(const std::string& name, std::string_view language_name, bool is_stream, bool is_json) {
     const auto kinds = is_stream ? std::span<const Language>(kStreamLanguages) : kLanguages;
-    const auto found = std::ranges::find(kinds, language_name, &Language::name);
-    if (found == kinds.end()) {
-        return report("new",
-            {ErrorCode::kGeneric,
-                "a Java program has streams through Aeron's own client: choose cpp or python"},
-            kExitUsage);
-    }
-    const Language& language = *found;
+    const Language& language = *std::ranges::find(kinds, language_name, &Language::name);
     if (const Status valid =
             is_stream ? drivers::check_name("a project's name", name) : check_project_name(name, language);
         !valid) {

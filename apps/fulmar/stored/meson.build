@@ -1,5 +1,5 @@
 # The demo describes the order's events without the rest of the tool.
-order_events_deps = [sequencer_order_dep, cluster_dep, utc_text_dep, fmt_dep]
+order_events_deps = [sequencer_order_dep, cluster_dep, fmt_dep]
 order_events_lib = static_library('fulmar_order_events', 'order_events.cc', 'order_notes.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: order_events_deps,

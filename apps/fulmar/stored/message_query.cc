@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 #include <string_view>
 
-#include "backup/utc_text.h"
 #include "base/printable.h"
+#include "base/utc_text.h"
 #include "config/count.h"
 
 namespace fulmar::cli {
@@ -31,10 +31,10 @@ Status take_query_value(const std::string& name, const std::string& text, Messag
         }
         (name == "index" ? query.index : query.before) = number;
     } else if (name == "time") {
-        query.time_ns = backup::parse_utc(text);
+        query.time_ns = base::parse_utc(text);
         if (!query.time_ns) {
             const bool is_only_year_wrong =
-                backup::parse_utc(std::string(text).replace(0, 4, "2001")).has_value();
+                base::parse_utc(std::string(text).replace(0, 4, "2001")).has_value();
             return refuse(
                 is_only_year_wrong
                     ? "in the years 1678 to 2261"

@@ -6,8 +6,8 @@
 #include <set>
 #include <utility>
 
-#include "backup/utc_text.h"
 #include "base/printable.h"
+#include "base/utc_text.h"
 #include "config/text.h"
 
 namespace fulmar::cli {
@@ -82,7 +82,7 @@ class MessageSearch {
         const StoredEvent* event = blocks_.first_since(time_ns);
         if (event == nullptr) {
             found_.older = newest_ + 1;
-            return note(fmt::format("The order has nothing since {}.", backup::utc_text(time_ns)));
+            return note(fmt::format("The order has nothing since {}.", base::utc_text(time_ns)));
         }
         if (const std::uint64_t before = event->index - 1; before > 0 && blocks_.at(before) == nullptr) {
             note_purged();
@@ -93,12 +93,12 @@ class MessageSearch {
         for (; event != nullptr && take(*event, Direction::kUp); event = blocks_.at(event->index + 1)) {
             if (blocks_.is_spent() && event->index < newest_) {
                 return note(fmt::format("The search stopped at its bound. Search from {} to go on.",
-                    backup::utc_text(event->time_ns + 1)));
+                    base::utc_text(event->time_ns + 1)));
             }
         }
         if (event != nullptr) {
             note(fmt::format(
-                "More messages follow. Search from {} to go on.", backup::utc_text(event->time_ns)));
+                "More messages follow. Search from {} to go on.", base::utc_text(event->time_ns)));
         }
     }
 

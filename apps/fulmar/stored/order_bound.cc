@@ -12,7 +12,7 @@ Result<Bound> parse_bound(std::string_view option, std::string_view text) {
     if (text.empty() || text == "end") {
         return Bound{.kind = text.empty() ? Bound::Kind::kNone : Bound::Kind::kEnd};
     }
-    if (const auto time_ns = backup::parse_utc(text)) {
+    if (const auto time_ns = base::parse_utc(text)) {
         return Bound{.kind = Bound::Kind::kTime, .time_ns = *time_ns};
     }
     if (const auto number = config::parse_count(text)) {

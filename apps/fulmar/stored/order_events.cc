@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "apps/fulmar/stored/order_notes.h"
-#include "backup/utc_text.h"
+#include "base/utc_text.h"
 #include "fulmar/sbe/dispatch.h"
 #include "sequencer/order/order_state.h"
 #include "sequencer/order/refusal.h"
@@ -133,7 +133,7 @@ class OrderEvents::Describer {
             const cluster::CommandRecord& record = events_.records_.front();
             add("by", record.author);
             add("stage", to_string(record.stage));
-            add("recorded", backup::utc_text(record.time_ns));
+            add("recorded", base::utc_text(record.time_ns));
             add("command", record.command);
             event_.subjects.push_back(record.subject);
             events_.records_.pop_front();

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <utility>
 
-#include "backup/utc_text.h"
+#include "base/utc_text.h"
 
 namespace fulmar::cli {
 
@@ -98,7 +98,7 @@ void OrderExport::on_gap(const OrderEvent& next) {
     if (selection_.begins_after(next.index - 1, next.time_ns - 1)) {
         return;
     }
-    const std::string there = fmt::format("index {} of {}", next.index, backup::utc_text(next.time_ns));
+    const std::string there = fmt::format("index {} of {}", next.index, base::utc_text(next.time_ns));
     if (has_begun_) {
         missing_ += next.index - last_index_ - 1;
         flush();
@@ -157,7 +157,7 @@ void OrderExport::on_end_of_log() {
     is_at_end_ = true;
     const std::string end = last_index_ == 0 ? fmt::format("{} holds no event", origin_.name)
                                              : fmt::format("{} ends with index {} of {}", origin_.name,
-                                                   last_index_, backup::utc_text(last_time_ns_));
+                                                   last_index_, base::utc_text(last_time_ns_));
     if (selection_.to.is(Bound::Kind::kNumber)) {
         fail_with(
             {ErrorCode::kGeneric, fmt::format("{}, before {}: ask for less, or read a newer copy of the log",

@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
-#include "backup/utc_text.h"
 #include "base/hex.h"
+#include "base/utc_text.h"
 #include "drivers/output/escapes.h"
 
 namespace fulmar::cli {
@@ -175,7 +175,7 @@ void OrderFormatter::write(const OrderEvent& event, std::string& out) {
 }
 
 void OrderFormatter::write_text(const OrderEvent& event, const Decoded& decoded, std::string& out) {
-    out += std::to_string(event.index) + ' ' + backup::utc_text(event.time_ns) + ' ';
+    out += std::to_string(event.index) + ' ' + base::utc_text(event.time_ns) + ' ';
     out += event.kind;
     for (const OrderEvent::Detail& detail : event.details) {
         append_pair(detail.key, detail_text(detail), out);
@@ -193,7 +193,7 @@ void OrderFormatter::write_text(const OrderEvent& event, const Decoded& decoded,
 
 void OrderFormatter::write_json(const OrderEvent& event, const Decoded& decoded, std::string& out) {
     out += "{\"index\":" + std::to_string(event.index) + ",\"time_ns\":" + std::to_string(event.time_ns);
-    append_json_text("time", backup::utc_text(event.time_ns), out);
+    append_json_text("time", base::utc_text(event.time_ns), out);
     append_json_text("event", event.kind, out);
     for (const OrderEvent::Detail& detail : event.details) {
         if (const auto* number = std::get_if<std::uint64_t>(&detail.value)) {
@@ -222,7 +222,7 @@ void OrderFormatter::write_json(const OrderEvent& event, const Decoded& decoded,
 }
 
 void OrderFormatter::write_csv(const OrderEvent& event, const Decoded& decoded, std::string& out) const {
-    out += std::to_string(event.index) + ',' + backup::utc_text(event.time_ns) + ',';
+    out += std::to_string(event.index) + ',' + base::utc_text(event.time_ns) + ',';
     out += event.kind;
     append_csv_details(event, out);
     out += ',';

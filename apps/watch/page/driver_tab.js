@@ -60,6 +60,9 @@ const DRIVER_TABLES = {
     archives: {title: 'Archive', columns: [
         column('Archive', 'archive_id'), count('Clients', 'control_sessions'), count('Recordings', 'recordings'),
         count('Replays', 'replays'), count('Errors', 'errors'), DISK_FREE, MATTER]},
+    topics: {title: 'Topics', columns: [
+        column('Topic', 'name', 'name'), column('Size', 'bytes', 'number', sizeText), column('Span', 'span_s', 'number', timeText),
+        column('Last message', 'last_message_age_s', 'number', timeText), count('Readers', 'readers'), count('Gaps', 'gaps'), MATTER]},
     recordings: {title: 'Active recordings', columns: [
         column('Recording', 'recording_id'), CHANNEL, STREAM, POSITION, RATE, trend('Last minute'),
         column('Unsynced', 'backlog', 'number', sizeText), DELAY, MATTER]},

@@ -9,6 +9,7 @@ const NAMES = {
     path: row => row.name,
     links: row => row.name,
     archive: row => `archive ${row.archive_id}`,
+    topic: row => `topic ${row.name}`,
     stream: row => row.purpose || `stream ${row.stream_id} ${row.channel}`,
     member: row => `member ${row.member_id ?? ''}`,
     recording: row => `recording ${row.recording_id} ${row.channel}`,

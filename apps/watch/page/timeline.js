@@ -9,7 +9,7 @@ let answers = 0;
 const keyOf = row => JSON.stringify([row.kind, row.direction, row.channel, row.stream_id, row.session_id, row.cluster_id,
     row.member_id, row.archive_id, row.recording_id, row.name]);
 const rowsOf = overview =>
-    ['clusters', 'members', 'sources', 'applications', 'archives', 'recordings', 'ports', 'paths', 'links', 'streams']
+    ['clusters', 'members', 'sources', 'applications', 'archives', 'topics', 'recordings', 'ports', 'paths', 'links', 'streams']
         .flatMap(list => overview[list]);
 
 function remember(overview) {

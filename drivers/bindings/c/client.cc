@@ -11,8 +11,9 @@ namespace fulmar::c {
 
 Loop::Loop(const char* const* options) {
     constexpr std::size_t kNameMax = 100;
-    const Options given(
-        options, {"cluster", "members", "credentials-file", "channel", "dir", "connect-timeout", "name"});
+    const Options given(options,
+        {"cluster", "members", "credentials-file", "channel", "dir", "connect-timeout", "name", "events"});
+    wants_events_ = given.is_true("events");
     drivers::ConnectionFlags flags{given.text("cluster"), given.text("members"), given.text("dir"),
         given.text("channel"), given.text("credentials-file")};
     if (flags.cluster && flags.members) {

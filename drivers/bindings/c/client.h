@@ -27,6 +27,7 @@ class Loop {
     [[nodiscard]] drivers::LastingClient& client() { return client_; }
     [[nodiscard]] Instant now() { return client_.waiter().now(); }
     [[nodiscard]] Duration connect_timeout() const { return sequencer_.connect_timeout; }
+    [[nodiscard]] bool wants_events() const { return wants_events_; }
     /// It is null if the driver is another process.
     [[nodiscard]] OwnDriver* own_driver() const { return own_driver_.get(); }
     /// errors: it raises if nothing has named the members.
@@ -60,6 +61,7 @@ class Loop {
     std::vector<const LoopObject*> objects_;
     std::atomic<bool> is_woken_ = false;
     bool has_work_ = false;
+    bool wants_events_ = false;
 };
 
 class LoopObject : public Object {

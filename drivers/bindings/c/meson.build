@@ -10,7 +10,7 @@ fulmar_c_link_args = ['-Wl,--version-script=' + meson.current_source_dir() / 'ex
     '-Wl,-z,nodelete']
 fulmar_c_lib = shared_library('fulmar_c',
     'application.cc', 'batch.cc', 'bench.cc', 'client.cc', 'cluster.cc', 'errors.cc', 'gateway.cc', 'handles.cc', 'options.cc',
-    'own_driver.cc', 'replica.cc', 'schema.cc', 'streams.cc',
+    'own_driver.cc', 'replica.cc', 'schema.cc', 'streams.cc', 'topics.cc',
     version: '1.0.0',
     include_directories: [fulmar_c_inc, lib_inc, root_inc],
     dependencies: [static_pugixml_dep, sequencer_runtime_dep, sequencer_bench_dep, flags_dep, schema_file_dep, socket_driver_dep],

@@ -1,86 +1,31 @@
 // The C library's publications and subscriptions.
+#include "drivers/bindings/c/streams.h"
+
 #include <utility>
 
 #include "connecting/links.h"
-#include "drivers/bindings/c/batch.h"
-#include "drivers/bindings/c/client.h"
+#include "drivers/client_runtime/stream_events.h"
 #include "fulmar/fragment_assembler.h"
-#include "sequencer/client/ends.h"
 
 namespace fulmar::c {
 namespace {
 
-class StreamObject : public LoopObject {
-  protected:
-    StreamObject(Kind kind, std::shared_ptr<Loop> owner, const Pin& caller)
-        : LoopObject(kind, std::move(owner)) {
-        (void)loop()->await_driver(caller, loop()->now() + loop()->connect_timeout(), false);
-        client_ = loop()->client().get();
-    }
-
-    [[nodiscard]] Client& client() const { return *client_; }
-
-    /// Waits for what an async_add has asked for.
-    template <class Stream>
-    std::unique_ptr<Stream> await(const Pin& caller, Result<std::int64_t> asked,
-        Result<std::unique_ptr<Stream>> (Client::*find)(std::int64_t)) {
-        const std::int64_t id = checked(std::move(asked));
-        try {
-            for (;; loop()->pause(caller, loop()->now() + milliseconds(1))) {
-                if (auto stream = checked((client().*find)(id))) {
-                    return stream;
-                }
-            }
-        } catch (...) {
-            client().cancel(id);
-            throw;
-        }
-    }
-
-    [[noreturn]] void raise_end() const {
-        const sequencer::Ending ending = sequencer::without_driver(client());
-        raise(FULMAR_ENDED, ending.message, ending.reason);
-    }
-
-  private:
-    template <class T>
-    static T checked(Result<T> step) {
-        const bool is_mistake = !step && step.error().code == ErrorCode::kInvalidChannel;
-        return value_or_raise(std::move(step), is_mistake ? FULMAR_INVALID : FULMAR_FAILED);
-    }
-
-    std::shared_ptr<Client> client_;
-};
-
-class PublicationObject final : public StreamObject {
+class PublicationObject final : public Offering {
   public:
-    static constexpr Kind kKind = Kind::kPublication;
-
     PublicationObject(
         std::shared_ptr<Loop> owner, const Pin& caller, const std::string& channel, std::int32_t stream_id)
-        : StreamObject(kKind, std::move(owner), caller),
+        : Offering(std::move(owner), caller),
           publication_(await(caller, client().async_add_exclusive_publication(channel, stream_id),
               &Client::find_exclusive_publication)),
-          is_confined_(loop()->own_driver() != nullptr && channel.starts_with("aeron:ipc")) {
-        if (OwnDriver* driver = loop()->own_driver()) {
-            driver->drain_at_end();
-        }
-    }
+          is_confined_(loop()->own_driver() != nullptr && channel.starts_with("aeron:ipc")) {}
 
-    fulmar_status offer(std::span<const std::byte> bytes, std::uint64_t* position) {
+    fulmar_status offer(std::span<const std::byte> bytes, std::uint64_t* position) override {
         look_for_late_driver();
         OfferResult offered = publication_->offer(bytes);
         while (offered.is_admin_action()) {
             offered = publication_->offer(bytes);
         }
-        if (!offered) {
-            return explain(offered, bytes.size());
-        }
-        if (position != nullptr) {
-            *position = static_cast<std::uint64_t>(offered.position());
-        }
-        loop()->add_work(1);
-        return FULMAR_OK;
+        return offered ? accept(offered, position) : explain(offered, bytes.size());
     }
 
   private:
@@ -117,17 +62,7 @@ class PublicationObject final : public StreamObject {
                       "a driver of its own: start fulmard first, or use an aeron:udp channel"
                     : why_not_connected());
         }
-        if (offered.is_bad_length()) {
-            return refuse(FULMAR_TOO_LONG, "the message has " + std::to_string(length) +
-                                               " bytes, and the stream takes " +
-                                               std::to_string(publication_->max_message_length()) +
-                                               ": send it in parts, or raise the channel's term-length");
-        }
-        if (offered.is_max_position_exceeded()) {
-            return refuse(FULMAR_ENDED, "the stream has used up its positions: open a new publication",
-                EndReason::kOther);
-        }
-        raise_end();
+        return refuse_for_good(offered, length, *publication_);
     }
 
     const std::unique_ptr<ExclusivePublication> publication_;
@@ -137,18 +72,18 @@ class PublicationObject final : public StreamObject {
     std::string why_not_connected_;
 };
 
-class SubscriptionObject final : public StreamObject {
+class SubscriptionObject final : public Receiving {
   public:
-    static constexpr Kind kKind = Kind::kSubscription;
-
     SubscriptionObject(
         std::shared_ptr<Loop> owner, const Pin& caller, const std::string& channel, std::int32_t stream_id)
-        : StreamObject(kKind, std::move(owner), caller),
-          subscription_(await(
-              caller, client().async_add_subscription(channel, stream_id), &Client::find_subscription)) {}
+        : Receiving(std::move(owner), caller),
+          events_(std::make_shared<drivers::StreamEvents>(event_handlers(), warn)),
+          subscription_(
+              await(caller, client().async_add_subscription(channel, stream_id, events_->image_handlers()),
+                  &Client::find_subscription)) {}
 
-    const fulmar_batch& poll() {
-        constexpr int kFragmentsPerPoll = 256;
+    const fulmar_batch& poll() override {
+        events_->deliver();
         loop()->add_work(subscription_->poll(whole_, kFragmentsPerPoll));
         if (batch_.is_empty() && subscription_->is_closed()) {
             raise_end();
@@ -159,15 +94,14 @@ class SubscriptionObject final : public StreamObject {
   private:
     struct Collect {
         void operator()(std::span<const std::byte> bytes, const Header& header) const {
-            batch.add(to_c({.index = static_cast<std::uint64_t>(header.position()), .bytes = bytes})).source =
-                header.session_id();
+            owner.add(bytes, header);
         }
-        Batch& batch;
+        SubscriptionObject& owner;
     };
 
+    const std::shared_ptr<drivers::StreamEvents> events_;
     const std::unique_ptr<Subscription> subscription_;
-    Batch batch_;
-    FragmentAssembler<Collect> whole_{Collect{batch_}};
+    FragmentAssembler<Collect> whole_{Collect{*this}};
 };
 
 template <class Stream, class Handle>
@@ -183,6 +117,45 @@ fulmar_status open_stream(
 }
 
 }  // namespace
+
+fulmar_status Offering::refuse_for_good(
+    OfferResult offered, std::size_t length, const ExclusivePublication& publication) const {
+    if (offered.is_bad_length()) {
+        return refuse(FULMAR_TOO_LONG, "the message has " + std::to_string(length) +
+                                           " bytes, and the stream takes " +
+                                           std::to_string(publication.max_message_length()) +
+                                           ": send it in parts, or raise the channel's term-length");
+    }
+    if (offered.is_max_position_exceeded()) {
+        return refuse(
+            FULMAR_ENDED, "the stream has used up its positions: open a new publication", EndReason::kOther);
+    }
+    raise_end();
+}
+
+StreamHandlers Receiving::event_handlers() {
+    if (!loop()->wants_events()) {
+        return {};
+    }
+    const auto add_event = [this](fulmar_kind kind, std::int32_t session_id, std::int64_t position,
+                               std::string_view text) -> fulmar_message& {
+        loop()->add_work(1);
+        fulmar_message& event = batch_.add(to_c(
+            {.index = static_cast<std::uint64_t>(position), .bytes = std::as_bytes(std::span(text))}, kind));
+        event.source = session_id;
+        return event;
+    };
+    return {[add_event](const Gap& gap) {
+                fulmar_message& event = add_event(FULMAR_GAP, gap.session_id, gap.position, gap.text);
+                event.cause = static_cast<std::uint64_t>(gap.cause);
+                event.number = static_cast<std::uint64_t>(gap.length);
+            },
+        [add_event](const PublisherChange& change) {
+            (void)add_event(change.has_come ? FULMAR_PUBLISHER_CAME : FULMAR_PUBLISHER_WENT,
+                change.session_id, change.position, "");
+        }};
+}
+
 }  // namespace fulmar::c
 
 using namespace fulmar::c;
@@ -198,8 +171,7 @@ void fulmar_publication_close(fulmar_publication* publication) {
 
 fulmar_status fulmar_publication_offer(
     fulmar_publication* publication, const void* data, size_t length, uint64_t* position) {
-    return guarded(
-        [&] { return Use<PublicationObject>(publication)->offer(bytes_at(data, length), position); });
+    return guarded([&] { return Use<Offering>(publication)->offer(bytes_at(data, length), position); });
 }
 
 fulmar_status fulmar_subscription_open(
@@ -214,6 +186,6 @@ void fulmar_subscription_close(fulmar_subscription* subscription) {
 fulmar_status fulmar_subscription_poll(fulmar_subscription* subscription, const fulmar_batch** batch) {
     return guarded([&] {
         auto& found = empty_batch(batch);
-        found = &Use<SubscriptionObject>(subscription)->poll();
+        found = &Use<Receiving>(subscription)->poll();
     });
 }

@@ -60,6 +60,7 @@ struct Binder {
 /// Each registers the methods of one source file. It returns false with an exception pending.
 [[nodiscard]] bool bind_records(const Binder& binder);
 [[nodiscard]] bool bind_gateways(const Binder& binder);
+[[nodiscard]] bool bind_streams(const Binder& binder);
 [[nodiscard]] bool bind_callbacks(const Binder& binder);
 [[nodiscard]] bool bind_turns(const Binder& binder);
 [[nodiscard]] bool bind_replicas(const Binder& binder);

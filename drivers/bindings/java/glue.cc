@@ -37,7 +37,8 @@ bool bind_all(JavaVM* vm) {
     raise_method = env->GetStaticMethodID(native, "raise", "(I[B[B)V");
     const Binder binder{env, native};
     return raise_method != nullptr && binder.add<release>("release") && bind_records(binder) &&
-           bind_gateways(binder) && bind_callbacks(binder) && bind_turns(binder) && bind_replicas(binder);
+           bind_gateways(binder) && bind_streams(binder) && bind_callbacks(binder) && bind_turns(binder) &&
+           bind_replicas(binder);
 }
 
 }  // namespace

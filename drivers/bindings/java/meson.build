@@ -14,7 +14,8 @@ java_exe = find_program(java_home / 'bin/java')
 # The glue is unpacked into a temporary folder, and must look for the C library only there. As a dependency, that
 # library would add its folder in the build tree to the search path. The library's threads outlive a class loader,
 # hence nodelete.
-java_glue = shared_module('fulmar_jni', 'callbacks.cc', 'gateways.cc', 'glue.cc', 'records.cc', 'replicas.cc', 'turns.cc',
+java_glue = shared_module('fulmar_jni', 'callbacks.cc', 'gateways.cc', 'glue.cc', 'records.cc', 'replicas.cc', 'streams.cc',
+    'turns.cc',
     include_directories: [include_directories('../c'), root_inc],
     cpp_args: ['-isystem', java_home / 'include', '-isystem', java_home / 'include/linux'],
     link_args: [fulmar_c_lib.full_path(), '-Wl,-z,nodelete,-z,defs'], link_depends: fulmar_c_lib, build_rpath: '$ORIGIN',
@@ -24,7 +25,7 @@ java_sources = files('src/module-info.java')
 foreach name : ['Application', 'Bench', 'BenchChild', 'Build', 'CheckingJvm', 'Connection', 'Fulmar', 'FulmarException', 'Gateway', 'Host',
         'Keeper', 'Libraries', 'Loan', 'Memory', 'Message', 'Native', 'NoAnswerException', 'OtherJvm', 'Records',
         'RefusedException', 'RunningHash', 'Signals', 'SnapshotWriter', 'SourceEvent', 'Traffic', 'Transcript', 'Turn',
-        'package-info']
+        'Gap', 'Publication', 'PublisherChange', 'Subscription', 'TopicReader', 'TopicWriter', 'Transport', 'package-info']
     java_sources += files('src/fulmar' / name + '.java')
 endforeach
 java_dir = get_option('datadir') / 'java'

@@ -15,7 +15,8 @@
 /// publication at the recording's end. It waits if an extension could still fill the gap. A publisher that
 /// begins again must not repeat both its session id and its initial term id, since those identify it.
 /// threads: one, that of the ArchiveClient, which it polls.
-/// errors: see error(); an archive that is gone ends it only when it is needed.
+/// errors: see error(); an archive that is gone ends it only when it is needed, and after one attempt
+/// to connect again. That attempt makes a session of its own, since a long pause ends the caller's.
 /// source: Aeron's persistent subscription.
 #pragma once
 
@@ -137,6 +138,7 @@ class PersistentSubscription {
 
     int do_work();
     ArchiveResult<int> step();
+    ArchiveResult<int> reconnect();
     ArchiveResult<int> describe();
     ArchiveResult<int> start_replay();
     ArchiveStatus ask_for_replay(const std::string& channel);
@@ -161,7 +163,9 @@ class PersistentSubscription {
     void end_live();
     [[nodiscard]] Unexpected<ArchiveError> failure(ArchiveErrorCode code, std::string what) const;
 
-    ArchiveClient& archive_;
+    ArchiveClient* archive_;
+    std::unique_ptr<ArchiveClient> own_archive_;
+    std::unique_ptr<AsyncArchiveConnect> connecting_;
     PersistentSubscriptionOptions options_;
     State state_ = State::kDescribe;
     bool is_live_unrecorded_ = false;  ///< It began with kFromLive, on a publication of another recording.

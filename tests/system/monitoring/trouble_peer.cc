@@ -110,6 +110,7 @@ Values symptoms_of(Kind kind) {
         case Kind::kArchiveDiskLow: return {{archive::counter_type::kFreeSpace, 0}};
         case Kind::kRecordingDamaged: return {{archive::counter_type::kDamagedRecordings, 1}};
         case Kind::kRecordingUnlisted: return {{archive::counter_type::kUnlistedRecordings, 1}};
+        case Kind::kNotRecorded: return {{archive::counter_type::kTopicUnrecorded, 1}};
         case Kind::kRecordingNotSynced:
             return {{archive::counter_type::kRecordingPosition, 0},
                 {archive::counter_type::kRecordingWritten, 64}};

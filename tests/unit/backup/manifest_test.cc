@@ -2,10 +2,10 @@
 
 #include <doctest/doctest.h>
 
-#include "backup/utc_text.h"
 #include "backup_rig.h"
 #include "base/hex.h"
 #include "base/prng.h"
+#include "base/utc_text.h"
 
 namespace fulmar::backup::test {
 namespace {
@@ -34,24 +34,24 @@ TEST_CASE("SHA-256 is what sha256sum prints") {
 }
 
 TEST_CASE("times are read as they are written") {
-    CHECK(utc_text(0) == "1970-01-01T00:00:00.000000000Z");
-    CHECK(utc_text(1'709'251'199'000'000'001) == "2024-02-29T23:59:59.000000001Z");
-    CHECK(utc_text(-1) == "1969-12-31T23:59:59.999999999Z");
+    CHECK(base::utc_text(0) == "1970-01-01T00:00:00.000000000Z");
+    CHECK(base::utc_text(1'709'251'199'000'000'001) == "2024-02-29T23:59:59.000000001Z");
+    CHECK(base::utc_text(-1) == "1969-12-31T23:59:59.999999999Z");
     base::Prng draws(1);
     for (int round = 0; round < 2000; ++round) {
         const std::int64_t time_ns = draws.between(-kSecond * kSecond, 8 * kSecond * kSecond);
-        REQUIRE(parse_utc(utc_text(time_ns)) == time_ns);
+        REQUIRE(base::parse_utc(utc_text(time_ns)) == time_ns);
     }
-    CHECK(parse_utc("1970-01-02") == 86'400 * kSecond);
-    CHECK(parse_utc("1970-01-01 02:00:00.5+01:00") == 3600 * kSecond + kSecond / 2);
+    CHECK(base::parse_utc("1970-01-02") == 86'400 * kSecond);
+    CHECK(base::parse_utc("1970-01-01 02:00:00.5+01:00") == 3600 * kSecond + kSecond / 2);
     for (const char* text : {"1970-01-01T03:00+0200", "1970-01-01 03:00:00 +0200", "1970-01-01T03:00+02",
              "1970-01-01T00:30:00,000-0030", "1970-01-01 01:00:00 UTC"}) {
-        CHECK_MESSAGE(parse_utc(text) == 3600 * kSecond, text);
+        CHECK_MESSAGE(base::parse_utc(text) == 3600 * kSecond, text);
     }
     for (const char* text : {"", "2024-01-01T10:00+020", "2024-01-01T10:00+02:", "2024-01-01 10:00 CET",
              "2023-02-29", "2024-13-01", "2024-01-01T24:00", "2024-01-01T10:00:00.Z", "2300-01-01",
              "2024-01-01T10:00:00.0000000001Z", "2024-01-01x"}) {
-        CHECK_MESSAGE(!parse_utc(text), text);
+        CHECK_MESSAGE(!base::parse_utc(text), text);
     }
 }
 

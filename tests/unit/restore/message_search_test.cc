@@ -204,7 +204,7 @@ TEST_CASE("a message is found by its index, by its answer's index, and by its ti
         CHECK(request.at("from") == "desk");
         CHECK(request.at("to") == "engine");
         CHECK(order.at(request.at("answers").at(0).at("index").get<std::uint64_t>()) == request);
-        const Json since = order.ask("limit=1&time=" + backup::utc_text(order.times[index]));
+        const Json since = order.ask("limit=1&time=" + base::utc_text(order.times[index]));
         CHECK(since.at("messages") == Json::array({request}));
         CHECK(since.at("older") == index);
     }

@@ -72,8 +72,22 @@ typedef enum fulmar_kind {
      * send that has already timed out. Only a gateway with the option `receives`, `bookmark` or `from`
      * gets this kind. */
     FULMAR_OWN = 5,
-    FULMAR_NOTICE = 6 /* `data` is a line to log, about a trouble from which the object tries to recover. */
+    FULMAR_NOTICE = 6, /* `data` is a line to log, about a trouble from which the object tries to recover. */
+    /* A subscription returns the next three, and notices, only if its client has the option `events`.
+     * `source` is the publisher's session id, and `index` a position in its stream.
+     * Messages are or may be missing. `data` is a line to log, `cause` is a fulmar_gap_cause, and `number`
+     * is the gap's length in bytes, or 0 if that is not known. */
+    FULMAR_GAP = 7,
+    FULMAR_PUBLISHER_CAME = 8,
+    FULMAR_PUBLISHER_WENT = 9
 } fulmar_kind;
+
+/* Later versions may add causes. */
+typedef enum fulmar_gap_cause {
+    FULMAR_GAP_PURGED = 1,       /* Retention has deleted the messages. */
+    FULMAR_GAP_NOT_RECORDED = 2, /* The archive was away, or could not record. */
+    FULMAR_GAP_BROKEN_OFF = 3    /* The stream has stopped before its end. */
+} fulmar_gap_cause;
 
 /* A gateway's place in the order. It may be copied. */
 typedef struct fulmar_bookmark {
@@ -119,6 +133,8 @@ typedef struct fulmar_client fulmar_client;
  *   dir               the driver's directory; default: the cluster file's, FULMAR_DIR or AERON_DIR
  *   connect-timeout   how long an object waits to open; default: 10s
  *   name              what `fulmar stat` calls this client
+ *   events            true: subscriptions also return gaps, notices, and publishers that come or go;
+ *                     otherwise gaps and notices go to standard error
  *
  * If no option names a directory and no driver runs in the default one, the process starts a driver of its
  * own, on kernel sockets. All clients of the process share that driver, and closing the last one ends it. */
@@ -406,6 +422,30 @@ fulmar_status fulmar_subscription_open(
 void fulmar_subscription_close(fulmar_subscription* subscription);
 /* Returns whole messages, however they were fragmented. */
 fulmar_status fulmar_subscription_poll(fulmar_subscription* subscription, const fulmar_batch** batch);
+
+/* ---- topics: streams that an archive records under a name. Both opens wait for the archive. Options:
+ *
+ *   topic             required
+ *   archive           a remote archive's control channel; default: the archive on the client's driver
+ *   credentials-file  the login for the archive
+ *   from              of a reader: beginning, now, a time such as 2026-01-31T12:34:56Z, or a cursor;
+ *                     default: beginning
+ *   live              of a reader, true: join the publishers' own stream after catching up */
+
+/* An offer to this publication gives FULMAR_NOT_CONNECTED while the topic is not recorded. */
+fulmar_status fulmar_topic_writer_open(
+    fulmar_client* client, const char* const* options, fulmar_publication** publication);
+/* Returns FULMAR_OK when all that was offered to a topic is durable, and FULMAR_BACK_PRESSURED until then.
+ * FULMAR_FAILED says once that some messages were not recorded. In each case `position`, which may be NULL,
+ * gets the position up to which nothing is in doubt. */
+fulmar_status fulmar_topic_writer_flush(fulmar_publication* publication, uint64_t* position);
+
+fulmar_status fulmar_topic_reader_open(
+    fulmar_client* client, const char* const* options, fulmar_subscription** subscription);
+/* Gives the place after the first `count` entries of the last batch, for the option `from`. Store it with
+ * their effects. The text is valid until the next call of this function. */
+fulmar_status fulmar_topic_reader_cursor(
+    fulmar_subscription* subscription, size_t count, const char** cursor);
 
 /* ---- typed messages */
 

@@ -1,4 +1,4 @@
-"""Applications and gateways for Fulmar's sequencer, and clients for its clusters and streams.
+"""Applications and gateways for Fulmar's sequencer, and clients for its clusters, streams and topics.
 
 An Application is a deterministic state machine. follow() runs one replica of it, and bench() tests it in memory.
 A Gateway or an AsyncGateway brings requests in from outside:
@@ -18,13 +18,13 @@ from ._hash import RunningHash
 from ._native import VERSION, Message, Turn, is_snapshot_check
 from ._pending import Pending
 from ._replica import follow
-from ._streams import Publication, Subscription
+from ._streams import Gap, Publication, PublisherChange, StreamGroup, Subscription, TopicReader, TopicWriter
 
 __version__ = VERSION
 __all__ = [
-    'Application', 'AsyncGateway', 'BenchOutcome', 'Cluster', 'DivergedError', 'EndedError', 'Error', 'Gateway', 'Message',
-    'Pending', 'Publication', 'Record', 'RefusedError', 'RunningHash', 'Schema', 'Source', 'SourceEvent', 'Subscription',
-    'TimedOutError', 'Turn', 'bench', 'follow', 'is_snapshot_check']
+    'Application', 'AsyncGateway', 'BenchOutcome', 'Cluster', 'DivergedError', 'EndedError', 'Error', 'Gap', 'Gateway', 'Message',
+    'Pending', 'Publication', 'PublisherChange', 'Record', 'RefusedError', 'RunningHash', 'Schema', 'Source', 'SourceEvent',
+    'StreamGroup', 'Subscription', 'TimedOutError', 'TopicReader', 'TopicWriter', 'Turn', 'bench', 'follow', 'is_snapshot_check']
 
 if TYPE_CHECKING:
     from ._async_gateway import AsyncGateway

@@ -63,14 +63,17 @@ class Deadline:
 class Connection:
     """It stays open until release(), or until the interpreter exits."""
 
-    def __init__(self, what: str, close: Callable[[int], None], client_options: tuple[bytes, ...]) -> None:
+    def __init__(self, what: str, close: Callable[[int], None], client_options: tuple[bytes, ...],
+                 shared: 'Connection | None' = None) -> None:
+        """With `shared`, it uses that one's client, and leaves it open."""
         refuse_in_bench(what)
         self.what = what
         self.handle = 0
         self.is_closed = False
         self.is_inherited = False
         self._close = close
-        self.client = _native.client_open(client_options)
+        self._owns_client = shared is None
+        self.client: int = shared.client if shared else _native.client_open(client_options)
         _open.add(self)
         _watch_worker(os.getpid())
 
@@ -129,7 +132,8 @@ class Connection:
         """Closes at once. Any thread may call it, any number of times."""
         self.is_closed = True
         self._close(self.handle)
-        _native.client_close(self.client)
+        if self._owns_client:
+            _native.client_close(self.client)
         _open.discard(self)
 
     def close_at_exit(self) -> None:

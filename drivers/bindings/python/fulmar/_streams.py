@@ -1,23 +1,54 @@
-"""Streams, without a sequencer. The caller's own thread polls them."""
+"""Streams and topics, without a sequencer. The caller's own thread polls them."""
 import collections
 import contextlib
+import datetime
 import itertools
 import select
-from collections.abc import Callable, Iterator
-from typing import Self
+from collections.abc import AsyncIterator, Callable, Iterator
+from typing import NamedTuple, Self
 
 from . import _native
-from ._connection import SLEEP_MAX, Bytes, Connection, Deadline, Path, duration, options
+from ._connection import SLEEP_MAX, Bytes, Connection, Deadline, Path, duration, log, options
 from ._gateway import TIMEOUT, receive_timeout_error
 from ._native import Message
+
+# Values of fulmar_kind and fulmar_gap_cause.
+_NOTICE, _GAP, _CAME, _WENT = 6, 7, 8, 9
+_CAUSES = {1: 'PURGED', 2: 'NOT_RECORDED', 3: 'BROKEN_OFF'}
+
+
+class Gap(NamedTuple):
+    """Messages of the publisher `source` are or may be missing after `position`."""
+
+    cause: str  #: "PURGED", "NOT_RECORDED" or "BROKEN_OFF". Later releases may add others.
+    source: int
+    position: int
+    length: int  #: in bytes of the stream, or 0 if it is not known
+    text: str
+
+
+class PublisherChange(NamedTuple):
+    source: int
+    has_come: bool
+    position: int
+
+
+OnGap = Callable[[Gap], object] | None
+OnPublisher = Callable[[PublisherChange], object] | None
 
 
 class _Stream:
     def __init__(self, what: str, open_stream: Callable[[int], int], close: Callable[[int], None], dir: Path | None,
-                 connect_timeout: float | None) -> None:
-        self._connection = Connection(what, close, options(dir=dir, connect_timeout=duration(connect_timeout)))
+                 connect_timeout: float | None, group: 'StreamGroup | None') -> None:
+        if group and (dir, connect_timeout) != (None, None):
+            raise ValueError(f'a {what} has the dir and the connect_timeout of its group: give them to StreamGroup()')
+        self._connection: Connection = Connection(
+            what, close, options(dir=dir, connect_timeout=duration(connect_timeout), events=True), group._connection if group else None)
         self._connection.connect_interruptibly(open_stream)
         self._connection.close_after(self, self._connection.release)
+        self._group = group
+        if group:
+            group._add(self)
 
     def _handle(self) -> int:
         if self._connection.is_closed:
@@ -33,9 +64,14 @@ class _Stream:
             waiter.poll(left * 1000)
         return left > 0
 
+    def _is_ended_by_close(self) -> bool:
+        return self._connection.is_closed and not self._connection.is_inherited
+
     def close(self) -> None:
         """Any thread may call it, any number of times. The interpreter's exit calls it too."""
         self._connection.release()
+        if self._group:
+            self._group._remove(self)
 
     def __enter__(self) -> Self:
         return self
@@ -44,16 +80,7 @@ class _Stream:
         self.close()
 
 
-class Publication(_Stream):
-    """Writes to a stream, such as the channel "aeron:udp?endpoint=localhost:20121" with the stream id 1001.
-
-    `dir` is a media driver's directory. Without it, the process starts its own driver unless one runs.
-    """
-
-    def __init__(self, channel: str, stream_id: int, *, dir: Path | None = None, connect_timeout: float | None = None) -> None:
-        super().__init__('publication', lambda client: _native.publication_open(client, channel, stream_id),
-                         _native.publication_close, dir, connect_timeout)
-
+class _Offering(_Stream):
     def offer(self, data: Bytes, timeout: float | None = TIMEOUT) -> int:
         """Writes a message, and returns the stream's position after it.
 
@@ -67,26 +94,79 @@ class Publication(_Stream):
         return result
 
 
-class Subscription(_Stream):
-    """Reads whole messages from a stream. The arguments are those of Publication."""
+class Publication(_Offering):
+    """Writes to a stream, such as the channel "aeron:udp?endpoint=localhost:20121" with the stream id 1001.
 
-    def __init__(self, channel: str, stream_id: int, *, dir: Path | None = None, connect_timeout: float | None = None) -> None:
+    `dir` is a media driver's directory. Without it, the process starts its own driver unless one runs.
+    """
+
+    def __init__(self, channel: str, stream_id: int, *, dir: Path | None = None, connect_timeout: float | None = None,
+                 group: 'StreamGroup | None' = None) -> None:
+        super().__init__('publication', lambda client: _native.publication_open(client, channel, stream_id),
+                         _native.publication_close, dir, connect_timeout, group)
+
+
+class TopicWriter(_Offering):
+    """Writes to a topic, and only while its archive records it. `archive` is the control channel of a remote archive."""
+
+    def __init__(self, topic: str, *, archive: str | None = None, credentials_file: Path | None = None, dir: Path | None = None,
+                 connect_timeout: float | None = None, group: 'StreamGroup | None' = None) -> None:
+        given = options(topic=topic, archive=archive, credentials_file=credentials_file)
+        super().__init__('topic writer', lambda client: _native.topic_writer_open(client, given), _native.publication_close,
+                         dir, connect_timeout, group)
+
+    def flush(self, timeout: float | None = TIMEOUT) -> int:
+        """Waits until all that was offered is durable, and returns that position.
+
+        A TimeoutError says how far it is. An Error says that some messages were not recorded.
+        """
+        deadline = Deadline(timeout)
+        while isinstance(result := _native.topic_writer_flush(self._handle()), str):
+            if not self._idle(deadline):
+                raise TimeoutError(f'not all was recorded within {timeout} s: {result}')
+        return result
+
+
+class _Receiving(_Stream):
+    def _listen(self, on_gap: OnGap, on_publisher: OnPublisher) -> None:
         self._received: collections.deque[Message] = collections.deque()
-        super().__init__('subscription', lambda client: _native.subscription_open(client, channel, stream_id),
-                         _native.subscription_close, dir, connect_timeout)
+        self._batch_size = 0
+        self._on_gap, self._on_publisher = on_gap, on_publisher
+
+    def _tell(self, event: Message) -> None:
+        text = event.data.decode(errors='replace')
+        if event._kind == _GAP and self._on_gap:
+            self._on_gap(Gap(_CAUSES.get(event.cause, 'OTHER'), event.source, event.index, event._number, text))
+        elif event._kind in (_GAP, _NOTICE):
+            log.warning('%s', text)
+        elif event._kind in (_CAME, _WENT) and self._on_publisher:
+            self._on_publisher(PublisherChange(event.source, event._kind == _CAME, event.index))
+
+    def _take(self) -> Message | None:
+        """Never waits."""
+        handle = self._handle()
+        if not self._received:
+            # One step, so that neither another thread nor a KeyboardInterrupt comes between the poll and the queue.
+            self._received.extend(itertools.chain.from_iterable(map(_native.subscription_poll, [handle])))
+            self._batch_size = len(self._received)
+        while self._received:
+            try:
+                message = self._received.popleft()
+            except IndexError:
+                break
+            if not message._kind:
+                return message
+            self._tell(message)
+        return None
 
     def receive(self, timeout: float | None = None) -> Message:
         """Returns the next message, or raises TimeoutError."""
         deadline = None
-        while True:
-            handle = self._handle()
-            with contextlib.suppress(IndexError):
-                return self._received.popleft()
-            # One step, so that neither another thread nor a KeyboardInterrupt comes between the poll and the queue.
-            self._received.extend(itertools.chain.from_iterable(map(_native.subscription_poll, [handle])))
+        while (message := self._take()) is None:
             deadline = deadline or Deadline(timeout)
-            if not self._received and not self._idle(deadline):
+            if not self._idle(deadline):
                 raise receive_timeout_error(timeout)
+        return message
 
     def __iter__(self) -> Iterator[Message]:
         """Yields the messages until close()."""
@@ -94,5 +174,130 @@ class Subscription(_Stream):
             while True:
                 yield self.receive()
         except ValueError:
-            if not self._connection.is_closed or self._connection.is_inherited:
+            if not self._is_ended_by_close():
                 raise
+
+
+class Subscription(_Receiving):
+    """Reads whole messages from a stream. The other arguments are those of Publication.
+
+    receive() calls the handlers, in order with the messages. Without `on_gap`, a gap is a warning of the logger "fulmar".
+    """
+
+    def __init__(self, channel: str, stream_id: int, *, on_gap: OnGap = None, on_publisher: OnPublisher = None,
+                 dir: Path | None = None, connect_timeout: float | None = None, group: 'StreamGroup | None' = None) -> None:
+        self._listen(on_gap, on_publisher)
+        super().__init__('subscription', lambda client: _native.subscription_open(client, channel, stream_id),
+                         _native.subscription_close, dir, connect_timeout, group)
+
+
+class TopicReader(_Receiving):
+    """Reads a topic from `start`: "beginning", "now", a datetime or a text such as "2026-01-31T12:34:56Z", or a cursor.
+
+    With `live`, it joins the publishers' own stream once it has caught up. See TopicWriter and Subscription for the rest.
+    """
+
+    def __init__(self, topic: str, start: str | datetime.datetime = 'beginning', *, live: bool = False, on_gap: OnGap = None,
+                 on_publisher: OnPublisher = None, archive: str | None = None, credentials_file: Path | None = None,
+                 dir: Path | None = None, connect_timeout: float | None = None, group: 'StreamGroup | None' = None) -> None:
+        if isinstance(start, datetime.datetime):
+            start = start.astimezone(datetime.UTC).isoformat()
+        given = options(topic=topic, live=live, archive=archive, credentials_file=credentials_file) + options(**{'from': start or None})
+        self._listen(on_gap, on_publisher)
+        super().__init__('topic reader', lambda client: _native.topic_reader_open(client, given), _native.subscription_close,
+                         dir, connect_timeout, group)
+
+    @property
+    def cursor(self) -> str:
+        """The place after the last message that was returned. Store it with that message's effects."""
+        return _native.topic_reader_cursor(self._handle(), self._batch_size - len(self._received))
+
+
+class StreamGroup(_Stream):
+    """Lets one thread or one asyncio task wait for many streams and topics. Open each with `group=`.
+
+        for stream, message in group: ...
+        async for stream, message in group: ...
+
+    A group and its streams serve one thread at a time. Closing it closes them.
+    """
+
+    def __init__(self, *, dir: Path | None = None, connect_timeout: float | None = None) -> None:
+        self._streams: set[_Stream] = set()
+        self._turns: collections.deque[_Receiving] = collections.deque()
+        super().__init__('stream group', lambda client: 0, lambda handle: None, dir, connect_timeout, None)
+
+    def _add(self, stream: _Stream) -> None:
+        self._streams.add(stream)
+        if isinstance(stream, _Receiving):
+            self._turns.append(stream)
+
+    def _remove(self, stream: _Stream) -> None:
+        self._streams.discard(stream)
+        with contextlib.suppress(ValueError):
+            if isinstance(stream, _Receiving):
+                self._turns.remove(stream)
+
+    def _take(self) -> 'tuple[_Receiving, Message] | None':
+        """A stream has its turn until its batch is used up."""
+        self._handle()
+        for _ in range(len(self._turns)):
+            if not self._turns:
+                break
+            stream = self._turns[0]
+            message = stream._take()
+            if not stream._received:
+                self._turns.rotate(-1)
+            if message is not None:
+                return stream, message
+        return None
+
+    def receive(self, timeout: float | None = None) -> 'tuple[_Receiving, Message]':
+        """Returns the next message with its stream, or raises TimeoutError."""
+        deadline = None
+        while (found := self._take()) is None:
+            deadline = deadline or Deadline(timeout)
+            if not self._idle(deadline):
+                raise receive_timeout_error(timeout)
+        return found
+
+    async def receive_async(self) -> 'tuple[_Receiving, Message]':
+        """Only one task may wait in it. A cancellation loses no message."""
+        import asyncio  # It takes long to import.
+        loop = asyncio.get_running_loop()
+        if not (self._turns and self._turns[0]._received):
+            await asyncio.sleep(0)  # Other tasks run between batches.
+        while (found := self._take()) is None:
+            if not _native.client_may_block(self._connection.client):
+                await asyncio.sleep(0)
+                continue
+            news = asyncio.Event()
+            look = loop.call_later(SLEEP_MAX, news.set)
+            loop.add_reader(self._connection.descriptor, news.set)
+            try:
+                await news.wait()
+            finally:
+                look.cancel()
+                loop.remove_reader(self._connection.descriptor)
+        return found
+
+    def __iter__(self) -> 'Iterator[tuple[_Receiving, Message]]':
+        try:
+            while True:
+                yield self.receive()
+        except ValueError:
+            if not self._is_ended_by_close():
+                raise
+
+    async def __aiter__(self) -> 'AsyncIterator[tuple[_Receiving, Message]]':
+        try:
+            while True:
+                yield await self.receive_async()
+        except ValueError:
+            if not self._is_ended_by_close():
+                raise
+
+    def close(self) -> None:
+        super().close()
+        for stream in list(self._streams):
+            stream.close()

@@ -79,14 +79,14 @@ static PyObject* append_batch(PyObject* list, fulmar_status status, const fulmar
         return Py_NewRef(Py_None);                                                   \
     }
 
-#define DEFINE_OPEN_WITH_OPTIONS(object)                                                                   \
+#define DEFINE_OPEN_WITH_OPTIONS(object, type)                                                             \
     static PyObject* object##_open(PyObject* Py_UNUSED(module), PyObject* const* args, Py_ssize_t count) { \
         const char** options = has_arguments("open", count, 2) ? to_strings(args[1]) : NULL;               \
         if (options == NULL) {                                                                             \
             return NULL;                                                                                   \
         }                                                                                                  \
         fulmar_client* client = PyLong_AsVoidPtr(args[0]);                                                 \
-        fulmar_##object* opened = NULL;                                                                    \
+        fulmar_##type* opened = NULL;                                                                      \
         PyThreadState* thread = PyEval_SaveThread();                                                       \
         const fulmar_status status = fulmar_##object##_open(client, options, &opened);                     \
         PyEval_RestoreThread(thread);                                                                      \
@@ -110,8 +110,10 @@ static PyObject* append_batch(PyObject* list, fulmar_status status, const fulmar
         return handle_or_raise(status, opened);                                                   \
     }
 
-DEFINE_OPEN_WITH_OPTIONS(gateway)
-DEFINE_OPEN_WITH_OPTIONS(cluster)
+DEFINE_OPEN_WITH_OPTIONS(gateway, gateway)
+DEFINE_OPEN_WITH_OPTIONS(cluster, cluster)
+DEFINE_OPEN_WITH_OPTIONS(topic_writer, publication)
+DEFINE_OPEN_WITH_OPTIONS(topic_reader, subscription)
 DEFINE_OPEN_WITH_CHANNEL(publication)
 DEFINE_OPEN_WITH_CHANNEL(subscription)
 DEFINE_POLL(gateway)
@@ -186,7 +188,14 @@ static PyObject* cluster_read(PyObject* Py_UNUSED(module), PyObject* const* args
     return submit(kClusterRead, args, count);
 }
 
-/* Returns the position, or a text that says why the message must wait. */
+/* Returns the position, or a text that says why the caller must wait. */
+static PyObject* position_or_wait(fulmar_status status, uint64_t position) {
+    if (status == FULMAR_BACK_PRESSURED || status == FULMAR_NOT_CONNECTED) {
+        return PyUnicode_DecodeFSDefault(fulmar_last_error()->text);
+    }
+    return status == FULMAR_OK ? PyLong_FromUnsignedLongLong(position) : raise_status(status);
+}
+
 static PyObject* publication_offer(PyObject* Py_UNUSED(module), PyObject* const* args, Py_ssize_t count) {
     Py_buffer view;
     if (!has_arguments("offer", count, 2) || !to_bytes(args[1], &view)) {
@@ -196,10 +205,23 @@ static PyObject* publication_offer(PyObject* Py_UNUSED(module), PyObject* const*
     const fulmar_status status =
         fulmar_publication_offer(PyLong_AsVoidPtr(args[0]), view.buf, (size_t)view.len, &position);
     release_bytes(&view);
-    if (status == FULMAR_BACK_PRESSURED || status == FULMAR_NOT_CONNECTED) {
-        return PyUnicode_DecodeFSDefault(fulmar_last_error()->text);
+    return position_or_wait(status, position);
+}
+
+static PyObject* topic_writer_flush(PyObject* Py_UNUSED(module), PyObject* handle) {
+    uint64_t position = 0;
+    const fulmar_status status = fulmar_topic_writer_flush(PyLong_AsVoidPtr(handle), &position);
+    return position_or_wait(status, position);
+}
+
+static PyObject* topic_reader_cursor(PyObject* Py_UNUSED(module), PyObject* const* args, Py_ssize_t count) {
+    uint64_t entries = 0;
+    if (!has_arguments("cursor", count, 2) || !to_unsigned(args[1], "the count", SIZE_MAX, &entries)) {
+        return NULL;
     }
-    return status == FULMAR_OK ? PyLong_FromUnsignedLongLong(position) : raise_status(status);
+    const char* cursor = NULL;
+    const fulmar_status status = fulmar_topic_reader_cursor(PyLong_AsVoidPtr(args[0]), entries, &cursor);
+    return status == FULMAR_OK ? PyUnicode_FromString(cursor) : raise_status(status);
 }
 
 static PyObject* gateway_state(PyObject* Py_UNUSED(module), PyObject* handle) {
@@ -236,5 +258,9 @@ PyMethodDef connection_functions[] = {
     {"subscription_open", subscription_open, METH_VARARGS, NULL},
     {"subscription_close", subscription_close, METH_O, NULL},
     {"subscription_poll", subscription_poll, METH_O, NULL},
+    {"topic_writer_open", FAST(topic_writer_open), NULL},
+    {"topic_writer_flush", topic_writer_flush, METH_O, NULL},
+    {"topic_reader_open", FAST(topic_reader_open), NULL},
+    {"topic_reader_cursor", FAST(topic_reader_cursor), NULL},
     {0},
 };

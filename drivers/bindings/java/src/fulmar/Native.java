@@ -66,6 +66,20 @@ final class Native {
     static native long gatewayPoll(long gateway);
     static native void gatewayState(long gateway, long[] state);
 
+    static native long publicationOpen(long client, byte[] channel, int streamId);
+    static native long subscriptionOpen(long client, byte[] channel, int streamId);
+    static native long topicWriterOpen(long client, byte[] options);
+    static native long topicReaderOpen(long client, byte[] options);
+    static native void publicationClose(long publication);
+    static native void subscriptionClose(long subscription);
+    /** These two return a position, or -1 if the caller must wait. {@link #lastError} then says why. */
+    static native long publicationOffer(long publication, long data, int length);
+    static native long topicFlush(long publication);
+    static native byte[] lastError();
+    /** Returns a batch, or 0 for an empty one. */
+    static native long subscriptionPoll(long subscription);
+    static native byte[] topicCursor(long subscription, int count);
+
     static native long factoryOpen(byte[] name, int version, byte[] build, byte[] checkCommand, byte[] checkEnvironment,
             Object factory);
     static native void factoryClose(long factory);

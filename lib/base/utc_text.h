@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace fulmar::backup {
+namespace fulmar::base {
 
 [[nodiscard]] std::string utc_text(std::int64_t time_ns);
 
@@ -16,4 +16,4 @@ namespace fulmar::backup {
 /// outside the years 1678 to 2261.
 [[nodiscard]] std::optional<std::int64_t> parse_utc(std::string_view text);
 
-}  // namespace fulmar::backup
+}  // namespace fulmar::base

@@ -1,9 +1,9 @@
-#include "backup/utc_text.h"
+#include "base/utc_text.h"
 
 #include <array>
 #include <cstdio>
 
-namespace fulmar::backup {
+namespace fulmar::base {
 namespace {
 
 constexpr std::int64_t kNanosPerSecond = 1'000'000'000;
@@ -128,4 +128,4 @@ std::optional<std::int64_t> parse_utc(std::string_view text) {
     return fields.has_ended_well() ? std::optional(seconds * kNanosPerSecond + nanos) : std::nullopt;
 }
 
-}  // namespace fulmar::backup
+}  // namespace fulmar::base

@@ -1,0 +1,70 @@
+// A sign of life is a lock on one byte of a file (lib/decisions/0151).
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <utility>
+
+#include "drivers/files/descriptor.h"
+#include "drivers/memory_map/file_memory_map.h"
+
+namespace fulmar::drivers {
+namespace {
+
+struct flock byte_of(short type, std::int64_t number) {
+    return {.l_type = type, .l_whence = SEEK_SET, .l_start = number, .l_len = 1, .l_pid = 0};
+}
+
+/// The lock belongs to an open file, and a mapping keeps that file open. So a sign needs no descriptor, and
+/// outlasts a program that closes all of its own.  source: fcntl(2), open file description locks; mmap(2).
+class FileLifeSigns final : public port::LifeSigns {
+  public:
+    FileLifeSigns(std::string path, const struct stat& file)
+        : path_(std::move(path)), device_(file.st_dev), inode_(file.st_ino) {}
+    ~FileLifeSigns() override {
+        if (mapping_ != MAP_FAILED) {
+            (void)::munmap(mapping_, length_);
+        }
+    }
+    FileLifeSigns(const FileLifeSigns&) = delete;
+    FileLifeSigns& operator=(const FileLifeSigns&) = delete;
+
+    bool show(std::int64_t number) override {
+        struct flock lock = byte_of(F_RDLCK, number);
+        if (const Descriptor fd = open(); ::fcntl(fd.get(), F_OFD_SETLK, &lock) == 0) {
+            mapping_ = ::mmap(nullptr, length_, PROT_NONE, MAP_SHARED, fd.get(), 0);
+        }
+        return is_shown(number).value_or(false);
+    }
+
+    [[nodiscard]] std::optional<bool> is_shown(std::int64_t number) const override {
+        struct flock lock = byte_of(F_WRLCK, number);
+        if (::fcntl(open().get(), F_OFD_GETLK, &lock) != 0) {
+            return std::nullopt;
+        }
+        return lock.l_type != F_UNLCK;
+    }
+
+  private:
+    /// Returns no descriptor if another file has taken the name.
+    [[nodiscard]] Descriptor open() const {
+        Descriptor fd(::open(path_.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+        struct stat file {};
+        const bool is_ours = ::fstat(fd.get(), &file) == 0 && file.st_dev == device_ && file.st_ino == inode_;
+        return is_ours ? std::move(fd) : Descriptor(-1);
+    }
+
+    const std::string path_;
+    const dev_t device_;
+    const ino_t inode_;
+    const std::size_t length_ = static_cast<std::size_t>(FileMemoryMap::page_size(path_));
+    void* mapping_ = MAP_FAILED;
+};
+
+}  // namespace
+
+std::unique_ptr<port::LifeSigns> FileMemoryMap::life_signs(const std::string& path) {
+    struct stat file {};
+    return ::stat(path.c_str(), &file) == 0 ? std::make_unique<FileLifeSigns>(path, file) : nullptr;
+}
+
+}  // namespace fulmar::drivers

@@ -1,0 +1,80 @@
+/// Fulmar's own requests in an archive's control session: topics, times and lasting recordings.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "archive/control_schema.h"
+
+namespace fulmar::archive {
+
+struct TopicSchema : sbe::Schema<"fulmar.archive.topics", 7181, 0> {};
+
+/// An archive that knows this schema gives this as its protocol's version. Aeron's clients ignore the patch.
+inline constexpr std::int32_t kTopicsProtocolVersion = kControlProtocolVersion | 100;
+[[nodiscard]] constexpr bool knows_topics(std::int32_t protocol_version) {
+    return (protocol_version & 0xff) >= (kTopicsProtocolVersion & 0xff);
+}
+
+/// The `alias` of a replay for a topic's reader. Such replays have a limit of their own.
+inline constexpr std::string_view kTopicReplayAlias = "topic-reader";
+/// An answer with this many runs, and with the few that follow them, fits a control stream's message.
+inline constexpr std::size_t kOpenRunsMax = 64;
+inline constexpr std::size_t kNextRunsMax = 8;
+
+enum class TopicPurpose : std::uint8_t {
+    kList,  ///< The answer is about the first topic whose name comes after the given one.
+    kWrite,
+    kRead,
+};
+
+enum class RunState : std::uint8_t {
+    kOpen,
+    kUndecided,  ///< It has stopped, and another run may yet continue its stream.
+    kWhole,      ///< It has ended with its stream.
+    kBrokenOff,
+    kContinued,
+};
+
+/// Asks about a topic, and about the given runs and those from `nextRun` on. With a `topicId` of 0, the
+/// archive chooses the runs and their positions for a start at `timeNs`. While the topic has `seenVersion`,
+/// the archive holds the answer for a second, or until `awaitedRun` is recorded up to `awaitedPosition`. A
+/// session's next request replaces one that is held.
+struct TopicRequest
+    : sbe::Message<TopicSchema, "TopicRequest", 1, ControlSessionId, CorrelationId,
+          sbe::Field<"topicId", 3, std::uint64_t>, sbe::Field<"timeNs", 4, std::int64_t>,
+          sbe::Field<"nextRun", 5, std::int64_t>, sbe::Field<"seenVersion", 6, std::int64_t>,
+          sbe::Field<"awaitedRun", 7, std::int64_t>, sbe::Field<"awaitedPosition", 8, std::int64_t>,
+          sbe::Field<"purpose", 9, std::uint8_t>,
+          sbe::Group<"runs", 10, sbe::Field<"number", 11, std::int64_t>>,
+          sbe::Data<"name", 12, sbe::VarAscii>> {};
+
+/// The fields are those of TopicState and RunFacts (topic_state.h).
+struct TopicAnswer
+    : sbe::Message<TopicSchema, "TopicAnswer", 2, ControlSessionId, CorrelationId,
+          sbe::Field<"topicId", 3, std::uint64_t>, sbe::Field<"version", 4, std::int64_t>,
+          sbe::Field<"nextRun", 5, std::int64_t>, sbe::Field<"runCount", 6, std::int64_t>,
+          sbe::Field<"bytes", 7, std::int64_t>, sbe::Field<"oldestMs", 8, std::int64_t>,
+          sbe::Field<"newestMs", 9, std::int64_t>, sbe::Field<"readers", 10, std::int64_t>,
+          sbe::Field<"gaps", 11, std::int64_t>, sbe::Field<"streamId", 12, std::int32_t>,
+          sbe::Field<"isRemote", 13, std::uint8_t>, sbe::Field<"isRecorded", 14, std::uint8_t>,
+          sbe::Field<"isTimePurged", 15, std::uint8_t>, sbe::Field<"lacksMarks", 16, std::uint8_t>,
+          sbe::Group<"runs", 17, sbe::Field<"number", 18, std::int64_t>,
+              sbe::Field<"recordingId", 19, std::int64_t>, sbe::Field<"entry", 20, std::int64_t>,
+              sbe::Field<"join", 21, std::int64_t>, sbe::Field<"start", 22, std::int64_t>,
+              sbe::Field<"end", 23, std::int64_t>, sbe::Field<"taken", 24, std::int64_t>,
+              sbe::Field<"beganMs", 25, std::int64_t>, sbe::Field<"latestMs", 26, std::int64_t>,
+              sbe::Field<"successor", 27, std::int64_t>, sbe::Field<"sessionId", 28, std::int32_t>,
+              sbe::Field<"initialTermId", 29, std::int32_t>, sbe::Field<"state", 30, std::uint8_t>>,
+          sbe::Data<"name", 31, sbe::VarAscii>, sbe::Data<"channel", 32, sbe::VarAscii>> {};
+
+/// Asks where a replay from this time begins. The ControlResponse has -1 for a recording without marks.
+struct TimeRequest : sbe::Message<TopicSchema, "TimeRequest", 3, ControlSessionId, CorrelationId, RecordingId,
+                         sbe::Field<"timeNs", 4, std::int64_t>> {};
+
+/// Has a recording subscription return after a restart or a failure, until it is stopped.
+struct KeepRecordingRequest : sbe::Message<TopicSchema, "KeepRecordingRequest", 4, ControlSessionId,
+                                  CorrelationId, sbe::Field<"subscriptionId", 3, std::int64_t>> {};
+
+}  // namespace fulmar::archive

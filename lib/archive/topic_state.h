@@ -1,0 +1,96 @@
+/// What an archive tells of a topic, and its form in a TopicAnswer.
+/// threads: values.  units: stream positions, milliseconds since 1970.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+
+#include "archive/topic_messages.h"
+#include "fulmar/archive/topic_summary.h"
+#include "fulmar/sbe/decoder.h"
+#include "fulmar/sbe/encoder.h"
+
+namespace fulmar::archive {
+
+struct RunFacts {
+    std::int64_t recording_id = -1;
+    /// Where a reader stands that comes to this run: where the stream's run before it ended, or 0. For a
+    /// start at a time, it is that time's position.
+    std::int64_t entry = 0;
+    std::int64_t join = 0;   ///< where the recording began
+    std::int64_t start = 0;  ///< Retention has deleted what lies before.
+    std::int64_t end = 0;    ///< so far, if it is open
+    std::int64_t taken = 0;  ///< The archive has the stream up to here, though perhaps not durably.
+    std::int64_t began_ms = 0;
+    std::int64_t latest_ms = 0;   ///< No message has come later.
+    std::int64_t successor = -1;  ///< the run that continues it
+    std::int32_t session_id = 0;
+    std::int32_t initial_term_id = 0;
+    RunState state = RunState::kOpen;
+
+    [[nodiscard]] bool is_open() const { return state == RunState::kOpen; }
+};
+
+struct TopicState {
+    TopicSummary summary;
+    std::uint64_t id = 0;
+    std::int64_t version = 0;   ///< It changes when a run begins or ends, or when recording does.
+    std::int64_t next_run = 0;  ///< The runs that were asked for and lie before it are forgotten.
+    std::int64_t run_count = 0;
+    bool is_time_purged = false;  ///< Retention has deleted messages that may be of the start's time.
+    bool lacks_marks = false;     ///< A run begins at its start for that reason.
+    std::map<std::int64_t, RunFacts> runs;  ///< by number
+};
+
+inline void put_topic(sbe::Encoder<TopicAnswer>& to, const TopicState& topic) {
+    const TopicSummary& summary = topic.summary;
+    to.set<"topicId">(topic.id).set<"version">(topic.version).set<"nextRun">(topic.next_run);
+    to.set<"runCount">(topic.run_count).set<"bytes">(summary.bytes).set<"streamId">(summary.stream_id);
+    to.set<"oldestMs">(summary.oldest_ms).set<"newestMs">(summary.newest_ms);
+    to.set<"readers">(summary.readers).set<"gaps">(summary.gaps);
+    to.set<"isRemote">(summary.is_remote ? 1 : 0).set<"isRecorded">(summary.is_recorded ? 1 : 0);
+    to.set<"isTimePurged">(topic.is_time_purged ? 1 : 0).set<"lacksMarks">(topic.lacks_marks ? 1 : 0);
+    auto runs = to.group<"runs">();
+    for (const auto& [number, run] : topic.runs) {
+        auto added = runs.add();
+        added.set<"number">(number).set<"recordingId">(run.recording_id).set<"entry">(run.entry);
+        added.set<"join">(run.join).set<"start">(run.start).set<"end">(run.end).set<"taken">(run.taken);
+        added.set<"beganMs">(run.began_ms).set<"latestMs">(run.latest_ms).set<"successor">(run.successor);
+        added.set<"sessionId">(run.session_id).set<"initialTermId">(run.initial_term_id);
+        added.set<"state">(static_cast<std::uint8_t>(run.state));
+    }
+    to.data<"name">(summary.name);
+    to.data<"channel">(summary.channel);
+}
+
+[[nodiscard]] inline TopicState topic_of(const sbe::Decoder<TopicAnswer>& from) {
+    TopicState topic{.summary = {.name = std::string(from.data<"name">()),
+                         .channel = std::string(from.data<"channel">()),
+                         .stream_id = from.get<"streamId">(),
+                         .is_remote = from.get<"isRemote">() != 0,
+                         .is_recorded = from.get<"isRecorded">() != 0,
+                         .bytes = from.get<"bytes">(),
+                         .oldest_ms = from.get<"oldestMs">(),
+                         .newest_ms = from.get<"newestMs">(),
+                         .readers = from.get<"readers">(),
+                         .gaps = from.get<"gaps">()},
+        .id = from.get<"topicId">(),
+        .version = from.get<"version">(),
+        .next_run = from.get<"nextRun">(),
+        .run_count = from.get<"runCount">(),
+        .is_time_purged = from.get<"isTimePurged">() != 0,
+        .lacks_marks = from.get<"lacksMarks">() != 0,
+        .runs = {}};
+    // Readers subtract positions from each other.
+    const auto position = [](std::int64_t value) { return std::max<std::int64_t>(value, 0); };
+    for (const auto& run : from.group<"runs">()) {
+        topic.runs[run.get<"number">()] = {run.get<"recordingId">(), position(run.get<"entry">()),
+            position(run.get<"join">()), position(run.get<"start">()), position(run.get<"end">()),
+            position(run.get<"taken">()), run.get<"beganMs">(), run.get<"latestMs">(), run.get<"successor">(),
+            run.get<"sessionId">(), run.get<"initialTermId">(), static_cast<RunState>(run.get<"state">())};
+    }
+    return topic;
+}
+
+}  // namespace fulmar::archive

@@ -1,0 +1,427 @@
+#include "archive_client/topic_reading.h"
+
+#include <algorithm>
+
+#include "archive_client/channels.h"
+#include "base/looks.h"
+#include "base/plant.h"
+#include "base/utc_text.h"
+#include "client/inherited.h"
+#include "config/text.h"
+
+namespace fulmar::archive_client {
+namespace {
+
+using archive::RunFacts;
+using archive::RunState;
+
+bool is_of_run(const Image& image, const RunFacts& run) {
+    return image.session_id() == run.session_id && image.initial_term_id() == run.initial_term_id;
+}
+
+/// Calls a function when its scope ends.
+template <class Leave>
+struct AtExit {
+    explicit AtExit(Leave given) : leave(std::move(given)) {}
+    ~AtExit() { leave(); }
+    AtExit(const AtExit&) = delete;
+    AtExit& operator=(const AtExit&) = delete;
+    Leave leave;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<TopicReader>> TopicReading::open(Client& client, std::string name,
+    const TopicStart& start, TopicHandler handler, TopicOptions options, TopicLink::Connect connect) {
+    const std::string_view text = config::trimmed(start.cursor);
+    const auto cursor = start.cursor.empty() ? TopicCursor{} : TopicCursor::parse(text);
+    if (!cursor) {
+        return fail(
+            ErrorCode::kGeneric, "topic " + name + ": the cursor " + config::in_quotes(text) +
+                                     " is damaged or cut short: give all of its text, or start at a time");
+    }
+    auto reading = std::make_unique<TopicReading>(
+        client, std::move(name), std::move(handler), std::move(options), std::move(connect));
+    reading->start_ns_ = start.time_ns;
+    reading->topic_id_ = cursor->topic_id;
+    reading->next_run_ = cursor->next_run;
+    for (const auto& [run, position] : cursor->positions) {
+        reading->tracks_.emplace(run, position);
+    }
+    return std::make_unique<TopicReader>(std::move(reading));
+}
+
+TopicReading::TopicReading(
+    Client& client, std::string name, TopicHandler handler, TopicOptions options, TopicLink::Connect connect)
+    : handler_(std::move(handler)),
+      options_(std::move(options)),
+      link_(client, std::move(name), options_.archive, std::move(connect), options_.on_error, *this) {}
+
+TopicQuestion TopicReading::question() const {
+    TopicQuestion question{archive::TopicPurpose::kRead, topic_id_, start_ns_, next_run_};
+    for (const auto& [number, track] : tracks_) {
+        question.runs.push_back(number);
+    }
+    return question;
+}
+
+void TopicReading::on_answer() {
+    const archive::TopicState& topic = link_.topic();
+    if (std::exchange(topic_id_, topic.id) == 0) {
+        next_run_ = topic.next_run;
+        for (const auto& [number, run] : topic.runs) {
+            if (number < next_run_) {
+                tracks_.emplace(number, run.entry);
+            }
+        }
+        if (topic.lacks_marks) {
+            link_.tell("a run has lost its marks of time, so it is read from its start");
+        }
+        if (topic.is_time_purged) {
+            tell({.cause = GapCause::kPurged,
+                .text = link_.about("retention has deleted messages that may be from " +
+                                    base::utc_text(start_ns_) + " or later")});
+        }
+        return;
+    }
+    const auto forgotten =
+        std::erase_if(tracks_, [this](auto& entry) { return facts_of(entry.first) == nullptr; });
+    if (std::exchange(next_run_, topic.next_run) < topic.next_run || forgotten > 0) {
+        tell({.cause = GapCause::kPurged,
+            .text = link_.about("retention has deleted whole runs that were not read")});
+    }
+}
+
+void TopicReading::on_lost() {
+    for (auto& [number, track] : tracks_) {
+        replays_.stop(track);
+    }
+    replays_.close();
+}
+
+const RunFacts* TopicReading::facts_of(std::int64_t number) const {
+    const auto found = link_.topic().runs.find(number);
+    return found != link_.topic().runs.end() ? &found->second : nullptr;
+}
+
+void TopicReading::tell(const Gap& gap) const {
+    if (options_.events.on_gap) {
+        options_.events.on_gap(gap);
+    } else if (options_.on_error) {
+        options_.on_error({ErrorCode::kGeneric, gap.text});
+    }
+}
+
+void TopicReading::announce(const Track& track, const RunFacts& run, bool has_come) const {
+    if (options_.events.on_publisher) {
+        options_.events.on_publisher({run.session_id, has_come, track.read_to});
+    }
+}
+
+void TopicReading::pass_gap(Track& track, const RunFacts& run, GapCause cause, std::int64_t until) {
+    if (track.read_to >= until) {
+        return;
+    }
+    const std::int64_t from = track.message.is_begun() ? track.position : track.read_to;
+    track.move_to(until);
+    if (cause != GapCause::kPurged || !FULMAR_PLANTED(kGapUntold)) {
+        tell({cause, run.session_id, from, until - from,
+            link_.about(
+                std::to_string(until - from) + " bytes of the publisher " + std::to_string(run.session_id) +
+                (cause == GapCause::kPurged
+                        ? " are missing, because retention has deleted them: read sooner, or keep more"
+                        : " are missing, because the archive did not record them: see `fulmar errors`"))});
+    }
+}
+
+void TopicReading::finish(Tracks::iterator entry, const RunFacts& run) {
+    replays_.stop(entry->second);
+    auto node = tracks_.extract(entry);
+    Track& track = node.mapped();
+    if (run.state == RunState::kContinued) {
+        // A message may begin in this run and end in the next. A live reader may be far into that one.
+        if (!track.message.is_begun()) {
+            track.position = track.resume = std::max(track.resume, run.end);
+        }
+        track.is_started = false;
+        node.key() = run.successor;
+        tracks_.erase(run.successor);
+        tracks_.insert(std::move(node));
+        return;
+    }
+    if (run.state != RunState::kWhole) {
+        tell({GapCause::kBrokenOff, run.session_id, track.position, 0,
+            link_.about("the stream of the publisher " + std::to_string(run.session_id) +
+                        " broke off before its end, so its last messages may be missing")});
+    }
+    announce(track, run, false);
+}
+
+bool TopicReading::review(Tracks::iterator entry, const RunFacts& run, Instant now) {
+    Track& track = entry->second;
+    if (!track.is_replaying()) {
+        pass_gap(track, run, GapCause::kNotRecorded, run.join);
+        pass_gap(track, run, GapCause::kPurged, run.start);
+    }
+    if (!run.is_open() && track.read_to >= run.end) {
+        if (run.state != RunState::kUndecided) {
+            finish(entry, run);
+            return true;
+        }
+        replays_.stop(track);
+    } else if (live_image_of(track, run) != nullptr) {
+        if (track.request == -1) {
+            replays_.stop(track);
+        } else {
+            replays_.advance(track, run, now);
+        }
+    } else {
+        replays_.advance(track, run, now);
+        is_settled_ = is_settled_ && (track.has_had_image || track.failures > 2);
+    }
+    return false;
+}
+
+/// An ended run comes before later ones. So does an open run that was silent before the other began.
+bool TopicReading::must_wait(const RunFacts& run) const {
+    return std::ranges::any_of(tracks_, [&](const auto& entry) {
+        const RunFacts* other = entry.second.is_started ? facts_of(entry.first) : nullptr;
+        return other != nullptr && (!other->is_open() || (other->latest_ms <= run.began_ms &&
+                                                             entry.second.read_to < other->taken));
+    });
+}
+
+void TopicReading::start_next() {
+    const auto waiting =
+        std::ranges::find_if(tracks_, [](const auto& entry) { return !entry.second.is_started; });
+    const std::int64_t number = waiting != tracks_.end() ? std::min(waiting->first, next_run_) : next_run_;
+    const RunFacts* run = facts_of(number);
+    if (run == nullptr || must_wait(*run)) {
+        return;
+    }
+    if (tracks_.size() >= archive::kOpenRunsMax && !tracks_.contains(number)) {
+        return link_.tell(
+            "it has more than 64 publishers at once, so the later ones are read only when others have ended");
+    }
+    Track& track = tracks_.try_emplace(number, run->entry).first->second;
+    track.is_started = true;
+    next_run_ = std::max(next_run_, number + 1);
+    link_.ask_again(next_run_ < link_.topic().run_count && facts_of(next_run_) == nullptr);
+    is_settled_ = false;
+    if (!std::exchange(track.is_announced, true)) {
+        announce(track, *run, true);
+    }
+}
+
+void TopicReading::join_live() {
+    const TopicSummary& topic = link_.topic().summary;
+    const bool is_local = link_.archive()->options().control_request_channel.starts_with("aeron:ipc");
+    const bool is_ipc = topic.channel.starts_with("aeron:ipc");
+    const std::string channel = (is_local && !is_ipc && !topic.is_remote ? "aeron-spy:" : "") + topic.channel;
+    Status joined = live_.look();
+    if (channel != live_channel_ && !topic.channel.empty() && is_caught_up()) {
+        live_channel_ = channel;
+        joined = is_ipc && !is_local ? fail(ErrorCode::kGeneric, "it is in another machine's memory")
+                                     : live_.ask(link_.client(), channel, topic.stream_id,
+                                           SubscriptionHandlers{[](Image&) {}, [](Image&) {}});
+    }
+    if (!joined) {
+        link_.tell("the reader follows the archive, because it cannot join " + channel + ": " +
+                   joined.error().message);
+    }
+}
+
+Image* TopicReading::live_image_of(const Track& track, const RunFacts& run) const {
+    Image* image = live_ != nullptr ? live_->image_by_session_id(run.session_id) : nullptr;
+    return image != nullptr && is_of_run(*image, run) && image->position() <= track.read_to ? image : nullptr;
+}
+
+/// A live image waits only for a replay that is about to reach it, so that no publisher waits for long.
+void TopicReading::let_live_pass() {
+    const client::ImageSet::PollScope scope(live_->image_set());
+    for (Image* image : live_->images()) {
+        const bool is_needed = std::ranges::any_of(tracks_, [&](const auto& entry) {
+            const auto& [number, track] = entry;
+            const RunFacts* run = facts_of(number);
+            const std::int64_t reach = track.has_had_image ? live_join_window(image->term_length()) : 0;
+            return track.is_started && run != nullptr && is_of_run(*image, *run) &&
+                   image->position() <= track.read_to + reach;
+        });
+        if (!is_needed) {
+            (void)image->block_poll(
+                [](std::span<const std::byte>, const BlockInfo&) {}, image->term_length());
+        }
+    }
+}
+
+void TopicReading::deliver(Track& track, std::span<const std::byte> frame, const Header& header) {
+    track.resume = header.position();
+    if (header.is_begin() && !header.is_end()) {
+        return track.message.begin(frame, header);
+    }
+    if (!header.is_begin() && !(track.message.append(frame, header) && header.is_end())) {
+        return;
+    }
+    const std::int64_t before = at_hand_.from = track.position;
+    track.position = FULMAR_PLANTED(kCursorBehind) ? before : header.position();
+    try {
+        header.is_begin() ? handler_(frame, header)
+                          : handler_(track.message.message(), track.message.finish(header));
+    } catch (...) {
+        track.move_to(before);
+        must_start_over_ = true;  // The message's first frames have left the image.
+        throw;
+    }
+    track.position = header.position();
+    track.message.reset();
+}
+
+int TopicReading::read(Tracks::value_type& entry, int frame_limit) {
+    auto& [number, track] = entry;
+    const RunFacts* run = track.is_started ? facts_of(number) : nullptr;
+    if (run == nullptr) {
+        return 0;
+    }
+    const bool is_live = live_image_of(track, *run) != nullptr;
+    Subscription* source = is_live ? live_.get() : replays_.subscription();
+    if (source == nullptr) {
+        return 0;
+    }
+    const client::ImageSet::PollScope scope(source->image_set());
+    Image* image = is_live ? live_image_of(track, *run) : replays_.image_of(track);
+    if (image == nullptr) {
+        return 0;
+    }
+    track.has_had_image = track.has_had_image || !is_live;
+    at_hand_.run = number;
+    const Header::Stream stream{run->session_id, link_.topic().summary.stream_id, run->initial_term_id,
+        image->position_bits_to_shift()};
+    const int frames = image->poll(
+        [this, &stream, &at = track](std::span<const std::byte> frame, const Header& header) {
+            if (header.position() > at.resume) {
+                deliver(at, frame, Header(header.frame(), header.frame_length(), header.position(), stream));
+            }
+        },
+        frame_limit);
+    track.read_to = std::max(track.read_to, image->position());
+    return frames;
+}
+
+int TopicReading::poll(int frame_limit) {
+    if (std::exchange(is_polling_, true)) {
+        return 0;
+    }
+    const AtExit leave([this] { is_polling_ = false; });
+    if (std::exchange(must_start_over_, false)) {
+        on_lost();
+    }
+    const Instant now = link_.client().now();
+    link_.poll(now);
+    if (link_.error()) {
+        live_ = {};
+        return 0;
+    }
+    is_settled_ = true;
+    if (link_.archive() != nullptr) {
+        for (auto entry = tracks_.begin(); entry != tracks_.end(); ++entry) {
+            const RunFacts* run = entry->second.is_started ? facts_of(entry->first) : nullptr;
+            if (run != nullptr && review(entry, *run, now)) {
+                link_.ask_again(true);
+                break;
+            }
+        }
+        start_next();
+        if (options_.is_live) {
+            join_live();
+        }
+    }
+    int frames = 0;
+    for (auto& entry : tracks_) {
+        frames += read(entry, frame_limit);
+    }
+    if (live_ != nullptr) {
+        let_live_pass();
+    }
+    return frames;
+}
+
+Instant TopicReading::next_due(Instant now) const {
+    const bool is_busy = link_.has_session() && (!link_.is_steady() || !is_settled_);
+    return link_.is_connecting() ? now + milliseconds(2) : base::next_look(now, !is_busy);
+}
+
+bool TopicReading::is_caught_up() const {
+    return link_.is_steady() && next_run_ >= link_.topic().run_count &&
+           std::ranges::all_of(tracks_, [this](const auto& entry) {
+               const RunFacts* run = facts_of(entry.first);
+               return run != nullptr && entry.second.is_started && entry.second.read_to >= run->end &&
+                      (run->is_open() || run->state == RunState::kUndecided);
+           });
+}
+
+void TopicReading::copy_cursor(TopicCursor& to) const {
+    to.topic_id = topic_id_;
+    to.next_run = next_run_;
+    to.positions.clear();
+    for (const auto& [number, track] : tracks_) {
+        to.positions.emplace_back(number, track.position);
+    }
+}
+
+}  // namespace fulmar::archive_client
+
+namespace fulmar {
+
+Result<TopicStart> TopicStart::parse(std::string_view text) {
+    if (text == "beginning" || text == "now") {
+        return text == "now" ? now() : beginning();
+    }
+    if (const auto time = base::parse_utc(text)) {
+        return at(*time);
+    }
+    if (config::trimmed(text).starts_with(archive_client::TopicCursor::kPrefix)) {
+        return after(std::string(text));
+    }
+    return fail(ErrorCode::kGeneric,
+        config::in_quotes(text) +
+            " is no start in a topic: write beginning, now, a time such as 2026-01-31T12:34:56Z, or a reader's cursor");
+}
+
+TopicReader::TopicReader(std::unique_ptr<archive_client::TopicReading> reading)
+    : reading_(std::move(reading)) {}
+
+TopicReader::~TopicReader() {
+    client::leave_if_inherited(reading_);
+}
+
+int TopicReader::poll(int frame_limit) {
+    return reading_->poll(frame_limit);
+}
+
+Instant TopicReader::next_due(Instant now) const {
+    return reading_->next_due(now);
+}
+
+bool TopicReader::is_ready() const {
+    return reading_->link().topic().id != 0;
+}
+
+bool TopicReader::is_caught_up() const {
+    return reading_->is_caught_up();
+}
+
+std::string TopicReader::cursor() const {
+    archive_client::TopicCursor cursor;
+    reading_->copy_cursor(cursor);
+    return cursor.text();
+}
+
+const std::optional<Error>& TopicReader::error() const {
+    return reading_->link().error();
+}
+
+std::string TopicReader::obstacle() const {
+    return reading_->link().obstacle();
+}
+
+}  // namespace fulmar

@@ -1,0 +1,81 @@
+/// What a TopicReader does: it takes a topic's runs in order, and reads each from a replay or the live
+/// stream.
+/// threads: one.
+#pragma once
+
+#include <cstdint>
+#include <map>
+
+#include "archive_client/topic_cursor.h"
+#include "archive_client/topic_track.h"
+#include "fulmar/topic.h"
+
+namespace fulmar::archive_client {
+
+class TopicReading final : private TopicLink::User {
+  public:
+    /// errors: kGeneric for a damaged cursor.
+    [[nodiscard]] static Result<std::unique_ptr<TopicReader>> open(Client& client, std::string name,
+        const TopicStart& start, TopicHandler handler, TopicOptions options, TopicLink::Connect connect);
+
+    TopicReading(Client& client, std::string name, TopicHandler handler, TopicOptions options,
+        TopicLink::Connect connect);
+
+    /// All events of a poll come before its messages. Its messages change only the cursor's positions.
+    int poll(int frame_limit);
+    [[nodiscard]] Instant next_due(Instant now) const;
+    [[nodiscard]] bool is_caught_up() const;
+    [[nodiscard]] const TopicLink& link() const { return link_; }
+
+    /// It reuses the cursor's memory.
+    void copy_cursor(TopicCursor& to) const;
+    [[nodiscard]] Client& client() const { return link_.client(); }
+    struct Place {
+        std::int64_t run = 0;
+        std::int64_t from = 0;  ///< the run's position before the message
+    };
+    /// It is valid inside the handler.
+    [[nodiscard]] Place place_at_hand() const { return at_hand_; }
+
+  private:
+    using Tracks = std::map<std::int64_t, Track>;
+
+    [[nodiscard]] TopicQuestion question() const override;
+    void on_answer() override;
+    void on_lost() override;
+
+    [[nodiscard]] const archive::RunFacts* facts_of(std::int64_t number) const;
+    /// Returns whether the set of tracks has changed.
+    [[nodiscard]] bool review(Tracks::iterator entry, const archive::RunFacts& run, Instant now);
+    void finish(Tracks::iterator entry, const archive::RunFacts& run);
+    void start_next();
+    [[nodiscard]] bool must_wait(const archive::RunFacts& run) const;
+    void pass_gap(Track& track, const archive::RunFacts& run, GapCause cause, std::int64_t until);
+    void tell(const Gap& gap) const;
+    void announce(const Track& track, const archive::RunFacts& run, bool has_come) const;
+
+    void join_live();
+    /// Returns the live image from which the track can go on, or null.
+    [[nodiscard]] Image* live_image_of(const Track& track, const archive::RunFacts& run) const;
+    void let_live_pass();
+
+    int read(Tracks::value_type& entry, int frame_limit);
+    void deliver(Track& track, std::span<const std::byte> frame, const Header& header);
+
+    const TopicHandler handler_;
+    const TopicOptions options_;
+    TopicLink link_;
+    TrackReplays replays_{link_};
+    std::uint64_t topic_id_ = 0;
+    std::int64_t start_ns_ = 0;
+    std::int64_t next_run_ = 0;
+    Tracks tracks_;
+    Place at_hand_;
+    client::Requested<Subscription> live_;
+    std::string live_channel_;
+    bool is_polling_ = false;
+    bool must_start_over_ = false;
+    bool is_settled_ = false;
+};
+
+}  // namespace fulmar::archive_client

@@ -1,0 +1,131 @@
+#include "archive_client/topic_track.h"
+
+#include "archive_client/channels.h"
+#include "client/wildcard_port.h"
+#include "fulmar/route.h"
+
+namespace fulmar::archive_client {
+namespace {
+
+/// The archive holds two pieces of this length for each replay.
+constexpr std::int32_t kTopicReadLength = 128 * 1024;
+/// Retention, or a live stream that was ahead, makes a request fail now and then.
+constexpr int kQuietFailures = 4;
+
+}  // namespace
+
+Result<bool> TrackReplays::subscribe(const ArchiveClient& archive) {
+    if (!channel_.empty()) {
+        return true;
+    }
+    if (!subscription_.is_asked()) {
+        const ArchiveClientOptions& options = archive.options();
+        const bool is_local = options.control_request_channel.starts_with("aeron:ipc");
+        FULMAR_TRY(
+            uri, config::ChannelUri::parse(
+                     is_local ? "aeron:ipc" : reachable_replay_channel(std::string(kLocalChannel), options)));
+        const std::string own = is_local ? uri.text() : prepare_replay(link_.client(), uri, options);
+        unresolved_ = uri.text();
+        // On aeron:ipc, readers of one stream would hold each other's replays back.
+        stream_id_ =
+            static_cast<std::int32_t>(0x4000'0000 | (link_.client().next_correlation_id() & 0x3fff'ffff));
+        FULMAR_TRY_VOID(subscription_.ask(
+            link_.client(), own, stream_id_, SubscriptionHandlers{[](Image&) {}, [](Image&) {}}));
+    }
+    FULMAR_TRY_VOID(subscription_.look());
+    FULMAR_TRY(unresolved, config::ChannelUri::parse(unresolved_));
+    const auto resolved =
+        subscription_ != nullptr ? client::resolve_port(unresolved, *subscription_) : std::nullopt;
+    if (resolved) {
+        FULMAR_TRY(uri, config::ChannelUri::parse(for_archive(*resolved)));
+        uri.set("alias", archive::kTopicReplayAlias);
+        uri.set("sparse", "true");
+        uri.set("linger", "200ms");  // The reader asks again for an end that it has lost.
+        channel_ = uri.text();
+    }
+    return resolved.has_value();
+}
+
+ArchiveStatus TrackReplays::request(Track& track, const archive::RunFacts& run, Instant now) {
+    ArchiveClient& archive = *link_.archive();
+    if (track.request != -1) {
+        FULMAR_TRY(replay_id, archive.find_response(track.request));
+        if (replay_id) {
+            track.request = -1;
+            track.replay_id = *replay_id;
+            track.due = now + archive.options().message_timeout;
+        }
+        return Done{};
+    }
+    track.asked_from = track.read_to;
+    FULMAR_TRY(has_channel, subscribe(archive));
+    if (has_channel) {
+        track.resume = std::max(track.resume, run.start);
+        FULMAR_TRY(asked, archive.async_start_replay(run.recording_id, channel_, stream_id_,
+                              {.position = track.resume,
+                                  .length = run.is_open() ? kReplayAllAndFollow : run.end - track.resume,
+                                  .file_io_max_length = kTopicReadLength}));
+        track.request = asked;
+    }
+    return Done{};
+}
+
+void TrackReplays::advance(Track& track, const archive::RunFacts& run, Instant now) {
+    if (track.replay_id != -1) {
+        if (image_of(track) != nullptr) {
+            track.has_had_image = true;
+        } else if (track.has_had_image || now >= track.due) {
+            if (!track.has_had_image) {
+                link_.tell(
+                    "a replay did not come to " + channel_ + ": check that the archive can send there");
+            }
+            give_up(track, now);
+        }
+        return;
+    }
+    if (link_.archive() == nullptr || (track.request == -1 && now < track.due)) {
+        return;
+    }
+    if (const ArchiveStatus done = request(track, run, now); !done) {
+        const ArchiveErrorCode code = done.error().archive_code;
+        const bool is_passing =
+            code == ArchiveErrorCode::kInvalidPosition || code == ArchiveErrorCode::kUnknownRecording;
+        if (code != ArchiveErrorCode::kNotConnected && (!is_passing || track.failures >= kQuietFailures)) {
+            link_.tell(done.error().message + "; the reader keeps trying");
+        }
+        give_up(track, now);
+    }
+}
+
+void TrackReplays::give_up(Track& track, Instant now) {
+    stop(track);
+    track.failures = track.read_to > track.asked_from ? 0 : std::min(track.failures + 1, 7);
+    track.due = now + milliseconds(8 << track.failures);
+    link_.ask_again(true);
+}
+
+void TrackReplays::stop(Track& track) {
+    if (ArchiveClient* archive = link_.archive()) {
+        archive->cancel(track.request);
+        if (track.replay_id != -1) {
+            const auto asked = archive->async_stop_replay(track.replay_id);
+            archive->cancel(asked ? *asked : -1);
+        }
+    }
+    track.request = track.replay_id = -1;
+    track.has_had_image = false;
+    track.due = {};
+}
+
+void TrackReplays::close() {
+    subscription_ = {};
+    channel_.clear();
+}
+
+Image* TrackReplays::image_of(const Track& track) const {
+    return track.replay_id != -1 && subscription_ != nullptr
+               ? subscription_->image_by_session_id(static_cast<std::int32_t>(track.replay_id))
+               : nullptr;
+}
+
+}  // namespace fulmar::archive_client

@@ -1,0 +1,188 @@
+#include "archive_client/topic_writing.h"
+
+#include "base/looks.h"
+#include "base/plant.h"
+#include "client/inherited.h"
+#include "client/offer_again.h"
+#include "config/channel_uri.h"
+
+namespace fulmar::archive_client {
+
+TopicWriting::TopicWriting(
+    Client& client, std::string name, const TopicOptions& options, TopicLink::Connect connect)
+    : link_(client, std::move(name), options.archive, std::move(connect), options.on_error, *this),
+      is_local_(!options.archive.control_request_channel.starts_with("aeron:udp")) {}
+
+TopicQuestion TopicWriting::question() const {
+    TopicQuestion question{
+        .purpose = archive::TopicPurpose::kWrite, .topic_id = link_.topic().id, .next_run = next_run_};
+    if (open_run_) {
+        question.runs = {*open_run_};
+        question.awaited_run = awaited_ > durable_ ? *open_run_ : -1;
+        question.awaited_position = awaited_;
+    }
+    return question;
+}
+
+Status TopicWriting::publish() {
+    const TopicSummary& topic = link_.topic().summary;
+    if (!channel_.empty() && !topic.channel.empty() &&
+        (topic.channel != channel_ || topic.stream_id != stream_id_)) {
+        return fail(ErrorCode::kGeneric, "it has moved to the stream " + std::to_string(topic.stream_id) +
+                                             " of " + topic.channel + ": open the writer again");
+    }
+    if (channel_.empty()) {
+        if (topic.channel.empty()) {
+            return fail(ErrorCode::kGeneric,
+                "it has left the archive's table `topics`, so it is not recorded: add it again");
+        }
+        channel_ = topic.channel;
+        stream_id_ = topic.stream_id;
+        FULMAR_TRY(uri, config::ChannelUri::parse(channel_));
+        if (!topic.is_remote && uri.media() == config::Media::kUdp && !uri.find("ssc")) {
+            uri.set("ssc", "true");  // The archive's spy is subscriber enough.
+        }
+        if (!topic.is_remote && !is_local_) {
+            link_.tell(
+                "its archive records only publishers on its own driver, unless the topic has `remote = true`");
+        }
+        return publication_.ask(link_.client(), uri.text(), stream_id_);
+    }
+    return Done{};
+}
+
+void TopicWriting::follow(const archive::RunFacts& run) {
+    if (run.join > durable_ && offered_ > durable_) {
+        const std::string text =
+            "messages after the position " + std::to_string(durable_) + " and up to " +
+            std::to_string(std::min(run.join, offered_)) +
+            " were not recorded, because the archive was away or failed: send them again";
+        loss_ = loss_.value_or(Error{ErrorCode::kGeneric, link_.about(text)});
+        link_.tell(text);
+    }
+    durable_ = std::max(durable_, FULMAR_PLANTED(kFlushedEarly) ? run.taken : run.end);
+}
+
+void TopicWriting::on_answer() {
+    const archive::TopicState& topic = link_.topic();
+    if (const Status published = publish(); !published) {
+        return link_.end(published.error());
+    }
+    // The publication's first run may be in this answer, so no run is passed before its ids are known.
+    if (publication_ == nullptr) {
+        next_run_ = std::exchange(has_next_run_, true) ? next_run_ : topic.next_run;
+        return;
+    }
+    open_run_.reset();
+    next_run_ = std::max(next_run_, topic.next_run);
+    for (const auto& [number, run] : topic.runs) {
+        next_run_ = std::max(next_run_, number + 1);
+        if (run.session_id == publication_->session_id() &&
+            run.initial_term_id == publication_->initial_term_id()) {
+            follow(run);
+            open_run_ = run.is_open() ? std::optional(number) : std::nullopt;
+        }
+    }
+    link_.ask_again(next_run_ < topic.run_count);
+}
+
+void TopicWriting::poll() {
+    if (publication_ == nullptr && !link_.error()) {
+        if (const Status looked = publication_.look(); !looked) {
+            link_.end(looked.error());
+        } else if (publication_ != nullptr) {
+            link_.ask_again(true);
+        }
+    }
+    link_.poll(link_.client().now());
+}
+
+}  // namespace fulmar::archive_client
+
+namespace fulmar {
+
+TopicWriter::TopicWriter(std::unique_ptr<archive_client::TopicWriting> writing)
+    : writing_(std::move(writing)) {}
+
+TopicWriter::~TopicWriter() {
+    client::leave_if_inherited(writing_);
+}
+
+OfferResult TopicWriter::offer(std::span<const std::byte> message) {
+    archive_client::TopicWriting& own = *writing_;
+    if (!own.open_run_ || own.link_.has_news()) [[unlikely]] {
+        own.poll();
+        if (!own.is_recorded()) {
+            return OfferResult(error() ? OfferResult::kClosed : OfferResult::kNotConnected);
+        }
+    }
+    const OfferResult result = client::offer_again([&] { return own.publication_->offer(message); });
+    if (result) [[likely]] {
+        own.offered_ = result.position();
+    } else {
+        own.poll();
+    }
+    return result;
+}
+
+Result<bool> TopicWriter::poll_flush() {
+    archive_client::TopicWriting& own = *writing_;
+    if (own.awaited_ <= own.durable_ && own.offered_ > own.durable_) {
+        own.awaited_ = own.offered_;
+        own.link_.ask_again(false);
+    }
+    own.poll();
+    if (own.loss_) {
+        return Unexpected{*std::exchange(own.loss_, std::nullopt)};
+    }
+    if (own.durable_ < own.offered_ && error()) {
+        return Unexpected{*error()};
+    }
+    return own.durable_ >= own.offered_;
+}
+
+void TopicWriter::poll() {
+    writing_->poll();
+}
+
+Instant TopicWriter::next_due(Instant now) const {
+    const archive_client::TopicLink& link = writing_->link_;
+    return link.is_connecting() ? now + milliseconds(2)
+                                : base::next_look(now, link.is_steady() || !link.has_session());
+}
+
+bool TopicWriter::is_ready() const {
+    return writing_->publication_ != nullptr;
+}
+
+std::int64_t TopicWriter::durable_position() const {
+    return writing_->durable_;
+}
+
+const ExclusivePublication* TopicWriter::publication() const {
+    return writing_->publication_.get();
+}
+
+const std::optional<Error>& TopicWriter::error() const {
+    return writing_->link_.error();
+}
+
+std::string TopicWriter::obstacle() const {
+    const archive_client::TopicWriting& own = *writing_;
+    const std::string how_far = "; it is durable up to the position " + std::to_string(own.durable_) +
+                                " of " + std::to_string(own.offered_);
+    if (own.link_.archive() == nullptr) {
+        return own.link_.obstacle() + (own.offered_ > 0 ? how_far : "");
+    }
+    if (own.is_recorded()) {
+        return own.link_.about("the archive or a subscriber is behind" + how_far);
+    }
+    return own.link_.about(
+        (own.link_.topic().summary.is_recorded
+                ? "the archive has not begun to record this writer: check that it can be reached on " +
+                      own.channel_
+                : "the archive does not record it now: `fulmar errors` on its machine says why") +
+        how_far);
+}
+
+}  // namespace fulmar

@@ -1,0 +1,47 @@
+/// What a TopicWriter does: it publishes on the topic's channel, and follows the runs of its own stream.
+/// threads: one.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "archive_client/topic_link.h"
+#include "client/requested.h"
+#include "fulmar/topic.h"
+
+namespace fulmar::archive_client {
+
+class TopicWriting final : private TopicLink::User {
+  public:
+    TopicWriting(Client& client, std::string name, const TopicOptions& options, TopicLink::Connect connect);
+
+    [[nodiscard]] Client& client() const { return link_.client(); }
+
+  private:
+    friend class fulmar::TopicWriter;
+
+    [[nodiscard]] TopicQuestion question() const override;
+    void on_answer() override;
+    void on_lost() override {}
+
+    void poll();
+    [[nodiscard]] Status publish();
+    void follow(const archive::RunFacts& run);
+    [[nodiscard]] bool is_recorded() const { return open_run_ && link_.archive() != nullptr; }
+
+    TopicLink link_;
+    const bool is_local_;
+    client::Requested<ExclusivePublication> publication_;
+    std::string channel_;
+    std::int32_t stream_id_ = 0;
+    std::int64_t next_run_ = 0;
+    bool has_next_run_ = false;
+    std::optional<std::int64_t> open_run_;
+    std::int64_t offered_ = 0;
+    std::int64_t awaited_ = 0;
+    std::int64_t durable_ = 0;
+    std::optional<Error> loss_;  // that no flush has told yet
+};
+
+}  // namespace fulmar::archive_client

@@ -1,0 +1,82 @@
+/// Keeps a stream recorded: it subscribes again after each failure, and shows while it cannot.
+/// threads: the conductor's.
+#pragma once
+
+#include <cstdint>
+#include <list>
+#include <optional>
+#include <string>
+
+#include "archive_server/recordings.h"
+#include "archive_server/topic_notes.h"
+
+namespace fulmar::archive {
+
+class LastingRecording : public Recordings::Owner {
+  public:
+    /// `name` is for counters, and `what` is for errors.
+    LastingRecording(
+        ServerContext& context, Recordings& recordings, const std::string& name, std::string what);
+    LastingRecording(const LastingRecording&) = delete;
+    LastingRecording& operator=(const LastingRecording&) = delete;
+
+    /// From now on it records this stream, or none.
+    void want(std::optional<StreamNote> stream);
+    /// It does not subscribe while `obstacle` has a value.
+    int keep_up(const std::optional<Error>& obstacle = {});
+
+    [[nodiscard]] const std::optional<StreamNote>& wanted() const { return wanted_; }
+    [[nodiscard]] bool is_recording() const { return is_recording_; }
+    /// Returns whether a subscriber still refers to it.
+    [[nodiscard]] bool is_in_use() const;
+
+    void on_failure() final { has_failed_ = true; }
+
+  protected:
+    ~LastingRecording() = default;
+
+    void adopt(Recordings::Subscriber& subscriber);
+    /// Another subscription records the stream.
+    virtual void on_taken() {}
+
+    ServerContext& context_;
+    Recordings& recordings_;
+
+  private:
+    void subscribe(const std::optional<Error>& obstacle);
+    void unsubscribe();
+
+    const std::string what_;
+    std::optional<StreamNote> wanted_;
+    std::optional<std::int64_t> subscription_id_;
+    bool is_recording_ = false;
+    bool has_failed_ = false;
+    Instant next_try_;
+    Instant troubled_until_;
+    PendingCounter unrecorded_;
+};
+
+/// The recordings of `fulmar archive record --detach`.
+class DetachedRecordings {
+  public:
+    DetachedRecordings(ServerContext& context, Recordings& recordings, NotesFile& file);
+    ~DetachedRecordings();
+
+    /// Call it once, when the notes are read.
+    void resume();
+    /// Returns the ticket of the notes that have it.
+    [[nodiscard]] NotesFile::Ticket keep(Recordings::Subscriber& subscriber);
+    /// Gives up one that has no subscription now. Returns false if there is none.
+    [[nodiscard]] bool forget(std::string_view channel, std::int32_t stream_id);
+    int poll();
+
+  private:
+    class One;
+
+    ServerContext& context_;
+    Recordings& recordings_;
+    NotesFile& file_;
+    std::list<One> all_;
+};
+
+}  // namespace fulmar::archive

@@ -1,0 +1,262 @@
+#include "archive_server/topic.h"
+
+#include <algorithm>
+#include <bit>
+#include <ranges>
+
+#include "base/plant.h"
+
+namespace fulmar::archive {
+namespace {
+
+/// A stream that goes on has a new run within this time, once the archive subscribes.
+constexpr Duration kContinuationWait = seconds(2);
+/// Readers of a later run wait only so long to learn whether there is a gap before it.
+constexpr Duration kContinuationWaitBeforeOthers = milliseconds(250);
+constexpr Duration kTopicCountInterval = milliseconds(250);
+
+}  // namespace
+
+Topic::Topic(const TopicParts& parts, const std::string& name, TopicNote& note)
+    : LastingRecording(parts.context, parts.recordings, name, "topic " + name),
+      parts_(parts),
+      name_(name),
+      note_(note),
+      retention_(parts, note),
+      shown_(note.run_count),
+      unsettled_at_(context_.now),
+      deaf_at_(context_.now) {
+    constexpr std::array kLabels{"bytes", "oldest message in ms", "newest message in ms", "readers", "gaps"};
+    for (std::size_t i = 0; i < counters_.size(); ++i) {
+        counters_[i] =
+            archive_counter(context_.client, counter_type::kTopicBytes + static_cast<std::int32_t>(i),
+                std::string(kLabels[i]) + ": topic=" + name, context_.archive_id);
+    }
+    for (auto& [number, run] : note.runs) {
+        // A catalog that was not synced may have lost the id.
+        context_.catalog.catalog().reserve_id(run.recording_id);
+        const bool was_open = run.is_open();
+        if (was_open || run.state == RunState::kUndecided) {
+            run.state = RunState::kUndecided;
+            undecided_[number] = context_.now;
+        }
+        refresh(run, parts, was_open);
+        if (was_open) {
+            unreleased_.push_back(run.recording_id);
+            parts.file.save();
+        }
+        link(number);
+    }
+}
+
+void Topic::configure(const TopicSettings* settings) {
+    settings_ = settings != nullptr ? std::optional(*settings) : std::nullopt;
+    std::optional<StreamNote> stream;
+    if (settings_) {
+        stream = {settings_->channel, settings_->stream_id.value_or(note_.own_stream_id),
+            settings_->is_remote ? SourceLocation::kRemote : SourceLocation::kLocal};
+    }
+    want(std::move(stream));
+    ++version_;
+}
+
+/// Retention deletes whole segments, and each publisher has two that it does not fill yet.
+std::int32_t Topic::segment_length() const {
+    constexpr std::int64_t kLengthMax = 16 << 20;
+    constexpr std::int64_t kSegmentsKept = 16;
+    const std::int64_t share =
+        settings_ && settings_->keep_bytes ? *settings_->keep_bytes / kSegmentsKept : kLengthMax;
+    const auto length = std::clamp<std::int64_t>(share, wire::kTermLengthMin, kLengthMax);
+    return std::min(context_.options.segment_file_length,
+        static_cast<std::int32_t>(std::bit_floor(static_cast<std::uint64_t>(length))));
+}
+
+std::string Topic::give_up() {
+    return "it is that of the topic " + name_ +
+           ", which is recorded while the archive's table `topics` has it";
+}
+
+std::int64_t Topic::earlier_run(const Recording& recording, std::int64_t image_id) const {
+    for (const auto& [number, run] : std::views::reverse(note_.runs)) {
+        if (run.session_id != recording.session_id || run.initial_term_id != recording.initial_term_id) {
+            continue;
+        }
+        // A publisher that fixes both ids begins again at 0, and none of its messages may pass for a repeat.
+        const std::int64_t overlap = std::max(run.end, run.entry) - recording.start_position;
+        const bool is_same = overlap <= 0 || run.image_id == image_id ||
+                             (recording.start_position > 0 && overlap <= recording.term_buffer_length);
+        const bool has_ended = run.state == RunState::kWhole && run.image_id != image_id && overlap != 0;
+        return is_same && !has_ended ? number : -1;
+    }
+    return -1;
+}
+
+bool Topic::admit(const Recording& recording, std::int64_t image_id) {
+    if (const auto known = open_.find(recording.id); known != open_.end()) {
+        return known->second < shown_;
+    }
+    unsettled_at_ = context_.now;
+    TopicRun run;
+    run.earlier = earlier_run(recording, image_id);
+    if (run.earlier >= 0) {
+        const TopicRun& earlier = note_.runs.at(run.earlier);
+        if (earlier.is_open() && !recordings_.is_ending(earlier.recording_id) &&
+            earlier.image_id != image_id && recordings_.has_image(earlier.recording_id)) {
+            run.earlier = -1;  // Two senders have the same ids.
+        } else if (earlier.is_open()) {
+            return false;
+        } else if (!FULMAR_PLANTED(kRunRepeats)) {
+            run.entry = std::max(earlier.end, earlier.entry);
+        }
+    }
+    run.recording_id = recording.id;
+    run.image_id = image_id;
+    run.session_id = recording.session_id;
+    run.initial_term_id = recording.initial_term_id;
+    run.began_ms = recording.start_timestamp;
+    run.join = run.start = run.end = recording.start_position;
+    refresh(run, parts_);
+    const std::int64_t number = note_.run_count++;
+    note_.runs.emplace(number, run);
+    open_.emplace(recording.id, number);
+    beginning_.push_back({number, FULMAR_PLANTED(kRunNotedLate) ? 0 : parts_.file.save()});
+    return false;
+}
+
+void Topic::link(std::int64_t number) {
+    const std::int64_t before = note_.runs.at(number).earlier;
+    if (const auto earlier = note_.runs.find(before); earlier != note_.runs.end()) {
+        earlier->second.successor = number;
+        earlier->second.state = RunState::kContinued;
+        undecided_.erase(before);
+    }
+}
+
+void Topic::on_end(std::int64_t recording_id, bool is_whole) {
+    const auto known = open_.extract(recording_id);
+    if (known.empty()) {
+        return;
+    }
+    TopicRun& run = note_.runs.at(known.mapped());
+    run.state = is_whole ? RunState::kWhole : RunState::kUndecided;
+    if (!is_whole) {
+        undecided_[known.mapped()] = context_.now;
+    }
+    refresh(run, parts_, true);
+    unreleased_.push_back(recording_id);
+    parts_.file.save();
+    ++version_;
+}
+
+int Topic::show_begun() {
+    int work = 0;
+    for (; !beginning_.empty() && parts_.file.is_saved(beginning_.front().ticket); beginning_.pop_front()) {
+        link(beginning_.front().number);
+        shown_ = beginning_.front().number + 1;
+        ++work;
+    }
+    if (!beginning_.empty()) {
+        unsettled_at_ = context_.now;
+        if (parts_.file.failure()) {
+            on_failure();
+        }
+    }
+    return work;
+}
+
+void Topic::decide_ends() {
+    const Instant now = context_.now;
+    deaf_at_ = is_recording() ? deaf_at_ : now;
+    version_ += static_cast<std::int64_t>(std::erase_if(undecided_, [&](const auto& entry) {
+        const Instant since = std::max(entry.second, unsettled_at_);
+        const bool is_over = !settings_ || now - std::max(since, deaf_at_) >= kContinuationWait ||
+                             (entry.first + 1 < shown_ && now - since >= kContinuationWaitBeforeOthers);
+        if (const auto run = note_.runs.find(entry.first); is_over && run != note_.runs.end()) {
+            run->second.state = RunState::kBrokenOff;
+            parts_.file.save();
+        }
+        return is_over;
+    }));
+}
+
+int Topic::drain() {
+    if (release_ != nullptr) {
+        release_->poll();
+    }
+    if (release_ == nullptr || !release_->is_done()) {
+        return 0;
+    }
+    release_.reset();
+    return 1;
+}
+
+int Topic::poll() {
+    const int changes = show_begun() + keep_up(parts_.file.failure());
+    version_ += changes;
+    decide_ends();
+    if (release_ == nullptr && !unreleased_.empty() && context_.catalog.is_idle()) {
+        const Catalog& catalog = context_.catalog.catalog();
+        const std::int64_t id = unreleased_.front();
+        unreleased_.pop_front();
+        if (const std::size_t index = catalog.find(id);
+            index != catalog.size() && !context_.damaged.contains(id) && !recordings_.is_active(id)) {
+            release_ = std::make_unique<TailRelease>(context_.storage, catalog.at(index));
+        } else if (recordings_.is_ending(id)) {
+            unreleased_.push_back(id);
+        }
+    }
+    if (context_.now >= next_count_) {
+        count();
+    }
+    return changes + drain() + retention_.poll(settings_ ? &*settings_ : nullptr, shown_);
+}
+
+const TopicRun* Topic::look_at(std::int64_t number) {
+    const auto found = note_.runs.find(number);
+    if (found == note_.runs.end() || number >= shown_) {
+        return nullptr;
+    }
+    refresh(found->second, parts_);
+    return &found->second;
+}
+
+TopicSummary Topic::summary() {
+    TopicSummary summary{.name = name_,
+        .channel = wanted() ? wanted()->channel : "",
+        .stream_id = wanted() ? wanted()->stream_id : 0,
+        .is_remote = settings_ && settings_->is_remote,
+        .is_recorded = is_recording(),
+        .readers = std::ssize(readers)};
+    for (auto& [number, run] : note_.runs) {
+        if (run.is_open()) {
+            refresh(run, parts_);
+        }
+        if (run.is_deleted) {
+            continue;
+        }
+        summary.bytes += run.bytes();
+        summary.gaps += (run.join > run.entry && run.start == run.join ? 1 : 0) +
+                        (run.state == RunState::kBrokenOff ? 1 : 0);
+        if (run.end > run.start) {
+            const std::int64_t first_ms = std::max(run.first_ms, run.began_ms);
+            summary.oldest_ms = summary.oldest_ms < 0 ? first_ms : std::min(summary.oldest_ms, first_ms);
+            summary.newest_ms = std::max(summary.newest_ms, run.latest_ms);
+        }
+    }
+    return summary;
+}
+
+void Topic::count() {
+    next_count_ = context_.now + kTopicCountInterval;
+    const TopicSummary now = summary();
+    const std::array values{now.bytes, now.oldest_ms, now.newest_ms, now.readers, now.gaps};
+    for (std::size_t i = 0; i < counters_.size(); ++i) {
+        if (counters_[i].poll()) {
+            counters_[i].set(values[i]);
+        } else {
+            next_count_ = context_.now;
+        }
+    }
+}
+
+}  // namespace fulmar::archive

@@ -1,0 +1,80 @@
+/// One topic: its runs, from their beginning to their deletion (lib/decisions/0153).
+///
+/// A run is in the catalog first, and then in the notes. Only then does it take messages or show to readers.
+/// threads: the conductor's.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "archive/tail_release.h"
+#include "archive_server/lasting_recording.h"
+#include "archive_server/topic_retention.h"
+
+namespace fulmar::archive {
+
+class Topic final : public LastingRecording {
+  public:
+    Topic(const TopicParts& parts, const std::string& name, TopicNote& note);
+
+    /// Null: it has left the table. It is then kept as it is, and can still be read.
+    void configure(const TopicSettings* settings);
+    int poll();
+    /// Only finishes what uses the disk.
+    int drain();
+    [[nodiscard]] bool is_idle() const { return release_ == nullptr; }
+
+    [[nodiscard]] std::uint64_t id() const { return note_.id; }
+    [[nodiscard]] std::int64_t version() const { return version_; }
+    /// Runs from this number on are not durable yet.
+    [[nodiscard]] std::int64_t run_count() const { return shown_; }
+    [[nodiscard]] const std::map<std::int64_t, TopicRun>& runs() const { return note_.runs; }
+    /// Returns the run as it is at this moment, or null.
+    [[nodiscard]] const TopicRun* look_at(std::int64_t number);
+    [[nodiscard]] TopicSummary summary();
+
+    std::set<std::int64_t> readers;  ///< control sessions
+
+    [[nodiscard]] std::int32_t segment_length() const override;
+    bool admit(const Recording& recording, std::int64_t image_id) override;
+    void on_end(std::int64_t recording_id, bool is_whole) override;
+    std::string give_up() override;
+
+  private:
+    struct Beginning {
+        std::int64_t number = 0;
+        NotesFile::Ticket ticket = 0;
+    };
+
+    /// Returns the run of the same stream that the recording continues, or -1.
+    [[nodiscard]] std::int64_t earlier_run(const Recording& recording, std::int64_t image_id) const;
+    void link(std::int64_t number);
+    int show_begun();
+    void decide_ends();
+    void count();
+
+    const TopicParts parts_;
+    const std::string name_;
+    TopicNote& note_;
+    std::optional<TopicSettings> settings_;
+    TopicRetention retention_;
+    std::map<std::int64_t, std::int64_t> open_;  // numbers, by recording
+    std::deque<Beginning> beginning_;
+    std::map<std::int64_t, Instant> undecided_;  // since when, by number
+    std::int64_t shown_;
+    std::int64_t version_ = 0;
+    Instant unsettled_at_;                 // when a run was last about to begin
+    Instant deaf_at_;                      // when it last had no subscription
+    std::deque<std::int64_t> unreleased_;  // recordings
+    std::unique_ptr<TailRelease> release_;
+    std::array<PendingCounter, 5> counters_;
+    Instant next_count_;
+};
+
+}  // namespace fulmar::archive

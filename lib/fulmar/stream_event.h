@@ -1,0 +1,48 @@
+/// What a reader of a stream or a topic learns besides its messages.
+/// threads: values, no sharing.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+namespace fulmar {
+
+/// The numbers never change. Later versions may add causes.
+enum class GapCause : std::uint8_t {
+    kPurged = 1,       ///< Retention has deleted the messages.
+    kNotRecorded = 2,  ///< The archive was away, or could not record.
+    kBrokenOff = 3,    ///< The stream has stopped before its end, so messages may be missing.
+};
+
+[[nodiscard]] constexpr std::string_view to_string(GapCause cause) {
+    switch (cause) {
+        case GapCause::kPurged: return "PURGED";
+        case GapCause::kNotRecorded: return "NOT_RECORDED";
+        case GapCause::kBrokenOff: return "BROKEN_OFF";
+    }
+    return "UNKNOWN";
+}
+
+struct Gap {
+    GapCause cause = GapCause::kBrokenOff;
+    std::int32_t session_id = 0;  ///< of the publisher; 0 if it is not known
+    std::int64_t position = 0;    ///< where the gap begins in that publisher's stream
+    std::int64_t length = 0;      ///< in bytes of the stream; 0 if it is not known
+    std::string text{};           ///< one line for a log
+};
+
+struct PublisherChange {
+    std::int32_t session_id = 0;
+    bool has_come = true;  ///< Otherwise it has gone.
+    std::int64_t position = 0;
+};
+
+/// They run on the thread that polls, in order with the messages.
+struct StreamHandlers {
+    std::function<void(const Gap&)> on_gap{};  ///< Without it, a gap goes to the error handler.
+    std::function<void(const PublisherChange&)> on_publisher{};
+};
+
+}  // namespace fulmar

@@ -1,0 +1,134 @@
+/// A topic is a stream that an archive records under a name. Its readers and writers outlive restarts of that
+/// archive. Most programs get them from Transport::read_topic() and Transport::publish_topic().
+///
+///     transport.read_topic("quotes", fulmar::TopicStart::beginning(), on_message).value();
+///
+/// threads: one for each reader or writer. Its Client outlives it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "fulmar/archive/options.h"
+#include "fulmar/archive/topic_summary.h"
+#include "fulmar/client.h"
+#include "fulmar/stream_event.h"
+
+namespace fulmar {
+
+struct TopicStart {
+    /// The oldest message that is kept.
+    [[nodiscard]] static TopicStart beginning() { return {INT64_MIN}; }
+    [[nodiscard]] static TopicStart now() { return {INT64_MAX}; }
+    /// No message is skipped that has reached the archive since then. Up to 10 ms of earlier ones may come.
+    /// units: nanoseconds since 1970
+    [[nodiscard]] static TopicStart at(std::int64_t time_ns) { return {time_ns}; }
+    /// Takes a result of TopicReader::cursor(). An empty text means the beginning.
+    [[nodiscard]] static TopicStart after(std::string cursor) { return {INT64_MIN, std::move(cursor)}; }
+    /// Reads `beginning`, `now`, a time such as 2026-01-31T12:34:56Z, or a cursor.
+    [[nodiscard]] static Result<TopicStart> parse(std::string_view text);
+
+    std::int64_t time_ns = INT64_MIN;
+    std::string cursor{};
+};
+
+struct TopicOptions {
+    /// By default, the archive is the one on the program's media driver. For another, set
+    /// `control_request_channel`, as in `aeron:udp?endpoint=archive:8010`. Its handlers are not called.
+    ArchiveClientOptions archive{};
+    /// A reader that has caught up joins the publishers' own stream. It then gets messages before they are
+    /// durable, and slows the publishers as any subscriber does.
+    bool is_live = false;
+    StreamHandlers events{};
+    /// Hears of troubles from which the reader or writer tries to recover, and of its end.
+    ErrorHandler on_error{};
+};
+
+/// The header has the publisher's session id and position.
+using TopicHandler = std::function<void(std::span<const std::byte> message, const Header& header)>;
+
+namespace archive_client {
+class TopicReading;
+class TopicWriting;
+}  // namespace archive_client
+
+class TopicReader {
+  public:
+    /// It returns at once, and connects while it is polled.  errors: the cursor is damaged.
+    /// (drivers/client_runtime)
+    [[nodiscard]] static Result<std::unique_ptr<TopicReader>> open(Client& client, std::string name,
+        const TopicStart& start, TopicHandler handler, TopicOptions options = {});
+
+    explicit TopicReader(std::unique_ptr<archive_client::TopicReading> reading);
+    ~TopicReader();
+    TopicReader(const TopicReader&) = delete;
+    TopicReader& operator=(const TopicReader&) = delete;
+
+    /// Calls the handlers, and returns the number of frames read. If the handler of messages throws, it gets
+    /// that message again.
+    int poll(int frame_limit = 256);
+    /// After a poll without frames, the thread may sleep until then (fulmar/waiter.h).
+    [[nodiscard]] Instant next_due(Instant now) const;
+
+    /// The archive has accepted the name and the start.
+    [[nodiscard]] bool is_ready() const;
+    /// It has delivered all that the archive had a moment ago.
+    [[nodiscard]] bool is_caught_up() const;
+    /// The place after the last message, which inside the handler is the message at hand. Store it with the
+    /// message's effects. Before is_ready() it is the cursor of the start, or empty.
+    [[nodiscard]] std::string cursor() const;
+    /// Why it has ended for good.
+    [[nodiscard]] const std::optional<Error>& error() const;
+    /// Says what it waits for while it is not ready.
+    [[nodiscard]] std::string obstacle() const;
+
+    /// Internal: for Fulmar's own libraries; programs should not use it.
+    [[nodiscard]] const archive_client::TopicReading& reading() const { return *reading_; }
+
+  private:
+    std::unique_ptr<archive_client::TopicReading> reading_;
+};
+
+class TopicWriter {
+  public:
+    /// It returns at once, and connects while it is polled. It uses only `archive` and `on_error` of the
+    /// options.  (drivers/client_runtime)
+    [[nodiscard]] static std::unique_ptr<TopicWriter> open(
+        Client& client, std::string name, const TopicOptions& options = {});
+
+    explicit TopicWriter(std::unique_ptr<archive_client::TopicWriting> writing);
+    ~TopicWriter();
+    TopicWriter(const TopicWriter&) = delete;
+    TopicWriter& operator=(const TopicWriter&) = delete;
+
+    /// The result is "not connected" while the topic is not recorded, and "closed" after error(). The call
+    /// polls as much as the writer needs.
+    OfferResult offer(std::span<const std::byte> message);
+    /// Returns whether all that was offered is as durable as the archive's `sync` makes it. Call it until it
+    /// is.  errors: some messages were not recorded, which is said once; the writer has ended.
+    [[nodiscard]] Result<bool> poll_flush();
+    void poll();
+    [[nodiscard]] Instant next_due(Instant now) const;
+
+    /// The archive has the topic, and the publication exists.
+    [[nodiscard]] bool is_ready() const;
+    /// Each message whose offer has returned this position or a lower one is durable, or was reported as
+    /// lost.
+    [[nodiscard]] std::int64_t durable_position() const;
+    /// Null before is_ready(). Do not offer to it.
+    [[nodiscard]] const ExclusivePublication* publication() const;
+    [[nodiscard]] const std::optional<Error>& error() const;
+    /// Says why an offer or a flush has to wait.
+    [[nodiscard]] std::string obstacle() const;
+
+  private:
+    std::unique_ptr<archive_client::TopicWriting> writing_;
+};
+
+}  // namespace fulmar

@@ -1,0 +1,211 @@
+"""Topics and times with the archive and the tool: restarts, retention, cursors, and what users get wrong."""
+import datetime
+import glob
+import os
+import signal
+import subprocess
+import tarfile
+
+from harness import FULMAR, await_that, json_lines, main, run, udp_port
+from harness.archive_rig import ARCHIVE, ArchiveTest
+
+GOLDEN = os.path.join(os.path.dirname(__file__), '../golden/topics/archive.tar.xz')
+
+
+def numbers(first, last, width=0):
+    return ''.join(f'{number:0{width}}\n' for number in range(first, last + 1))
+
+
+def now():
+    return datetime.datetime.now(datetime.UTC).isoformat()
+
+
+class Topics(ArchiveTest):
+    def table(self, text):
+        path = os.path.join(self.scratch, 'archive.toml')
+        with open(path, 'w') as file:
+            file.write(text)
+        return path
+
+    def attached(self, *options):
+        archive = self.start([ARCHIVE, '--attach', self.dir, '--archive-dir', os.path.join(self.scratch, 'archive'), *options])
+        archive.await_line('ready in')
+        return archive
+
+    def write(self, text, topic='t', *options):
+        with open(os.path.join(self.scratch, 'lines'), 'w+') as file:
+            file.write(text)
+            file.seek(0)
+            sent = run([FULMAR, 'pub', '--dir', self.dir, '--topic', topic, *options], stdin=file)
+        self.assertEqual(sent.returncode, 0, sent.output())
+
+    def read(self, *options):
+        return self.verb('replay', '--topic', 't', *options)
+
+    def summary(self):
+        return self.lines('list', '--topics')[0]
+
+    def test_a_reader_and_a_writer_outlive_a_killed_archive(self):
+        self.driver('--port', 'udp')
+        archive = self.attached('--topic', 't')
+        readers = [self.start([FULMAR, 'sub', '--dir', self.dir, '--topic', 't', '--from', 'beginning', '--count', '3', *live])
+                   for live in ([], ['--live'])]
+        writer = self.start([FULMAR, 'pub', '--dir', self.dir, '--topic', 't'], stdin=subprocess.PIPE)
+        writer.send('1\n')
+        for reader in readers:
+            reader.await_line('1')
+        archive.kill()
+        await_that(lambda: 'connecting to the archive again' in readers[0].stderr, 'the reader notices', 3)
+        self.attached('--topic', 't')
+        writer.send('2\n3\n')
+        writer.child.stdin.close()
+        self.assertEqual(writer.wait(), 0, writer.output())
+        for reader in readers:
+            self.assertEqual((reader.wait(), reader.stdout), (0, numbers(1, 3)))
+            self.assertNotIn('missing', reader.stderr)
+        self.assertEqual(self.summary()['gaps'], 0)
+
+    def test_a_reader_starts_at_a_time_or_a_cursor(self):
+        self.archive('archive', None, '--topic', 't')
+        self.write(numbers(1, 3))
+        between = now()
+        self.write(numbers(4, 6))
+        self.assertEqual(self.read().stdout, numbers(1, 6))
+        self.assertEqual(self.read('--from', between).stdout, numbers(4, 6))
+        self.assertEqual(self.read('--from', '2001-01-01').stdout, numbers(1, 6))
+        self.assertEqual(self.read('--from', 'now').stdout, '')
+        self.assertEqual(self.verb('replay', '0', '--from', between).stdout, '')
+        cursors = [line['cursor'] for line in json_lines(self.read('--json').stdout)[:6]]
+        for count, cursor in enumerate(cursors, 1):
+            self.assertEqual(self.read('--from', cursor).stdout, numbers(count + 1, 6))
+        self.refused('replay', '--topic', 't', '--from', cursors[0][:-1], words=['cursor', 'damaged'])
+        self.refused('replay', '--topic', 't', '--from', '2200-01-01', words=['is in the future'])
+        self.refused('replay', '--topic', 't', '--from', 'yesterday', words=['beginning, now, a time'])
+        self.refused('replay', '--topic', 'other', words=["no topic 'other'"])
+
+    def test_an_emptied_archive_refuses_a_cursor(self):
+        archive = self.archive('archive', None, '--topic', 't')
+        self.write('1\n')
+        cursor = json_lines(self.read('--json').stdout)[0]['cursor']
+        archive.stop()
+        self.archive('archive', None, '--topic', 't', '--dir-delete-on-start')
+        self.write('2\n')
+        self.refused('replay', '--topic', 't', '--from', cursor, words=['emptied'])
+
+    def test_damaged_marks_skip_no_message(self):
+        self.archive('archive', None, '--topic', 't')
+        writer = self.start([FULMAR, 'pub', '--dir', self.dir, '--topic', 't'], stdin=subprocess.PIPE)
+        writer.send('1\n')
+        await_that(lambda: self.read().stdout == '1\n', 'the first message')
+        between = now()
+        writer.send('2\n')
+        await_that(lambda: self.read('--from', between).stdout == '2\n', 'the second message alone')
+        with open(glob.glob(f'{self.scratch}/archive/*.time')[0], 'r+b') as file:
+            file.write(b'x' * 48)
+        for replay in self.read('--from', between), self.verb('replay', '0', '--from', between):
+            self.assertEqual(replay.stdout, '1\n2\n')
+            self.assertIn('marks of time', replay.stderr)
+
+    def test_retention_bounds_the_disk_and_leaves_a_gap(self):
+        self.archive('archive', None, '--config', self.table('[topics.t]\nchannel = "aeron:ipc?term-length=64k"\nkeep-bytes = "1m"\n'))
+        plain = self.recorded(1001, 10)
+        self.write('first\n')
+        cursor = json_lines(self.read('--json').stdout)[0]['cursor']
+        self.write(numbers(1, 5000, 1000))
+        await_that(lambda: sum(map(os.path.getsize, glob.glob(f'{self.scratch}/archive/2-*.rec'))) <= 17 << 16, 'retention')
+        gap, *messages, _ = json_lines(self.read('--from', cursor, '--json').stdout)
+        self.assertEqual(gap['cause'], 'PURGED')
+        self.assertEqual([int(line['message']) for line in messages], list(range(5001 - len(messages), 5001)))
+        self.assertGreater(len(messages), 500)
+        self.assertEqual(self.read().stderr, '')
+        self.assertIn('retention has deleted', self.read('--from', '2001-01-01').stderr)
+        self.assertEqual(self.verb('replay', str(plain)).stdout, numbers(1, 10))
+
+    def test_the_table_is_read_again_and_a_topic_that_leaves_keeps_its_messages(self):
+        archive = self.archive('archive', None, '--config', self.table('[topics.t]\n'))
+        self.write('1\n')
+        self.refused('stop', '--channel', 'aeron:ipc', '--stream', str(self.summary()['stream_id']), words=['topic t'])
+        self.table(f'[topics.t]\nchannel = "aeron:udp?endpoint=127.0.0.1:{udp_port()}"\nremote = true\n')
+        archive.child.send_signal(signal.SIGHUP)
+        await_that(lambda: 'udp' in self.summary()['channel'], 'the new channel')
+        self.write('2\n', 't', '--archive', archive.channel)
+        self.table('[topics.u]\n')
+        archive.child.send_signal(signal.SIGHUP)
+        await_that(lambda: not self.summary()['is_recorded'], 'the topic leaves')
+        self.assertEqual(self.read('--archive', archive.channel).stdout, '1\n2\n')
+
+    def test_a_wrong_table_gets_one_line(self):
+        for text, words in (('[topics."a/b"]\n', 'needs another name'), ('[topics.t]\nkep = "1d"\n', "did you mean 'keep'"),
+                            ('[topics.t]\nkeep = 7\n', 'unit'), ('[topics.t]\nkeep-bytes = 200\n', 'unit'),
+                            ('[[topics]]\nname = "t"\n', 'topics'), ('[topics.t]\nremote = true\n', 'UDP channel'),
+                            ('[topics.t]\nchannel = "udp://x"\n', "publishers' channel"),
+                            ('[topics.a]\nstream = 5\n[topics.b]\nstream = 5\n', 'same channel and stream')):
+            with self.subTest(text):
+                refused = run([ARCHIVE, '--dir', self.dir, '--archive-dir', self.scratch + '/a', '--config', self.table(text)])
+                self.assertNotEqual(refused.returncode, 0)
+                self.assert_one_line(refused, words)
+
+    def test_a_topic_that_cannot_be_recorded_is_a_trouble(self):
+        self.archive('archive', None, '--topic', 't', '--low-storage-space-threshold', '1000000g')
+        await_that(lambda: 'cannot record it' in run([FULMAR, 'top', '--once', '--dir', self.dir]).stdout, 'the trouble')
+        refused = run([FULMAR, 'pub', '--dir', self.dir, '--topic', 't', '--message', 'x', '--timeout', '0.3'])
+        self.assert_refused(refused, 1, 'does not record it now')
+
+    def test_a_reader_beyond_max_replays_is_refused(self):
+        self.archive('archive', None, '--topic', 't', '--max-replays', '1')
+        self.start([FULMAR, 'sub', '--dir', self.dir, '--topic', 't'])
+        await_that(lambda: self.summary()['readers'] == 1, 'the first reader')
+        self.refused('replay', '--topic', 't', words=['max-replays'])
+
+    def test_a_detached_recording_returns_until_it_is_stopped(self):
+        archive = self.archive()
+        self.verb('record', 'aeron:ipc', '1001', '--detach')
+        archive.kill()
+        archive = self.archive()
+        self.publish(1001, 1, 3)
+        await_that(lambda: self.lines('list') and self.verb('replay', '0').stdout == numbers(1, 3), 'the recording')
+        self.verb('record', 'aeron:ipc', '1001', '--detach')
+        self.verb('stop', '--channel', 'aeron:ipc', '--stream', '1001')
+        archive.stop()
+        self.archive()
+        self.refused('stop', '--channel', 'aeron:ipc', '--stream', '1001', words=['no recording found'])
+
+    def test_the_sample_of_the_formats_opens(self):
+        with tarfile.open(GOLDEN) as sample:
+            sample.extractall(self.scratch)
+        archive = self.archive('archive', None, '--topic', 't')
+        with open(f'{self.scratch}/starts') as file:
+            for start in file.read().split():
+                self.assertEqual(self.read('--from', start).stdout, numbers(2, 4))
+        archive.stop()
+        with open(f'{self.scratch}/archive/archive.topics', 'r+') as file:
+            file.write('F')
+        refused = run([ARCHIVE, '--dir', self.dir, '--archive-dir', f'{self.scratch}/archive'])
+        self.assert_refused(refused, 1, 'archive.topics', 'damaged')
+
+
+class Deaths(ArchiveTest):
+    def test_a_killed_subscriber_holds_nobody_back_and_a_stopped_one_is_not_dead(self):
+        self.driver('--port', 'udp')
+        stream = ['--dir', self.dir, '--channel', 'aeron:ipc?term-length=64k']
+        killed, stopped = (self.start([FULMAR, 'sub', *stream]) for _ in range(2))
+        publisher = self.start([FULMAR, 'pub', *stream], stdin=subprocess.PIPE)
+        await_that(lambda: publisher.send('x\n') or (killed.stdout and stopped.stdout), 'both subscribers')
+        stopped.child.send_signal(signal.SIGSTOP)
+        killed.kill()
+        await_that(lambda: run([FULMAR, 'stat', '--dir', self.dir]).stdout.count('sub-pos') == 1, 'the death is noticed', 3)
+        stopped.child.send_signal(signal.SIGCONT)
+        publisher.send('last\n')
+        stopped.await_line('last')
+
+    def test_a_subscriber_notices_its_killed_driver(self):
+        driver = self.driver('--port', 'udp')
+        subscriber = self.start([FULMAR, 'sub', '--dir', self.dir, '--channel', 'aeron:ipc'])
+        run([FULMAR, 'pub', '--dir', self.dir, '--channel', 'aeron:ipc', '--message', 'x'])
+        driver.kill()
+        self.assertEqual(subscriber.wait(3), 1)
+        self.assertIn('has died', subscriber.stderr)
+
+
+if __name__ == '__main__':
+    main()
