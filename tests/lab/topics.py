@@ -43,7 +43,7 @@ class Site:
         if name in READERS:
             start = next((words[2] for words in reversed(self.lines(name)) if words[0] != 'gap'), 'beginning')
             return {'c': [self.folder / 'reader', start], 'python': [sys.executable, PROGRAMS / 'reader.py', start, CONTROL],
-                    'java': ['java', '-Xshare:auto', '-XX:TieredStopAtLevel=1', '-Xmx64m', '-cp',
+                    'java': ['java', '-XX:TieredStopAtLevel=1', '-Xms32m', '-Xmx32m', '-XX:+AlwaysPreTouch', '-cp',
                              f'{BINDINGS}/java/fulmar.jar:{self.folder}', 'Reader', start]}[name]
         if name == 'archive':
             return [ARCHIVE, '--attach', self.folder / 'near', '--config', self.folder / 'archive.toml']
@@ -72,10 +72,9 @@ class Site:
         await_that(lambda: self.supervise() or self.flushes() >= goal, 'the writer goes on', 120)
 
     def resources(self):
-        processes = [pathlib.Path(f'/proc/{self.running[name].pid}') for name in ('archive', 'driver', *READERS)]
-        anonymous = [line for each in processes for line in (each / 'status').read_text().splitlines() if line.startswith('RssAnon')]
-        return {'memory_kb': sum(int(line.split()[1]) for line in anonymous),
-                'descriptors': sum(len(os.listdir(each / 'fd')) for each in processes)}
+        processes = {name: pathlib.Path(f'/proc/{self.running[name].pid}') for name in ('archive', 'driver', *READERS)}
+        return {name: {'memory_kb': int((each / 'status').read_text().split('RssAnon:')[1].split()[0]),
+                       'descriptors': len(os.listdir(each / 'fd'))} for name, each in processes.items()}
 
     def close(self):
         for process in reversed(self.running.values()):
@@ -126,7 +125,9 @@ def play_on(run, folder, machines, device):
         for name in READERS:
             await_that(lambda: any(words[:2] == [life, str(int(end) - 1)] for words in site.lines(name)[-200:]), f'{name} catches up', 60)
         assert max(returns) <= 2, f'recording returned only after {returns} s'
-        assert after['memory_kb'] < before['memory_kb'] * 1.2 and after['descriptors'] <= before['descriptors'] + 8, f'{before} {after}'
+        for name, then in before.items():
+            assert after[name]['memory_kb'] < then['memory_kb'] * 1.1 + 1000 and after[name]['descriptors'] <= then['descriptors'] + 8, \
+                f'{name} has grown from {then} to {after[name]}'
         return {'kills': len(returns), 'disks_written': round(site.flushes() * 50 * MESSAGE / DISK, 1), 'return_s_max': max(returns),
                 'before': before, 'after': after, **{name: audit(site, name) for name in READERS}}
     finally:

@@ -5,12 +5,17 @@ import subprocess
 import zipfile
 
 from harness import IS_ROOT, main
+from harness.archive_rig import ARCHIVE
 from java_rig import CASES, CLASS_PATH, JAR, JavaTest
 
 
 class Alone(JavaTest):
     def test_the_bench(self):
         self.assertIn('testItFailsForEachTrap', self.assert_ends(self.java(*CLASS_PATH, 'BenchCases')).stdout)
+
+    def test_a_topic_is_written_and_read_from_each_cursor(self):
+        self.start([ARCHIVE, '--dir', self.dir, '--archive-dir', 'archive', '--topic', 't']).await_line('ready in')
+        self.assertEqual(self.assert_ends(self.java(*CLASS_PATH, 'TopicCases', self.dir)).stdout, '[a, b, c]\n[b, c]\n[c]\n')
 
     def test_several_jvms_unpack_at_once(self):
         for jvm in [self.java(*CLASS_PATH, 'Probe', '--identify') for _ in range(3)]:

@@ -1,11 +1,15 @@
 """Streams, and the client of a cluster's service."""
+import asyncio
+import datetime
 import os
 import signal
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 import fulmar
 from harness import await_that, main, udp_port
+from harness.archive_rig import ArchiveTest
 from python_rig import MemberTest, PythonTest, python
 
 
@@ -83,6 +87,66 @@ class Streams(PythonTest):
                     fulmar.Subscription(sys.argv[1], 7).receive(2)
                 ''', self.channel + '|rcv-wnd=4k'))
         self.assertIn("lower the sender's mtu", subscriber.stderr)
+
+
+class Topics(ArchiveTest):
+    def test_a_reader_goes_on_from_its_cursor_or_a_time(self):
+        self.archive('archive', None, '--topic', 't')
+        changes = []
+        with fulmar.TopicWriter('t', dir=self.dir) as writer:
+            for number in range(10):
+                position = writer.offer(b'%d' % number * 2000)
+            self.assertEqual(writer.flush(), position)
+        between = datetime.datetime.now(datetime.UTC)
+        with fulmar.TopicWriter('t', dir=self.dir) as writer:
+            writer.offer(b'last')
+            writer.flush()
+        cursor = ''
+        for number in range(10):
+            with fulmar.TopicReader('t', cursor, dir=self.dir) as reader:
+                self.assertEqual(reader.receive(30).data, b'%d' % number * 2000)
+                cursor = reader.cursor
+        for start in cursor, between:
+            with fulmar.TopicReader('t', start, on_publisher=changes.append, dir=self.dir) as reader:
+                self.assertEqual(reader.receive(30).data, b'last')
+                self.assertTrue(changes[-1].has_come)
+        self.assertRaisesRegex(fulmar.Error, "no topic 'u'", fulmar.TopicReader, 'u', dir=self.dir)
+
+    def test_one_thread_waits_for_many_streams(self):
+        self.driver('--port', 'udp')
+        channel = 'aeron:ipc?term-length=64k'
+        with fulmar.StreamGroup(dir=self.dir) as group:
+            fulmar.Subscription(channel, 100, group=group)
+            threads = len(os.listdir('/proc/self/task'))
+            ids = {fulmar.Subscription(channel, number, group=group): number for number in range(1, 51)}
+            publications = [fulmar.Publication(channel, number, group=group) for number in ids.values()]
+            self.assertEqual(len(os.listdir('/proc/self/task')), threads)
+            for number, publication in enumerate(publications, 1):
+                publication.offer(b'%d' % number)
+            got = [group.receive(30) for _ in ids]
+            self.assertEqual({stream: int(message.data) for stream, message in got}, ids)
+
+            threading.Timer(0.1, self.publish, [7, 1, 1]).start()
+            stream, message = asyncio.run(asyncio.wait_for(group.receive_async(), 30))
+            self.assertEqual((ids[stream], message.data), (7, b'1'))
+
+    def test_a_gap_goes_to_its_handler_or_is_a_warning(self):
+        self.driver('--port', 'udp', '--image-liveness-timeout', '1s')
+        far = self.driver('--port', 'udp', directory=self.dir + '-far')
+        channel, gaps = f'aeron:udp?endpoint=127.0.0.1:{udp_port()}|term-length=64k', []
+        with (fulmar.Subscription(channel, 7, dir=self.dir, on_gap=gaps.append) as handled,
+              fulmar.Subscription(channel, 7, dir=self.dir) as unhandled, fulmar.Publication(channel, 7, dir=far.dir) as publication):
+            position = publication.offer(b'first')
+            self.assertEqual([each.receive(30).data for each in (handled, unhandled)], [b'first'] * 2)
+            far.kill()
+            with self.assertLogs('fulmar', 'WARNING') as logged:
+                def is_told():
+                    for each in handled, unhandled:
+                        self.assertRaises(TimeoutError, each.receive, 0.05)
+                    return gaps and logged.output
+                await_that(is_told, 'the gap', 30)
+        self.assertEqual([(gap.cause, gap.position) for gap in gaps], [('BROKEN_OFF', position)])
+        self.assertEqual([record.getMessage() for record in logged.records], [gaps[0].text])
 
 
 class Service(MemberTest):

@@ -74,6 +74,12 @@ class Java(Project):
         dev.stop()
         self.assert_deployable('tree-map.jar', 'tree-map')
 
+    def test_a_new_stream_passes_its_test(self):
+        self.succeed(TOOL, 'new', 'feed', '--stream', '--language', 'java')
+        self.succeed('sh', 'feed/build.sh')
+        (jar,) = pathlib.Path('feed').glob('*.jar')
+        self.succeed('java', '-cp', jar, 'StreamTest')
+
 
 if __name__ == '__main__':
     main()

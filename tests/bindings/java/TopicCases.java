@@ -1,0 +1,42 @@
+import fulmar.TopicReader;
+import fulmar.TopicWriter;
+import fulmar.Transport;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Writes the topic "t", and prints what a reader gets from the beginning and from each cursor. */
+final class TopicCases {
+    private static TopicReader reader;
+
+    private TopicCases() {}
+
+    private static List<String> read(Transport transport, String start, List<String> cursors) throws InterruptedException {
+        List<String> texts = new ArrayList<>();
+        reader = transport.readTopic("t", start, message -> {
+            texts.add(message.text());
+            cursors.add(reader.cursor());
+        });
+        while (!texts.contains("c")) {
+            transport.poll(Duration.ofSeconds(1));
+        }
+        reader.close();
+        return texts;
+    }
+
+    public static void main(String[] arguments) throws Exception {
+        try (Transport transport = Transport.open("dir=" + arguments[0])) {
+            TopicWriter writer = transport.publishTopic("t");
+            long position = 0;
+            for (byte letter = 'a'; letter <= 'c'; ++letter) {
+                position = writer.send(new byte[] {letter});
+            }
+            Cases.check(writer.flush() == position, "the flush returns the last position");
+            List<String> cursors = new ArrayList<>();
+            System.out.println(read(transport, "beginning", cursors));
+            for (String cursor : cursors.subList(0, 2)) {
+                System.out.println(read(transport, cursor, new ArrayList<>()));
+            }
+        }
+    }
+}
