@@ -164,7 +164,7 @@ void add_recording(SettingTable& table, ArchiveOptions& o) {
     table.add({"max-recordings", "aeron.archive.max.concurrent.recordings"}, s.max_concurrent_recordings,
         kSessions, "Maximum number of recording subscriptions");
     table.add({"max-replays", "aeron.archive.max.concurrent.replays"}, s.max_concurrent_replays, kSessions,
-        "Maximum number of concurrent replays. Unless it is set, topics may have 1000 readers besides");
+        "Maximum number of concurrent replays. Unless it is set, the readers of topics may have 4096 besides");
     table.add({"record-checksum", "aeron.archive.record.checksum"}, s.writer.checksum_frames,
         Words<bool>{kChecksumWords},
         "crc32c: also store Aeron's own checksum inside each frame, in place of its session id");

@@ -1,11 +1,13 @@
 #include "apps/fulmar/message_text.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
 
 #include "apps/fulmar/command.h"
+#include "base/hex.h"
 #include "base/printable.h"
 
 namespace fulmar::cli {
@@ -20,6 +22,10 @@ void print_message(
     if (json) {
         nlohmann::ordered_json line{{"session_id", header.session_id()}, {"stream_id", header.stream_id()},
             {"position", header.position()}, {"length", message.size()}, {"message", text}};
+        // JSON has no place for bytes that are not UTF-8.
+        if (std::ranges::any_of(message, [](std::byte each) { return each >= std::byte{0x80}; })) {
+            line["hex"] = base::to_hex(message);
+        }
         if (!cursor.empty()) {
             line["cursor"] = cursor;
         }

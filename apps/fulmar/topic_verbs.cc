@@ -5,6 +5,7 @@
 
 #include "apps/fulmar/message_text.h"
 #include "apps/fulmar/stream_options.h"
+#include "archive_client/topic_reading.h"
 #include "base/printable.h"
 #include "base/units.h"
 #include "fulmar/topic.h"
@@ -69,6 +70,11 @@ Status print_topic(const ArchiveServer& server, const TopicReadOptions& options,
         const int frames = reader->poll();
         if (reader->error()) {
             return Unexpected{*reader->error()};
+        }
+        if (!options.follows && reader->reading().is_crowded()) {
+            return fail(ErrorCode::kGeneric,
+                "topic " + options.name +
+                    " has more than 64 publishers at once, so not all was read: end some, or spread them over topics");
         }
         waiter.idle(frames, reader->next_due(waiter.now()));
     }

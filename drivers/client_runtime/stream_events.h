@@ -45,7 +45,7 @@ class StreamEvents : public std::enable_shared_from_this<StreamEvents> {
         if (!has_come && !image.is_end_of_stream() && !image.is_publication_revoked()) {
             const Gap gap{GapCause::kBrokenOff, image.session_id(), image.position(), 0,
                 "stream " + std::to_string(image.stream_id()) + " from " + image.source_identity() +
-                    " broke off before its end, so messages may be missing: check that both programs run and poll"};
+                    " broke off before its end, so messages may be missing: check that the publisher runs, and that this program keeps up"};
             if (!handlers_.on_gap || !put(gap)) {
                 warn_({ErrorCode::kGeneric, gap.text});
             }

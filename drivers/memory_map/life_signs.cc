@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <unistd.h>
 #include <utility>
 
 #include "drivers/files/descriptor.h"
@@ -21,7 +22,7 @@ class FileLifeSigns final : public port::LifeSigns {
     FileLifeSigns(std::string path, const struct stat& file)
         : path_(std::move(path)), device_(file.st_dev), inode_(file.st_ino) {}
     ~FileLifeSigns() override {
-        if (mapping_ != MAP_FAILED) {
+        if (mapping_ != MAP_FAILED && ::getpid() == process_) {
             (void)::munmap(mapping_, length_);
         }
     }
@@ -32,6 +33,7 @@ class FileLifeSigns final : public port::LifeSigns {
         struct flock lock = byte_of(F_RDLCK, number);
         if (const Descriptor fd = open(); ::fcntl(fd.get(), F_OFD_SETLK, &lock) == 0) {
             mapping_ = ::mmap(nullptr, length_, PROT_NONE, MAP_SHARED, fd.get(), 0);
+            (void)::madvise(mapping_, length_, MADV_DONTFORK);  // A child is no sign of its parent's life.
         }
         return is_shown(number).value_or(false);
     }
@@ -57,6 +59,7 @@ class FileLifeSigns final : public port::LifeSigns {
     const dev_t device_;
     const ino_t inode_;
     const std::size_t length_ = static_cast<std::size_t>(FileMemoryMap::page_size(path_));
+    const pid_t process_ = ::getpid();
     void* mapping_ = MAP_FAILED;
 };
 

@@ -6,6 +6,7 @@
 #include <unistd.h>
 #include <utility>
 
+#include "base/finally.h"
 #include "client/inherited.h"
 #include "drivers/client_runtime/private_driver.h"
 #include "drivers/memory_map/system_clock.h"
@@ -17,19 +18,6 @@
 namespace fulmar {
 
 namespace {
-
-/// Runs a function at the end of a scope, which a callback's exception may leave.
-template <class Function>
-class Finally {
-  public:
-    explicit Finally(Function function) : function_(std::move(function)) {}
-    ~Finally() { function_(); }
-    Finally(const Finally&) = delete;
-    Finally& operator=(const Finally&) = delete;
-
-  private:
-    Function function_;
-};
 
 void print_error(const Error& error) {
     drivers::print_error_line(error.message);
@@ -119,7 +107,7 @@ class Requester::Core {
 
     int poll(Duration wait, int descriptor) {
         client_.waiter().watch(descriptor);
-        const Finally forget([&] { client_.waiter().forget(descriptor); });
+        const base::Finally forget([&] { client_.waiter().forget(descriptor); });
         return poll(after(wait), [descriptor](int work) {
             pollfd input{descriptor, POLLIN, 0};
             return work > 0 || (descriptor >= 0 && ::poll(&input, 1, 0) > 0);
@@ -183,7 +171,7 @@ class Requester::Core {
             driver_failure_ = connected ? std::nullopt : std::optional(connected.error());
         }
         is_polling_ = true;
-        const Finally leave([this] { is_polling_ = false; });
+        const base::Finally leave([this] { is_polling_ = false; });
         driver_work_ = client_.poll(now);
         const int work = gateway_.poll(now);
         if (work > 0) {

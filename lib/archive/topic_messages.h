@@ -21,7 +21,10 @@ inline constexpr std::int32_t kTopicsProtocolVersion = kControlProtocolVersion |
 inline constexpr std::string_view kTopicReplayAlias = "topic-reader";
 /// An answer with this many runs, and with the few that follow them, fits a control stream's message.
 inline constexpr std::size_t kOpenRunsMax = 64;
-inline constexpr std::size_t kNextRunsMax = 8;
+inline constexpr std::size_t kNextRunsMax = 6;
+inline constexpr std::size_t kTopicChannelMax = 512;
+/// Readers and writers get their answers on this stream.
+inline constexpr std::int32_t kTopicAnswersStream = 7182;
 
 enum class TopicPurpose : std::uint8_t {
     kList,  ///< The answer is about the first topic whose name comes after the given one.
@@ -66,8 +69,9 @@ struct TopicAnswer
               sbe::Field<"end", 23, std::int64_t>, sbe::Field<"taken", 24, std::int64_t>,
               sbe::Field<"beganMs", 25, std::int64_t>, sbe::Field<"latestMs", 26, std::int64_t>,
               sbe::Field<"successor", 27, std::int64_t>, sbe::Field<"sessionId", 28, std::int32_t>,
-              sbe::Field<"initialTermId", 29, std::int32_t>, sbe::Field<"state", 30, std::uint8_t>>,
-          sbe::Data<"name", 31, sbe::VarAscii>, sbe::Data<"channel", 32, sbe::VarAscii>> {};
+              sbe::Field<"initialTermId", 29, std::int32_t>, sbe::Field<"state", 30, std::uint8_t>,
+              sbe::Field<"damageFrom", 31, std::int64_t>, sbe::Field<"damageTo", 32, std::int64_t>>,
+          sbe::Data<"name", 33, sbe::VarAscii>, sbe::Data<"channel", 34, sbe::VarAscii>> {};
 
 /// Asks where a replay from this time begins. The ControlResponse has -1 for a recording without marks.
 struct TimeRequest : sbe::Message<TopicSchema, "TimeRequest", 3, ControlSessionId, CorrelationId, RecordingId,

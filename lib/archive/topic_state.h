@@ -28,6 +28,9 @@ struct RunFacts {
     std::int32_t session_id = 0;
     std::int32_t initial_term_id = 0;
     RunState state = RunState::kOpen;
+    /// A replay has last found damage in this range. Its end is the start of a term.
+    std::int64_t damage_from = 0;
+    std::int64_t damage_to = 0;
 
     [[nodiscard]] bool is_open() const { return state == RunState::kOpen; }
 };
@@ -59,6 +62,7 @@ inline void put_topic(sbe::Encoder<TopicAnswer>& to, const TopicState& topic) {
         added.set<"beganMs">(run.began_ms).set<"latestMs">(run.latest_ms).set<"successor">(run.successor);
         added.set<"sessionId">(run.session_id).set<"initialTermId">(run.initial_term_id);
         added.set<"state">(static_cast<std::uint8_t>(run.state));
+        added.set<"damageFrom">(run.damage_from).set<"damageTo">(run.damage_to);
     }
     to.data<"name">(summary.name);
     to.data<"channel">(summary.channel);
@@ -88,7 +92,8 @@ inline void put_topic(sbe::Encoder<TopicAnswer>& to, const TopicState& topic) {
         topic.runs[run.get<"number">()] = {run.get<"recordingId">(), position(run.get<"entry">()),
             position(run.get<"join">()), position(run.get<"start">()), position(run.get<"end">()),
             position(run.get<"taken">()), run.get<"beganMs">(), run.get<"latestMs">(), run.get<"successor">(),
-            run.get<"sessionId">(), run.get<"initialTermId">(), static_cast<RunState>(run.get<"state">())};
+            run.get<"sessionId">(), run.get<"initialTermId">(), static_cast<RunState>(run.get<"state">()),
+            run.get<"damageFrom">(), run.get<"damageTo">()};
     }
     return topic;
 }

@@ -56,6 +56,7 @@ TopicLink::TopicLink(Client& client, std::string name, ArchiveClientOptions opti
     if (options_.control_request_channel.empty()) {
         options_.control_request_channel = "aeron:ipc";
     }
+    options_.control_response_stream_id = archive::kTopicAnswersStream;
     options_.message_timeout = kArchiveSilenceMax;
     options_.on_signal = nullptr;
     options_.on_error = [this](const ArchiveError& error) {
@@ -96,8 +97,9 @@ ArchiveStatus TopicLink::step(Instant now) {
             return fail(ArchiveErrorCode::kBadResponse, "the archive's answer has no topic");
         }
         must_ask_ = true;
-        wants_at_once_ = now - asked_at_ > kAnswerAgeMax;
-        is_current_ = !wants_at_once_;
+        // A program that always polls so seldom gets no fresher answer than one that was not held.
+        const bool is_late = now - asked_at_ > kAnswerAgeMax;
+        is_current_ = std::exchange(wants_at_once_, is_late) || !is_late;
         topic_ = *std::exchange(answer_, std::nullopt);
         if (!std::exchange(last_failure_, {}).empty()) {
             last_told_.clear();
@@ -175,12 +177,10 @@ std::string TopicLink::obstacle() const {
     if (archive_ != nullptr) {
         return about("the archive has not answered yet");
     }
-    return about(
-        "no archive answers on " + options_.control_request_channel +
-        (options_.control_request_channel.starts_with("aeron:ipc") ? " of the driver in " + client_.dir()
-                                                                   : "") +
-        ": start fulmar-archive there, or name another archive" +
-        (last_failure_.empty() ? "" : " (" + last_failure_ + ")"));
+    return about("no archive answers on " + options_.control_request_channel +
+                 (is_local() ? " of the driver in " + client_.dir() : "") +
+                 ": start fulmar-archive there, or name another archive" +
+                 (last_failure_.empty() ? "" : " (" + last_failure_ + ")"));
 }
 
 void TopicLink::tell(const std::string& text) {

@@ -68,6 +68,7 @@ class TopicLink {
     [[nodiscard]] bool is_steady() const { return is_current_ && !must_ask_ && !wants_at_once_; }
     [[nodiscard]] bool is_connecting() const { return connecting_ != nullptr; }
     [[nodiscard]] bool has_session() const { return archive_ != nullptr; }
+    [[nodiscard]] bool is_local() const { return options_.control_request_channel.starts_with("aeron:ipc"); }
     /// Its id is 0 before the first answer.
     [[nodiscard]] const archive::TopicState& topic() const { return topic_; }
     [[nodiscard]] Client& client() const { return client_; }

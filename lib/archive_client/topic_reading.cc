@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "archive_client/channels.h"
+#include "base/finally.h"
 #include "base/looks.h"
 #include "base/plant.h"
 #include "base/utc_text.h"
@@ -15,19 +16,19 @@ namespace {
 using archive::RunFacts;
 using archive::RunState;
 
+constexpr std::int64_t kFrameLengthMax = 64 * 1024;
+
 bool is_of_run(const Image& image, const RunFacts& run) {
     return image.session_id() == run.session_id && image.initial_term_id() == run.initial_term_id;
 }
 
-/// Calls a function when its scope ends.
-template <class Leave>
-struct AtExit {
-    explicit AtExit(Leave given) : leave(std::move(given)) {}
-    ~AtExit() { leave(); }
-    AtExit(const AtExit&) = delete;
-    AtExit& operator=(const AtExit&) = delete;
-    Leave leave;
-};
+const char* why_missing(GapCause cause) {
+    switch (cause) {
+        case GapCause::kPurged: return "retention has deleted them: read sooner, or keep more";
+        case GapCause::kDamaged: return "the archive's files are damaged: see `fulmar archive verify`";
+        default: return "the archive was away or could not write: its log says which";
+    }
+}
 
 }  // namespace
 
@@ -79,8 +80,10 @@ void TopicReading::on_answer() {
         }
         if (topic.is_time_purged) {
             tell({.cause = GapCause::kPurged,
-                .text = link_.about("retention has deleted messages that may be from " +
-                                    base::utc_text(start_ns_) + " or later")});
+                .text =
+                    link_.about(start_ns_ == INT64_MIN ? "messages were purged that came after the oldest one"
+                                                       : "retention has deleted messages that may be from " +
+                                                             base::utc_text(start_ns_) + " or later")});
         }
         return;
     }
@@ -88,7 +91,8 @@ void TopicReading::on_answer() {
         std::erase_if(tracks_, [this](auto& entry) { return facts_of(entry.first) == nullptr; });
     if (std::exchange(next_run_, topic.next_run) < topic.next_run || forgotten > 0) {
         tell({.cause = GapCause::kPurged,
-            .text = link_.about("retention has deleted whole runs that were not read")});
+            .text =
+                link_.about("whole runs that were not read have been deleted: read sooner, or keep more")});
     }
 }
 
@@ -126,11 +130,8 @@ void TopicReading::pass_gap(Track& track, const RunFacts& run, GapCause cause, s
     track.move_to(until);
     if (cause != GapCause::kPurged || !FULMAR_PLANTED(kGapUntold)) {
         tell({cause, run.session_id, from, until - from,
-            link_.about(
-                std::to_string(until - from) + " bytes of the publisher " + std::to_string(run.session_id) +
-                (cause == GapCause::kPurged
-                        ? " are missing, because retention has deleted them: read sooner, or keep more"
-                        : " are missing, because the archive did not record them: see `fulmar errors`"))});
+            link_.about(std::to_string(until - from) + " bytes of the publisher " +
+                        std::to_string(run.session_id) + " are missing, because " + why_missing(cause))});
     }
 }
 
@@ -162,6 +163,10 @@ bool TopicReading::review(Tracks::iterator entry, const RunFacts& run, Instant n
     if (!track.is_replaying()) {
         pass_gap(track, run, GapCause::kNotRecorded, run.join);
         pass_gap(track, run, GapCause::kPurged, run.start);
+        // The damage may begin inside a frame.
+        if (track.failures > 2 && track.read_to + kFrameLengthMax >= run.damage_from) {
+            pass_gap(track, run, GapCause::kDamaged, std::min(run.damage_to, run.end));
+        }
     }
     if (!run.is_open() && track.read_to >= run.end) {
         if (run.state != RunState::kUndecided) {
@@ -215,7 +220,7 @@ void TopicReading::start_next() {
 
 void TopicReading::join_live() {
     const TopicSummary& topic = link_.topic().summary;
-    const bool is_local = link_.archive()->options().control_request_channel.starts_with("aeron:ipc");
+    const bool is_local = link_.is_local();
     const bool is_ipc = topic.channel.starts_with("aeron:ipc");
     const std::string channel = (is_local && !is_ipc && !topic.is_remote ? "aeron-spy:" : "") + topic.channel;
     Status joined = live_.look();
@@ -311,7 +316,7 @@ int TopicReading::poll(int frame_limit) {
     if (std::exchange(is_polling_, true)) {
         return 0;
     }
-    const AtExit leave([this] { is_polling_ = false; });
+    const base::Finally leave([this] { is_polling_ = false; });
     if (std::exchange(must_start_over_, false)) {
         on_lost();
     }
@@ -351,12 +356,20 @@ Instant TopicReading::next_due(Instant now) const {
 }
 
 bool TopicReading::is_caught_up() const {
-    return link_.is_steady() && next_run_ >= link_.topic().run_count &&
-           std::ranges::all_of(tracks_, [this](const auto& entry) {
-               const RunFacts* run = facts_of(entry.first);
-               return run != nullptr && entry.second.is_started && entry.second.read_to >= run->end &&
-                      (run->is_open() || run->state == RunState::kUndecided);
-           });
+    return next_run_ >= link_.topic().run_count && has_read_its_runs();
+}
+
+bool TopicReading::is_crowded() const {
+    return tracks_.size() >= archive::kOpenRunsMax && next_run_ < link_.topic().run_count &&
+           has_read_its_runs();
+}
+
+bool TopicReading::has_read_its_runs() const {
+    return link_.is_steady() && std::ranges::all_of(tracks_, [this](const auto& entry) {
+        const RunFacts* run = facts_of(entry.first);
+        return run != nullptr && entry.second.is_started && entry.second.read_to >= run->end &&
+               (run->is_open() || run->state == RunState::kUndecided);
+    });
 }
 
 void TopicReading::copy_cursor(TopicCursor& to) const {

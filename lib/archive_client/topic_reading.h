@@ -25,6 +25,8 @@ class TopicReading final : private TopicLink::User {
     int poll(int frame_limit);
     [[nodiscard]] Instant next_due(Instant now) const;
     [[nodiscard]] bool is_caught_up() const;
+    /// It has read all of its open runs, and has no room for the next one.
+    [[nodiscard]] bool is_crowded() const;
     [[nodiscard]] const TopicLink& link() const { return link_; }
 
     /// It reuses the cursor's memory.
@@ -49,6 +51,7 @@ class TopicReading final : private TopicLink::User {
     [[nodiscard]] bool review(Tracks::iterator entry, const archive::RunFacts& run, Instant now);
     void finish(Tracks::iterator entry, const archive::RunFacts& run);
     void start_next();
+    [[nodiscard]] bool has_read_its_runs() const;
     [[nodiscard]] bool must_wait(const archive::RunFacts& run) const;
     void pass_gap(Track& track, const archive::RunFacts& run, GapCause cause, std::int64_t until);
     void tell(const Gap& gap) const;

@@ -20,7 +20,7 @@ Result<bool> TrackReplays::subscribe(const ArchiveClient& archive) {
     }
     if (!subscription_.is_asked()) {
         const ArchiveClientOptions& options = archive.options();
-        const bool is_local = options.control_request_channel.starts_with("aeron:ipc");
+        const bool is_local = link_.is_local();
         FULMAR_TRY(
             uri, config::ChannelUri::parse(
                      is_local ? "aeron:ipc" : reachable_replay_channel(std::string(kLocalChannel), options)));
@@ -53,6 +53,7 @@ ArchiveStatus TrackReplays::request(Track& track, const archive::RunFacts& run, 
         if (replay_id) {
             track.request = -1;
             track.replay_id = *replay_id;
+            has_served_ = true;
             track.due = now + archive.options().message_timeout;
         }
         return Done{};
@@ -61,10 +62,13 @@ ArchiveStatus TrackReplays::request(Track& track, const archive::RunFacts& run, 
     FULMAR_TRY(has_channel, subscribe(archive));
     if (has_channel) {
         track.resume = std::max(track.resume, run.start);
-        FULMAR_TRY(asked, archive.async_start_replay(run.recording_id, channel_, stream_id_,
-                              {.position = track.resume,
-                                  .length = run.is_open() ? kReplayAllAndFollow : run.end - track.resume,
-                                  .file_io_max_length = kTopicReadLength}));
+        // A replay that fails takes its unread messages with it, so it ends before known damage.
+        const std::int64_t length = track.read_to < run.damage_from ? run.damage_from - track.resume
+                                    : run.is_open()                 ? kReplayAllAndFollow
+                                                                    : run.end - track.resume;
+        FULMAR_TRY(
+            asked, archive.async_start_replay(run.recording_id, channel_, stream_id_,
+                       {.position = track.resume, .length = length, .file_io_max_length = kTopicReadLength}));
         track.request = asked;
     }
     return Done{};
@@ -90,7 +94,12 @@ void TrackReplays::advance(Track& track, const archive::RunFacts& run, Instant n
         const ArchiveErrorCode code = done.error().archive_code;
         const bool is_passing =
             code == ArchiveErrorCode::kInvalidPosition || code == ArchiveErrorCode::kUnknownRecording;
-        if (code != ArchiveErrorCode::kNotConnected && (!is_passing || track.failures >= kQuietFailures)) {
+        if (code == ArchiveErrorCode::kMaxReplays && !has_served_ && track.failures > kQuietFailures) {
+            link_.end({ErrorCode::kGeneric,
+                "the archive has no room for another reader: " + done.error().message +
+                    "; end a reader, or give the archive more memory or a higher max-replays"});
+        } else if (code != ArchiveErrorCode::kNotConnected &&
+                   (!is_passing || track.failures >= kQuietFailures)) {
             link_.tell(done.error().message + "; the reader keeps trying");
         }
         give_up(track, now);

@@ -66,6 +66,7 @@ class TrackReplays {
     std::string unresolved_;  // with the port 0
     std::string channel_;     // as the archive is told
     std::int32_t stream_id_ = 0;
+    bool has_served_ = false;
 };
 
 }  // namespace fulmar::archive_client

@@ -7,11 +7,16 @@
 #include "config/channel_uri.h"
 
 namespace fulmar::archive_client {
+namespace {
+
+/// A new writer waits so long for its run, so that its first offer succeeds.
+constexpr Duration kFirstRunWait = seconds(1);
+
+}  // namespace
 
 TopicWriting::TopicWriting(
     Client& client, std::string name, const TopicOptions& options, TopicLink::Connect connect)
-    : link_(client, std::move(name), options.archive, std::move(connect), options.on_error, *this),
-      is_local_(!options.archive.control_request_channel.starts_with("aeron:udp")) {}
+    : link_(client, std::move(name), options.archive, std::move(connect), options.on_error, *this) {}
 
 TopicQuestion TopicWriting::question() const {
     TopicQuestion question{
@@ -42,7 +47,7 @@ Status TopicWriting::publish() {
         if (!topic.is_remote && uri.media() == config::Media::kUdp && !uri.find("ssc")) {
             uri.set("ssc", "true");  // The archive's spy is subscriber enough.
         }
-        if (!topic.is_remote && !is_local_) {
+        if (!topic.is_remote && !link_.is_local()) {
             link_.tell(
                 "its archive records only publishers on its own driver, unless the topic has `remote = true`");
         }
@@ -53,11 +58,14 @@ Status TopicWriting::publish() {
 
 void TopicWriting::follow(const archive::RunFacts& run) {
     if (run.join > durable_ && offered_ > durable_) {
-        const std::string text =
-            "messages after the position " + std::to_string(durable_) + " and up to " +
-            std::to_string(std::min(run.join, offered_)) +
-            " were not recorded, because the archive was away or failed: send them again";
-        loss_ = loss_.value_or(Error{ErrorCode::kGeneric, link_.about(text)});
+        // One error covers all losses since the last flush.
+        lost_from_ = loss_ ? lost_from_ : durable_;
+        const std::string text = "messages that lie wholly or partly between the positions " +
+                                 std::to_string(lost_from_) + " and " +
+                                 std::to_string(std::min(run.join, offered_)) +
+                                 (loss_ ? " were not all recorded" : " were not recorded") +
+                                 ", because the archive was away or failed: send them again";
+        loss_ = Error{ErrorCode::kGeneric, link_.about(text)};
         link_.tell(text);
     }
     durable_ = std::max(durable_, FULMAR_PLANTED(kFlushedEarly) ? run.taken : run.end);
@@ -74,6 +82,7 @@ void TopicWriting::on_answer() {
         return;
     }
     open_run_.reset();
+    is_followed_ = true;
     next_run_ = std::max(next_run_, topic.next_run);
     for (const auto& [number, run] : topic.runs) {
         next_run_ = std::max(next_run_, number + 1);
@@ -83,6 +92,9 @@ void TopicWriting::on_answer() {
             open_run_ = run.is_open() ? std::optional(number) : std::nullopt;
         }
     }
+    if (open_run_ || !topic.summary.is_recorded) {
+        ready_at_ = {};
+    }
     link_.ask_again(next_run_ < topic.run_count);
 }
 
@@ -91,6 +103,7 @@ void TopicWriting::poll() {
         if (const Status looked = publication_.look(); !looked) {
             link_.end(looked.error());
         } else if (publication_ != nullptr) {
+            ready_at_ = link_.client().now() + kFirstRunWait;
             link_.ask_again(true);
         }
     }
@@ -112,7 +125,7 @@ OfferResult TopicWriter::offer(std::span<const std::byte> message) {
     archive_client::TopicWriting& own = *writing_;
     if (!own.open_run_ || own.link_.has_news()) [[unlikely]] {
         own.poll();
-        if (!own.is_recorded()) {
+        if (!own.is_recorded() || error()) {
             return OfferResult(error() ? OfferResult::kClosed : OfferResult::kNotConnected);
         }
     }
@@ -152,7 +165,7 @@ Instant TopicWriter::next_due(Instant now) const {
 }
 
 bool TopicWriter::is_ready() const {
-    return writing_->publication_ != nullptr;
+    return writing_->client().now() >= writing_->ready_at_;
 }
 
 std::int64_t TopicWriter::durable_position() const {

@@ -59,6 +59,7 @@ struct ServerContext {
     /// By recording: those that recovery found damaged, which are read as far as they go and not extended,
     /// and those of which a replay found that.
     std::unordered_map<std::int64_t, DamagedRecording> damaged{};
+    std::unordered_map<std::int64_t, Damage> last_damage{};  ///< by recording, as a replay has found it
     Instant now{};
     std::uint64_t errors = 0;
     /// Asks SegmentOps, for the parts that it is built on.
@@ -73,6 +74,7 @@ struct ServerContext {
 
     /// A replay came to something that is not what was recorded.
     void note_damage(const Damage& found) {
+        last_damage[found.recording_id] = found;
         damaged.try_emplace(found.recording_id, DamagedRecording{.id = found.recording_id,
                                                     .begin = found.begin,
                                                     .why = to_string(found),

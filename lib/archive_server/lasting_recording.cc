@@ -52,8 +52,8 @@ void LastingRecording::unsubscribe() {
 void LastingRecording::subscribe(const std::optional<Error>& obstacle) {
     next_try_ = context_.now + kSubscribeAgain;
     ArchiveResult<std::int64_t> started = Unexpected{ArchiveError(obstacle.value_or(Error{}))};
-    if (recordings_.free_space() < 2 * static_cast<std::uint64_t>(segment_length())) {
-        started = fail(ArchiveErrorCode::kStorageSpace, "the disk has no room for two segments: make room");
+    if (recordings_.free_space() < static_cast<std::uint64_t>(room_needed())) {
+        started = fail(ArchiveErrorCode::kStorageSpace, "the disk has no room for its segments: make room");
     } else if (!obstacle) {
         started = recordings_.start_owned({.channel = wanted_->channel,
             .stream_id = wanted_->stream_id,
@@ -65,17 +65,18 @@ void LastingRecording::subscribe(const std::optional<Error>& obstacle) {
         subscription_id_ = *started;
         return;
     }
-    troubled_until_ = context_.now + kTroubleLinger;
     const ArchiveError& error = started.error();
+    if (error.archive_code == ArchiveErrorCode::kActiveSubscription && accept_other()) {
+        troubled_until_ = {};
+        return;
+    }
+    troubled_until_ = context_.now + kTroubleLinger;
     // The free space changes all the time, and each other text is another line in the log.
     context_.report(error.code,
         what_ + " is not recorded: " +
             (error.code == ErrorCode::kStorageSpace
                     ? "the disk is full, or has less free than low-storage-space-threshold: make room"
                     : error.message));
-    if (error.archive_code == ArchiveErrorCode::kActiveSubscription) {
-        on_taken();
-    }
 }
 
 int LastingRecording::keep_up(const std::optional<Error>& obstacle) {
@@ -114,17 +115,17 @@ class DetachedRecordings::One final : public LastingRecording {
     }
     bool admit(const Recording& /*recording*/, std::int64_t /*image_id*/) override { return true; }
     void on_end(std::int64_t /*recording_id*/, bool /*is_whole*/) override {}
-    std::string give_up() override {
+    [[nodiscard]] std::string why_kept() const override { return ""; }
+    void give_up() override {
         if (wanted()) {
             file_.notes().detached.remove(*wanted());
             file_.save();
             want(std::nullopt);
         }
-        return "";
     }
 
   private:
-    void on_taken() override { (void)give_up(); }
+    bool accept_other() override { return true; }
 
     NotesFile& file_;
 };
@@ -153,11 +154,15 @@ NotesFile::Ticket DetachedRecordings::keep(Recordings::Subscriber& subscriber) {
 bool DetachedRecordings::forget(std::string_view channel, std::int32_t stream_id) {
     const auto named = recording_channel(channel, stream_id, SourceLocation::kRemote);
     for (One& one : all_) {
-        if (named && one.wanted() && !one.is_in_use()) {
+        if (named && one.wanted() && !one.is_recording()) {
             const auto own =
                 recording_channel(one.wanted()->channel, one.wanted()->stream_id, SourceLocation::kRemote);
             if (own && own->key == named->key) {
-                return one.give_up().empty();
+                one.give_up();
+                return std::ranges::none_of(
+                    recordings_.subscribers(), [&](const Recordings::Subscriber& other) {
+                        return other.key == own->key && !other.is_stopping;
+                    });
             }
         }
     }

@@ -36,8 +36,10 @@ class LastingRecording : public Recordings::Owner {
     ~LastingRecording() = default;
 
     void adopt(Recordings::Subscriber& subscriber);
-    /// Another subscription records the stream.
-    virtual void on_taken() {}
+    /// It subscribes only with so many bytes free.
+    [[nodiscard]] virtual std::int64_t room_needed() const { return std::int64_t{2} * segment_length(); }
+    /// Returns whether it is content that another subscription records the stream.
+    virtual bool accept_other() { return false; }
 
     ServerContext& context_;
     Recordings& recordings_;
@@ -66,7 +68,7 @@ class DetachedRecordings {
     void resume();
     /// Returns the ticket of the notes that have it.
     [[nodiscard]] NotesFile::Ticket keep(Recordings::Subscriber& subscriber);
-    /// Gives up one that has no subscription now. Returns false if there is none.
+    /// Gives up one that has no subscription now. Returns whether that was all there is to stop.
     [[nodiscard]] bool forget(std::string_view channel, std::int32_t stream_id);
     int poll();
 

@@ -55,7 +55,7 @@ struct ServerOptions {
     std::int32_t max_concurrent_recordings = 20;
     std::int32_t max_concurrent_replays = 20;
     /// Readers of topics need little memory. Their replays count only here, where they add to all others.
-    std::int32_t max_topic_replays = 1000;
+    std::int32_t max_topic_replays = 4096;
     /// They have passed check_topics().
     std::vector<TopicSettings> topics;
 

@@ -108,7 +108,7 @@ ArchiveResult<std::int64_t> Recordings::begin(Asker asker, const StartRequest& r
         // A client cannot know that the archive has resumed a recording by itself, and asks for it again.
         const bool is_resumed = other.owner != nullptr && other.is_quiet &&
                                 (request.sender.empty() || request.sender == other.sender);
-        const std::string why = is_resumed ? other.owner->give_up() : "";
+        const std::string why = is_resumed ? other.owner->why_kept() : "";
         if (!is_resumed || !why.empty()) {
             return fail(ArchiveErrorCode::kActiveSubscription,
                 "recording exists for streamId=" + std::to_string(request.stream_id) +
@@ -224,10 +224,13 @@ void Recordings::stop_for(Asker asker, const Rights& rights, Subscriber& subscri
             asker, rights.refusal("only an operator may stop a recording that another has started"));
         return;
     }
-    if (const std::string why = subscriber.owner != nullptr ? subscriber.owner->give_up() : "";
+    if (const std::string why = subscriber.owner != nullptr ? subscriber.owner->why_kept() : "";
         !why.empty()) {
         context_.sessions.error(asker, ArchiveErrorCode::kGeneric, "cannot stop the recording: " + why);
         return;
+    }
+    if (subscriber.owner != nullptr) {
+        subscriber.owner->give_up();
     }
     subscriber.stop_askers.push_back(asker);
     subscriber.stop_answers.push_back(answer);

@@ -38,7 +38,9 @@ class Recordings {
         /// A stream is not recorded, and the error log says why.
         virtual void on_failure() = 0;
         /// A client wants to stop or replace the subscription. Returns why it may not, or an empty text.
-        [[nodiscard]] virtual std::string give_up() = 0;
+        [[nodiscard]] virtual std::string why_kept() const = 0;
+        /// A client has stopped the subscription.
+        virtual void give_up() {}
 
       protected:
         ~Owner() = default;

@@ -244,7 +244,9 @@ int Replays::poll() {
 
 void Replays::begin(Replay& replay) {
     if (const Status looked = replay.publication.look(); !looked) {
-        context_.sessions.error(replay.asker, ArchiveErrorCode::kGeneric,
+        const bool lacks_room = replay.is_of_topic && looked.error().code == ErrorCode::kStorageSpace;
+        context_.sessions.error(replay.asker,
+            lacks_room ? ArchiveErrorCode::kMaxReplays : ArchiveErrorCode::kGeneric,
             "failed to create replay publication - " + looked.error().message);
         replay.is_over = true;
         return;

@@ -393,6 +393,13 @@ void Requests::handle(ControlSession&, const sbe::Decoder<PurgeRecordingRequest>
 }
 
 void Requests::handle(ControlSession&, const sbe::Decoder<DetachSegmentsRequest>& request) {
+    for (const auto& [name, topic] : topics_.all()) {
+        if (topic.has_recording(request.get<"recordingId">())) {
+            return context_.sessions.error(asker_of(request), ArchiveErrorCode::kGeneric,
+                "the recording is of the topic " + name +
+                    ", whose retention deletes detached segments: copy the files, and purge them");
+        }
+    }
     change(request, &SegmentOps::detach, request.get<"newStartPosition">());
 }
 

@@ -19,11 +19,9 @@ class TopicAnswering final : public Listing {
           seen_version_(request.get<"seenVersion">()),
           awaited_run_(request.get<"awaitedRun">()),
           awaited_position_(request.get<"awaitedPosition">()),
-          held_until_(now + kAnswerHeld) {
-        if (request.get<"topicId">() == 0) {
-            choose_runs();
-            return;
-        }
+          held_until_(now + kAnswerHeld),
+          is_listing_(static_cast<TopicPurpose>(request.get<"purpose">()) == TopicPurpose::kList),
+          must_choose_(request.get<"topicId">() == 0) {
         state_.next_run = request.get<"nextRun">();
         for (const auto& run : request.group<"runs">()) {
             if (asked_.size() < kOpenRunsMax) {
@@ -33,7 +31,12 @@ class TopicAnswering final : public Listing {
     }
 
     bool poll(Responder& responder, Instant now) override {
-        if (!find_entries() || (topic_.version() == seen_version_ && now < held_until_ && !is_awaited())) {
+        if (must_choose_ && (time_ns_ == INT64_MAX || times_.has_come(time_ns_))) {
+            must_choose_ = false;
+            choose_runs();
+        }
+        if (must_choose_ || !find_entries() ||
+            (topic_.version() == seen_version_ && now < held_until_ && !is_awaited())) {
             return false;
         }
         complete();
@@ -51,8 +54,15 @@ class TopicAnswering final : public Listing {
     void choose_runs() {
         const std::int64_t time_ms = time_ns_ / 1'000'000;
         state_.next_run = topic_.run_count();
+        std::int64_t first_end_ms = INT64_MAX;  // of the runs that are kept
         for (const auto& [number, run] : topic_.runs()) {
+            if (!run.is_deleted && !run.is_open() && run.end > run.start) {
+                first_end_ms = std::min(first_end_ms, run.latest_ms);
+            }
             if (number < topic_.run_count() && (run.is_deleted || run.start > run.join)) {
+                // An operator has purged a run that came after one that is kept.
+                state_.is_time_purged |=
+                    run.end > run.join && run.began_ms > first_end_ms && time_ns_ == INT64_MIN;
                 note_purged(run.is_deleted && run.end > run.join && run.latest_ms >= time_ms);
                 state_.next_run = topic_.run_count();
             } else if (run.began_ms >= time_ms) {
@@ -61,7 +71,7 @@ class TopicAnswering final : public Listing {
         }
         for (const auto& [number, run] : topic_.runs()) {
             if (number < state_.next_run && !run.is_deleted && (run.is_open() || run.latest_ms >= time_ms)) {
-                if (unentered_.size() + 1 == kOpenRunsMax) {
+                if (unentered_.size() == kOpenRunsMax) {
                     state_.next_run = number;
                 } else {
                     unentered_.push_back(number);
@@ -113,7 +123,7 @@ class TopicAnswering final : public Listing {
                 state_.runs[number] = *run;
             }
         }
-        state_.summary = topic_.summary();
+        state_.summary = is_listing_ ? topic_.summary() : topic_.short_summary();
         state_.id = topic_.id();
         state_.version = topic_.version();
         state_.run_count = topic_.run_count();
@@ -127,6 +137,8 @@ class TopicAnswering final : public Listing {
     const std::int64_t awaited_run_;
     const std::int64_t awaited_position_;
     const Instant held_until_;
+    const bool is_listing_;
+    bool must_choose_;
     std::vector<std::int64_t> asked_;
     std::vector<std::int64_t> unentered_;
     TimeLookups::Search search_;

@@ -73,7 +73,8 @@ std::unique_ptr<SegmentRemoval> SegmentOps::make_removal(
             recording.term_buffer_length, recording.segment_file_length);
         const std::int64_t first = range.from + ((base - range.from) % step + step) % step;
         const std::int64_t tries = (last - first) / step + 2;
-        if (tries * kListedPerTry <= static_cast<std::int64_t>(context_.catalog.catalog().size())) {
+        if (range.from > 0 ||
+            tries * kListedPerTry <= static_cast<std::int64_t>(context_.catalog.catalog().size())) {
             candidates = {.first = first, .last = last, .step = step};
         }
     }
@@ -199,6 +200,16 @@ void SegmentOps::purge_segments(Asker asker, std::int64_t recording_id, std::int
     if (recording && may_detach(asker, *recording, new_start_position)) {
         set_start(recording_id, new_start_position);
         begin_removal(asker, *recording, {.recording_id = recording_id, .to = new_start_position});
+    }
+}
+
+void SegmentOps::purge_first_segments(std::int64_t recording_id, std::int64_t new_start_position) {
+    const auto recording = free_recording({}, recording_id);
+    if (recording && may_detach({}, *recording, new_start_position)) {
+        set_start(recording_id, new_start_position);
+        const std::int64_t from = segment_base(recording->start_position, recording->start_position,
+            recording->term_buffer_length, recording->segment_file_length);
+        begin_removal({}, *recording, {.recording_id = recording_id, .from = from, .to = new_start_position});
     }
 }
 

@@ -35,6 +35,8 @@ class SegmentOps {
     void detach(Asker asker, std::int64_t recording_id, std::int64_t new_start_position);
     void delete_detached(Asker asker, std::int64_t recording_id);
     void purge_segments(Asker asker, std::int64_t recording_id, std::int64_t new_start_position);
+    /// The same for a recording that has no detached segments, so that no directory is listed.
+    void purge_first_segments(std::int64_t recording_id, std::int64_t new_start_position);
     void attach(Asker asker, std::int64_t recording_id);
     void migrate(Asker asker, std::int64_t source_id, std::int64_t destination_id);
 

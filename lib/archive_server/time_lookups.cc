@@ -7,7 +7,7 @@
 namespace fulmar::archive {
 
 ArchiveStatus TimeLookups::check(std::int64_t time_ns) const {
-    constexpr Duration kClockSkew = seconds(5);
+    constexpr Duration kClockSkew = seconds(2);
     if (const std::int64_t now_ns = context_.clock.epoch_ns(); time_ns > now_ns + kClockSkew.ns) {
         return fail(ArchiveErrorCode::kInvalidPosition,
             base::utc_text(time_ns) + " is in the future, since the archive's clock shows " +

@@ -26,6 +26,7 @@ class TimeLookups {
 
     /// errors: kInvalidPosition for a time in the future.
     [[nodiscard]] ArchiveStatus check(std::int64_t time_ns) const;
+    [[nodiscard]] bool has_come(std::int64_t time_ns) const { return context_.clock.epoch_ns() >= time_ns; }
     /// Call it with the same arguments until it has a result. `search` is null before and after.
     [[nodiscard]] std::optional<Position> position_at(
         std::int64_t recording_id, std::int64_t time_ns, Search& search);

@@ -35,6 +35,8 @@ Topic::Topic(const TopicParts& parts, const std::string& name, TopicNote& note)
     for (auto& [number, run] : note.runs) {
         // A catalog that was not synced may have lost the id.
         context_.catalog.catalog().reserve_id(run.recording_id);
+        // A driver counts its ids up, so a higher one than the archive's is that of an earlier driver.
+        run.image_id = run.image_id < context_.client.client_id() ? run.image_id : -1;
         const bool was_open = run.is_open();
         if (was_open || run.state == RunState::kUndecided) {
             run.state = RunState::kUndecided;
@@ -56,8 +58,34 @@ void Topic::configure(const TopicSettings* settings) {
         stream = {settings_->channel, settings_->stream_id.value_or(note_.own_stream_id),
             settings_->is_remote ? SourceLocation::kRemote : SourceLocation::kLocal};
     }
+    if (!std::exchange(was_configured_, true) && stream && !note_.runs.empty()) {
+        look_for_lost_runs(*stream);
+    }
     want(std::move(stream));
     ++version_;
+}
+
+/// Notes from a backup lack the later runs. Their numbers must not return, so that readers get a gap for
+/// them.
+void Topic::look_for_lost_runs(const StreamNote& stream) {
+    const Catalog& catalog = context_.catalog.catalog();
+    const std::int64_t last = note_.runs.rbegin()->second.recording_id;
+    std::int64_t first_lost = -1;
+    for (std::size_t index = catalog.size(); index > 0 && catalog.id_at(index - 1) > last; --index) {
+        const Recording other = context_.recording_at(index - 1);
+        if (other.stream_id == stream.stream_id && other.original_channel == stream.channel &&
+            other.stop_position > other.start_position) {
+            first_lost = other.id;
+        }
+    }
+    if (first_lost >= 0) {
+        shown_ = note_.run_count += catalog.next_recording_id() - last;
+        parts_.file.save();
+        context_.report(ErrorCode::kGeneric,
+            "topic " + name_ + " lacks recordings of its stream from " + std::to_string(first_lost) +
+                " on, as after a restore of an old " + kTopicsFileName +
+                ", so its readers get a gap: replay and purge those by their ids");
+    }
 }
 
 /// Retention deletes whole segments, and each publisher has two that it does not fill yet.
@@ -71,7 +99,12 @@ std::int32_t Topic::segment_length() const {
         static_cast<std::int32_t>(std::bit_floor(static_cast<std::uint64_t>(length))));
 }
 
-std::string Topic::give_up() {
+/// Each attempt with too little room adds empty runs. But the publishers may have become fewer.
+std::int64_t Topic::room_needed() const {
+    return std::max(LastingRecording::room_needed(), context_.now - unsettled_at_ < seconds(30) ? room_ : 0);
+}
+
+std::string Topic::why_kept() const {
     return "it is that of the topic " + name_ +
            ", which is recorded while the archive's table `topics` has it";
 }
@@ -119,6 +152,7 @@ bool Topic::admit(const Recording& recording, std::int64_t image_id) {
     const std::int64_t number = note_.run_count++;
     note_.runs.emplace(number, run);
     open_.emplace(recording.id, number);
+    room_ = std::int64_t{2} * recording.segment_file_length * std::ssize(open_);
     beginning_.push_back({number, FULMAR_PLANTED(kRunNotedLate) ? 0 : parts_.file.save()});
     return false;
 }
@@ -168,7 +202,9 @@ void Topic::decide_ends() {
     const Instant now = context_.now;
     deaf_at_ = is_recording() ? deaf_at_ : now;
     version_ += static_cast<std::int64_t>(std::erase_if(undecided_, [&](const auto& entry) {
-        const Instant since = std::max(entry.second, unsettled_at_);
+        // Other publishers' runs may keep beginning for ever.
+        const Instant since =
+            std::clamp(unsettled_at_, entry.second, std::max(entry.second, deaf_at_) + kContinuationWait);
         const bool is_over = !settings_ || now - std::max(since, deaf_at_) >= kContinuationWait ||
                              (entry.first + 1 < shown_ && now - since >= kContinuationWaitBeforeOthers);
         if (const auto run = note_.runs.find(entry.first); is_over && run != note_.runs.end()) {
@@ -220,13 +256,22 @@ const TopicRun* Topic::look_at(std::int64_t number) {
     return &found->second;
 }
 
-TopicSummary Topic::summary() {
-    TopicSummary summary{.name = name_,
+bool Topic::has_recording(std::int64_t recording_id) const {
+    return std::ranges::any_of(
+        note_.runs, [&](const auto& entry) { return entry.second.recording_id == recording_id; });
+}
+
+TopicSummary Topic::short_summary() const {
+    return {.name = name_,
         .channel = wanted() ? wanted()->channel : "",
         .stream_id = wanted() ? wanted()->stream_id : 0,
         .is_remote = settings_ && settings_->is_remote,
         .is_recorded = is_recording(),
         .readers = std::ssize(readers)};
+}
+
+TopicSummary Topic::summary() {
+    TopicSummary summary = short_summary();
     for (auto& [number, run] : note_.runs) {
         if (run.is_open()) {
             refresh(run, parts_);

@@ -37,14 +37,18 @@ class Topic final : public LastingRecording {
     [[nodiscard]] const std::map<std::int64_t, TopicRun>& runs() const { return note_.runs; }
     /// Returns the run as it is at this moment, or null.
     [[nodiscard]] const TopicRun* look_at(std::int64_t number);
+    /// Only its name and its stream.
+    [[nodiscard]] TopicSummary short_summary() const;
+    /// It looks at all runs.
     [[nodiscard]] TopicSummary summary();
+    [[nodiscard]] bool has_recording(std::int64_t recording_id) const;
 
     std::set<std::int64_t> readers;  ///< control sessions
 
     [[nodiscard]] std::int32_t segment_length() const override;
     bool admit(const Recording& recording, std::int64_t image_id) override;
     void on_end(std::int64_t recording_id, bool is_whole) override;
-    std::string give_up() override;
+    [[nodiscard]] std::string why_kept() const override;
 
   private:
     struct Beginning {
@@ -52,9 +56,11 @@ class Topic final : public LastingRecording {
         NotesFile::Ticket ticket = 0;
     };
 
+    [[nodiscard]] std::int64_t room_needed() const override;
     /// Returns the run of the same stream that the recording continues, or -1.
     [[nodiscard]] std::int64_t earlier_run(const Recording& recording, std::int64_t image_id) const;
     void link(std::int64_t number);
+    void look_for_lost_runs(const StreamNote& stream);
     int show_begun();
     void decide_ends();
     void count();
@@ -69,6 +75,8 @@ class Topic final : public LastingRecording {
     std::map<std::int64_t, Instant> undecided_;  // since when, by number
     std::int64_t shown_;
     std::int64_t version_ = 0;
+    bool was_configured_ = false;
+    std::int64_t room_ = 0;                // for the runs that were open when the last one began
     Instant unsettled_at_;                 // when a run was last about to begin
     Instant deaf_at_;                      // when it last had no subscription
     std::deque<std::int64_t> unreleased_;  // recordings

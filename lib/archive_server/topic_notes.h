@@ -23,7 +23,7 @@ struct TopicRun : RunFacts {
     std::int64_t image_id = -1;
     std::int64_t earlier = -1;  ///< the run that it continues
 
-    // These are not stored, and neither are `start`, `taken` and `successor`.
+    // These are not stored, and neither are `start`, `taken`, `successor` and the damage.
     bool is_deleted = false;
     std::int32_t term_length = 1;
     std::int32_t segment_length = 1;

@@ -24,6 +24,11 @@ void refresh(TopicRun& run, const TopicParts& parts, bool has_stopped) {
     }
     run.term_length = recording.term_buffer_length;
     run.segment_length = recording.segment_file_length;
+    if (const auto found = parts.context.last_damage.find(run.recording_id);
+        found != parts.context.last_damage.end()) {
+        run.damage_from = found->second.begin;
+        run.damage_to = (found->second.begin / run.term_length + 1) * run.term_length;
+    }
     if (const auto live = parts.recordings.progress(run.recording_id);
         live != nullptr && (run.is_open() || has_stopped)) {
         // SYNC(recording.position): acquire; the other two are no older.
@@ -36,7 +41,12 @@ void refresh(TopicRun& run, const TopicParts& parts, bool has_stopped) {
         }
         run.end = run.taken =
             has_stopped ? recording.stop_position : std::min(run.end, recording.stop_position);
-        run.latest_ms = has_stopped ? std::max(recording.stop_timestamp, run.latest_ms) : run.latest_ms;
+        if (has_stopped) {
+            // A recording that recovery has found damaged has no stop time.
+            const std::int64_t stop_ms =
+                recording.stop_timestamp >= 0 ? recording.stop_timestamp : parts.context.clock.epoch_ms();
+            run.latest_ms = std::max(stop_ms, run.latest_ms);
+        }
     }
     const std::int64_t start = std::clamp(recording.start_position, run.join, std::max(run.join, run.end));
     if (std::exchange(run.start, start) != start) {
@@ -54,7 +64,9 @@ TopicRetention::Survey TopicRetention::survey(std::int64_t shown) {
         if (run.is_deleted || number >= shown) {
             continue;
         }
-        found.bytes += run.bytes();
+        const std::int64_t reserved = run.is_open() ? run.bytes() - (run.end - run.base_of(run.start)) : 0;
+        found.bytes += run.bytes() - reserved;
+        found.reserved += reserved;
         const std::int64_t second = run.base_of(run.start) + run.segment_length;
         if (run.end <= second) {
             run.head_ms = run.is_open() ? -1 : run.latest_ms;
@@ -74,8 +86,10 @@ TopicRetention::Survey TopicRetention::survey(std::int64_t shown) {
 
 void TopicRetention::choose(const TopicSettings& settings, const Survey& found) {
     const TopicRun& run = note_.runs.at(*found.oldest);
+    // Many idle publishers must not push out all messages.
+    const std::int64_t limit = settings.keep_bytes.value_or(INT64_MAX);
     const std::int64_t excess =
-        FULMAR_PLANTED(kBytesUnbounded) ? 0 : found.bytes - settings.keep_bytes.value_or(INT64_MAX);
+        FULMAR_PLANTED(kBytesUnbounded) ? 0 : found.bytes + std::min(found.reserved, limit / 2) - limit;
     const auto is_old = [&](std::int64_t time_ms) {
         const std::int64_t age_ms = parts_.context.clock.epoch_ms() - time_ms;
         return settings.keep && age_ms > settings.keep->ns / 1'000'000 + 1;
@@ -125,7 +139,7 @@ int TopicRetention::poll_deletion() {
     if (deletion_->until == kWholeRun) {
         parts_.segments.purge_recording({}, id);
     } else {
-        parts_.segments.purge_segments({}, id, deletion_->until);
+        parts_.segments.purge_first_segments(id, deletion_->until);
     }
     deletion_->is_begun = true;
     refresh(run, parts_);

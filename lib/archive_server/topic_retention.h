@@ -46,6 +46,7 @@ class TopicRetention {
     };
     struct Survey {
         std::int64_t bytes = 0;
+        std::int64_t reserved = 0;           ///< for the coming messages of open runs
         std::optional<std::int64_t> oldest;  ///< the run whose first segment is
     };
     static constexpr std::int64_t kWholeRun = INT64_MAX;

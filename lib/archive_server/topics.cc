@@ -4,6 +4,7 @@
 
 #include "archive/checksum.h"
 #include "archive_server/channels.h"
+#include "config/channel_params.h"
 #include "config/channel_uri.h"
 #include "config/text.h"
 
@@ -12,7 +13,6 @@ namespace {
 
 Status check_topic(const TopicSettings& topic) {
     constexpr std::size_t kNameMax = 64;
-    constexpr std::size_t kChannelMax = 1024;
     const auto refuse = [&topic](const std::string& why) {
         return fail(ErrorCode::kGeneric, "the topic " + config::in_quotes(topic.name) + " " + why);
     };
@@ -22,9 +22,16 @@ Status check_topic(const TopicSettings& topic) {
         return refuse("needs another name: use 1 to 64 letters, digits, dots, dashes and underscores");
     }
     const auto uri = config::ChannelUri::parse(topic.channel);
-    if (!uri || topic.channel.size() > kChannelMax || uri->is_spy()) {
+    const auto params = config::parse_channel(topic.channel);
+    const Status known = params ? config::check_strict(*params) : Status(Unexpected{params.error()});
+    if (!known || topic.channel.size() > kTopicChannelMax || uri->is_spy()) {
         return refuse("needs its publishers' channel, such as aeron:udp?endpoint=239.1.1.1:40123" +
-                      (uri ? "" : ": " + uri.error().message));
+                      (known ? "" : ": " + known.error().message));
+    }
+    const std::int32_t stream = topic.stream_id.value_or(0);
+    if (uri->media() == config::Media::kIpc &&
+        (stream == 10 || stream == 20 || stream == kTopicAnswersStream)) {
+        return refuse("would record the archive's own requests or answers: give it another `stream`");
     }
     if (topic.is_remote && uri->media() == config::Media::kIpc) {
         return refuse("is remote, so it needs a UDP channel: give one, or remove `remote`");

@@ -14,6 +14,7 @@ enum class GapCause : std::uint8_t {
     kPurged = 1,       ///< Retention has deleted the messages.
     kNotRecorded = 2,  ///< The archive was away, or could not record.
     kBrokenOff = 3,    ///< The stream has stopped before its end, so messages may be missing.
+    kDamaged = 4,      ///< The archive's disk no longer has what was recorded.
 };
 
 [[nodiscard]] constexpr std::string_view to_string(GapCause cause) {
@@ -21,6 +22,7 @@ enum class GapCause : std::uint8_t {
         case GapCause::kPurged: return "PURGED";
         case GapCause::kNotRecorded: return "NOT_RECORDED";
         case GapCause::kBrokenOff: return "BROKEN_OFF";
+        case GapCause::kDamaged: return "DAMAGED";
     }
     return "UNKNOWN";
 }

@@ -116,12 +116,12 @@ class TopicWriter {
     void poll();
     [[nodiscard]] Instant next_due(Instant now) const;
 
-    /// The archive has the topic, and the publication exists.
+    /// The archive has the topic, and has had time to begin recording this writer.
     [[nodiscard]] bool is_ready() const;
-    /// Each message whose offer has returned this position or a lower one is durable, or was reported as
-    /// lost.
+    /// Each message whose offer has returned this position or a lower one is durable, or a flush reports it
+    /// as lost.
     [[nodiscard]] std::int64_t durable_position() const;
-    /// Null before is_ready(). Do not offer to it.
+    /// It may be null before is_ready(). Do not offer to it.
     [[nodiscard]] const ExclusivePublication* publication() const;
     [[nodiscard]] const std::optional<Error>& error() const;
     /// Says why an offer or a flush has to wait.

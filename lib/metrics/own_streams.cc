@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 
+#include "archive/topic_messages.h"
 #include "archive_server/counters.h"
 #include "cluster_member/member_counters.h"
 #include "health/member_health.h"
@@ -89,14 +90,18 @@ void name_own_streams(std::vector<StreamRow>& rows, const Look& look) {
             });
         };
         const auto own = std::ranges::find(kOwnStreams, row.stream, &OwnStream::id);
-        if (own != kOwnStreams.end() && belongs_to(own->parts)) {
+        // An answer waits until its program next uses the topic, and holds nobody back.
+        const bool is_of_topic = row.stream == archive::kTopicAnswersStream;
+        if (is_of_topic) {
+            row.purpose = "topic replies";
+        } else if (own != kOwnStreams.end() && belongs_to(own->parts)) {
             row.purpose = row.session < 0 ? own->replay_purpose : own->purpose;
         } else if (!row.is_receiving && belongs_to(kMemberPart)) {
             // Each client chooses the id of the stream on which it wants its replies.
             row.purpose = "cluster replies";
         }
         // A removed member leaves the rest of the log unread, and nobody listens to it. Its own row says why.
-        if (!row.purpose.empty() && belongs_to(kRemovedPart)) {
+        if (is_of_topic || (!row.purpose.empty() && belongs_to(kRemovedPart))) {
             row.severity = Severity::kNone;
             row.matter.clear();
             row.waits_for.clear();

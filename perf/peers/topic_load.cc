@@ -51,9 +51,9 @@ void load_topic(Transport& transport, StoredLoad& load) {
     TopicWriter& topic = *transport.publish_topic(kTopic).value();
     const std::int64_t from_ns = wall_ns();
     load.write([&](auto message) { must_have_sent(transport.send(topic, message)); },
-        [&] { transport.flush(topic).value(); });
+        [&] { (void)transport.flush(topic).value(); });
     const std::int64_t to_ns = wall_ns();
-    transport
+    (void)transport
         .read_topic(kTopic, TopicStart::beginning(), [&](auto message, const auto&) { load.take(message); })
         .value();
     load.read([&] { transport.poll(seconds(1)); });
@@ -64,7 +64,7 @@ void load_recording(Transport& transport, StoredLoad& load) {
     const std::string channel = "aeron:ipc?term-length=1m";
     const CountersReader& counters = transport.client().counters();
     const auto archive = ArchiveClient::connect(transport.client(), {}).value();
-    archive->start_recording(channel, 1, SourceLocation::kLocal).value();
+    (void)archive->start_recording(channel, 1, SourceLocation::kLocal).value();
     ExclusivePublication& publication = *transport.publish(channel, 1).value();
     std::optional<std::int32_t> counter;
     while (!(counter = find_recording_counter_by_session(counters, publication.session_id(), kAnyArchive))) {
@@ -77,8 +77,8 @@ void load_recording(Transport& transport, StoredLoad& load) {
                 std::this_thread::yield();
             }
         });
-    transport.subscribe(channel, 2, [&](auto message, const auto&) { load.take(message); }).value();
-    archive->start_replay(recorded.recording_id(), channel, 2, {}).value();
+    (void)transport.subscribe(channel, 2, [&](auto message, const auto&) { load.take(message); }).value();
+    (void)archive->start_replay(recorded.recording_id(), channel, 2, {}).value();
     load.read([&] { transport.poll(seconds(1)); });
 }
 

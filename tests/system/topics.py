@@ -2,6 +2,7 @@
 import datetime
 import glob
 import os
+import pathlib
 import signal
 import subprocess
 import tarfile
@@ -92,6 +93,26 @@ class Topics(ArchiveTest):
         self.write('2\n')
         self.refused('replay', '--topic', 't', '--from', cursor, words=['emptied'])
 
+    def test_runs_that_were_purged_or_that_old_notes_lack_are_gaps(self):
+        archive = self.archive('archive', None, '--topic', 't')
+        for number in 1, 2, 3:
+            self.write(f'{number}\n')
+        await_that(lambda: all(line['stop_position'] > 0 for line in self.lines('list')), 'the runs end')
+        self.verb('purge', '1')
+        self.assertIn('were purged', self.read().stderr)
+        notes = pathlib.Path(self.scratch, 'archive/archive.topics')
+        backup = notes.read_bytes()
+        self.write('4\n5\n')
+        cursor = json_lines(self.read('--json').stdout)[-3]['cursor']
+        archive.stop()
+        notes.write_bytes(backup)
+        archive = self.archive('archive', None, '--topic', 't')
+        self.write('6\n')
+        later = self.read('--from', cursor)
+        self.assertEqual(later.stdout, '6\n')
+        self.assertIn('whole runs', later.stderr)
+        self.assertIn('lacks recordings of its stream from 3 on', archive.output())
+
     def test_damaged_marks_skip_no_message(self):
         self.archive('archive', None, '--topic', 't')
         writer = self.start([FULMAR, 'pub', '--dir', self.dir, '--topic', 't'], stdin=subprocess.PIPE)
@@ -105,6 +126,22 @@ class Topics(ArchiveTest):
         for replay in self.read('--from', between), self.verb('replay', '0', '--from', between):
             self.assertEqual(replay.stdout, '1\n2\n')
             self.assertIn('marks of time', replay.stderr)
+
+    def test_a_reader_passes_damage_with_a_gap(self):
+        self.archive('archive', None, '--config', self.table('[topics.t]\nchannel = "aeron:ipc?term-length=64k"\n'))
+        self.write(numbers(1, 2000, 1000))
+        for segment, offset in (0, 300_000), (1 << 20, 500_000):
+            with open(f'{self.scratch}/archive/0-{segment}.rec', 'r+b') as file:
+                file.seek(offset)
+                file.write(b'x' * 100)
+        *lines, _ = json_lines(self.read('--json').stdout)
+        expected = 1
+        for before, line in zip([{}, *lines], lines):
+            if 'message' in line:
+                self.assertTrue(int(line['message']) == expected or before['cause'] == 'DAMAGED')
+                expected = int(line['message']) + 1
+        self.assertEqual(expected, 2001)
+        self.assertIn(sum('message' in line for line in lines), range(1700, 2000))
 
     def test_retention_bounds_the_disk_and_leaves_a_gap(self):
         self.archive('archive', None, '--config', self.table('[topics.t]\nchannel = "aeron:ipc?term-length=64k"\nkeep-bytes = "1m"\n'))
@@ -139,6 +176,9 @@ class Topics(ArchiveTest):
                             ('[topics.t]\nkeep = 7\n', 'unit'), ('[topics.t]\nkeep-bytes = 200\n', 'unit'),
                             ('[[topics]]\nname = "t"\n', 'topics'), ('[topics.t]\nremote = true\n', 'UDP channel'),
                             ('[topics.t]\nchannel = "udp://x"\n', "publishers' channel"),
+                            ('[topics.t]\nchannel = "aeron:udp?endpont=localhost:1"\n', 'endpoint'),
+                            ('[topics.t]\nchannel = "aeron:ipc?term-length=3m"\n', 'term-length'),
+                            ('[topics.t]\nstream = 10\n', 'own requests'),
                             ('[topics.a]\nstream = 5\n[topics.b]\nstream = 5\n', 'same channel and stream')):
             with self.subTest(text):
                 refused = run([ARCHIVE, '--dir', self.dir, '--archive-dir', self.scratch + '/a', '--config', self.table(text)])
@@ -164,6 +204,8 @@ class Topics(ArchiveTest):
         archive = self.archive()
         self.publish(1001, 1, 3)
         await_that(lambda: self.lines('list') and self.verb('replay', '0').stdout == numbers(1, 3), 'the recording')
+        self.recorded(1001, 2)
+        await_that(lambda: self.publish(1001, 1, 1) and len(self.lines('list')) > 2, 'it outlasts another recorder')
         self.verb('record', 'aeron:ipc', '1001', '--detach')
         self.verb('stop', '--channel', 'aeron:ipc', '--stream', '1001')
         archive.stop()

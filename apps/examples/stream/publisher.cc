@@ -26,4 +26,5 @@ int main(int argc, char** argv) {
         }
         transport->poll(fulmar::milliseconds(100));  // A driver inside works only while it is polled.
     }
+    return transport->client().is_closed() ? 1 : 0;  // Its driver has ended, and it has said so.
 }

@@ -66,7 +66,8 @@ inline std::span<const std::byte> bytes_at(const void* data, std::size_t length)
     if (data == nullptr && length != 0) [[unlikely]] {
         raise_null("the data");
     }
-    return {static_cast<const std::byte*>(data), length};
+    // A length such as (size_t)-1 must stay too long as a signed number.
+    return {static_cast<const std::byte*>(data), length < PTRDIFF_MAX ? length : PTRDIFF_MAX};
 }
 
 template <class T>

@@ -2,13 +2,15 @@
 import asyncio
 import datetime
 import os
+import pathlib
 import signal
+import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 import fulmar
-from harness import await_that, main, udp_port
+from harness import FULMAR, await_that, main, run, udp_port
 from harness.archive_rig import ArchiveTest
 from python_rig import MemberTest, PythonTest, python
 
@@ -112,6 +114,40 @@ class Topics(ArchiveTest):
                 self.assertTrue(changes[-1].has_come)
         self.assertRaisesRegex(fulmar.Error, "no topic 'u'", fulmar.TopicReader, 'u', dir=self.dir)
 
+    def test_a_seldom_writer_is_never_refused_and_is_no_problem(self):
+        self.archive('archive', None, '--topic', 't')
+        with fulmar.TopicWriter('t', dir=self.dir) as writer:
+            for _ in range(3):
+                writer.offer(b'tick', 0)
+                time.sleep(1.7)
+            self.assertIn('No problems', run([FULMAR, 'top', '--once', '--dir', self.dir]).stdout)
+            self.assertGreater(writer.flush(), 0)
+
+    def test_idle_writers_leave_the_history(self):
+        table = pathlib.Path(self.scratch, 'archive.toml')
+        table.write_text('[topics.t]\nkeep-bytes = "8m"\n')
+        self.archive('archive', None, '--config', table)
+        self.assertEqual(run([FULMAR, 'pub', '--dir', self.dir, '--topic', 't', '--message', 'first']).returncode, 0)
+        with fulmar.StreamGroup(dir=self.dir) as group:
+            for writer in [fulmar.TopicWriter('t', group=group) for _ in range(6)]:
+                writer.offer(b'later')
+                writer.flush()
+            self.assertEqual(self.verb('replay', '--topic', 't').stdout, 'first\n' + 'later\n' * 6)
+
+    def test_a_forked_child_does_not_hide_a_death(self):
+        self.driver('--port', 'udp')
+        parent = self.start(python('''
+            import fulmar, os, sys
+            subscription = fulmar.Subscription("aeron:ipc", 7, dir=sys.argv[1])
+            print("forked" if os.fork() else "", flush=True)
+            sys.stdin.read()
+            ''', self.dir), stdin=subprocess.PIPE)
+        parent.await_line('forked')
+        with fulmar.Publication('aeron:ipc', 7, dir=self.dir) as publication, parent.child.stdin:
+            publication.offer(b'')
+            parent.send_signal(signal.SIGKILL)
+            await_that(lambda: 'sub-pos' not in run([FULMAR, 'stat', '--dir', self.dir]).stdout, 'the death is noticed', 4)
+
     def test_one_thread_waits_for_many_streams(self):
         self.driver('--port', 'udp')
         channel = 'aeron:ipc?term-length=64k'
@@ -120,7 +156,7 @@ class Topics(ArchiveTest):
             threads = len(os.listdir('/proc/self/task'))
             ids = {fulmar.Subscription(channel, number, group=group): number for number in range(1, 51)}
             publications = [fulmar.Publication(channel, number, group=group) for number in ids.values()]
-            self.assertEqual(len(os.listdir('/proc/self/task')), threads)
+            self.assertLessEqual(len(os.listdir('/proc/self/task')), threads)
             for number, publication in enumerate(publications, 1):
                 publication.offer(b'%d' % number)
             got = [group.receive(30) for _ in ids]

@@ -102,8 +102,11 @@ class TopicWriterLife final : public SimProcess::Life {
         if (!is_durable) {
             ledger_.count(TopicCount::kLossTold);
         }
-        for (; settled_ < own.sent.size() && own.sent[settled_].end <= writer_.durable_position();
-             ++settled_) {
+        // A loss also takes a message that only begins in it.
+        const auto is_settled = [&](std::size_t number) {
+            return is_durable || number == 0 || own.sent[number - 1].end < writer_.durable_position();
+        };
+        for (; settled_ < own.sent.size() && is_settled(settled_); ++settled_) {
             own.sent[settled_].is_durable = is_durable.has_value();
             own.flushed_at = ledger_.time.now;
         }

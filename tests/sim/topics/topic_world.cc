@@ -163,6 +163,7 @@ class TopicWorld {
         run_for(milliseconds(draws_.between(200, 1'200)));
         (void)disk.remove("filler");
         disk.close(filler.file);
+        disk.sync_directory();
     }
 
     void disturb() {

@@ -86,7 +86,8 @@ typedef enum fulmar_kind {
 typedef enum fulmar_gap_cause {
     FULMAR_GAP_PURGED = 1,       /* Retention has deleted the messages. */
     FULMAR_GAP_NOT_RECORDED = 2, /* The archive was away, or could not record. */
-    FULMAR_GAP_BROKEN_OFF = 3    /* The stream has stopped before its end. */
+    FULMAR_GAP_BROKEN_OFF = 3,   /* The stream has stopped before its end. */
+    FULMAR_GAP_DAMAGED = 4       /* The archive's disk no longer has what was recorded. */
 } fulmar_gap_cause;
 
 /* A gateway's place in the order. It may be copied. */

@@ -9,18 +9,19 @@ from typing import NamedTuple, Self
 
 from . import _native
 from ._connection import SLEEP_MAX, Bytes, Connection, Deadline, Path, duration, log, options
+from ._errors import EndedError, Error
 from ._gateway import TIMEOUT, receive_timeout_error
 from ._native import Message
 
 # Values of fulmar_kind and fulmar_gap_cause.
 _NOTICE, _GAP, _CAME, _WENT = 6, 7, 8, 9
-_CAUSES = {1: 'PURGED', 2: 'NOT_RECORDED', 3: 'BROKEN_OFF'}
+_CAUSES = {1: 'PURGED', 2: 'NOT_RECORDED', 3: 'BROKEN_OFF', 4: 'DAMAGED'}
 
 
 class Gap(NamedTuple):
     """Messages of the publisher `source` are or may be missing after `position`."""
 
-    cause: str  #: "PURGED", "NOT_RECORDED" or "BROKEN_OFF". Later releases may add others.
+    cause: str  #: "PURGED", "NOT_RECORDED", "BROKEN_OFF" or "DAMAGED". Later releases may add others.
     source: int
     position: int
     length: int  #: in bytes of the stream, or 0 if it is not known
@@ -157,6 +158,7 @@ class _Receiving(_Stream):
             if not message._kind:
                 return message
             self._tell(message)
+            self._handle()  # A handler may have closed it.
         return None
 
     def receive(self, timeout: float | None = None) -> Message:
@@ -197,6 +199,8 @@ class TopicReader(_Receiving):
     With `live`, it joins the publishers' own stream once it has caught up. See TopicWriter and Subscription for the rest.
     """
 
+    _last_cursor = ''
+
     def __init__(self, topic: str, start: str | datetime.datetime = 'beginning', *, live: bool = False, on_gap: OnGap = None,
                  on_publisher: OnPublisher = None, archive: str | None = None, credentials_file: Path | None = None,
                  dir: Path | None = None, connect_timeout: float | None = None, group: 'StreamGroup | None' = None) -> None:
@@ -210,7 +214,12 @@ class TopicReader(_Receiving):
     @property
     def cursor(self) -> str:
         """The place after the last message that was returned. Store it with that message's effects."""
-        return _native.topic_reader_cursor(self._handle(), self._batch_size - len(self._received))
+        return self._last_cursor or _native.topic_reader_cursor(self._handle(), self._batch_size - len(self._received))
+
+    def close(self) -> None:
+        with contextlib.suppress(ValueError, Error):
+            self._last_cursor = self.cursor
+        super().close()
 
 
 class StreamGroup(_Stream):
@@ -219,10 +228,12 @@ class StreamGroup(_Stream):
         for stream, message in group: ...
         async for stream, message in group: ...
 
-    A group and its streams serve one thread at a time. Closing it closes them.
+    A group and its streams serve one thread at a time. Closing it closes them. A topic reader that has ended raises
+    EndedError once, and is closed.
     """
 
     def __init__(self, *, dir: Path | None = None, connect_timeout: float | None = None) -> None:
+        self._next_yield = 0.0
         self._streams: set[_Stream] = set()
         self._turns: collections.deque[_Receiving] = collections.deque()
         super().__init__('stream group', lambda client: 0, lambda handle: None, dir, connect_timeout, None)
@@ -245,7 +256,12 @@ class StreamGroup(_Stream):
             if not self._turns:
                 break
             stream = self._turns[0]
-            message = stream._take()
+            try:
+                message = stream._take()
+            except EndedError as error:
+                if error.reason == 'REFUSED':  # Only this stream has ended.
+                    stream.close()
+                raise
             if not stream._received:
                 self._turns.rotate(-1)
             if message is not None:
@@ -265,8 +281,9 @@ class StreamGroup(_Stream):
         """Only one task may wait in it. A cancellation loses no message."""
         import asyncio  # It takes long to import.
         loop = asyncio.get_running_loop()
-        if not (self._turns and self._turns[0]._received):
-            await asyncio.sleep(0)  # Other tasks run between batches.
+        if loop.time() >= self._next_yield:
+            await asyncio.sleep(0)  # Other tasks run during a backlog, too.
+            self._next_yield = loop.time() + 0.001
         while (found := self._take()) is None:
             if not _native.client_may_block(self._connection.client):
                 await asyncio.sleep(0)

@@ -3,7 +3,7 @@ package fulmar;
 /**
  * Messages of a publisher are or may be missing.
  *
- * @param cause {@code PURGED}, {@code NOT_RECORDED} or {@code BROKEN_OFF}; later releases may add others
+ * @param cause {@code PURGED}, {@code NOT_RECORDED}, {@code BROKEN_OFF} or {@code DAMAGED}; later releases may add others
  * @param source the publisher's session id, or 0 if it is not known
  * @param position where the gap begins in that publisher's stream
  * @param length in bytes of the stream, or 0 if it is not known

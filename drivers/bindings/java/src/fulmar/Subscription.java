@@ -14,7 +14,7 @@ public sealed class Subscription implements AutoCloseable permits TopicReader {
     private static final int GAP = 7;
     private static final int CAME = 8;
     private static final int WENT = 9;
-    private static final List<String> CAUSES = List.of("PURGED", "NOT_RECORDED", "BROKEN_OFF");
+    private static final List<String> CAUSES = List.of("PURGED", "NOT_RECORDED", "BROKEN_OFF", "DAMAGED");
 
     final long handle;
     /** How many entries of the last batch have gone to the handlers. */
@@ -26,7 +26,7 @@ public sealed class Subscription implements AutoCloseable permits TopicReader {
     private Consumer<Gap> onGap = gap -> Traffic.warn(gap.text());
     private Consumer<PublisherChange> onPublisher = change -> {};
     private Message message = Message.ring();
-    private boolean isClosed;
+    private volatile boolean isClosed;
 
     Subscription(Transport transport, long handle, Consumer<Message> onMessage) {
         this.transport = transport;
@@ -44,17 +44,10 @@ public sealed class Subscription implements AutoCloseable permits TopicReader {
         onPublisher = handler;
     }
 
-    /** Returns the number of messages. After a handler's exception, the next call goes on with the next message. */
+    /** Returns the number of messages. After a handler's exception, the next call begins with that message. */
     final int poll() {
-        if (records.isEmpty() && !isClosed) {
-            long batch = Native.subscriptionPoll(handle);
-            handled = records.begin = records.end = 0;
-            if (batch != 0) {
-                long size = Native.batchSize(batch);
-                records.reserve(size, 0);
-                Native.copyBatch(batch, records.address);
-                records.end = (int) size;
-            }
+        if (records.isEmpty()) {
+            fetch();
         }
         int messages = 0;
         while (!records.isEmpty() && !isClosed) {
@@ -71,14 +64,44 @@ public sealed class Subscription implements AutoCloseable permits TopicReader {
         return messages;
     }
 
+    /** The lock keeps close() from freeing the batch before it is copied. */
+    private synchronized void fetch() {
+        if (isClosed) {
+            return;
+        }
+        long batch;
+        try {
+            batch = Native.subscriptionPoll(handle);
+        } catch (FulmarException failure) {
+            if (failure.reason().equals("REFUSED")) {
+                close(); // It throws once, and the transport's other streams go on.
+            }
+            throw failure;
+        }
+        handled = records.begin = records.end = 0;
+        if (batch != 0) {
+            long size = Native.batchSize(batch);
+            records.reserve(size, 0);
+            Native.copyBatch(batch, records.address);
+            records.end = (int) size;
+        }
+    }
+
     private void deliver(int at) {
         message = message.readNext(records, at);
         try {
             onMessage.accept(message);
+        } catch (RuntimeException | Error failure) {
+            records.begin = at;
+            handled--;
+            throw failure;
         } finally {
             message.isValid = false;
         }
     }
+
+    /** Runs before the native object goes. */
+    void beforeClose() {}
 
     private void tell(int at) {
         int source = records.bytes.getInt(at + Records.SOURCE);
@@ -94,7 +117,10 @@ public sealed class Subscription implements AutoCloseable permits TopicReader {
     }
 
     @Override
-    public final void close() {
+    public final synchronized void close() {
+        if (!isClosed) {
+            beforeClose();
+        }
         isClosed = true;
         Native.subscriptionClose(handle);
         transport.forget(this);

@@ -4,6 +4,9 @@ import java.util.function.Consumer;
 
 /** Reads a topic. It connects again after its archive's restart. */
 public final class TopicReader extends Subscription {
+    private String last;
+    private int handledAtClose;
+
     TopicReader(Transport transport, long handle, Consumer<Message> onMessage) {
         super(transport, handle, onMessage);
     }
@@ -12,7 +15,20 @@ public final class TopicReader extends Subscription {
      * Returns the place after the last message, which inside the handler is the message at hand. Store it with the
      * message's effects, and give it to {@link Transport#readTopic} as the start.
      */
-    public String cursor() {
-        return Native.text(Native.topicCursor(handle, handled));
+    public synchronized String cursor() {
+        if (last != null && handled != handledAtClose) {
+            throw new IllegalStateException("the topic reader was closed before this message: do not store its effects");
+        }
+        return last != null ? last : Native.text(Native.topicCursor(handle, handled));
+    }
+
+    @Override
+    void beforeClose() {
+        handledAtClose = handled;
+        try {
+            last = Native.text(Native.topicCursor(handle, handledAtClose));
+        } catch (IllegalArgumentException | IllegalStateException | FulmarException ended) {
+            last = null; // cursor() then throws the same.
+        }
     }
 }

@@ -78,7 +78,10 @@ public final class Transport implements AutoCloseable {
         return keep(subscriptions, new TopicReader(this, Native.topicReaderOpen(client, all), handler));
     }
 
-    /** Calls the handlers, and returns the number of messages. It waits for the first one until the timeout. */
+    /**
+     * Calls the handlers, and returns the number of messages. It waits for the first one until the timeout.
+     * A handler's exception leaves the call, and the handler then gets that message again.
+     */
     public int poll(Duration timeout) throws InterruptedException {
         if (isPolling) {
             throw new IllegalStateException("a handler cannot poll its own transport: return from it first");
