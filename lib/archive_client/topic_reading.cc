@@ -144,6 +144,9 @@ void TopicReading::finish(Tracks::iterator entry, const RunFacts& run) {
         if (!track.message.is_begun()) {
             track.position = track.resume = std::max(track.resume, run.end);
         }
+        if (FULMAR_PLANTED(kRunRepeats)) {
+            track.move_to(run.end);
+        }
         track.is_started = false;
         node.key() = run.successor;
         tracks_.erase(run.successor);

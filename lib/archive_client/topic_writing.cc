@@ -1,7 +1,6 @@
 #include "archive_client/topic_writing.h"
 
 #include "base/looks.h"
-#include "base/plant.h"
 #include "client/inherited.h"
 #include "client/offer_again.h"
 #include "config/channel_uri.h"
@@ -68,7 +67,7 @@ void TopicWriting::follow(const archive::RunFacts& run) {
         loss_ = Error{ErrorCode::kGeneric, link_.about(text)};
         link_.tell(text);
     }
-    durable_ = std::max(durable_, FULMAR_PLANTED(kFlushedEarly) ? run.taken : run.end);
+    durable_ = std::max(durable_, run.end);
 }
 
 void TopicWriting::on_answer() {

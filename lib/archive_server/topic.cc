@@ -138,7 +138,7 @@ bool Topic::admit(const Recording& recording, std::int64_t image_id) {
             run.earlier = -1;  // Two senders have the same ids.
         } else if (earlier.is_open()) {
             return false;
-        } else if (!FULMAR_PLANTED(kRunRepeats)) {
+        } else {
             run.entry = std::max(earlier.end, earlier.entry);
         }
     }

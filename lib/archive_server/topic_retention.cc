@@ -34,6 +34,7 @@ void refresh(TopicRun& run, const TopicParts& parts, bool has_stopped) {
         // SYNC(recording.position): acquire; the other two are no older.
         run.end = live->position.load(std::memory_order_acquire);
         run.taken = run.is_open() ? live->taken.load(std::memory_order_relaxed) : run.end;
+        run.end = FULMAR_PLANTED(kFlushedEarly) ? run.taken : run.end;
         run.latest_ms = live->latest_ns.load(std::memory_order_relaxed) / 1'000'000;
     } else if (recording.stop_position != kNullValue) {
         if (recording.stop_position < run.end && run.state == RunState::kWhole) {

@@ -63,7 +63,8 @@ void load_topic(Transport& transport, StoredLoad& load) {
 void load_recording(Transport& transport, StoredLoad& load) {
     const std::string channel = "aeron:ipc?term-length=1m";
     const CountersReader& counters = transport.client().counters();
-    const auto archive = ArchiveClient::connect(transport.client(), {}).value();
+    const auto archive =
+        ArchiveClient::connect(transport.client(), {.control_request_channel = "aeron:ipc"}).value();
     (void)archive->start_recording(channel, 1, SourceLocation::kLocal).value();
     ExclusivePublication& publication = *transport.publish(channel, 1).value();
     std::optional<std::int32_t> counter;

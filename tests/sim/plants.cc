@@ -100,7 +100,7 @@ constexpr std::array kArchive{
     PlantRow{Plant::kReplayUnchecked, "replay-unchecked", "what is replayed is not checked"},
     PlantRow{Plant::kTopicGivenUp, "topic-given-up", "a topic is not recorded again after a failure"},
     PlantRow{Plant::kRunNotedLate, "run-noted-late", "a run takes messages before it is in the notes"},
-    PlantRow{Plant::kRunRepeats, "run-repeats", "a later run of a stream is read from its own start"},
+    PlantRow{Plant::kRunRepeats, "run-repeats", "a live reader goes back to the end of the run before"},
     PlantRow{Plant::kGapUntold, "gap-untold", "a reader passes purged messages without a word"},
     PlantRow{Plant::kCursorBehind, "cursor-behind", "a cursor lacks the message that is being handled"},
     PlantRow{Plant::kYoungPurged, "young-purged", "retention judges a segment by the age of its run"},

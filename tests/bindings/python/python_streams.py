@@ -4,7 +4,6 @@ import datetime
 import os
 import pathlib
 import signal
-import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -137,15 +136,19 @@ class Topics(ArchiveTest):
     def test_a_forked_child_does_not_hide_a_death(self):
         self.driver('--port', 'udp')
         parent = self.start(python('''
-            import fulmar, os, sys
+            import fulmar, os, sys, time
             subscription = fulmar.Subscription("aeron:ipc", 7, dir=sys.argv[1])
-            print("forked" if os.fork() else "", flush=True)
-            sys.stdin.read()
-            ''', self.dir), stdin=subprocess.PIPE)
+            if os.fork() == 0:
+                os.closerange(0, 3)
+                time.sleep(6)
+                os._exit(0)
+            print("forked", flush=True)
+            time.sleep(60)
+            ''', self.dir))
         parent.await_line('forked')
-        with fulmar.Publication('aeron:ipc', 7, dir=self.dir) as publication, parent.child.stdin:
+        with fulmar.Publication('aeron:ipc', 7, dir=self.dir) as publication:
             publication.offer(b'')
-            parent.send_signal(signal.SIGKILL)
+            parent.kill()
             await_that(lambda: 'sub-pos' not in run([FULMAR, 'stat', '--dir', self.dir]).stdout, 'the death is noticed', 4)
 
     def test_one_thread_waits_for_many_streams(self):

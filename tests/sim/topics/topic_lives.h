@@ -35,6 +35,7 @@ struct TopicLedger {
     Verdict& verdict;
     bool has_retention = false;
     bool may_write = false;
+    int flushes = 0;
     std::vector<Writer> writers{};  ///< one for each life
     TopicCounts counts{};
 };
@@ -111,6 +112,7 @@ class TopicWriterLife final : public SimProcess::Life {
             own.flushed_at = ledger_.time.now;
         }
         is_flushing_ = false;
+        ++ledger_.flushes;
     }
 
     TopicLedger& ledger_;

@@ -144,6 +144,11 @@ class TopicWorld {
     }
 
     void restart_archive(bool cuts_power, bool with_driver) {
+        // The power goes right after a flush has returned, if one does soon.
+        const Instant until = time_.now + milliseconds(50);
+        for (const int before = ledger_.flushes;
+             cuts_power && ledger_.flushes == before && scheduler_.step(until);) {
+        }
         host_->kill(cuts_power ? std::optional(drivers::MemoryDisk::PowerCut{.torn = draws_.chance(0.5)})
                                : std::nullopt);
         if (with_driver) {
