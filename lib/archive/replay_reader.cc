@@ -213,6 +213,10 @@ void ReplayReader::on_storage(port::StorageCompletion& completion) {
                 sidecar_.open(segment_base_);
             } else {
                 failed("cannot open segment ");
+                if (completion.code == port::StorageCompletion::Code::kNotFound) {
+                    failure_->damage = Damage{subject_.recording_id, segment_base_,
+                        segment_base_ + subject_.shape.segment_length, failure_->why};
+                }
             }
             return;
         case kClose: is_closing_ = false; return;
@@ -237,6 +241,7 @@ void ReplayReader::check(Piece& piece, std::size_t bytes) {
         if (piece.attempts_ == kReadAttempts) {
             const auto lacking = static_cast<std::int64_t>(bytes);
             fail_damaged(piece.from_ + lacking, read_position_, "the file ends before them");
+            failure_->damage->end = segment_base_ + subject_.shape.segment_length;
         }
         return;
     }

@@ -11,6 +11,7 @@ namespace {
 constexpr Duration kArchiveSilenceMax = seconds(3);
 /// An answer that is taken later has waited for a program that did not poll.
 constexpr Duration kAnswerAgeMax = milliseconds(1500);
+constexpr int kHandshakePolls = 10;
 constexpr Duration kReconnectPause = milliseconds(100);
 
 }  // namespace
@@ -57,7 +58,6 @@ TopicLink::TopicLink(Client& client, std::string name, ArchiveClientOptions opti
         options_.control_request_channel = "aeron:ipc";
     }
     options_.control_response_stream_id = archive::kTopicAnswersStream;
-    options_.message_timeout = kArchiveSilenceMax;
     options_.on_signal = nullptr;
     options_.on_error = [this](const ArchiveError& error) {
         if (error.archive_code != ArchiveErrorCode::kNotConnected) {
@@ -135,6 +135,9 @@ void TopicLink::poll(Instant now) {
     if (error_) {
         return drop();
     }
+    // A handshake takes several polls, however seldom they come.
+    const Duration pause = now - std::min(std::exchange(polled_at_, now), now);
+    options_.message_timeout = std::clamp(pause * kHandshakePolls, kArchiveSilenceMax, seconds(600));
     const ArchiveStatus done = step(now);
     if (done) {
         return;

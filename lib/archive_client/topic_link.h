@@ -98,6 +98,7 @@ class TopicLink {
     archive::TopicState topic_;
     std::int64_t request_ = -1;
     Instant asked_at_;
+    Instant polled_at_ = Instant::never();
     Instant next_attempt_;
     bool must_ask_ = true;
     bool wants_at_once_ = true;

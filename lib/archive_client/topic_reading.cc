@@ -24,7 +24,7 @@ bool is_of_run(const Image& image, const RunFacts& run) {
 
 const char* why_missing(GapCause cause) {
     switch (cause) {
-        case GapCause::kPurged: return "retention has deleted them: read sooner, or keep more";
+        case GapCause::kPurged: return "retention or a purge has deleted them: read sooner, or keep more";
         case GapCause::kDamaged: return "the archive's files are damaged: see `fulmar archive verify`";
         default: return "the archive was away or could not write: its log says which";
     }
@@ -91,8 +91,8 @@ void TopicReading::on_answer() {
         std::erase_if(tracks_, [this](auto& entry) { return facts_of(entry.first) == nullptr; });
     if (std::exchange(next_run_, topic.next_run) < topic.next_run || forgotten > 0) {
         tell({.cause = GapCause::kPurged,
-            .text =
-                link_.about("whole runs that were not read have been deleted: read sooner, or keep more")});
+            .text = link_.about(
+                "whole runs that were not read are gone: read sooner, keep more, or see the archive's log")});
     }
 }
 

@@ -135,7 +135,7 @@ Result<int> NotesFile::poll_reading() {
             return fail(ErrorCode::kGeneric,
                 std::string(kTopicsFileName) +
                     " in the archive's directory is damaged, or is of a later release: restore it from a backup, or "
-                    "remove it to begin all topics anew, which keeps their recordings");
+                    "remove it to begin all topics again, which keeps their recordings");
         }
         notes_ = *std::move(parsed);
     }

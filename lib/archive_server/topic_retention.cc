@@ -27,7 +27,7 @@ void refresh(TopicRun& run, const TopicParts& parts, bool has_stopped) {
     if (const auto found = parts.context.last_damage.find(run.recording_id);
         found != parts.context.last_damage.end()) {
         run.damage_from = found->second.begin;
-        run.damage_to = (found->second.begin / run.term_length + 1) * run.term_length;
+        run.damage_to = ((found->second.end - 1) / run.term_length + 1) * run.term_length;
     }
     if (const auto live = parts.recordings.progress(run.recording_id);
         live != nullptr && (run.is_open() || has_stopped)) {

@@ -46,7 +46,7 @@ ALLOWED = {
     'operator_client': {'sequencer/leader', 'cluster_client', 'cluster', 'connecting', 'config', 'base', 'fulmar'},
     'backup': {'sequencer/order', 'sequencer/state', 'cluster_client', 'cluster_log', 'cluster', 'archive', 'raft', 'client',
                'config', 'port', 'wire', 'base', 'fulmar'},
-    'archive_streams': {'archive', 'client', 'wire', 'base', 'fulmar'},
+    'archive_streams': {'archive', 'client', 'port', 'wire', 'base', 'fulmar'},
     'archive_client': {'archive', 'connecting', 'client', 'config', 'base', 'fulmar'},
     'archive_server': {'archive', 'archive_client', 'archive_streams', 'client', 'config', 'layout', 'observe', 'port', 'ring',
                        'wire', 'base', 'fulmar'},
@@ -56,7 +56,7 @@ ALLOWED = {
     'health': {'cluster', 'layout', 'observe', 'raft', 'config', 'base', 'fulmar'},
     'cluster_member': {'archive', 'archive_streams', 'base', 'client', 'cluster', 'cluster_log', 'fulmar', 'layout',
                        'health', 'config', 'port', 'raft', 'wire'},
-    'metrics': {'archive_server', 'cluster_member', 'sequencer/client', 'sequencer/leader', 'observe', 'layout',
+    'metrics': {'archive', 'archive_server', 'cluster_member', 'sequencer/client', 'sequencer/leader', 'observe', 'layout',
                 'health', 'base', 'fulmar'},
     'cluster_log': {'archive', 'base', 'cluster', 'fulmar', 'port', 'raft', 'wire'},
 }

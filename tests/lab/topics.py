@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A topic takes ten times its small disk, on sockets and on af_xdp. Its publisher, archive, driver, and readers in C, Python and
-Java are killed in turn, and only started again. Each reader gets every durable message once and in order, or a gap. It needs root."""
+Java are killed in turn, and only started again. Each reader gets every durable message once and in order, or a gap.
+It needs root."""
 import collections
 import itertools
 import os
@@ -10,10 +11,9 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(__file__), '..'))
-import lab  # noqa: E402
-from harness import FULMARD, Process, await_that, netns_pair  # noqa: E402
-from harness.archive_rig import ARCHIVE  # noqa: E402
+import lab
+from harness import FULMARD, Process, await_that, netns_pair
+from harness.archive_rig import ARCHIVE
 
 PROGRAMS = pathlib.Path(__file__).with_name('topic_programs').resolve()
 BINDINGS = pathlib.Path(FULMARD).resolve().parents[2] / 'drivers/bindings'
@@ -123,13 +123,16 @@ def play_on(run, folder, machines, device):
         site.running['writer'].kill()
         life, _, end = site.lines('writer')[-1]
         for name in READERS:
-            await_that(lambda: any(words[:2] == [life, str(int(end) - 1)] for words in site.lines(name)[-200:]), f'{name} catches up', 60)
+            await_that(lambda: any(words[:2] == [life, str(int(end) - 1)] for words in site.lines(name)[-200:]),
+                       f'{name} catches up', 60)
         assert max(returns) <= 2, f'recording returned only after {returns} s'
         for name, then in before.items():
-            assert after[name]['memory_kb'] < then['memory_kb'] * 1.1 + 1000 and after[name]['descriptors'] <= then['descriptors'] + 8, \
-                f'{name} has grown from {then} to {after[name]}'
-        return {'kills': len(returns), 'disks_written': round(site.flushes() * 50 * MESSAGE / DISK, 1), 'return_s_max': max(returns),
-                'before': before, 'after': after, **{name: audit(site, name) for name in READERS}}
+            now = after[name]
+            assert now['memory_kb'] < then['memory_kb'] * 1.1 + 1000 and now['descriptors'] <= then['descriptors'] + 8, \
+                f'{name} has grown from {then} to {now}'
+        return {'kills': len(returns), 'disks_written': round(site.flushes() * 50 * MESSAGE / DISK, 1),
+                'return_s_max': max(returns), 'before': before, 'after': after,
+                **{name: audit(site, name) for name in READERS}}
     finally:
         site.close()
         run.write(f'{device}.json', [{name: [life.stderr for life in lives]} for name, lives in site.lives.items()])
@@ -142,7 +145,8 @@ def play(run):
             folder = pathlib.Path(name)
             for (namespace, interface), address in zip(machines, (NEAR, FAR) if device == 'sockets' else ()):
                 subprocess.run(['ip', '-n', namespace, 'addr', 'add', f'{address}/24', 'dev', interface], check=True)
-            subprocess.run(['javac', '-Xlint:all', '-cp', BINDINGS / 'java/fulmar.jar', '-d', folder, PROGRAMS / 'Reader.java'], check=True)
+            subprocess.run(['javac', '-Xlint:all', '-cp', BINDINGS / 'java/fulmar.jar', '-d', folder, PROGRAMS / 'Reader.java'],
+                           check=True)
             subprocess.run(['cc', PROGRAMS / 'reader.c', '-o', folder / 'reader', f'-I{PROGRAMS}/../../../drivers/bindings/c',
                             f'-L{BINDINGS}/c', f'-Wl,-rpath,{BINDINGS}/c', '-lfulmar_c'], check=True)
             (folder / 'disk').mkdir()
@@ -156,7 +160,8 @@ def play(run):
 
 if __name__ == '__main__':
     if not os.environ.get('LAB_HAS_NAMESPACES') and not {'-h', '--help'} & set(sys.argv):
-        os.execvpe('unshare', ['unshare', '--mount', '--net', sys.executable, *sys.argv], {**os.environ, 'LAB_HAS_NAMESPACES': '1'})
+        os.execvpe('unshare', ['unshare', '--mount', '--net', sys.executable, *sys.argv],
+                   {**os.environ, 'LAB_HAS_NAMESPACES': '1'})
     arguments = lab.parser(__doc__, rounds=15, has_secure=False)
     arguments.add_argument('--device', action='append', choices=('sockets', 'af_xdp'))
     lab.main(arguments, play)

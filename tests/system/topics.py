@@ -143,8 +143,19 @@ class Topics(ArchiveTest):
         self.assertEqual(expected, 2001)
         self.assertIn(sum('message' in line for line in lines), range(1700, 2000))
 
+    def test_a_reader_passes_a_missing_and_a_short_segment(self):
+        self.archive('archive', None, '--config', self.table('[topics.t]\nchannel = "aeron:ipc?term-length=64k"\n'))
+        self.write(numbers(1, 5000, 1000))
+        os.remove(f'{self.scratch}/archive/0-{1 << 20}.rec')
+        os.truncate(f'{self.scratch}/archive/0-{3 << 20}.rec', 100_000)
+        *lines, _ = json_lines(self.read('--json').stdout)
+        self.assertEqual([line['position'] + line['length'] for line in lines if line.get('cause') == 'DAMAGED'],
+                         [2 << 20, 4 << 20])
+        self.assertEqual(int(lines[-1]['message']), 5000)
+
     def test_retention_bounds_the_disk_and_leaves_a_gap(self):
-        self.archive('archive', None, '--config', self.table('[topics.t]\nchannel = "aeron:ipc?term-length=64k"\nkeep-bytes = "1m"\n'))
+        table = self.table('[topics.t]\nchannel = "aeron:ipc?term-length=64k"\nkeep-bytes = "1m"\n')
+        self.archive('archive', None, '--config', table)
         plain = self.recorded(1001, 10)
         self.write('first\n')
         cursor = json_lines(self.read('--json').stdout)[0]['cursor']

@@ -1,5 +1,6 @@
 """Streams, and the client of a cluster's service."""
 import asyncio
+import contextlib
 import datetime
 import os
 import pathlib
@@ -174,7 +175,8 @@ class Topics(ArchiveTest):
         far = self.driver('--port', 'udp', directory=self.dir + '-far')
         channel, gaps = f'aeron:udp?endpoint=127.0.0.1:{udp_port()}|term-length=64k', []
         with (fulmar.Subscription(channel, 7, dir=self.dir, on_gap=gaps.append) as handled,
-              fulmar.Subscription(channel, 7, dir=self.dir) as unhandled, fulmar.Publication(channel, 7, dir=far.dir) as publication):
+              fulmar.Subscription(channel, 7, dir=self.dir) as unhandled,
+              fulmar.Publication(channel, 7, dir=far.dir) as publication):
             position = publication.offer(b'first')
             self.assertEqual([each.receive(30).data for each in (handled, unhandled)], [b'first'] * 2)
             far.kill()
@@ -186,6 +188,36 @@ class Topics(ArchiveTest):
                 await_that(is_told, 'the gap', 30)
         self.assertEqual([(gap.cause, gap.position) for gap in gaps], [('BROKEN_OFF', position)])
         self.assertEqual([record.getMessage() for record in logged.records], [gaps[0].text])
+
+
+class LeftBehind(ArchiveTest):
+    def tagged_feed(self):
+        """Returns the channel, and a subscriber without the tag that has taken one message."""
+        control = f'aeron:udp?control=127.0.0.1:{udp_port()}|control-mode=dynamic'
+        far = self.driver('--port', 'udp', directory=self.dir + '-far')
+        self.gaps = []
+        slow = self.enterContext(fulmar.Subscription(control + '|endpoint=127.0.0.1:0', 7, dir=far.dir, on_gap=self.gaps.append))
+        self.verb('record', control + '|gtag=7', '7', '--detach')
+        publication = self.enterContext(fulmar.Publication(control + '|fc=tagged,g:7|ssc=true|term-length=64k', 7, dir=self.dir))
+        await_that(lambda: publication.offer(b'first') and self.take(slow), 'the subscriber joins')
+        return publication, slow
+
+    @staticmethod
+    def take(subscription):
+        with contextlib.suppress(TimeoutError):
+            return subscription.receive(0.05).data
+
+    def test_an_untagged_subscriber_stops_no_recorded_feed_and_is_soon_back(self):
+        self.archive()
+        publication, slow = self.tagged_feed()
+        for _ in range(1000):
+            publication.offer(bytes(1000), 4)
+
+        def is_back():
+            publication.offer(b'last')
+            return b'last' in iter(lambda: self.take(slow), None)
+        await_that(is_back, 'the subscriber is back', 5)
+        self.assertEqual([gap.cause for gap in self.gaps], ['BROKEN_OFF'])
 
 
 class Service(MemberTest):

@@ -43,8 +43,8 @@ class _Stream:
                  connect_timeout: float | None, group: 'StreamGroup | None') -> None:
         if group and (dir, connect_timeout) != (None, None):
             raise ValueError(f'a {what} has the dir and the connect_timeout of its group: give them to StreamGroup()')
-        self._connection: Connection = Connection(
-            what, close, options(dir=dir, connect_timeout=duration(connect_timeout), events=True), group._connection if group else None)
+        given = options(dir=dir, connect_timeout=duration(connect_timeout), events=True)
+        self._connection: Connection = Connection(what, close, given, group._connection if group else None)
         self._connection.connect_interruptibly(open_stream)
         self._connection.close_after(self, self._connection.release)
         self._group = group
@@ -206,7 +206,8 @@ class TopicReader(_Receiving):
                  dir: Path | None = None, connect_timeout: float | None = None, group: 'StreamGroup | None' = None) -> None:
         if isinstance(start, datetime.datetime):
             start = start.astimezone(datetime.UTC).isoformat()
-        given = options(topic=topic, live=live, archive=archive, credentials_file=credentials_file) + options(**{'from': start or None})
+        given = options(topic=topic, live=live, archive=archive, credentials_file=credentials_file)
+        given += options(**{'from': start or None})
         self._listen(on_gap, on_publisher)
         super().__init__('topic reader', lambda client: _native.topic_reader_open(client, given), _native.subscription_close,
                          dir, connect_timeout, group)
