@@ -166,6 +166,9 @@ void Requests::change(const sbe::Decoder<M>& request, Operation operation, More.
 
 ControlSession* Requests::session_of(const Image& image, std::int64_t id, std::uint16_t template_id) {
     ControlSession* session = context_.sessions.find(id);
+    if (session == nullptr && template_id == CloseSessionRequest::kId) {
+        return nullptr;  // The end of its client's streams was noticed first.
+    }
     if (session == nullptr || session->image_correlation_id() != image.correlation_id()) {
         // Without the session's id: a client that tries them all is one error.
         context_.report(ErrorCode::kGeneric,

@@ -87,6 +87,28 @@ TEST_CASE("archive timeouts: a persistent subscription survives a pause in which
     CHECK_FALSE(stream->has_failed());
 }
 
+TEST_CASE("archive timeouts: a persistent subscription connects again after its session has ended") {
+    RecordedRig at;
+    const auto publication = at.publish(0);
+    const std::int64_t id = at.begin(*publication);
+    at.send(*publication, id, 4);
+    const auto own = at.try_connect(at.session_options()).value();
+    const auto stream = PersistentSubscription::create(*own, {.recording_id = id,
+                                                                 .start_position = kFromStart,
+                                                                 .live_channel = "aeron:ipc",
+                                                                 .live_stream_id = kStream,
+                                                                 .replay_channel = "aeron:ipc",
+                                                                 .replay_stream_id = kStream + 1})
+                            .value();
+    int messages = 0;
+    const auto count = [&messages](std::span<const std::byte>, const Header&) { ++messages; };
+    REQUIRE(at.run_until([&] { return stream->poll(count, 1), messages == 1; }));
+    own->close();
+    at.run(seconds(8));
+    CHECK(at.run_until([&] { return stream->poll(count, 1), stream->is_live(); }, seconds(30)));
+    CHECK(messages == 4);
+}
+
 // As above, only the address sanitizer is sure to notice the use of the freed image.
 TEST_CASE("archive timeouts: a replay merge fails with a reason after a pause in which its image is freed") {
     RecordedRig at;
