@@ -40,7 +40,7 @@ TEST_CASE("times are read as they are written") {
     base::Prng draws(1);
     for (int round = 0; round < 2000; ++round) {
         const std::int64_t time_ns = draws.between(-kSecond * kSecond, 8 * kSecond * kSecond);
-        REQUIRE(base::parse_utc(utc_text(time_ns)) == time_ns);
+        REQUIRE(base::parse_utc(base::utc_text(time_ns)) == time_ns);
     }
     CHECK(base::parse_utc("1970-01-02") == 86'400 * kSecond);
     CHECK(base::parse_utc("1970-01-01 02:00:00.5+01:00") == 3600 * kSecond + kSecond / 2);
