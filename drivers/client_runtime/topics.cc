@@ -22,8 +22,8 @@ Result<std::unique_ptr<TopicReader>> TopicReader::open(
 
 std::unique_ptr<TopicWriter> TopicWriter::open(
     Client& client, std::string name, const TopicOptions& options) {
-    return std::make_unique<TopicWriter>(std::make_unique<archive_client::TopicWriting>(
-        client, std::move(name), options, connector_on(client)));
+    return std::make_unique<TopicWriter>(
+        std::make_unique<Core>(client, std::move(name), options, connector_on(client)));
 }
 
 template <class End>

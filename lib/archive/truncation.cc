@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "archive/checksum.h"
+#include "archive/time_marks.h"
 #include "base/assert.h"
 #include "base/plant.h"
 
@@ -79,13 +80,16 @@ void Truncation::step() {
         case State::kCloseData: return ask({.op = Op::kClose, .file = data_});
         case State::kRemoveSegment: return remove_next(segment_name);
         case State::kSyncDirectory: return ask({.op = Op::kSyncDirectory});
-        case State::kRemoveSidecar: return remove_next(sidecar_name);
+        case State::kRemoveSidecar:
+            return remove_next(removed_ < cut_.bases.size() ? sidecar_name : marks_name);
     }
 }
 
 void Truncation::remove_next(std::string (*name)(std::int64_t, std::int64_t)) {
-    if (removed_ < cut_.bases.size()) {
-        const std::int64_t base = cut_.bases[cut_.bases.size() - 1 - removed_];
+    // A segment's marks go after the sidecars.
+    const std::size_t count = cut_.bases.size();
+    if (removed_ < (state_ == State::kRemoveSidecar ? 2 * count : count)) {
+        const std::int64_t base = cut_.bases[count - 1 - removed_ % count];
         return ask({.op = Op::kRemove, .name = name(cut_.recording_id, base)});
     }
     removed_ = 0;

@@ -41,7 +41,7 @@ Result<std::unique_ptr<TopicReader>> TopicReading::open(Client& client, std::str
             ErrorCode::kGeneric, "topic " + name + ": the cursor " + config::in_quotes(text) +
                                      " is damaged or cut short: give all of its text, or start at a time");
     }
-    auto reading = std::make_unique<TopicReading>(
+    auto reading = std::make_unique<TopicReader::Core>(
         client, std::move(name), std::move(handler), std::move(options), std::move(connect));
     reading->start_ns_ = start.time_ns;
     reading->topic_id_ = cursor->topic_id;
@@ -403,8 +403,7 @@ Result<TopicStart> TopicStart::parse(std::string_view text) {
             " is no start in a topic: write beginning, now, a time such as 2026-01-31T12:34:56Z, or a reader's cursor");
 }
 
-TopicReader::TopicReader(std::unique_ptr<archive_client::TopicReading> reading)
-    : reading_(std::move(reading)) {}
+TopicReader::TopicReader(std::unique_ptr<Core> reading) : reading_(std::move(reading)) {}
 
 TopicReader::~TopicReader() {
     client::leave_if_inherited(reading_);

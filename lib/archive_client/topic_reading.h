@@ -12,7 +12,7 @@
 
 namespace fulmar::archive_client {
 
-class TopicReading final : private TopicLink::User {
+class TopicReading : private TopicLink::User {
   public:
     /// errors: kGeneric for a damaged cursor.
     [[nodiscard]] static Result<std::unique_ptr<TopicReader>> open(Client& client, std::string name,
@@ -20,6 +20,7 @@ class TopicReading final : private TopicLink::User {
 
     TopicReading(Client& client, std::string name, TopicHandler handler, TopicOptions options,
         TopicLink::Connect connect);
+    virtual ~TopicReading() = default;
 
     /// All events of a poll come before its messages. Its messages change only the cursor's positions.
     int poll(int frame_limit);
@@ -82,3 +83,8 @@ class TopicReading final : private TopicLink::User {
 };
 
 }  // namespace fulmar::archive_client
+
+class fulmar::TopicReader::Core final : public archive_client::TopicReading {
+  public:
+    using TopicReading::TopicReading;
+};

@@ -113,8 +113,7 @@ void TopicWriting::poll() {
 
 namespace fulmar {
 
-TopicWriter::TopicWriter(std::unique_ptr<archive_client::TopicWriting> writing)
-    : writing_(std::move(writing)) {}
+TopicWriter::TopicWriter(std::unique_ptr<Core> writing) : writing_(std::move(writing)) {}
 
 TopicWriter::~TopicWriter() {
     client::leave_if_inherited(writing_);

@@ -12,9 +12,10 @@
 
 namespace fulmar::archive_client {
 
-class TopicWriting final : private TopicLink::User {
+class TopicWriting : private TopicLink::User {
   public:
     TopicWriting(Client& client, std::string name, const TopicOptions& options, TopicLink::Connect connect);
+    virtual ~TopicWriting() = default;
 
     [[nodiscard]] Client& client() const { return link_.client(); }
 
@@ -48,3 +49,8 @@ class TopicWriting final : private TopicLink::User {
 };
 
 }  // namespace fulmar::archive_client
+
+class fulmar::TopicWriter::Core final : public archive_client::TopicWriting {
+  public:
+    using TopicWriting::TopicWriting;
+};

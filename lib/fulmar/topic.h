@@ -53,11 +53,6 @@ struct TopicOptions {
 /// The header has the publisher's session id and position.
 using TopicHandler = std::function<void(std::span<const std::byte> message, const Header& header)>;
 
-namespace archive_client {
-class TopicReading;
-class TopicWriting;
-}  // namespace archive_client
-
 class TopicReader {
   public:
     /// It returns at once, and connects while it is polled.  errors: the cursor is damaged.
@@ -65,7 +60,8 @@ class TopicReader {
     [[nodiscard]] static Result<std::unique_ptr<TopicReader>> open(Client& client, std::string name,
         const TopicStart& start, TopicHandler handler, TopicOptions options = {});
 
-    explicit TopicReader(std::unique_ptr<archive_client::TopicReading> reading);
+    class Core;
+    explicit TopicReader(std::unique_ptr<Core> reading);
     ~TopicReader();
     TopicReader(const TopicReader&) = delete;
     TopicReader& operator=(const TopicReader&) = delete;
@@ -89,10 +85,10 @@ class TopicReader {
     [[nodiscard]] std::string obstacle() const;
 
     /// Internal: for Fulmar's own libraries; programs should not use it.
-    [[nodiscard]] const archive_client::TopicReading& reading() const { return *reading_; }
+    [[nodiscard]] const Core& reading() const { return *reading_; }
 
   private:
-    std::unique_ptr<archive_client::TopicReading> reading_;
+    std::unique_ptr<Core> reading_;
 };
 
 class TopicWriter {
@@ -102,7 +98,8 @@ class TopicWriter {
     [[nodiscard]] static std::unique_ptr<TopicWriter> open(
         Client& client, std::string name, const TopicOptions& options = {});
 
-    explicit TopicWriter(std::unique_ptr<archive_client::TopicWriting> writing);
+    class Core;
+    explicit TopicWriter(std::unique_ptr<Core> writing);
     ~TopicWriter();
     TopicWriter(const TopicWriter&) = delete;
     TopicWriter& operator=(const TopicWriter&) = delete;
@@ -128,7 +125,7 @@ class TopicWriter {
     [[nodiscard]] std::string obstacle() const;
 
   private:
-    std::unique_ptr<archive_client::TopicWriting> writing_;
+    std::unique_ptr<Core> writing_;
 };
 
 }  // namespace fulmar

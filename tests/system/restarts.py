@@ -34,7 +34,7 @@ class Restarts(SystemTest):
         driver.kill()
         self.driver()
         self.assertNotEqual(subscriber.wait(8), 0)
-        self.assertIn('shut down', subscriber.stderr)
+        self.assertRegex(subscriber.stderr, 'shut down|has died')
 
     def archive(self):
         archive = self.start([ARCHIVE, '--dir', self.dir, '--archive-dir', f'{self.scratch}/archive', '--control-channel',

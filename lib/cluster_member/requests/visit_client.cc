@@ -19,7 +19,8 @@ constexpr Duration kVisitClientConnectTimeout = seconds(3);
 std::string visit_client_channel(const VisitClient::Name& name, std::int32_t mtu) {
     return "aeron:udp?endpoint=" + std::string(name.endpoint) +
            "|term-length=" + std::to_string(visit_streams(name.is_bulk).term_length) +
-           (mtu != 0 ? "|mtu=" + std::to_string(mtu) : "") + "|sparse=true|linger=0" + config::call_tag_parameter(static_cast<std::int64_t>(name.visitor_id));
+           (mtu != 0 ? "|mtu=" + std::to_string(mtu) : "") + "|sparse=true|linger=0" +
+           config::call_tag_parameter(static_cast<std::int64_t>(name.visitor_id));
 }
 
 }  // namespace
@@ -30,7 +31,8 @@ VisitClient::VisitClient(const Host& host, const Name& name, Instant now)
       endpoint_(name.endpoint),
       is_bulk_(name.is_bulk),
       peer_(name.peer),
-      egress_(host.client, visit_client_channel(name, host.options.answer_mtu) + owner_parameter(host.options, name.peer),
+      egress_(host.client,
+          visit_client_channel(name, host.options.answer_mtu) + owner_parameter(host.options, name.peer),
           visit_streams(name.is_bulk).answer_stream_id),
       heard_at_(now),
       connected_at_(now) {}

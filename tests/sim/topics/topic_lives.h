@@ -66,8 +66,7 @@ class TopicWriterLife final : public SimProcess::Life {
           own_(ledger.writers.size()),
           messages_(own_),
           draws_(seed),
-          writer_(std::make_unique<archive_client::TopicWriting>(
-              client, "t", options, simulated_connect(client))) {
+          writer_(std::make_unique<TopicWriter::Core>(client, "t", options, simulated_connect(client))) {
         ledger.writers.emplace_back();
     }
 
