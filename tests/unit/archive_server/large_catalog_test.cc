@@ -39,7 +39,9 @@ struct LargeCatalog : Rig {
         }
         std::set<std::string> left;
         for (const port::DirectoryEntry& file : disk.list()) {
-            if (file.name.starts_with("0-")) {
+            if (file.name.ends_with(".time")) {
+                CHECK(expected.contains(file.name.substr(0, file.name.size() - 4) + "rec"));
+            } else if (file.name.starts_with("0-")) {
                 left.insert(file.name);
             }
         }
@@ -54,6 +56,7 @@ TEST_CASE_FIXTURE(LargeCatalog, "large catalog: a deletion finds its files witho
         REQUIRE(session->detach_segments(0, base(3)));
         REQUIRE((disk.remove(segment_name(0, base(1))) == drivers::MemoryDisk::Code::kOk));
         REQUIRE((disk.remove(sidecar_name(0, base(1))) == drivers::MemoryDisk::Code::kOk));
+        (void)disk.remove("0-" + std::to_string(base(1)) + ".time");
         disk.close(disk.create(segment_name(0, base(5)), 1).file);
         CHECK(session->purge_recording(0).value() == 5);
         check_left({});

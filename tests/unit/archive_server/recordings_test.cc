@@ -172,7 +172,7 @@ TEST_CASE("archive recordings: the next start finishes a purge that a crash has 
     REQUIRE(at.has_file(segment_name(purged, 0)));
     at.storage().held_back.reset();
     at.start();
-    CHECK(at.disk.list().size() == 3);  // the catalog, and a segment with its sidecar
+    CHECK(at.disk.list().size() == 4);  // the catalog, and a segment with its sidecar and its marks
     at.connected();
     at.check_replay(kept, RecordedRig::kSegment);
 }
