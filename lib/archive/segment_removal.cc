@@ -132,9 +132,9 @@ void SegmentRemoval::sort_in(const std::vector<port::DirectoryEntry>& entries) {
         }
         if (const auto segment = parse_segment_name(name); segment && is_in_range(*segment)) {
             segments.push_back({segment->base, entry.name});
-        } else if (const auto sidecar = parse_sidecar_name(name); sidecar && is_in_range(*sidecar)) {
-            sidecars_.push_back(entry.name);
-        } else if (const auto marks = parse_marks_name(name); marks && is_in_range(*marks)) {
+        } else if (const auto beside =
+                       name.ends_with(".time") ? parse_marks_name(name) : parse_sidecar_name(name);
+                   beside && is_in_range(*beside)) {
             sidecars_.push_back(entry.name);
         }
     }

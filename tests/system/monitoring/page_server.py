@@ -11,7 +11,8 @@ import time
 import urllib.parse
 
 WATCH = pathlib.Path(__file__).resolve().parents[3] / 'apps/watch'
-LISTS = ('clusters', 'members', 'sources', 'applications', 'archives', 'recordings', 'ports', 'paths', 'links', 'streams')
+LISTS = ('clusters', 'members', 'sources', 'applications', 'archives', 'topics', 'recordings',
+         'ports', 'paths', 'links', 'streams')
 CALM = {'severity': 'none', 'matter': '', 'follows_cause': False}
 # A double cannot hold this time.
 NOON_NS = 1_769_860_800_000_000_001

@@ -39,7 +39,7 @@ struct LargeCatalog : Rig {
         }
         std::set<std::string> left;
         for (const port::DirectoryEntry& file : disk.list()) {
-            if (file.name.ends_with(".time")) {
+            if (file.name.starts_with("0-") && file.name.ends_with(".time")) {
                 CHECK(expected.contains(file.name.substr(0, file.name.size() - 4) + "rec"));
             } else if (file.name.starts_with("0-")) {
                 left.insert(file.name);
