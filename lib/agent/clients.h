@@ -33,7 +33,7 @@ class Clients {
     template <class Release>
     int release_closed(Release&& release);
     /// The same for each that has fallen silent, except where is_busy(client_id): it waits for us. Call
-    /// often: it looks at each client once in a timer interval, and at least every kLookInterval.
+    /// often: it looks at each client once in a timer interval, or in kLookInterval with signs of life.
     template <class IsBusy, class Release>
     void release_silent(Instant now, IsBusy&& is_busy, Release&& release);
 
@@ -78,7 +78,8 @@ int Clients::release_closed(Release&& release) {
 
 template <class IsBusy, class Release>
 void Clients::release_silent(Instant now, IsBusy&& is_busy, Release&& release) {
-    const Duration interval = std::min(services_.options.timer_interval, kLookInterval);
+    const Duration timer = services_.options.timer_interval;
+    const Duration interval = services_.life_signs != nullptr ? std::min(timer, kLookInterval) : timer;
     silence_checks_.take(now, interval, clients_.size(), [&](std::size_t i) {
         if (is_silent(clients_[i], services_.now()) && !is_busy(clients_[i].id)) {
             announce_timeout(clients_[i]);
