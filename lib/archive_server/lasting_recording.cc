@@ -79,11 +79,24 @@ void LastingRecording::subscribe(const std::optional<Error>& obstacle) {
                     : error.message));
 }
 
+void LastingRecording::try_again(Recordings::Subscriber& subscriber) {
+    troubled_until_ = context_.now + kTroubleLinger;
+    const std::int64_t needed = std::max(room_needed(), context_.options.low_storage_space_threshold);
+    if (context_.now >= next_try_ && std::cmp_greater(recordings_.free_space(), needed)) {
+        next_try_ = context_.now + kSubscribeAgain;
+        has_failed_ = false;
+        recordings_.try_again(subscriber);
+    }
+}
+
 int LastingRecording::keep_up(const std::optional<Error>& obstacle) {
     const bool was_recording = is_recording_;
     if (subscription_id_) {
-        const Recordings::Subscriber* subscriber = recordings_.find_subscriber(*subscription_id_);
-        if (std::exchange(has_failed_, false) || subscriber == nullptr) {
+        Recordings::Subscriber* subscriber = recordings_.find_subscriber(*subscription_id_);
+        if (has_failed_ && subscriber != nullptr && lets_pass()) {
+            try_again(*subscriber);
+        } else if (std::exchange(has_failed_, false) || subscriber == nullptr) {
+            // The next subscription gets what the stream still has.
             unsubscribe();
             next_try_ = FULMAR_PLANTED(kTopicGivenUp) ? Instant::never() : next_try_;
             troubled_until_ = context_.now + kTroubleLinger;
@@ -116,6 +129,7 @@ class DetachedRecordings::One final : public LastingRecording {
     bool admit(const Recording& /*recording*/, std::int64_t /*image_id*/) override { return true; }
     void on_end(std::int64_t /*recording_id*/, bool /*is_whole*/) override {}
     [[nodiscard]] std::string why_kept() const override { return ""; }
+    [[nodiscard]] bool lets_pass() const override { return true; }
     void give_up() override {
         if (wanted()) {
             file_.notes().detached.remove(*wanted());

@@ -1,4 +1,4 @@
-/// Keeps a stream recorded: it subscribes again after each failure, and shows while it cannot.
+/// Keeps a stream recorded: it begins again after each failure, and shows while it cannot.
 /// threads: the conductor's.
 #pragma once
 
@@ -47,6 +47,7 @@ class LastingRecording : public Recordings::Owner {
   private:
     void subscribe(const std::optional<Error>& obstacle);
     void unsubscribe();
+    void try_again(Recordings::Subscriber& subscriber);
 
     const std::string what_;
     std::optional<StreamNote> wanted_;

@@ -37,6 +37,8 @@ class Recordings {
         virtual void on_end(std::int64_t recording_id, bool is_whole) = 0;
         /// A stream is not recorded, and the error log says why.
         virtual void on_failure() = 0;
+        /// Returns whether such a stream goes on unrecorded until try_again(). Otherwise it waits.
+        [[nodiscard]] virtual bool lets_pass() const { return false; }
         /// A client wants to stop or replace the subscription. Returns why it may not, or an empty text.
         [[nodiscard]] virtual std::string why_kept() const = 0;
         /// A client has stopped the subscription.
@@ -92,6 +94,8 @@ class Recordings {
     [[nodiscard]] ArchiveResult<std::int64_t> start_owned(const StartRequest& request) {
         return begin({}, request, true);
     }
+    /// Begins a new recording of each stream that the subscriber lets pass.
+    void try_again(Subscriber& subscriber);
     /// Sends the STOP signals that were kept back. Later ones are sent at once.
     void release_stops(Asker asker, std::int64_t subscription_id);
     void stop(Asker asker, const Rights& rights, std::string_view channel, std::int32_t stream_id);

@@ -55,8 +55,8 @@ void Recordings::on_image(const Arrival& arrival) {
         active->ticket = context_.catalog.commit();
     }
     active->progress = std::make_shared<LivePosition>();
-    active->progress->position.store(image.join_position(), std::memory_order_relaxed);
-    active->progress->taken.store(image.join_position(), std::memory_order_relaxed);
+    active->progress->position.store(image.position(), std::memory_order_relaxed);
+    active->progress->taken.store(image.position(), std::memory_order_relaxed);
     active->progress->latest_ns.store(context_.clock.epoch_ns(), std::memory_order_relaxed);
     auto shape = SegmentShape::of(recording);
     FULMAR_ASSERT(shape.has_value(), "a recording of an image has a shape");
@@ -65,7 +65,7 @@ void Recordings::on_image(const Arrival& arrival) {
         .mapping = image.keep_mapped(),
         .shape = *shape,
         .start_position = recording.start_position,
-        .position = image.join_position(),
+        .position = image.position(),
         .extends = active->is_extension,
         .block_length_max = std::min(context_.options.file_io_max_length, recording.term_buffer_length),
         .recorded = nullptr,
@@ -81,7 +81,7 @@ bool Recordings::begin_new(Subscriber& subscriber, Image& image, Active& active)
     recording.control_session_id = 0;
     recording.correlation_id = 0;
     recording.start_timestamp = context_.clock.epoch_ms();
-    recording.start_position = image.join_position();
+    recording.start_position = image.position();
     recording.initial_term_id = image.initial_term_id();
     recording.segment_file_length =
         std::max(subscriber.owner != nullptr ? subscriber.owner->segment_length()
@@ -295,12 +295,18 @@ void Recordings::pass_on(Active& active) {
     }
 }
 
-/// An owner subscribes again, and then gets what the stream still has.
 void Recordings::let_pass(Subscriber& subscriber, Image& image) {
     if (subscriber.owner != nullptr) {
         subscriber.owner->on_failure();
-    } else {
+    }
+    if (subscriber.owner == nullptr || subscriber.owner->lets_pass()) {
         subscriber.let_pass.push_back(&image);
+    }
+}
+
+void Recordings::try_again(Subscriber& subscriber) {
+    for (Image* image : std::exchange(subscriber.let_pass, {})) {
+        arrivals_.push_back({&subscriber, image});
     }
 }
 

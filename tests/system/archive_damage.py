@@ -65,7 +65,6 @@ class ArchiveDamage(ArchiveTest):
 
     def test_the_errors_name_a_recording_that_a_full_disk_cut_short(self):
         self.archive('archive', None, '--storage-fault', 'space:4500k', '--low-storage-space-threshold', '1k')
-        self.start([FULMAR, 'sub', '--dir', self.dir, '--channel', 'aeron:ipc', '--stream', '1001'])
         self.verb('record', 'aeron:ipc', '1001', '--detach')
         self.publish(1001, 1, 2 * (1 << 20) // FRAME)
         await_that(lambda: re.search('recording 0: .*space', self.errors()), 'the error is listed')
