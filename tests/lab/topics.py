@@ -2,6 +2,7 @@
 """A topic takes ten times its small disk, on sockets and on af_xdp. Its publisher, archive, driver, and readers in C, Python and
 Java are killed in turn, and only started again. Each reader gets every durable message once and in order, or a gap.
 It needs root."""
+import bisect
 import collections
 import itertools
 import os
@@ -82,23 +83,25 @@ class Site:
 
 
 def audit(site, name):
-    durable = [(int(life), number) for life, first, end in site.lines('writer') for number in range(int(first), int(end))]
-    got, last, excused, gaps = set(), {}, set(), 0
+    """A durable message may be missing only if a purge was reported between its writer's messages before and after it."""
+    got, purges, gaps = collections.defaultdict(list), 0, 0
     for words in site.lines(name):
         if words[0] == 'gap':
             gaps += 1
-            if words[1] == 'PURGED':
-                excused.add(len(got))
+            purges += words[1] == 'PURGED'
             continue
-        life, number = int(words[0]), int(words[1])
-        assert number > last.get(life, (-1,))[0], f'the reader in {name} got message {number} of writer {life} after {last[life]}'
-        last[life] = number, len(got)
-        got.add((life, number))
-    read = 0
-    for message in durable:
-        read += message in got
-        assert message in got or excused, f'the reader in {name} lacks the durable message {message}, and had no gap'
-    return {'messages': len(got), 'durable_behind_gaps': len(durable) - read, 'gaps': gaps}
+        own, number = got[words[0]], int(words[1])
+        assert not own or number > own[-1][0], f'the reader in {name} got message {number} of writer {words[0]} after {own[-1][0]}'
+        own.append((number, purges))
+    missing = 0
+    for life, first, end in site.lines('writer'):
+        own = got[life]
+        for number in range(int(first), int(end)):
+            at = bisect.bisect_left(own, (number,))
+            (_, before), (found, after) = own[at - 1] if at else (None, 0), own[at] if at < len(own) else (None, purges)
+            missing += found != number
+            assert found == number or after > before, f'the reader in {name} lacks message {number} of writer {life} without a gap'
+    return {'messages': sum(map(len, got.values())), 'durable_behind_gaps': missing, 'gaps': gaps}
 
 
 def play_on(run, folder, machines, device):
