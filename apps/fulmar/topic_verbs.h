@@ -1,4 +1,4 @@
-/// What `pub`, `sub`, `archive replay` and `archive list` do with topics.
+/// The option `--topic` of `pub`, `sub` and `archive replay`, and the topics in `archive list`.
 #pragma once
 
 #include <cstdint>

@@ -76,6 +76,9 @@ Result<TopicWriter*> Transport::publish_topic(std::string name, TopicOptions opt
 
 OfferResult Transport::send(TopicWriter& topic, std::span<const std::byte> message, Duration wait) {
     OfferResult result = topic.offer(message);
+    if (result && round_->driver == nullptr) [[likely]] {
+        return result;
+    }
     const auto is_final = [&result] { return !result.is_worth_retrying() && !result.is_not_connected(); };
     if (!is_final()) [[unlikely]] {
         poll_until(wait, [&] {

@@ -55,6 +55,12 @@ void Clients::on_keepalive(std::int64_t client_id) {
     }
 }
 
+void Clients::on_topic(std::int64_t client_id) {
+    if (Client* client = find(client_id)) {
+        client->has_topic = true;
+    }
+}
+
 void Clients::on_close(std::int64_t client_id) {
     if (Client* client = find(client_id)) {
         client->heartbeat.set_release(0);
@@ -73,16 +79,23 @@ void Clients::restart_liveness() {
     }
 }
 
-bool Clients::is_silent(Client& client, Instant now) const {
+Clients::Life Clients::life_of(Client& client, Instant now, std::int64_t epoch_ms) const {
     // A client beats twice a second, so one that lives costs no system call.
     constexpr Duration kOverdue = milliseconds(620);
     const std::int64_t beat_ms = client.heartbeat.get_acquire();
     const Duration silence = client.watch.look(now, beat_ms);
-    const bool has_died = client.has_life_sign &&
-                          (silence > kOverdue || beat_ms < services_.epoch_ms() - kOverdue.ns / 1'000'000) &&
-                          services_.life_signs->is_shown(client.id) == false;
-    return !client.is_closed && (has_died || silence > services_.options.client_liveness_timeout) &&
-           !FULMAR_PLANTED(kClientNeverTimesOut);
+    if (client.is_closed || FULMAR_PLANTED(kClientNeverTimesOut)) {
+        return Life::kFine;
+    }
+    const bool has_timed_out = silence > services_.options.client_liveness_timeout;
+    const bool is_overdue =
+        has_timed_out || silence > kOverdue || beat_ms < epoch_ms - kOverdue.ns / 1'000'000;
+    const std::optional<bool> exists =
+        client.has_life_sign && is_overdue ? services_.life_signs->is_shown(client.id) : std::nullopt;
+    if (!has_timed_out) {
+        return exists.value_or(true) ? Life::kFine : Life::kOver;
+    }
+    return client.has_topic && exists.value_or(false) ? Life::kStoppedWithTopic : Life::kOver;
 }
 
 void Clients::announce_timeout(const Client& client) {

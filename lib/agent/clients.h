@@ -25,6 +25,8 @@ class Clients {
     /// A client is known from its first add command on. errors: kGeneric when there are too many.
     [[nodiscard]] Status admit(std::int64_t client_id);
     void on_keepalive(std::int64_t client_id);
+    /// The client reads or writes a topic.
+    void on_topic(std::int64_t client_id);
     void on_close(std::int64_t client_id);
     /// Nobody is taken to be silent since before now: it was the driver that stood still.
     void restart_liveness();
@@ -34,8 +36,10 @@ class Clients {
     int release_closed(Release&& release);
     /// The same for each that has fallen silent, except where is_busy(client_id): it waits for us. Call
     /// often: it looks at each client once in a timer interval, or in kLookInterval with signs of life.
-    template <class IsBusy, class Release>
-    void release_silent(Instant now, IsBusy&& is_busy, Release&& release);
+    /// A topic's client may be silent for as long as its process exists, unless can_delay(client_id).
+    template <class IsBusy, class CanDelay, class Release>
+    void release_silent(
+        Instant now, std::int64_t epoch_ms, IsBusy&& is_busy, CanDelay&& can_delay, Release&& release);
 
   private:
     static constexpr Duration kLookInterval = milliseconds(150);
@@ -47,10 +51,12 @@ class Clients {
         bool is_closed = false;
         bool rings = true;
         bool has_life_sign = false;
+        bool has_topic = false;
     };
+    enum class Life : std::uint8_t { kFine, kStoppedWithTopic, kOver };
 
     [[nodiscard]] Client* find(std::int64_t client_id);
-    [[nodiscard]] bool is_silent(Client& client, Instant now) const;
+    [[nodiscard]] Life life_of(Client& client, Instant now, std::int64_t epoch_ms) const;
     void announce_timeout(const Client& client);
     void forget(std::size_t index);
     void count_without_bell(int change);
@@ -76,12 +82,15 @@ int Clients::release_closed(Release&& release) {
     return count;
 }
 
-template <class IsBusy, class Release>
-void Clients::release_silent(Instant now, IsBusy&& is_busy, Release&& release) {
+template <class IsBusy, class CanDelay, class Release>
+void Clients::release_silent(
+    Instant now, std::int64_t epoch_ms, IsBusy&& is_busy, CanDelay&& can_delay, Release&& release) {
     const Duration timer = services_.options.timer_interval;
     const Duration interval = services_.life_signs != nullptr ? std::min(timer, kLookInterval) : timer;
     silence_checks_.take(now, interval, clients_.size(), [&](std::size_t i) {
-        if (is_silent(clients_[i], services_.now()) && !is_busy(clients_[i].id)) {
+        const Life life = life_of(clients_[i], services_.now(), epoch_ms);
+        if (life != Life::kFine && (life == Life::kOver || can_delay(clients_[i].id)) &&
+            !is_busy(clients_[i].id)) {
             announce_timeout(clients_[i]);
             release(clients_[i].id);
             forget(i);

@@ -146,6 +146,7 @@ void Conductor::on_late_poll(Instant now) {
         }
     }
     ring_progress_ = now;  // A client may be writing a command.
+    epoch_offset_ms_ = services_.epoch_ms() - now.ns / 1'000'000;
     started_ = true;
 }
 
@@ -248,9 +249,10 @@ int Conductor::poll_agent_events() {
 int Conductor::poll_life_cycles(Instant now) {
     const std::size_t streams = network_publications_.size() + ipc_publications_.size() + images_.size();
     next_life_cycle_ = now + (std::cmp_greater(streams, Turns::kFew) ? kLifeCycleStep : Turns::kPeriod);
+    const std::int64_t epoch_ms = now.ns / 1'000'000 + epoch_offset_ms_;
     if (services_.life_signs != nullptr && !shutting_down_) {
         // Clients look at the driver's sign of life only while this is old.
-        services_.commands.set_consumer_heartbeat_ms(services_.epoch_ms());
+        services_.commands.set_consumer_heartbeat_ms(epoch_ms);
     }
     images_.report_losses();
     link_counters_.poll(now);
@@ -259,7 +261,8 @@ int Conductor::poll_life_cycles(Instant now) {
     }
     int work = clients_.release_closed([&](std::int64_t client_id) { release_client(now, client_id); });
     clients_.release_silent(
-        now, [this](std::int64_t client_id) { return pending_.has(client_id); },
+        now, epoch_ms, [this](std::int64_t client_id) { return pending_.has(client_id); },
+        [this](std::int64_t client_id) { return subscriptions_.can_delay_others(client_id); },
         [&](std::int64_t client_id) { release_client(now, client_id); });
     work += network_publications_.reap(now);
     work += ipc_publications_.reap(now);
@@ -272,7 +275,9 @@ int Conductor::poll_life_cycles(Instant now) {
 }
 
 void Conductor::on_timer(Instant now) {
-    services_.commands.set_consumer_heartbeat_ms(services_.epoch_ms());
+    const std::int64_t epoch_ms = services_.epoch_ms();
+    epoch_offset_ms_ = epoch_ms - now.ns / 1'000'000;
+    services_.commands.set_consumer_heartbeat_ms(epoch_ms);
     subscriber_links_.check_untethered(now);
     subscriber_links_.add_waiting();
     check_for_blocked_command(now);

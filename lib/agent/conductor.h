@@ -175,9 +175,10 @@ class Conductor {
     Instant last_poll_;
     Instant next_life_cycle_;
     Instant next_timer_;
-    int ipc_limits_moved_ = 0;       ///< in the last cycle
-    Instant lively_until_;           ///< life cycles take their next steps soon after any change
-    bool has_told_clients_ = false;  ///< since the last sleep
+    std::int64_t epoch_offset_ms_ = 0;  // Only the timer reads the wall clock.
+    int ipc_limits_moved_ = 0;          ///< in the last cycle
+    Instant lively_until_;              ///< life cycles take their next steps soon after any change
+    bool has_told_clients_ = false;     ///< since the last sleep
     bool started_ = false;
     std::uint64_t commands_read_ = 0;
     std::uint64_t commands_read_before_ = 0;  ///< at the last progress check

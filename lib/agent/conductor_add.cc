@@ -216,6 +216,9 @@ Result<AddStep> Conductor::step_spy(PendingAdd& add) {
 
 void Conductor::add_subscription(const PendingAdd& add, ReceiveChannelEndpoint* endpoint) {
     SubscriptionState& subscription = subscriptions_.add(add, endpoint);
+    if (subscription.is_of_topic) {
+        clients_.on_topic(add.client_id);
+    }
     services_.events.send(layout::EventType::kSubscriptionReady,
         layout::SubscriptionReady{
             add.correlation_id, endpoint == nullptr ? layout::kNullCounterId : endpoint->status.id()});

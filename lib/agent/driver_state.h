@@ -130,6 +130,7 @@ struct SubscriptionState {
     bool reliable = true;
     bool is_of_service = false;
     bool is_feed = false;
+    bool is_of_topic = false;  ///< Only an archive sends to it, and no other reader waits for it.
     bool rejoin = true;
     Tether tether = Tether::kTethered;  ///< of its new links
     bool awaits_response = false;       ///< its session is not known yet

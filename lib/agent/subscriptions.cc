@@ -52,6 +52,8 @@ SubscriptionState& Subscriptions::add(const PendingAdd& add, ReceiveChannelEndpo
     subscription.reliable = add.params.reliable.value_or(options.reliable);
     subscription.is_of_service = add.params.alias == config::kServiceAlias;
     subscription.is_feed = add.params.alias == config::kFeedAlias;
+    subscription.is_of_topic =
+        add.params.alias == config::kTopicReplayAlias || add.stream_id == config::kTopicAnswersStream;
     subscription.rejoin = add.params.rejoin.value_or(options.rejoin);
     subscription.tether = add.params.tether.value_or(options.tether) ? Tether::kTethered : Tether::kActive;
     subscription.awaits_response = add.params.is_response() && !add.params.session_id;

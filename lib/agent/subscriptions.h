@@ -36,6 +36,11 @@ class Subscriptions {
         return by_stream_.of({nullptr, publication.stream_id});
     }
 
+    /// Returns whether a publisher may have to wait for this client.
+    [[nodiscard]] bool can_delay_others(std::int64_t client_id) const {
+        return by_client_.oldest(client_id, [](const auto& each) { return !each.is_of_topic; }) != nullptr;
+    }
+
     /// errors: kInvalidChannel when another subscription to the stream shares the endpoint and contradicts.
     [[nodiscard]] Status check(const PendingAdd& add, const ReceiveChannelEndpoint& endpoint) const;
     /// endpoint: null for IPC and spies.

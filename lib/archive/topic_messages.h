@@ -3,7 +3,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string_view>
 
 #include "archive/control_schema.h"
 
@@ -17,14 +16,10 @@ inline constexpr std::int32_t kTopicsProtocolVersion = kControlProtocolVersion |
     return (protocol_version & 0xff) >= (kTopicsProtocolVersion & 0xff);
 }
 
-/// The `alias` of a replay for a topic's reader. Such replays have a limit of their own.
-inline constexpr std::string_view kTopicReplayAlias = "topic-reader";
 /// An answer with this many runs, and with the few that follow them, fits a control stream's message.
 inline constexpr std::size_t kOpenRunsMax = 64;
 inline constexpr std::size_t kNextRunsMax = 6;
 inline constexpr std::size_t kTopicChannelMax = 512;
-/// Readers and writers get their answers on this stream.
-inline constexpr std::int32_t kTopicAnswersStream = 7182;
 
 enum class TopicPurpose : std::uint8_t {
     kList,  ///< The answer is about the first topic whose name comes after the given one.

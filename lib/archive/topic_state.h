@@ -1,4 +1,4 @@
-/// What an archive tells of a topic, and its form in a TopicAnswer.
+/// A topic's state as an archive reports it, and its form in a TopicAnswer.
 /// threads: values.  units: stream positions, milliseconds since 1970.
 #pragma once
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "archive_client/session.h"
+#include "config/aliases.h"
 
 namespace fulmar::archive_client {
 namespace {
@@ -57,7 +58,7 @@ TopicLink::TopicLink(Client& client, std::string name, ArchiveClientOptions opti
     if (options_.control_request_channel.empty()) {
         options_.control_request_channel = "aeron:ipc";
     }
-    options_.control_response_stream_id = archive::kTopicAnswersStream;
+    options_.control_response_stream_id = config::kTopicAnswersStream;
     options_.on_signal = nullptr;
     options_.on_error = [this](const ArchiveError& error) {
         if (error.archive_code != ArchiveErrorCode::kNotConnected) {
@@ -126,6 +127,7 @@ bool TopicLink::is_final(const ArchiveError& error) const {
         case kInvalidPosition:
         case kAuthenticationRejected:
         case kUnauthorisedAction: return true;
+        case kMaxRecordings:
         case kMaxReplays: return topic_.id == 0;
         default: return error.code == ErrorCode::kNotSupported || error.code == ErrorCode::kInvalidChannel;
     }

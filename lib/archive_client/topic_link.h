@@ -37,7 +37,7 @@ class TopicLink {
   public:
     using Connect = std::function<ArchiveResult<std::unique_ptr<AsyncArchiveConnect>>(ArchiveClientOptions)>;
 
-    /// What its owner does.
+    /// The reader or writer that owns the link.
     class User {
       public:
         /// `seen_version` is filled in afterwards.

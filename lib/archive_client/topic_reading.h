@@ -1,4 +1,4 @@
-/// What a TopicReader does: it takes a topic's runs in order, and reads each from a replay or the live
+/// The core of a TopicReader. It takes a topic's runs in order, and reads each from a replay or the live
 /// stream.
 /// threads: one.
 #pragma once

@@ -2,6 +2,7 @@
 
 #include "archive_client/channels.h"
 #include "client/wildcard_port.h"
+#include "config/aliases.h"
 #include "fulmar/route.h"
 
 namespace fulmar::archive_client {
@@ -24,6 +25,7 @@ Result<bool> TrackReplays::subscribe(const ArchiveClient& archive) {
         FULMAR_TRY(
             uri, config::ChannelUri::parse(
                      is_local ? "aeron:ipc" : reachable_replay_channel(std::string(kLocalChannel), options)));
+        uri.set("alias", config::kTopicReplayAlias);
         const std::string own = is_local ? uri.text() : prepare_replay(link_.client(), uri, options);
         unresolved_ = uri.text();
         // On aeron:ipc, readers of one stream would hold each other's replays back.
@@ -38,7 +40,6 @@ Result<bool> TrackReplays::subscribe(const ArchiveClient& archive) {
         subscription_ != nullptr ? client::resolve_port(unresolved, *subscription_) : std::nullopt;
     if (resolved) {
         FULMAR_TRY(uri, config::ChannelUri::parse(for_archive(*resolved)));
-        uri.set("alias", archive::kTopicReplayAlias);
         uri.set("sparse", "true");
         uri.set("linger", "200ms");  // The reader asks again for an end that it has lost.
         channel_ = uri.text();

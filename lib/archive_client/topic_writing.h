@@ -1,4 +1,4 @@
-/// What a TopicWriter does: it publishes on the topic's channel, and follows the runs of its own stream.
+/// The core of a TopicWriter. It publishes on the topic's channel, and follows the runs of its own stream.
 /// threads: one.
 #pragma once
 

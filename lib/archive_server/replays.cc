@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "archive/topic_messages.h"
 #include "archive_server/channels.h"
 #include "base/printable.h"
+#include "config/aliases.h"
 #include "config/channel_uri.h"
 
 namespace fulmar::archive {
@@ -20,7 +20,7 @@ Replays::Replays(ServerContext& context, Recordings& recordings, Replayer& repla
 
 void Replays::start(Asker asker, const Request& request) {
     const auto uri = config::ChannelUri::parse(request.channel);
-    const bool is_of_topic = uri && uri->find("alias") == kTopicReplayAlias;
+    const bool is_of_topic = uri && uri->find("alias") == config::kTopicReplayAlias;
     const ServerOptions& options = context_.options;
     const std::int32_t count = is_of_topic ? options.max_topic_replays : options.max_concurrent_replays;
     if (std::ranges::count_if(

@@ -212,6 +212,12 @@ void Requests::handle(ControlSession& session, Asker asker, const sbe::Decoder<T
     if (const ArchiveStatus sound = check_start(request, topic, topics_); !sound) {
         return context_.sessions.error(asker, sound.error().archive_code, sound.error().message);
     }
+    if (purpose == TopicPurpose::kWrite && request.get<"topicId">() == 0 &&
+        topic.open_count() >= kOpenRunsMax) {
+        return context_.sessions.error(asker, ArchiveErrorCode::kMaxRecordings,
+            "the topic has its " + std::to_string(kOpenRunsMax) +
+                " publishers: end one, or use a second topic");
+    }
     if (purpose == TopicPurpose::kRead && !topic.readers.contains(session.id())) {
         const auto limit = static_cast<std::size_t>(context_.options.max_topic_replays);
         if (topics_.reader_count() >= limit) {

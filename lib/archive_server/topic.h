@@ -34,6 +34,7 @@ class Topic final : public LastingRecording {
     [[nodiscard]] std::int64_t version() const { return version_; }
     /// Runs from this number on are not durable yet.
     [[nodiscard]] std::int64_t run_count() const { return shown_; }
+    [[nodiscard]] std::size_t open_count() const { return open_.size(); }
     [[nodiscard]] const std::map<std::int64_t, TopicRun>& runs() const { return note_.runs; }
     /// Returns the run as it is at this moment, or null.
     [[nodiscard]] const TopicRun* look_at(std::int64_t number);

@@ -11,7 +11,7 @@
 
 namespace fulmar::archive {
 
-/// What a topic stands on.
+/// The parts of the archive that a topic uses.
 struct TopicParts {
     ServerContext& context;
     Recordings& recordings;

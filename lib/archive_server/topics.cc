@@ -4,6 +4,7 @@
 
 #include "archive/checksum.h"
 #include "archive_server/channels.h"
+#include "config/aliases.h"
 #include "config/channel_params.h"
 #include "config/channel_uri.h"
 #include "config/text.h"
@@ -30,7 +31,7 @@ Status check_topic(const TopicSettings& topic) {
     }
     const std::int32_t stream = topic.stream_id.value_or(0);
     if (uri->media() == config::Media::kIpc &&
-        (stream == 10 || stream == 20 || stream == kTopicAnswersStream)) {
+        (stream == 10 || stream == 20 || stream == config::kTopicAnswersStream)) {
         return refuse("would record the archive's own requests or answers: give it another `stream`");
     }
     if (topic.is_remote && uri->media() == config::Media::kIpc) {

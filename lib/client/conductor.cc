@@ -81,7 +81,8 @@ int Conductor::poll(Instant now) {
     owner_.take_over();
     // Once the driver has given up on us it may hand our counters to others: better end than write there.
     const Duration silence = now - std::max(last_poll_, first_request_);
-    if (!options_.has_inline_driver && silence > link_.client_liveness_timeout()) {
+    if (!options_.has_inline_driver && silence > link_.client_liveness_timeout() &&
+        !(link_.has_life_signs() && heartbeat_.is_kept(link_))) {
         terminate(
             {ErrorCode::kGeneric, "this client was not polled for " + std::to_string(silence.ns / 1'000'000) +
                                       " ms, so the driver has timed it out; connect again"});

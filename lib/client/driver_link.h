@@ -82,6 +82,8 @@ class DriverLink {
             (void)life_signs_->show(client_id);
         }
     }
+    /// Such a driver can tell a stopped client from a dead one, and may keep it.
+    [[nodiscard]] bool has_life_signs() const { return life_signs_ != nullptr; }
     /// This process has stood still, and a driver inside it has too.
     void forgive_driver(Instant now) { watch_.forgive(now); }
 

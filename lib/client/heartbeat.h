@@ -27,6 +27,10 @@ class Heartbeat {
     void on_announced(std::int32_t counter_id) { announced_ = counter_id; }
     /// The driver knows this client, so being silent for long has consequences.
     [[nodiscard]] bool is_established() const { return counter_.id() != layout::kNullCounterId; }
+    /// The driver has not timed this client out.
+    [[nodiscard]] bool is_kept(const DriverLink& link) const {
+        return is_ours(link.counters(), is_established() ? counter_.id() : announced_);
+    }
 
   private:
     [[nodiscard]] bool is_ours(const CountersReader& counters, std::int32_t id) const;

@@ -3,6 +3,7 @@
 /// threads: values.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -18,6 +19,10 @@ inline constexpr std::string_view kServiceAlias = "fulmar-service";
 /// The subscription merges the feeds of several members. One that is silent for a second does not count as
 /// an active transport (lib/decisions/0149).
 inline constexpr std::string_view kFeedAlias = "fulmar-feed";
+/// The stream is a replay for a topic's reader. An archive has a separate limit for those.
+inline constexpr std::string_view kTopicReplayAlias = "topic-reader";
+/// Topics' readers and writers get the archive's answers on this stream, whose channel is the user's.
+inline constexpr std::int32_t kTopicAnswersStream = 7182;
 
 [[nodiscard]] inline bool has_alias(std::string_view channel, std::string_view alias) {
     const auto uri = ChannelUri::parse(channel);

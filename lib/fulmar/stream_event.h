@@ -1,4 +1,4 @@
-/// What a reader of a stream or a topic learns besides its messages.
+/// The events of a stream or a topic: gaps, and publishers that come or go.
 /// threads: values, no sharing.
 #pragma once
 

@@ -5,9 +5,9 @@
 #include <map>
 #include <string>
 
-#include "archive/topic_messages.h"
 #include "archive_server/counters.h"
 #include "cluster_member/member_counters.h"
+#include "config/aliases.h"
 #include "health/member_health.h"
 #include "sequencer/client/process_counters.h"
 
@@ -91,7 +91,7 @@ void name_own_streams(std::vector<StreamRow>& rows, const Look& look) {
         };
         const auto own = std::ranges::find(kOwnStreams, row.stream, &OwnStream::id);
         // An answer waits until its program next uses the topic, and holds nobody back.
-        const bool is_of_topic = row.stream == archive::kTopicAnswersStream;
+        const bool is_of_topic = row.stream == config::kTopicAnswersStream;
         if (is_of_topic) {
             row.purpose = "topic replies";
         } else if (own != kOwnStreams.end() && belongs_to(own->parts)) {

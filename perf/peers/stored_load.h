@@ -1,5 +1,5 @@
-/// What topic_load and jetstream_topic_load share. Each writes numbered messages until they are stored, reads
-/// them back, and prints a line of JSON for each of the two. Their arguments are PLACE COUNT SHORTEST
+/// The load of topic_load and jetstream_topic_load. Each writes numbered messages until they are stored,
+/// reads them back, and prints a line of JSON for each of the two. Their arguments are PLACE COUNT SHORTEST
 /// LONGEST.
 #pragma once
 

@@ -9,7 +9,10 @@ import tarfile
 
 from harness import FULMAR, await_that, json_lines, main, run, udp_port
 from harness.archive_rig import ARCHIVE, ArchiveTest
+from harness.driver_files import Cnc
+from harness.hindrances import leave_room, small_disk
 
+CLIENT_HEARTBEAT = 11
 GOLDEN = os.path.join(os.path.dirname(__file__), '../golden/topics/archive.tar.xz')
 
 
@@ -208,6 +211,14 @@ class Topics(ArchiveTest):
         await_that(lambda: self.summary()['readers'] == 1, 'the first reader')
         self.refused('replay', '--topic', 't', words=['max-replays'])
 
+    def test_a_writer_beyond_the_limit_is_refused(self):
+        self.archive('archive', None, '--config', self.table('[topics.t]\nchannel = "aeron:ipc?term-length=64k"\n'))
+        write = [FULMAR, 'pub', '--dir', self.dir, '--topic', 't']
+        for _ in range(64):
+            self.start(write, stdin=subprocess.PIPE).send('x\n')
+        await_that(lambda: self.read().stdout == 'x\n' * 64, 'all writers are recorded', 60)
+        self.assert_refused(run([*write, '--message', 'x']), 1, 'has its 64 publishers')
+
     def test_a_detached_recording_returns_until_it_is_stopped(self):
         archive = self.archive()
         self.verb('record', 'aeron:ipc', '1001', '--detach')
@@ -222,6 +233,22 @@ class Topics(ArchiveTest):
         archive.stop()
         self.archive()
         self.refused('stop', '--channel', 'aeron:ipc', '--stream', '1001', words=['no recording found'])
+
+    def test_a_detached_recording_lets_its_stream_pass_a_full_disk(self):
+        disk = small_disk(self)
+        self.archive(disk, None, '--low-storage-space-threshold', '1m')
+        self.verb('record', 'aeron:ipc', '1001', '--detach')
+        writer = self.start([FULMAR, 'pub', '--dir', self.dir, '--channel', 'aeron:ipc', '--stream', '1001'], stdin=subprocess.PIPE)
+        writer.send('first\n')
+        await_that(lambda: self.lines('list') and self.verb('replay', '0').stdout, 'the first recording')
+        leave_room(disk, 0)
+        writer.send(numbers(1, 8000, 1000))
+        leave_room(disk, 100)
+
+        def newest():
+            writer.send('last\n')
+            return self.verb('replay', str(len(self.lines('list')) - 1)).stdout
+        await_that(lambda: len(self.lines('list')) > 1 and newest().endswith('last\n'), 'another recording')
 
     def test_the_sample_of_the_formats_opens(self):
         with tarfile.open(GOLDEN) as sample:
@@ -250,6 +277,24 @@ class Deaths(ArchiveTest):
         stopped.child.send_signal(signal.SIGCONT)
         publisher.send('last\n')
         stopped.await_line('last')
+
+    def test_a_topics_reader_outlasts_a_stop_that_ends_a_subscriber(self):
+        self.archive('archive', None, '--topic', 't', '--driver', 'client-liveness-timeout=2s')
+        write = [FULMAR, 'pub', '--dir', self.dir, '--topic', 't', '--message']
+        reader = self.start([FULMAR, 'sub', '--dir', self.dir, '--topic', 't', '--from', 'beginning', '--count', '2'])
+        run([*write, 'before'])
+        reader.await_line('before')
+        reader.child.send_signal(signal.SIGSTOP)
+        for _ in range(2):
+            subscriber = self.start([FULMAR, 'sub', '--dir', self.dir, '--channel', 'aeron:ipc'])
+            run([FULMAR, 'pub', '--dir', self.dir, '--channel', 'aeron:ipc', '--message', 'x'])
+            subscriber.child.send_signal(signal.SIGSTOP)
+            await_that(lambda: sum(counter[1] == CLIENT_HEARTBEAT for counter in Cnc(self.dir).counters()) <= 2, 'a timeout')
+            subscriber.child.send_signal(signal.SIGCONT)
+            self.assertEqual(subscriber.wait(), 1)
+        run([*write, 'after'])
+        reader.child.send_signal(signal.SIGCONT)
+        self.assertEqual((reader.wait(), reader.stdout), (0, 'before\nafter\n'), reader.stderr)
 
     def test_a_subscriber_notices_its_killed_driver(self):
         driver = self.driver('--port', 'udp')

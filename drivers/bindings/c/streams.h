@@ -1,4 +1,4 @@
-/// What the C library's streams and topics share.
+/// The base classes of the C library's streams and topics.
 /// threads: one at a time, by the client's turnstile.
 #pragma once
 

@@ -124,7 +124,7 @@ class TopicWriterLife final : public SimProcess::Life {
     Instant next_at_;
 };
 
-/// What a reader stores together with its work.
+/// A reader's cursor and work, which it stores together.
 struct ReaderStore {
     [[nodiscard]] bool covers(const TopicLedger::Writer& writer, const TopicLedger::Sent& sent) const {
         return std::ranges::any_of(gaps, [&](const Gap& gap) {
