@@ -57,12 +57,13 @@ TEST_CASE_FIXTURE(InboxScene, "inbox: an election makes no member read files for
 /// Returns how long a gateway that sends without a pause takes for 8 MB of requests and their answers. Each
 /// machine has a link of 10 Gbit/s, because nothing else takes time in a virtual world. length: 0 for the
 /// longest.
-Duration time_saturated(Reads reads, std::size_t length) {
+Duration time_saturated(Reads reads, std::size_t length, Duration pause) {
     InboxScene scene({.sync = {}, .pace = SequencerStage::kPace, .log_term_length = kLongLogTerm});
     Desk& desk = scene.open({.name = "desk", .reads = reads});
     length = length != 0 ? length : desk.core->writer().max_length();
     desk.ask(1, length);  // A long message makes the writers replace their streams.
     scene.settle(desk);
+    scene.run_for(pause);
     for (int machine = 0; machine <= InboxScene::kClients; ++machine) {
         scene.net.set_bottleneck(machine, {.bytes_per_s = 1'250'000'000, .queue = 16 << 20});
     }
@@ -75,12 +76,20 @@ Duration time_saturated(Reads reads, std::size_t length) {
 
 TEST_CASE("inbox: a saturated gateway reads no file, and has nine tenths of the feed's rate") {
     std::size_t length = 0;
-    SUBCASE("the longest messages") {}
+    std::vector<Duration> pauses = {Duration{}};
+    SUBCASE("the longest messages") {
+        // Those are only 15, so the phase of the timers changes one burst's time by up to half.
+        pauses = {Duration{}, milliseconds(1), milliseconds(4), milliseconds(16)};
+    }
     SUBCASE("messages of 64 bytes") {
         length = 64;
     }
-    const Duration by_feed = time_saturated(Reads::kFeed, length);
-    const Duration by_inbox = time_saturated(Reads::kInbox, length);
+    Duration by_feed{};
+    Duration by_inbox{};
+    for (const Duration pause : pauses) {
+        by_feed = by_feed + time_saturated(Reads::kFeed, length, pause);
+        by_inbox = by_inbox + time_saturated(Reads::kInbox, length, pause);
+    }
     CHECK(by_inbox.ns * 9 / 10 <= by_feed.ns);
 }
 

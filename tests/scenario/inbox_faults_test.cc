@@ -117,7 +117,8 @@ TEST_CASE_FIXTURE(InboxScene, "inbox: a gateway fetches what the leader has drop
     SUBCASE("its stream moves, but the backlog gets too long") {
         desk.is_paused = false;
         desk.poll_interval = milliseconds(200);
-        publisher.ask(2 * sequencer::InboxQueue::backlog_max(0) / 20'000, 20'000, true);
+        // The leader keeps twice this much of what is published.
+        publisher.ask(3 * sequencer::InboxQueue::backlog_max(0) / 20'000, 20'000, true);
     }
     settle(publisher);
     desk.is_paused = false;
