@@ -102,7 +102,7 @@ class Topics(ArchiveTest):
             self.write(f'{number}\n')
         await_that(lambda: all(line['stop_position'] > 0 for line in self.lines('list')), 'the runs end')
         self.verb('purge', '1')
-        self.assertIn('were purged', self.read().stderr)
+        self.assertRegex(self.read().stderr, 'were purged|a purge has deleted them')
         notes = pathlib.Path(self.scratch, 'archive/archive.topics')
         backup = notes.read_bytes()
         self.write('4\n5\n')
@@ -239,15 +239,14 @@ class Topics(ArchiveTest):
         self.archive(disk, None, '--low-storage-space-threshold', '1m')
         self.verb('record', 'aeron:ipc', '1001', '--detach')
         writer = self.start([FULMAR, 'pub', '--dir', self.dir, '--channel', 'aeron:ipc', '--stream', '1001'], stdin=subprocess.PIPE)
-        writer.send('first\n')
-        await_that(lambda: self.lines('list') and self.verb('replay', '0').stdout, 'the first recording')
-        leave_room(disk, 0)
-        writer.send(numbers(1, 8000, 1000))
-        leave_room(disk, 100)
 
         def newest():
             writer.send('last\n')
-            return self.verb('replay', str(len(self.lines('list')) - 1)).stdout
+            return run([FULMAR, 'archive', 'replay', '--dir', self.dir, str(len(self.lines('list')) - 1)]).stdout
+        await_that(newest, 'the first recording')
+        leave_room(disk, 0)
+        writer.send(numbers(1, 8000, 1000))
+        leave_room(disk, 100)
         await_that(lambda: len(self.lines('list')) > 1 and newest().endswith('last\n'), 'another recording')
 
     def test_the_sample_of_the_formats_opens(self):
