@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <ranges>
 
 #include "base/plant.h"
 
@@ -110,7 +109,8 @@ std::string Topic::why_kept() const {
 }
 
 std::int64_t Topic::earlier_run(const Recording& recording, std::int64_t image_id) const {
-    for (const auto& [number, run] : std::views::reverse(note_.runs)) {
+    for (auto each = note_.runs.rbegin(); each != note_.runs.rend(); ++each) {
+        const auto& [number, run] = *each;
         if (run.session_id != recording.session_id || run.initial_term_id != recording.initial_term_id) {
             continue;
         }
