@@ -4,7 +4,9 @@
 #include <array>
 #include <cerrno>
 #include <chrono>
+#include <deque>
 #include <future>
+#include <map>
 #include <memory>
 #include <netdb.h>
 #include <optional>
@@ -99,7 +101,8 @@ std::string_view take_endpoint(std::string_view& endpoints) {
     return entry.substr(0, entry.find(' '));
 }
 
-/// Tries one endpoint after the other: first it asks the kernel, then the media driver.
+/// Tries one endpoint after the other: first it asks the kernel, then the media driver. An endpoint whose
+/// name server is slow goes to the end of the line.
 class RouteSearch final : public connecting::EndpointSearch {
   public:
     RouteSearch(Client& client, std::string_view endpoints, bool may_block)
@@ -116,11 +119,14 @@ class RouteSearch final : public connecting::EndpointSearch {
 
     Result<std::optional<std::string>> poll() override {
         using Found = std::optional<std::string>;
-        for (; next_ < endpoints_.size(); ++next_) {
-            const std::string& endpoint = endpoints_[next_];
+        for (; !endpoints_.empty(); endpoints_.pop_front()) {
+            const std::string& endpoint = endpoints_.front();
             if (!by_kernel_) {
                 by_kernel_ = ask_kernel(endpoint);
                 if (!by_kernel_) {
+                    if (std::chrono::steady_clock::now() >= lookups_[endpoint].slow_from) {
+                        std::rotate(endpoints_.begin(), endpoints_.begin() + 1, endpoints_.end());
+                    }
                     return Found();
                 }
                 if (*by_kernel_ && (*by_kernel_)->starts_with("127.")) {
@@ -147,15 +153,21 @@ class RouteSearch final : public connecting::EndpointSearch {
     }
 
   private:
+    struct Lookup {
+        std::future<Result<std::string>> result;
+        std::chrono::steady_clock::time_point slow_from;
+    };
+
     /// Returns nothing while a name is being looked up.
     std::optional<Result<std::string>> ask_kernel(const std::string& endpoint) {
         if (client::host_of(endpoint) == "localhost") {
             return Result<std::string>(std::string("127.0.0.1"));
         }
-        if (may_block_ || port::parse_endpoint(endpoint)) {
+        if ((may_block_ && endpoints_.size() == 1 && lookups_.empty()) || port::parse_endpoint(endpoint)) {
             return kernel_address(endpoint);
         }
-        if (!lookup_.valid()) {
+        Lookup& known = lookups_[endpoint];
+        if (!known.result.valid()) {
             // A name server may take minutes, and a lookup cannot be cancelled, so the thread is detached.
             std::packaged_task<Result<std::string>()> task([endpoint] { return kernel_address(endpoint); });
             auto lookup = task.get_future();
@@ -164,20 +176,19 @@ class RouteSearch final : public connecting::EndpointSearch {
             } catch (const std::system_error& error) {
                 return Result<std::string>(fail(ErrorCode::kGeneric, error.what()));
             }
-            lookup_ = std::move(lookup);
+            known = {std::move(lookup), std::chrono::steady_clock::now() + std::chrono::milliseconds(50)};
         }
-        if (lookup_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
+        if (known.result.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
             return std::nullopt;
         }
-        return lookup_.get();
+        return known.result.get();
     }
 
     Client& client_;
     bool may_block_;
     Error why_;
-    std::vector<std::string> endpoints_;
-    std::size_t next_ = 0;  ///< the endpoint that is being tried
-    std::future<Result<std::string>> lookup_;
+    std::deque<std::string> endpoints_;  ///< The first is being tried.
+    std::map<std::string, Lookup> lookups_;
     std::optional<Result<std::string>> by_kernel_;  ///< empty until the kernel has answered or failed
     client::Requested<ExclusivePublication> probe_;
 };

@@ -183,7 +183,7 @@ int Conductor::poll_commands(Instant now) {
     }
     int work = 0;
     while (work < kClientCommandsPerPoll && !shutting_down_ && !services_.events.backlogged()) {
-        if (const auto waited = pending_.next()) {
+        if (const auto waited = pending_.next(now)) {
             on_command(now, waited->type, waited->record);
         } else if (!read_command(now)) {
             break;

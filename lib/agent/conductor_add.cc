@@ -28,6 +28,7 @@ void Conductor::on_add_result(PendingAdd& add, ResourceTask& task) {
     FULMAR_SIM_ASSERT(task.binding == nullptr || add.binding == nullptr, "an add opens one binding");
     FULMAR_SIM_ASSERT(task.mapping == nullptr || add.log.mapping == nullptr, "an add creates one log");
     add.task_id = 0;
+    add.slow_from = Instant::never();
     switch (task.kind) {
         case ResourceTask::Kind::kResolve: add.take_address(task.address); break;
         case ResourceTask::Kind::kFindInterface: add.take_interface(task.address); break;

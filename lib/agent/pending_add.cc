@@ -89,6 +89,9 @@ Result<AddStep> resolve_addresses(ConductorServices& services, PendingAdd& add) 
         auto task = std::make_unique<ResourceTask>();
         task->kind = ResourceTask::Kind::kResolve;
         task->host = *host;
+        constexpr Duration kLookUpPatience = milliseconds(50);
+        // Later commands may refer to a tag.
+        add.slow_from = add.params.tags ? Instant::never() : services.now() + kLookUpPatience;
         return wait_for(services, add, std::move(task));
     }
     if (add.is_multicast()) {

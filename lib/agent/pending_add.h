@@ -36,9 +36,11 @@ struct PendingAdd {
     const LinkPeer* requester = nullptr;  ///< of a response: the peer that it answers
 
     std::uint64_t task_id = 0;  ///< 0: not waiting for the resource agent
-    port::Endpoint address;     ///< of the endpoint parameter; invalid until resolved
-    port::Endpoint control;     ///< of the control parameter; of a multicast endpoint: its control group
-    port::Endpoint local;       ///< of the interface parameter
+    /// From then on its client's other commands pass it, because it still waits for a name.
+    Instant slow_from = Instant::never();
+    port::Endpoint address;  ///< of the endpoint parameter; invalid until resolved
+    port::Endpoint control;  ///< of the control parameter; of a multicast endpoint: its control group
+    port::Endpoint local;    ///< of the interface parameter
     std::optional<port::InterfaceQuery> found_by;  ///< the search that gave `local`
     bool is_for_calls_only = false;                ///< it has a call tag, and no route leads to its endpoint
     port::PacketPort* port = nullptr;

@@ -29,12 +29,40 @@ bool stands_alone(const PendingAdd& add) {
     return add.kind == PendingAdd::Kind::kSendDestination || (add.is_exclusive() && !add.params.tags);
 }
 
+/// Returns whether the command's effect depends on its order with the add.
+bool refers_to(const PendingCommands::Command& command, const PendingAdd& add) {
+    using enum layout::CommandType;
+    switch (static_cast<layout::CommandType>(command.type)) {
+        case kClientClose: return true;
+        case kRemovePublication:
+        case kRemoveSubscription: {
+            const auto removal = layout::RemoveResource::decode(command.record);
+            return removal && removal->registration_id == add.correlation_id;
+        }
+        case kRemoveDestinationById: {
+            const auto removal = layout::RemoveDestinationById::decode(command.record);
+            return removal && (removal->destination_registration_id == add.correlation_id ||
+                                  removal->resource_registration_id == add.correlation_id);
+        }
+        case kAddDestination:
+        case kRemoveDestination:
+        case kAddReceiveDestination:
+        case kRemoveReceiveDestination: {
+            const auto change = layout::DestinationCommand::decode(command.record);
+            return change &&
+                   (change->registration_id == add.correlation_id ||
+                       (change->registration_id == add.target_id && change->channel == add.channel));
+        }
+        default: return false;
+    }
+}
+
 }  // namespace
 
-bool PendingCommands::Client::lets_pass(std::int32_t type) const {
-    return adds.empty() ||
-           (is_add(type) && adds.size() < kAddsMax &&
-               std::all_of(adds.begin(), adds.end(), [](const auto& add) { return stands_alone(*add); }));
+bool PendingCommands::Client::lets_pass(std::int32_t type, Instant now) const {
+    return (!is_add(type) || adds.size() < kAddsMax) && std::ranges::all_of(adds, [&](const auto& add) {
+        return now >= add->slow_from || (is_add(type) && stands_alone(*add));
+    });
 }
 
 PendingCommands::Client* PendingCommands::find(std::int64_t client_id) const {
@@ -45,7 +73,8 @@ PendingCommands::Client* PendingCommands::find(std::int64_t client_id) const {
 
 bool PendingCommands::must_wait(std::int64_t client_id, std::int32_t type) const {
     const Client* client = find(client_id);
-    return client != nullptr && !(client->waiting.empty() && client->lets_pass(type));
+    return client != nullptr &&
+           !(client->waiting.empty() && client->parked.empty() && client->lets_pass(type));
 }
 
 void PendingCommands::start(PendingAdd add) {
@@ -70,7 +99,10 @@ PendingAdd* PendingCommands::find_by_task(std::uint64_t task_id) {
 }
 
 PendingAdd PendingCommands::finish(const PendingAdd& add) {
-    auto& adds = find(add.client_id)->adds;
+    Client& client = *find(add.client_id);
+    std::move(client.parked.rbegin(), client.parked.rend(), std::front_inserter(client.waiting));
+    client.parked.clear();
+    auto& adds = client.adds;
     const auto known =
         std::find_if(adds.begin(), adds.end(), [&add](const auto& each) { return each.get() == &add; });
     FULMAR_ASSERT(known != adds.end(), "an add is finished once");
@@ -92,11 +124,16 @@ Status PendingCommands::defer(std::int64_t client_id, std::int32_t type, std::sp
     return Done{};
 }
 
-std::optional<PendingCommands::Command> PendingCommands::next() {
+std::optional<PendingCommands::Command> PendingCommands::next(Instant now) {
     for (const auto& client : clients_) {
-        if (!client->waiting.empty() && client->lets_pass(client->waiting.front().type)) {
+        while (!client->waiting.empty() && client->lets_pass(client->waiting.front().type, now)) {
             Command command = std::move(client->waiting.front());
             client->waiting.pop_front();
+            if (std::ranges::any_of(
+                    client->adds, [&](const auto& add) { return refers_to(command, *add); })) {
+                client->parked.push_back(std::move(command));
+                continue;
+            }
             FULMAR_SIM_ASSERT(
                 client->waiting_bytes >= command.record.size(), "each waiting command is counted");
             client->waiting_bytes -= command.record.size();
@@ -110,6 +147,7 @@ std::optional<PendingCommands::Command> PendingCommands::next() {
 void PendingCommands::drop_waiting() {
     for (const auto& client : clients_) {
         client->waiting.clear();
+        client->parked.clear();
     }
     forget_idle();
 }

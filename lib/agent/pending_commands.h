@@ -4,6 +4,8 @@
 /// Exclusive publications without a tag and destinations of publications are the exception: no other add can
 /// refer to them before they are there, so their client's next adds go on beside them. A program that serves
 /// many others, each by a stream of its own, waits for none of their names.
+///
+/// An add whose name server is slow delays only the commands that refer to it.
 /// threads: the conductor.
 #pragma once
 
@@ -50,7 +52,7 @@ class PendingCommands {
     /// errors: kResourceTemporarilyUnavailable when too much of it waits.
     [[nodiscard]] Status defer(std::int64_t client_id, std::int32_t type, std::span<const std::byte> record);
     /// The next command that has to wait no more.
-    [[nodiscard]] std::optional<Command> next();
+    [[nodiscard]] std::optional<Command> next(Instant now);
     /// The driver ends: commands that wait get no answer.
     void drop_waiting();
 
@@ -59,10 +61,11 @@ class PendingCommands {
         std::int64_t id = 0;
         std::vector<std::unique_ptr<PendingAdd>> adds;
         std::deque<Command> waiting;
+        std::vector<Command> parked;  ///< These refer to a slow add, and come first when an add has finished.
         std::size_t waiting_bytes = 0;
 
         /// A command of this type goes on beside what is in progress.
-        [[nodiscard]] bool lets_pass(std::int32_t type) const;
+        [[nodiscard]] bool lets_pass(std::int32_t type, Instant now = {}) const;
     };
 
     [[nodiscard]] Client* find(std::int64_t client_id) const;

@@ -57,13 +57,13 @@ struct Waits {
 
 }  // namespace
 
-TEST_CASE("agent: a look-up without an answer holds up its own client alone, whose commands stay in order") {
+TEST_CASE("agent: a short look-up holds up its own client alone, whose commands stay in order") {
     Waits waits;
     const std::int64_t publication = waits.first->add_publication(named_channel, kStream);
     const std::int64_t subscription = waits.first->add_subscription(kIpc, kStream);
     const std::int64_t other = waits.second->add_publication(kIpc, kStream);
     CHECK(waits.second->await_publication().correlation_id == other);
-    waits.run();
+    waits.run(milliseconds(20));
     // Each client hears all that the driver says.
     CHECK(waits.second->count(layout::EventType::kPublicationReady) == 0);
     CHECK(waits.second->count(layout::EventType::kSubscriptionReady) == 0);
@@ -73,6 +73,20 @@ TEST_CASE("agent: a look-up without an answer holds up its own client alone, who
     const auto ready =
         waits.second->await_as<layout::SubscriptionReady>(layout::EventType::kSubscriptionReady);
     CHECK(ready.correlation_id == subscription);
+}
+
+TEST_CASE("agent: a long look-up delays only the commands that refer to its add") {
+    Waits waits;
+    const std::int64_t slow = waits.first->add_publication(named_channel, kStream);
+    waits.first->remove_publication(slow);
+    const std::int64_t quick = waits.first->add_publication(kIpc, kStream);
+    waits.run(milliseconds(100));
+    CHECK(waits.first->await_publication().correlation_id == quick);
+    CHECK(waits.first->count(layout::EventType::kError) == 0);
+
+    waits.names.answers = true;
+    CHECK(waits.first->await_publication().correlation_id == slow);
+    (void)waits.first->await(layout::EventType::kOperationSuccess);
 }
 
 TEST_CASE("agent: an exclusive publication that waits for its name holds up no other add of its client") {
