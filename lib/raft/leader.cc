@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <functional>
 #include <string>
+#include <utility>
 
 #include "base/assert.h"
 #include "base/plant.h"
@@ -57,7 +58,21 @@ void Node::drive_leader() {
 void Node::send_heartbeats() {
     ++round_;
     heartbeat_due_ = now_ + options_.heartbeat_interval;
+    if (now_ >= old_commit_until_) {
+        old_commit_ = std::exchange(next_old_commit_, commit_);
+        old_commit_until_ = now_ + options_.election_timeout;
+    }
     tell_commit();
+}
+
+/// A learner that lags has no use for the newest positions, and they would take the log's room on its line.
+bool Node::takes_heartbeat(Progress& learner) {
+    if (learner.position < 0 || learner.position >= old_commit_) {
+        return true;
+    }
+    const bool is_due = now_ >= learner.told + options_.election_timeout / 4;
+    learner.told = is_due ? now_ : learner.told;
+    return is_due;
 }
 
 /// Followers answer the first heartbeat of each round. Further ones only carry positions.
@@ -65,7 +80,7 @@ void Node::tell_commit() {
     commit_told_ = commit_;
     const Heartbeat heartbeat{.log_end = log_end_, .commit = commit_, .round = round_, .pledged = pledge()};
     for (const Member& member : membership().members) {
-        if (member.id != options_.id) {
+        if (member.id != options_.id && (member.is_voter || takes_heartbeat(progress_[member.id]))) {
             send(member.id, heartbeat);
         }
     }

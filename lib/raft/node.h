@@ -120,10 +120,11 @@ class Node {
     void on_log(const LogUpdate& update);
     void on_stopped(std::int64_t end);
     void on_truncated();
-    /// Whether this member follows a leader whose heartbeat is overdue, and the election timeout has not
+    /// Whether this voter follows a leader whose heartbeat is overdue, and the election timeout has not
     /// passed.
     [[nodiscard]] bool is_leader_late() const {
-        return role_ != Role::kLeader && hears_a_leader(now_) && now_ >= leader_late_at();
+        return role_ != Role::kLeader && role_ != Role::kLearner && hears_a_leader(now_) &&
+               now_ >= leader_late_at();
     }
     /// The network reports that the leader cannot be reached. If the leader is late as well, this member
     /// campaigns and votes without waiting for the election timeout. A false report costs at most an
@@ -217,6 +218,7 @@ class Node {
         std::int64_t kept = 0;    ///< of earlier acknowledgements, what is committed
         std::uint64_t round = 0;
         Instant heard{};
+        Instant told{};  ///< when it last got a heartbeat as a learner that lags
         DiskId disk;
     };
     struct Read {
@@ -280,6 +282,7 @@ class Node {
     void become_leader(Instant now);
     void drive_leader();
     void send_heartbeats();
+    [[nodiscard]] bool takes_heartbeat(Progress& learner);
     void tell_commit();
     void check_quorum(Instant now);
     void advance_commit();
@@ -352,6 +355,9 @@ class Node {
     std::uint64_t round_ = 0;
     Instant heartbeat_due_{};
     std::int64_t commit_told_ = 0;
+    std::int64_t old_commit_ = 0;  // of one or two election timeouts ago
+    std::int64_t next_old_commit_ = 0;
+    Instant old_commit_until_{};
     bool may_pledge_ = false;
     bool owes_tail_ = false;
     std::optional<Message> unjudged_;  // a VoteRequest that waits until the tail is recorded

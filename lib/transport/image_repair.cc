@@ -21,6 +21,8 @@ constexpr std::int32_t kNaksInVain = 32;
 /// Every IPv4 path carries a UDP payload of this length.  source: RFC 791.
 constexpr std::int64_t kSafePayload = 548;
 constexpr Duration kAnsweredLately = seconds(2);
+/// On a shorter path, a stall of either machine looks like a queue.
+constexpr Duration kShortestQueuedPath = milliseconds(1);
 
 /// Retry intervals until a gap is asked for again, which it was so many times before.
 [[nodiscard]] constexpr std::int64_t nak_pause(std::int32_t naks) {
@@ -170,6 +172,11 @@ void Image::send_probe(Instant now, TransmitBatch& batch) {
     probe.session_id = options_.session_id;
     probe.stream_id = options_.stream_id;
     probe.echo_timestamp = now.ns;
+    // A stock sender ignores this field of a request.
+    const bool is_queued = round_trip_.recent() > round_trip_.least() * 2;
+    probe.reception_delta = round_trip_.least() > kShortestQueuedPath && (is_queued || window_.is_congested())
+                                ? round_trip_.recent().ns
+                                : 0;
     probe.receiver_id = options_.receiver_id;
     for (const ImagePaths::Path& path : paths_.all()) {
         wire::write_rtt_measurement(

@@ -277,6 +277,7 @@ class NetworkPublication {
     Instant next_heartbeat_ = Instant::never();
     Instant end_of_stream_due_;  ///< not told earlier
     base::Backoff heartbeat_backoff_;
+    Duration least_probe_delay_{};  ///< Quicker tail probes would take the data's room at a bottleneck.
     Instant next_expiry_check_;
     Instant lossy_until_ = Instant::never();  ///< never: the probes' delay stays as it is
     port::Endpoint destination_;

@@ -128,6 +128,10 @@ void NetworkPublication::on_rtt_measurement(const wire::RttMeasurement& request,
     if ((request.flags & wire::flag::kReply) == 0 || batch.full()) {
         return;
     }
+    if (!options_.group) {
+        least_probe_delay_ =
+            std::clamp(Duration{request.reception_delta} / 4, Duration{}, options_.heartbeat_interval / 2);
+    }
     wire::RttMeasurement reply = request;
     reply.flags = 0;
     reply.reception_delta = 0;

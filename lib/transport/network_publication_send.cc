@@ -232,7 +232,7 @@ void NetworkPublication::on_frame_sent(Instant now, std::uint32_t length) {
 
 void NetworkPublication::restart_heartbeats(Instant now) {
     heartbeat_backoff_.reset();
-    next_heartbeat_ = now + heartbeat_backoff_.wait();
+    next_heartbeat_ = now + std::max(heartbeat_backoff_.wait(), least_probe_delay_);
     end_of_stream_due_ = now + options_.heartbeat_interval;
 }
 
@@ -285,7 +285,7 @@ void NetworkPublication::add_heartbeat(Instant now, TransmitBatch& batch) {
     }
     heartbeat_backoff_.lengthen();
     write_heartbeat(options_.binding, destination_, flags, batch);
-    next_heartbeat_ = now + heartbeat_backoff_.wait();
+    next_heartbeat_ = now + std::max(heartbeat_backoff_.wait(), least_probe_delay_);
     // Receivers are checked in the same turn, which spares an idle publication a turn for that alone.
     next_expiry_check_ = now;
 }
