@@ -13,6 +13,7 @@ void add_member_directory(CLI::App& verb, std::string& dir, bool& json);
 
 Run add_cluster_log(CLI::App& cluster);
 Run add_cluster_move(CLI::App& cluster);
+Run add_cluster_takeover(CLI::App& cluster);
 Run add_cluster_recover(CLI::App& cluster);
 Run add_cluster_verify(CLI::App& cluster);
 Run add_cluster_put(CLI::App& cluster);

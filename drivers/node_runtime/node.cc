@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <set>
 #include <sys/random.h>
 #include <system_error>
 #include <utility>
@@ -28,6 +29,7 @@
 #include "drivers/node_runtime/link_checks.h"
 #include "drivers/node_runtime/secrets.h"
 #include "drivers/node_runtime/services.h"
+#include "drivers/node_runtime/stored_check.h"
 #include "drivers/storage_fault/fault_storage.h"
 #include "drivers/storage_file/file_storage.h"
 #include "fulmar/idle.h"
@@ -61,6 +63,22 @@ std::string names_of(const std::vector<std::string>& services) {
         names += (names.empty() ? "" : ", ") + path.substr(path.rfind('/') + 1);
     }
     return names;
+}
+
+/// The order of the lines does not count.
+cluster::MemberOptions::LoginDigests digests_of(const std::vector<config::CredentialLine>& logins) {
+    const auto digest = [&logins](auto text_of) {
+        std::set<std::string> texts;
+        std::ranges::transform(logins, std::inserter(texts, texts.end()), text_of);
+        std::uint64_t sum = 0;
+        for (const std::string& text : texts) {
+            sum += base::load_le<std::uint64_t>(
+                cluster::MacKey(cluster::Secret{}).sign(std::as_bytes(std::span(text))).data(), 0);
+        }
+        return sum;
+    };
+    return {digest([](const auto& line) { return line.principal; }),
+        digest([](const auto& line) { return line.principal + "\n" + line.shown + "\n" + line.answered; })};
 }
 
 Result<cluster::Secret> draw_secret() {
@@ -221,6 +239,7 @@ Status RunningNode::check_options() {
     for (const std::string& service : options_.services) {
         FULMAR_TRY_VOID(check_service(service));
     }
+    FULMAR_TRY_VOID(check_stored_log(options_));
     return check_driver(options_.driver);
 }
 
@@ -262,6 +281,7 @@ std::vector<std::string> RunningNode::take_secrets(NodeSecrets secrets) {
     cluster::MemberOptions& member = options_.member;
     member.key = secrets.keys.key;
     member.other_key = secrets.keys.other_key;
+    member.login_digests = digests_of(secrets.logins);
     const bool is_open = member.key == cluster::Secret{} || member.other_key == cluster::Secret{};
     const bool requires_links = link_mode_ == layout::LinkMode::kRequire;
     if (is_open && !requires_links && !options_.key_file.empty()) {

@@ -104,6 +104,20 @@ int rename_in_steps(int directory, const char* from, const char* to) {
     return error;
 }
 
+std::string subfolder() {
+    return std::string(port::kOldCopyFolder.substr(0, port::kOldCopyFolder.size() - 1));
+}
+
+int open_subfolder(int directory) {
+    return ::openat(directory, subfolder().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+}
+
+void remove_empty_folder_of(int directory, const std::string& name) {
+    if (name.starts_with(port::kOldCopyFolder)) {
+        (void)::unlinkat(directory, subfolder().c_str(), AT_REMOVEDIR);
+    }
+}
+
 }  // namespace
 
 SystemOutcome SystemOutcome::failed(const std::string& what, int error) {
@@ -181,17 +195,31 @@ SystemOutcome Directory::rename(const std::string& name, const std::string& new_
 }
 
 SystemOutcome Directory::replace(const std::string& name, const std::string& new_name) const {
-    return ::renameat(fd_, name.c_str(), fd_, new_name.c_str()) == 0
-               ? SystemOutcome{}
-               : SystemOutcome::failed("cannot put " + name + " in the place of " + new_name, errno);
+    const bool enters = new_name.starts_with(port::kOldCopyFolder);
+    const bool uses_folder = enters || name.starts_with(port::kOldCopyFolder);
+    if (enters && ::mkdirat(fd_, subfolder().c_str(), S_IRWXU | S_IRWXG | S_IRWXO) == 0 &&
+        ::fsync(fd_) != 0) {
+        return SystemOutcome::failed("cannot make " + subfolder(), errno);
+    }
+    const Directory folder(uses_folder ? open_subfolder(fd_) : -1, use_);
+    // A sync of the directory does not cover its subfolder.
+    if ((uses_folder && folder.fd_ < 0) || ::renameat(fd_, name.c_str(), fd_, new_name.c_str()) != 0 ||
+        (uses_folder && ::fsync(folder.fd_) != 0)) {
+        return SystemOutcome::failed("cannot put " + name + " in the place of " + new_name, errno);
+    }
+    enters ? give_to_owner(fd_, folder.fd_) : remove_empty_folder_of(fd_, name);
+    return {};
 }
 
 SystemOutcome Directory::remove(const std::string& name) const {
-    return ::unlinkat(fd_, name.c_str(), 0) == 0 ? SystemOutcome{}
-                                                 : SystemOutcome::failed("cannot remove " + name, errno);
+    if (::unlinkat(fd_, name.c_str(), 0) != 0) {
+        return SystemOutcome::failed("cannot remove " + name, errno);
+    }
+    remove_empty_folder_of(fd_, name);
+    return {};
 }
 
-SystemOutcome Directory::list(std::vector<port::DirectoryEntry>& out) const {
+SystemOutcome Directory::list(std::vector<port::DirectoryEntry>& out, const std::string& prefix) const {
     // A stream of its own: one over fd_ itself would share its place with the next.
     const int fd = ::openat(fd_, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     const std::unique_ptr<DIR, CloseDirectory> stream(fd < 0 ? nullptr : ::fdopendir(fd));
@@ -217,7 +245,12 @@ SystemOutcome Directory::list(std::vector<port::DirectoryEntry>& out) const {
             return SystemOutcome::failed("cannot list " + name, errno);
         }
         if (S_ISREG(facts.st_mode)) {
-            out.push_back({name, static_cast<std::uint64_t>(facts.st_size)});
+            out.push_back({prefix + name, static_cast<std::uint64_t>(facts.st_size)});
+        } else if (S_ISDIR(facts.st_mode) && prefix.empty() && name == subfolder()) {
+            if (SystemOutcome listed = Directory(open_subfolder(fd_), use_).list(out, name + "/");
+                !listed.ok()) {
+                return listed;
+            }
         }
     }
 }

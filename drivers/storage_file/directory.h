@@ -54,7 +54,8 @@ class Directory {
     /// Whatever has `new_name` loses it in the same step.
     [[nodiscard]] SystemOutcome replace(const std::string& name, const std::string& new_name) const;
     [[nodiscard]] SystemOutcome remove(const std::string& name) const;
-    [[nodiscard]] SystemOutcome list(std::vector<port::DirectoryEntry>& out) const;
+    [[nodiscard]] SystemOutcome list(
+        std::vector<port::DirectoryEntry>& out, const std::string& prefix = "") const;
     [[nodiscard]] SystemOutcome free_space(std::uint64_t& out) const;
 
   private:

@@ -106,6 +106,9 @@ void Conductor::dispatch(Instant now, CommandType type, std::span<const std::byt
             decode_and<layout::AddCounter>(record, type, [&](const auto& command) {
                 if (admit_client(command)) {
                     client_counters_.on_add(command);
+                    if (command.type_id == layout::counter_type::kLinkOwnNotice) {
+                        link_counters_.on_own_notice(command.label);
+                    }
                 }
             });
             break;

@@ -40,6 +40,8 @@ LinkCounters::LinkCounters(ConductorServices& services, const ConductorContext& 
     handshakes_ = allocate(type::kLinkHandshakes, "handshakes");
     last_refusal_ = allocate(type::kLinkLastRefusal, "last refusal");
     denials_ = allocate(type::kLinkDenials, "denials");
+    open_handshakes_ = allocate(type::kLinkHandshakesOpen, "open handshakes");
+    heard_notice_ = allocate(type::kLinkHeardNotice, "notice of a denial");
     expiry_ = allocate(type::kLinkCertificateExpiry, "certificate expires");
     peer_expiry_ = allocate(type::kLinkPeerCertificateExpiry, kNoPeerExpires);
     due_ = allocate(type::kLinkCertificateDue, "certificate is due");
@@ -63,6 +65,10 @@ observe::Counter LinkCounters::allocate(
 void LinkCounters::relabel(const observe::Counter& counter, std::string_view label) {
     const std::string whole = std::string(layout::kLinkLabelStart).append(label);
     manager_.set_label(counter.id(), whole);
+}
+
+bool LinkCounters::has_news() const {
+    return links_->journal().has_news();
 }
 
 void LinkCounters::update(Instant now) {
@@ -89,6 +95,9 @@ void LinkCounters::update(Instant now) {
         plain_packets_.set_release(plain_packets);
         last_plain_packet_.set_release(services_.epoch_ms());
     }
+    if (!own_notice_.empty() && links_->journal().try_set_own_notice(own_notice_)) {
+        own_notice_.clear();
+    }
     if (const auto report = links_->journal().take_report()) {
         show(now, *report);
     }
@@ -112,6 +121,11 @@ void LinkCounters::show(Instant now, const secure::LinkReport& report) {
         show_refusal(report.last_refusal);
     }
     denials_.set_release(static_cast<std::int64_t>(report.denials));
+    open_handshakes_.set_release(static_cast<std::int64_t>(report.open_handshakes));
+    if (!report.heard_notice.empty()) {
+        relabel(heard_notice_, report.heard_notice);
+        heard_notice_.set_release(1);
+    }
     if (!report.unlinked.empty()) {
         show_unlinked(now, report.unlinked);
     }

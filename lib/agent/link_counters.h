@@ -28,10 +28,12 @@ class LinkCounters {
         const ReceiveEndpoints& receiving);
 
     void poll(Instant now) {
-        if (now >= next_update_) [[unlikely]] {
+        if (now >= next_update_ || (links_ != nullptr && has_news())) [[unlikely]] {
             update(now);
         }
     }
+    /// A client has added a counter of the type kLinkOwnNotice with this label.
+    void on_own_notice(std::string_view notice) { own_notice_ = notice; }
 
   private:
     struct RefusedAddress {
@@ -39,6 +41,7 @@ class LinkCounters {
         Instant until;
     };
 
+    [[nodiscard]] bool has_news() const;
     void update(Instant now);
     void show_sealed_peer(Instant now, const port::Endpoint& peer);
     void show(Instant now, const secure::LinkReport& report);
@@ -65,6 +68,9 @@ class LinkCounters {
     observe::Counter handshakes_;
     observe::Counter last_refusal_;
     observe::Counter denials_;
+    observe::Counter open_handshakes_;
+    observe::Counter heard_notice_;
+    std::string own_notice_;  // that the keeper does not have yet
     observe::Counter expiry_;
     observe::Counter peer_expiry_;
     observe::Counter due_;

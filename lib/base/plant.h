@@ -59,6 +59,7 @@ enum class Plant : int {
     kLentFrameForgotten,   ///< a frame that a handler has read from the device's buffer is not inserted
     // sealed links
     kWindowMovedEarly,   ///< a replay window moves before the tag is checked
+    kDeniedUntold,       ///< a denied member is not told of the newer history
     kLinkUpEarly,        ///< a client's link is up as soon as its TLS is complete
     kForeignFrameTaken,  ///< an image takes frames from any peer
     kDeniedStillServed,  ///< a denial ends no link
@@ -131,6 +132,9 @@ enum class Plant : int {
     kCopiesMixed,          ///< what a replica sends is taken behind messages that it wrote otherwise
     kHeldWrites,           ///< an application that is held writes on
     kKeptBeforeQuorum,     ///< an application's snapshot is logged before a quorum has synced it
+    kCatchUpErases,        ///< a permanent learner replaces its log with a snapshot at once
+    kLastStartRemoved,     ///< a permanent learner removes snapshots before it has newer ones
+    kMarkIgnored,          ///< a member that is marked for a takeover follows the old zone
     kPromotedWithoutLog,   ///< a member is promoted without the log and the snapshots that claims cover
     kDivergedKept,         ///< the snapshot of a replica that has diverged is kept
     kHistoryUnchecked,     ///< a reader goes on although its state is of another history

@@ -12,16 +12,27 @@
 
 namespace fulmar::client {
 
-/// The mode does not change while a driver runs.
-[[nodiscard]] inline layout::LinkMode link_mode(const CountersReader& counters) {
-    // A driver makes that counter before those of its clients, which may be many thousands.
+/// Finds a counter that a driver makes before those of its clients, which may be many thousands.
+[[nodiscard]] inline std::optional<std::int32_t> find_link_counter(
+    const CountersReader& counters, std::int32_t type) {
     for (std::int32_t id = 0;
          counters.is_allocated(id) && counters.type_id(id) != layout::counter_type::kClientHeartbeat; ++id) {
-        if (counters.type_id(id) == layout::counter_type::kLinkMode) {
-            return static_cast<layout::LinkMode>(counters.value(id));
+        if (counters.type_id(id) == type) {
+            return id;
         }
     }
-    return layout::LinkMode::kOff;
+    return std::nullopt;
+}
+
+/// The mode does not change while a driver runs.
+[[nodiscard]] inline layout::LinkMode link_mode(const CountersReader& counters) {
+    const auto id = find_link_counter(counters, layout::counter_type::kLinkMode);
+    return id ? static_cast<layout::LinkMode>(counters.value(*id)) : layout::LinkMode::kOff;
+}
+
+[[nodiscard]] inline bool has_open_handshake(const CountersReader& counters) {
+    const auto id = find_link_counter(counters, layout::counter_type::kLinkHandshakesOpen);
+    return id && counters.value(*id) > 0;
 }
 
 /// Returns `NAME ROLE MODE`, or nothing for a plain driver.

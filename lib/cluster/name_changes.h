@@ -1,4 +1,5 @@
-/// Renames and removes snapshots' files, one request after the other. Removing a file that is gone succeeds.
+/// Renames and removes files, and makes empty ones, one request after the other. Removing a file that is gone
+/// succeeds.
 /// threads: as StorageTask.  errors: the storage's. The requests after the one that failed are not made.
 #pragma once
 
@@ -21,7 +22,11 @@ class NameChanges final : public archive::StorageTask {
         const bool is_gone = completion.op == port::StorageRequest::Op::kRemove &&
                              completion.code == port::StorageCompletion::Code::kNotFound;
         if (!completion.ok() && !is_gone) {
-            return fail(archive::storage_error(completion, "cannot change the names of snapshots"));
+            return fail(
+                archive::storage_error(completion, "cannot change the names in the member's directory"));
+        }
+        if (completion.op == port::StorageRequest::Op::kCreate) {
+            return ask({.op = port::StorageRequest::Op::kClose, .file = completion.file});
         }
         ++next_;
     }

@@ -9,7 +9,7 @@
 
 namespace fulmar::cluster {
 
-struct SettingsSchema : sbe::Schema<"fulmar.cluster.settings", 7141, 3,
+struct SettingsSchema : sbe::Schema<"fulmar.cluster.settings", 7141, 4,
                             sbe::Description<"The settings that a cluster's members share.">> {
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kSettings;
 };
@@ -22,11 +22,17 @@ struct SettingsSchema : sbe::Schema<"fulmar.cluster.settings", 7141, 3,
 /// writers: a digest of the settings that say which applications may write, and with which logins
 /// (LayerOptions::writers_digest).
 /// zone: the sender's setting, which may differ from the recipient's. It is empty if the sender has none.
+/// loginNames, loginSecrets: see MemberOptions::LoginDigests. The second is 0 unless all links are sealed.
+/// usableUntil, isPartial: the sender's UsableCopy.
 struct OwnSettings
     : sbe::Message<SettingsSchema, "OwnSettings", 1, ClusterIdField, FromField, ToField,
           sbe::Field<"logTermLength", 4, std::int32_t>, sbe::Field<"logMtu", 5, std::int32_t>,
           sbe::Field<"durability", 6, std::uint8_t>, sbe::Field<"isOutside", 7, std::uint8_t>,
-          sbe::Field<"writers", 9, std::uint64_t, sbe::Since<2>>, sbe::Data<"ingress", 8, sbe::VarUtf8>,
+          sbe::Field<"writers", 9, std::uint64_t, sbe::Since<2>>,
+          sbe::Field<"loginNames", 11, std::uint64_t, sbe::Since<4>>,
+          sbe::Field<"loginSecrets", 12, std::uint64_t, sbe::Since<4>>,
+          sbe::Field<"usableUntil", 13, std::int64_t, sbe::Since<4>>,
+          sbe::Field<"isPartial", 14, std::uint8_t, sbe::Since<4>>, sbe::Data<"ingress", 8, sbe::VarUtf8>,
           sbe::Data<"zone", 10, sbe::VarUtf8, sbe::Since<3>>> {};
 
 }  // namespace fulmar::cluster

@@ -46,10 +46,10 @@ std::string SnapshotSearch::set_aside() const {
 }
 
 void SnapshotSearch::step() {
-    if (!is_listed_) {
-        ask({.op = Op::kList});
-    } else if (!changes_.empty()) {
+    if (!changes_.empty()) {
         ask(changes_.back());
+    } else if (!is_listed_) {
+        ask({.op = Op::kList});
     } else if (newest_ || unchecked_ == 0) {
         conclude();
     } else {
@@ -62,10 +62,13 @@ void SnapshotSearch::on_answer(port::StorageCompletion& completion) {
     if (!completion.ok() && !is_gone) {
         return fail(archive::storage_error(completion, "cannot look for snapshots"));
     }
-    if (is_listed_) {
+    if (completion.op != Op::kList) {
         changes_.pop_back();
+    } else if (const NameSteps steps = steps_to_settle(completion.entries); !steps.empty()) {
+        changes_.assign(steps.rbegin(), steps.rend());
     } else {
         is_listed_ = true;
+        marks_ = DirectoryMarks::of(completion.entries);
         sort_out(completion.entries);
     }
 }

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "archive/storage_task.h"
+#include "cluster/directory_marks.h"
 #include "cluster/snapshot_input.h"
 
 namespace fulmar::cluster {
@@ -32,6 +33,8 @@ class SnapshotSearch final : public archive::StorageTask {
     [[nodiscard]] const std::optional<SnapshotHead>& newest() const { return newest_; }
     /// Of the newest one.
     [[nodiscard]] const History& history() const { return history_; }
+    /// The search has first let the directory settle.
+    [[nodiscard]] const DirectoryMarks& marks() const { return marks_; }
     /// Of all that were not set aside, the newest one last; those before it were not read.
     [[nodiscard]] std::vector<std::int64_t> positions() const;
     /// The names of files that are set aside, separated by commas; empty: there are none.
@@ -65,6 +68,7 @@ class SnapshotSearch final : public archive::StorageTask {
     std::unique_ptr<SnapshotInput> input_;
     std::optional<SnapshotHead> newest_;
     History history_;
+    DirectoryMarks marks_;
     std::vector<std::string> notes_;
 };
 

@@ -41,6 +41,9 @@ class StateLayer {
     [[nodiscard]] virtual std::int64_t log_needed_from() const = 0;
     /// Returns true if log_needed_from() already respects all limits, so that the member follows it as it is.
     [[nodiscard]] virtual bool limits_own_log() const { return false; }
+    /// Whether this member's directory could restart all that the layer keeps, as of the applied log.
+    enum class Starts : std::uint8_t { kHeld, kLacking, kNoRoom };
+    [[nodiscard]] virtual Starts starts() const { return Starts::kHeld; }
 
     /// Writes part number `part` of a snapshot, counted from 0, and returns whether another part follows.
     /// Records are messages of SnapshotSchema with template ids that the cluster does not use.
@@ -52,5 +55,7 @@ class StateLayer {
   protected:
     ~StateLayer() = default;
 };
+
+using Starts = StateLayer::Starts;
 
 }  // namespace fulmar::cluster

@@ -98,6 +98,9 @@ class StateMachine final : private ClusterServiceContext {
     [[nodiscard]] bool limits_own_log() const {
         return state_.layer != nullptr && state_.layer->limits_own_log();
     }
+    [[nodiscard]] Starts starts() const {
+        return state_.layer != nullptr ? state_.layer->starts() : Starts::kHeld;
+    }
     /// No session that the log has opened has this id or a greater one. A leader goes on from here once it
     /// has applied the event of its own term.
     [[nodiscard]] SessionId next_session_id() const { return state_.next_session_id; }

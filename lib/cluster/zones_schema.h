@@ -23,6 +23,8 @@ struct ZonesAnswer
                   sbe::Field<"isVoter", 10, std::uint8_t>>,
               sbe::Group<"standbys", 11, sbe::Data<"application", 12, sbe::VarUtf8>,
                   sbe::Data<"replica", 13, sbe::VarUtf8>>,
-              sbe::Data<"name", 14, sbe::VarUtf8>, sbe::Data<"lack", 15, sbe::VarUtf8>>> {};
+              sbe::Data<"name", 14, sbe::VarUtf8>, sbe::Data<"lack", 15, sbe::VarUtf8>>,
+          sbe::Group<"gone", 16, sbe::Since<11>, sbe::Field<"member", 17, std::int32_t>,
+              sbe::Data<"application", 18, sbe::VarUtf8>, sbe::Data<"replica", 19, sbe::VarUtf8>>> {};
 
 }  // namespace fulmar::cluster

@@ -13,6 +13,7 @@ namespace {
 /// A stream to a running member connects within this time, even if its first packet is lost.
 constexpr Duration kSurveyConnectTimeout = milliseconds(200);
 constexpr Duration kSurveyAnswerTimeout = seconds(1);
+constexpr Duration kSurveyHandshakeMax = milliseconds(1500);
 constexpr Duration kSurveyGreetInterval = milliseconds(50);
 /// A member that no notice names is asked again after this time.
 constexpr Duration kNoticeLife = seconds(1);
@@ -61,6 +62,17 @@ void HistorySurvey::on_greeted(std::int32_t member) {
         found != members_.end() && found->second.contact != Contact::kHeard) {
         found->second = {.contact = Contact::kHeard, .since = found->second.since};
         judge();
+    }
+}
+
+void HistorySurvey::on_handshake(Instant now) {
+    first_handshake_ = earlier(first_handshake_, now);
+    const Duration length = now - first_handshake_;
+    for (auto& [id, member] : members_) {
+        // The stream's setup follows, and takes about half as long.
+        if (member.contact == Contact::kAwaited && length < kSurveyHandshakeMax) {
+            member.since = now + length / 2;
+        }
     }
 }
 

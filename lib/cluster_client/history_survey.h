@@ -31,6 +31,9 @@ class HistorySurvey {
     /// The member has answered a greeting. An older build, or a cluster at level 1, sends no notice before
     /// that.
     void on_greeted(std::int32_t member);
+    /// The driver is making a sealed link, perhaps with an awaited member. That time does not count as
+    /// silence.
+    void on_handshake(Instant now);
     /// Gives up on a member that stays silent. Returns true when it is to be greeted.
     [[nodiscard]] bool poll(std::int32_t member, bool is_connected, Instant now);
 
@@ -66,6 +69,7 @@ class HistorySurvey {
     void judge();
 
     std::map<std::int32_t, Member> members_;
+    Instant first_handshake_ = Instant::never();
     bool is_settled_ = false;
     cluster::HistoryId followed_;
     std::vector<std::int32_t> shunned_;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "client/link_state.h"
 #include "cluster/member_record_schema.h"
 #include "cluster_client/visitor_core.h"
 
@@ -140,6 +141,9 @@ void Visitor::Core::on_notice(std::int32_t member, std::span<const std::byte> by
 
 void Visitor::Core::survey() {
     HistorySurvey& histories = known_->survey;
+    if (histories.is_pending() && client::has_open_handshake(sender_.client.counters())) {
+        histories.on_handshake(now_);
+    }
     for (const auto& link : links_) {
         // A stream that was closed while the visitor was idle says nothing about its member.
         const bool is_reopening = !histories.is_pending() && link->is_connecting(now_);

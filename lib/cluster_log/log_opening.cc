@@ -31,6 +31,35 @@ Error damage_error(const archive::StorageHub& hub, const std::string& why, const
 
 }  // namespace
 
+Status check_log_shape(const archive::Recording& recording, const LogOptions& options) {
+    const auto shape = archive::SegmentShape::of(recording);
+    if (!shape) {
+        return Unexpected{shape.error()};
+    }
+    const auto differs = [](const char* what, std::int64_t theirs, std::int64_t ours) {
+        return fulmar::fail(ErrorCode::kGeneric, std::string("the cluster's log was made with a ") + what +
+                                                     " of " + std::to_string(theirs) + ", and " +
+                                                     std::to_string(ours) + " is configured: set it back");
+    };
+    if (shape->term_length != options.term_length) {
+        return differs("term length", shape->term_length, options.term_length);
+    }
+    if (shape->mtu != options.mtu && shape->mtu % wire::kFrameAlignment != 0) {
+        // Earlier versions stored such a value. No driver publishes with it, so setting it back cannot help.
+        return fulmar::fail(ErrorCode::kGeneric,
+            "the cluster's log was made with an mtu of " + std::to_string(shape->mtu) +
+                ", which cannot work because it is no multiple of 32: " + export_first() +
+                "empty the member's directory and start again");
+    }
+    if (shape->mtu != options.mtu) {
+        return differs("mtu", shape->mtu, options.mtu);
+    }
+    if (shape->stream_id != options.stream_id) {
+        return differs("stream id", shape->stream_id, options.stream_id);
+    }
+    return Done{};
+}
+
 LogOpening::LogOpening(archive::StorageHub& hub, Subject subject)
     : hub_(hub),
       subject_(std::move(subject)),
@@ -170,7 +199,7 @@ void LogOpening::begin_scan() {
 
 /// It is stopped at its begin, as any log that was cut there, and goes on like one.
 Status LogOpening::make_recording(archive::Catalog& catalog) const {
-    if (const raft::Term term = vote_.promise().state.term; term > 0) {
+    if (const raft::Term term = vote_.promise().state.term; term > 0 && !subject_.has_old_copy) {
         return fulmar::fail(ErrorCode::kGeneric, "this member has taken part in term " +
                                                      std::to_string(term) + ", and its log is gone" +
                                                      take_in_again());
@@ -204,32 +233,7 @@ Status LogOpening::check(const archive::Recording& recording) {
             return Unexpected{damage_error(hub_, damaged.why, take_in_again())};
         }
     }
-    const LogOptions& options = subject_.options;
-    const auto shape = archive::SegmentShape::of(recording);
-    if (!shape) {
-        return Unexpected{shape.error()};
-    }
-    const auto differs = [](const char* what, std::int64_t theirs, std::int64_t ours) {
-        return fulmar::fail(ErrorCode::kGeneric, std::string("the cluster's log was made with a ") + what +
-                                                     " of " + std::to_string(theirs) + ", and " +
-                                                     std::to_string(ours) + " is configured: set it back");
-    };
-    if (shape->term_length != options.term_length) {
-        return differs("term length", shape->term_length, options.term_length);
-    }
-    if (shape->mtu != options.mtu && shape->mtu % wire::kFrameAlignment != 0) {
-        // Earlier versions stored such a value. No driver publishes with it, so setting it back cannot help.
-        return fulmar::fail(ErrorCode::kGeneric,
-            "the cluster's log was made with an mtu of " + std::to_string(shape->mtu) +
-                ", which cannot work because it is no multiple of 32: " + export_first() +
-                "empty the member's directory and start again");
-    }
-    if (shape->mtu != options.mtu) {
-        return differs("mtu", shape->mtu, options.mtu);
-    }
-    if (shape->stream_id != options.stream_id) {
-        return differs("stream id", shape->stream_id, options.stream_id);
-    }
+    FULMAR_TRY_VOID(check_log_shape(recording, subject_.options));
     lacks_begin_ = subject_.begin.position < recording.start_position;
     if (lacks_begin_) {
         return fulmar::fail(ErrorCode::kGeneric,
@@ -248,7 +252,7 @@ void LogOpening::scan(Instant now) {
     if (reader_->error()) {
         return fail(*reader_->error());
     }
-    if (scan_.position() == recorded_end_ && !error_) {
+    if (scan_.position() >= std::min(recorded_end_, subject_.until) && !error_) {
         facts_.end = scan_.end();
         name_disk();
         state_ = State::kClosing;
@@ -258,7 +262,7 @@ void LogOpening::scan(Instant now) {
 /// Scans the next frame. False: no frame has been read yet.
 bool LogOpening::scan_next() {
     const FrameReader::Frame frame = reader_->peek(recorded_end_);
-    if (frame.bytes.empty()) {
+    if (frame.bytes.empty() || scan_.position() >= subject_.until) {
         return false;
     }
     if (frame.is_padding) {

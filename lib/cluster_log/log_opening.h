@@ -53,6 +53,8 @@ class LogOpening {
         std::int64_t epoch_ms = 0;  ///< since 1970, now
         /// The member that is starting. The vote file keeps it for `recover` (Promise::owner).
         raft::MemberId member = raft::kNobody;
+        bool has_old_copy = false;       ///< The log may then be missing, because it has become that copy.
+        std::int64_t until = INT64_MAX;  ///< The log is cut after the message that ends here.
     };
 
     LogOpening(archive::StorageHub& hub, Subject subject);
@@ -125,5 +127,8 @@ class LogOpening {
     std::vector<std::string> notes_;
     std::optional<Error> error_;
 };
+
+/// errors: the options differ from those that the log keeps for ever.
+[[nodiscard]] Status check_log_shape(const archive::Recording& recording, const LogOptions& options);
 
 }  // namespace fulmar::cluster

@@ -14,14 +14,6 @@ namespace {
 /// times.
 constexpr std::size_t kGivenUpInMemoryMax = 16;
 
-const raft::Member* find_survivor(const raft::Membership& last, const Promise& promise) {
-    if (promise.owner != raft::kNobody) {
-        return last.find(promise.owner);
-    }
-    const auto own = std::ranges::find(last.members, promise.disk, &raft::Member::disk);
-    return own == last.members.end() || !own->disk.is_set() ? nullptr : &*own;
-}
-
 /// The name of a disk ends with its member's process, so only the newest ones can come back.
 void give_up_newest(const raft::Membership& last, raft::Membership& next) {
     const raft::Member own = next.members.front();
@@ -47,6 +39,14 @@ Status keep_as_learner(const raft::Membership& last, raft::MemberId id, raft::Me
 }
 
 }  // namespace
+
+const raft::Member* find_survivor(const raft::Membership& last, const Promise& promise) {
+    if (promise.owner != raft::kNobody) {
+        return last.find(promise.owner);
+    }
+    const auto own = std::ranges::find(last.members, promise.disk, &raft::Member::disk);
+    return own == last.members.end() || !own->disk.is_set() ? nullptr : &*own;
+}
 
 Result<raft::Membership> surviving_membership(const std::vector<raft::MembershipEntry>& known,
     const Promise& promise, raft::Term last_term, std::span<const raft::MemberId> kept) {

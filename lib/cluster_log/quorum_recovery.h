@@ -22,6 +22,9 @@
 
 namespace fulmar::cluster {
 
+/// Returns the member whose directory holds `promise`, or null.
+[[nodiscard]] const raft::Member* find_survivor(const raft::Membership& last, const Promise& promise);
+
 /// The only voter is the member of the last of `known` whose directory holds `promise`, and it comes first.
 /// The members `kept` follow as learners, and the other disks of `known` are given up. `last_term` is the
 /// log's.

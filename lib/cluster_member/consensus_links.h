@@ -93,6 +93,17 @@ class ConsensusLinks {
 
     /// Whether a message to this member would go out now.
     [[nodiscard]] bool is_connected(raft::MemberId to) const;
+    void set_round_trip(raft::MemberId to, Duration round_trip) {
+        if (Link* link = find(to)) {
+            link->round_trip = round_trip;
+        }
+    }
+    /// Returns how much longer a transfer from this member may pause than on a local network. A request, a
+    /// sealed link, a stream's setup and a repair each take one or two round trips.
+    [[nodiscard]] Duration patience_for(raft::MemberId member) const {
+        const Link* link = find(member);
+        return link != nullptr ? link->round_trip * 8 : Duration{};
+    }
     /// Returns how many bytes the stream to this member would take now.
     [[nodiscard]] std::int64_t room(raft::MemberId to) const;
     /// Whether the member hears this one and answers, as far as either has asked.
@@ -122,6 +133,7 @@ class ConsensusLinks {
         std::optional<Instant> last_handshake{};
         std::string address;
         std::string name;
+        Duration round_trip{};
     };
     /// No datagram is longer on a network with an MTU of 1500.
     static constexpr std::size_t kMessageMax = 1280;

@@ -26,11 +26,12 @@ FileFetch::FileFetch(
     subscriptions_.listen(own_channels(options, &MemberAddress::catchup), subject_.stream_id);
 }
 
-std::int32_t FileFetch::start(Instant now, std::optional<std::int64_t> length) {
+std::int32_t FileFetch::start(Instant now, Duration patience, std::optional<std::int64_t> length) {
     FULMAR_SIM_ASSERT(
         state_ == State::kIdle && output_ == nullptr && received_ == 0, "one file is fetched at a time");
     session_id_ = -1 - static_cast<std::int32_t>(draws_.below(0x7fff'fff0));
     moved_ = now;
+    patience_ = patience;
     expected_ = length;
     length_ = -1;
     state_ = State::kReceiving;
@@ -76,7 +77,7 @@ int FileFetch::receive(Instant now) {
     FULMAR_SIM_ASSERT(
         length_ <= 0 || received_ <= length_, "no more is written than the sender has announced");
     const Duration timeout = length_ < 0 ? options_.election_timeout * kBeginsWithin : subject_.timeout;
-    if (length_ == 0 || failure_ || now - moved_ > timeout) {
+    if (length_ == 0 || failure_ || now - moved_ > timeout + patience_) {
         cancel();
     } else if (received_ == length_) {
         output_->end();

@@ -42,8 +42,8 @@ class FileFetch {
 
     [[nodiscard]] State state() const { return state_; }
     /// Starts a transfer in the state kIdle. Returns the session id that the request must name. If `length`
-    /// is given, a sender that announces a different length is refused.
-    [[nodiscard]] std::int32_t start(Instant now, std::optional<std::int64_t> length = {});
+    /// is given, a sender that announces a different length is refused. `patience` lengthens the timeouts.
+    [[nodiscard]] std::int32_t start(Instant now, Duration patience, std::optional<std::int64_t> length = {});
     int poll(Instant now);
     /// Abandons a transfer that is still receiving.
     void cancel();
@@ -70,6 +70,7 @@ class FileFetch {
     State state_ = State::kIdle;
     std::int32_t session_id_ = 0;
     Instant moved_;
+    Duration patience_;
     std::optional<std::int64_t> expected_;
     std::int64_t length_ = -1;  // as announced by the sender; -1: not yet; 0: invalid
     std::int64_t received_ = 0;

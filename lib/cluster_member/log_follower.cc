@@ -18,6 +18,8 @@ constexpr Duration kLivePatience = milliseconds(30);
 constexpr Duration kUnprovenTimeout = milliseconds(500);
 /// Of a catch-up, which waits for the leader's disk.
 constexpr Duration kCatchupPatience = milliseconds(500);
+/// A new catch-up begins with a full window, which overfills a thin line again.
+constexpr Duration kLearnersPatience = seconds(3);
 constexpr Duration kAskAgain = milliseconds(20);
 /// Between two looks at what has come. A longer time in which we did not run says nothing about the leader.
 constexpr Duration kLookMax = milliseconds(5);
@@ -187,16 +189,23 @@ Image* LogFollower::source(std::int64_t end, Instant now) {
         ++counts_.left_behind;
         live_.close();
     }
+    if (is_paused_) {
+        end_catchup();
+        read_from(0);
+        return nullptr;
+    }
     if (is_catching_up()) {
         Image* image = catchup_.image_by_session_id(catchup_session_);
-        if (image != nullptr && !image->is_closed() && silent < kCatchupPatience) {
+        const Duration patience = (is_learner_ && image != nullptr ? kLearnersPatience : kCatchupPatience) +
+                                  links_.patience_for(leader_);
+        if (image != nullptr && !image->is_closed() && silent < patience) {
             read_from(image->correlation_id());
             return image;
         }
         // The leader's driver may still hold an ended replay's session id, so the next one needs another.
         const bool has_ended =
             (image != nullptr ? image->is_closed() : reading_ != 0) && now - catchup_asked_ > kAskAgain;
-        if (silent < kCatchupPatience && !has_ended) {
+        if (silent < patience && !has_ended) {
             // Questions get lost.
             if (image == nullptr && now - catchup_asked_ > kAskAgain) {
                 send_request(end, now);

@@ -48,6 +48,11 @@ class LogFollower {
         }
     }
 
+    /// No commit waits for a learner, and its line may be thin. So it gives a running catch-up more time.
+    void set_learner(bool is_learner) { is_learner_ = is_learner; }
+    /// A paused follower asks for no catch-up, which is all that a permanent learner reads.
+    void set_paused(bool is_paused) { is_paused_ = is_paused; }
+
     int poll();
     /// The image that has the log from `end` on, or will have it; null: none yet. An image that was answered
     /// before is read no more, but what was taken of it is left in its memory.
@@ -108,6 +113,8 @@ class LogFollower {
     std::map<std::int64_t, std::int64_t> left_at_;
 
     std::int32_t catchup_session_ = 0;  // 0: none
+    bool is_learner_ = false;
+    bool is_paused_ = false;
     Instant catchup_asked_;
     Instant discard_at_;
 

@@ -108,6 +108,7 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
       health_({options_, client_, *ports.clock, storage_, links_, node_, former_, state_, snapshots_}),
       membership_({options_, node_, links_, former_, comparison_, state_, health_.health(), appender_},
           opening.log().history(), derive(init.draw, "history")),
+      marks_(options_, storage_, node_, opening.marks()),
       clients_({options_, client_, node_, state_, appender_, health_}),
       requests_(client_, init.draw, {options_, storage_, node_, *log_, state_, snapshots_, health_},
           {options_, state_, clients_.leadership(), appender_}, [this](Visit& visit) { on_visit(visit); }),
@@ -122,6 +123,8 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
       desk_(client_, node_, {options_, links_, clients_.leadership(), appender_, layer_.get()}),
       counters_(options_, client_) {
     health_.facts().ran_in_memory = opening.log().ran_in_memory();
+    comparison_.settings().remember(opening.marks().zones);
+    comparison_.settings().set_own_copy(snapshots_.copy().report());
     const auto notice = [this] { return membership_.notice(is_serving() || health().has_leader, now_); };
     requests_.server().set_notice(notice);
     clients_.sessions().set_notice(notice);
@@ -173,7 +176,7 @@ int Member::move_messages_with_chores() {
     work += take_log(true);
     work += votes_.poll();
     watch_other_clusters();
-    if (!membership_.founding.is_barred()) {
+    if (!membership_.founding.is_barred() && !marks_.awaits_takeover()) {
         node_.tick(now_);
     }
     if (layer_) {
@@ -250,6 +253,7 @@ int Member::do_chores_after_messages() {
 void Member::watch_health() {
     if (health_.poll(now_)) {
         watch_members();
+        membership_.supersession.on_denied(denials_.exchange(membership_.histories.own_history()));
         membership_.founding.poll(now_);
         health_.set_left_behind(membership_.histories.is_left_behind());
         health_.set_removed(comparison_.settings().was_removed());
@@ -257,6 +261,9 @@ void Member::watch_health() {
         membership_.founding.describe(facts);
         facts.layer_state = layer_ ? layer_->state_for_peers() : std::uint8_t{0};
         facts.silent_backups = requests_.backups().silent(health_.time().at(now_), now_);
+        facts.has_inherited_backup = std::ranges::any_of(state_.backups(), [this](const BackupClaim& each) {
+            return each.is_inherited_by(state_.history().branches.back());
+        });
         facts.slows_for = is_serving() ? membership_.steps.slows_for() : raft::kNobody;
         facts.lacks_ring = log_->lacks_ring();
         facts.has_lost_clients = sessions().has_lost_clients();
@@ -267,6 +274,7 @@ void Member::watch_health() {
         facts.has_differences =
             !comparison_.differences().empty() || !membership_.histories.differences().empty();
         watch_outcome();
+        watch_standby();
         watch_zones();
         health_.publish(now_);
         if (cause_.is_due(now_)) {
@@ -449,7 +457,8 @@ bool Member::on_comparison(const Direction& way, std::span<const std::byte> mess
 }
 
 void Member::on_consensus(const raft::Message& message) {
-    if (!former_.hears(message.from, message.disk) || !membership_.histories.admits(message, now_)) {
+    if (!former_.hears(message.from, message.disk) || marks_.has_left(message.term) ||
+        !membership_.histories.admits(message, now_)) {
         return;
     }
     if (const auto* heartbeat = std::get_if<raft::Heartbeat>(&message.body)) {

@@ -34,7 +34,9 @@
 #include "cluster_member/log_streams.h"
 #include "cluster_member/member_counters.h"
 #include "cluster_member/member_opening.h"
+#include "cluster_member/membership/denial_notices.h"
 #include "cluster_member/membership/former_members.h"
+#include "cluster_member/membership/mark_keeper.h"
 #include "cluster_member/membership/membership_parts.h"
 #include "cluster_member/operator_desk.h"
 #include "cluster_member/options.h"
@@ -194,6 +196,8 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     void on_members(sbe::Encoder<MembersAnswer>& answer) override;
 
     // member_zones.cc
+    void watch_standby();
+    [[nodiscard]] bool has_lost_standby() const;
     void watch_zones();
     [[nodiscard]] ZoneWatch::View view_of_zones() const;
     void on_zones(sbe::Encoder<ZonesAnswer>& answer) override;
@@ -253,6 +257,8 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     Instant judge_zones_at_{};
     LogAppender appender_;
     MembershipParts membership_;
+    MarkKeeper marks_;
+    DenialNotices denials_{client_};
 
     // Serving
     bool has_begun_term_ = false;  // its first event is in the log

@@ -4,17 +4,23 @@
 
 namespace fulmar::cluster {
 
+LogOptions log_options_of(const MemberOptions& options) {
+    LogOptions log;
+    log.durability = options.durability;
+    log.stream_id = options.log_stream_id;
+    log.term_length = options.log_term_length;
+    log.mtu = options.log_mtu;
+    log.segment_length = options.segment_length;
+    if (options.layer.reads_log) {
+        log.memory_lag = options.log_term_length / 8;
+    }
+    return log;
+}
+
 MemberOpening::MemberOpening(archive::StorageHub& hub, const MemberOptions& options,
     const raft::DiskId& fresh_disk, std::int64_t epoch_ms)
     : hub_(hub), search_(hub, options.on_error), id_(options.id) {
-    subject_.options.durability = options.durability;
-    subject_.options.stream_id = options.log_stream_id;
-    subject_.options.term_length = options.log_term_length;
-    subject_.options.mtu = options.log_mtu;
-    subject_.options.segment_length = options.segment_length;
-    if (options.layer.reads_log) {
-        subject_.options.memory_lag = options.log_term_length / 8;
-    }
+    subject_.options = log_options_of(options);
     // Until the log names others, they are whom the configuration has, by whatever disk.
     for (const MemberAddress& member : options.members) {
         subject_.begin.membership.members.push_back({member.id, {}, true});
@@ -44,6 +50,7 @@ void MemberOpening::open_log() {
     if (const auto& snapshot = search_.newest()) {
         subject_.begin = {snapshot->position, snapshot->term, snapshot->membership, search_.history()};
     }
+    subject_.has_old_copy = marks().old_copy_end.has_value();
     log_ = std::make_unique<LogOpening>(hub_, subject_);
 }
 

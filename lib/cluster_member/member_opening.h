@@ -19,12 +19,16 @@
 
 namespace fulmar::cluster {
 
+[[nodiscard]] LogOptions log_options_of(const MemberOptions& options);
+
 class MemberOpening {
   public:
     /// `fresh_disk`: as LogOpening has it, from the system's randomness.  units: epoch_ms since 1970, now
     MemberOpening(archive::StorageHub& hub, const MemberOptions& options, const raft::DiskId& fresh_disk,
         std::int64_t epoch_ms);
 
+    /// Call it before the first poll. See LogOpening::Subject::until.
+    void cut_at(std::int64_t position) { subject_.until = position; }
     void poll(Instant now);
     [[nodiscard]] bool is_done() const { return error_ || (log_ != nullptr && log_->is_done()); }
     [[nodiscard]] const std::optional<Error>& error() const { return error_ ? error_ : log_->error(); }
@@ -34,6 +38,7 @@ class MemberOpening {
     /// What the state has to be loaded from before anything is applied, and all others on disk.
     [[nodiscard]] const std::optional<SnapshotHead>& snapshot() const { return search_.newest(); }
     [[nodiscard]] std::vector<std::int64_t> snapshots() const { return search_.positions(); }
+    [[nodiscard]] const DirectoryMarks& marks() const { return search_.marks(); }
     /// What recovery did or saw, a line each.
     [[nodiscard]] std::vector<std::string> notes() const;
 

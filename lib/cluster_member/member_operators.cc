@@ -173,6 +173,7 @@ void Member::reload(const MemberOptions& fresh) {
     options_.key = fresh.key;
     options_.other_key = fresh.other_key;
     options_.admins = fresh.admins;
+    options_.login_digests = fresh.login_digests;
     options_.backup_clients = fresh.backup_clients;
     options_.remote_commands = fresh.remote_commands;
     options_.layer.writers = fresh.layer.writers;

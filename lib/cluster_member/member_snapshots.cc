@@ -33,7 +33,8 @@ void Member::on_catchup(raft::MemberId from, const sbe::Decoder<CatchupRefusal>&
 
 /// A state that has gone its own way is not to spread. Who has such a one himself needs another.
 void Member::on_catchup(raft::MemberId from, const sbe::Decoder<SnapshotHeld>& held) {
-    if (hears(from) && (comparison_.is_apart() || !comparison_.is_apart(from))) {
+    const bool may_be_left = marks_.awaits_takeover() && from != node_.leader();
+    if (hears(from) && !may_be_left && (comparison_.is_apart() || !comparison_.is_apart(from))) {
         snapshots_.on_held(from, held.get<"position">());
     }
 }

@@ -84,6 +84,12 @@ struct MemberOptions {
     std::string release{};
     /// The data centre in which it runs (is_zone_name()). It may be empty.
     std::string zone{};
+    /// Members compare their logins by these. A 0 is not compared.
+    struct LoginDigests {
+        std::uint64_t names = 0;
+        std::uint64_t secrets = 0;
+    };
+    LoginDigests login_digests{};
 
     /// The names of its services, by which members find out that one runs others. Empty: nobody is told.
     std::string services;

@@ -24,7 +24,7 @@ SnapshotFetch::SnapshotFetch(const MemberOptions& options, Client& client, archi
 void SnapshotFetch::start(raft::MemberId from, Instant now, std::optional<std::int64_t> position) {
     FULMAR_SIM_ASSERT(check_ == nullptr && !is_judged_, "each fetched snapshot gets a check of its own");
     from_ = from;
-    const std::int32_t session_id = file_.start(now);
+    const std::int32_t session_id = file_.start(now, links_.patience_for(from));
     if (position) {
         links_.send<OlderSnapshotRequest>(from, [&](auto& request) {
             request.template set<"position">(*position).template set<"sessionId">(session_id);

@@ -30,7 +30,8 @@ SnapshotKeeper::SnapshotKeeper(const Parts& parts, MemberOpening& opening, std::
       last_action_(opening.log().facts().commit),
       end_at_opening_(opening.log().facts().end),
       server_(options_, parts.client, storage_, options_.snapshot_stream_id, kSnapshotReaderTimeout),
-      fetch_(options_, parts.client, storage_, links_, seed) {
+      fetch_(options_, parts.client, storage_, links_, seed),
+      copy_({options_, storage_, node_, state_}, opening.marks()) {
     if (opening.snapshot()) {
         loading_ = std::make_unique<SnapshotInput>(storage_, snapshot_name(opening.snapshot()->position),
             [this](std::span<const std::byte> record) { return state_.load_snapshot(record); });
@@ -69,6 +70,7 @@ int SnapshotKeeper::poll(Instant now, const raft::Order& order) {
     }
     if (now >= tell_at_ || told_ != shelf_.newest()) {
         tell(now);
+        look_at_copy();
         tidy(now);
         fetch(now, order);
     }
@@ -148,7 +150,7 @@ void SnapshotKeeper::take() {
     output_->poll();
     // A member applies what a quorum has, and its own disk may lag. A start takes a snapshot beyond the
     // stored log for an installed one, and drops that log with all that claims keep there.
-    const bool may_end = output_->error() || taken_ <= node_.durable();
+    const bool may_end = output_->error() || taken_ <= std::min(node_.durable(), copy_.snapshots_until());
     if (encoder_ == nullptr && output_->is_done() && !shelf_.is_busy() && may_end) {
         put_taken();
     }

@@ -8,7 +8,8 @@
 ///   removed only up to a snapshot, and that snapshot stays.
 /// - Whose log ends before the leader's begins fetches one, too, and installs it: its own log goes, and the
 ///   member is opened again from its directory (is_installed). Where claims keep older log, it fetches the
-///   snapshot at the start of that log, and catches up from there.
+///   snapshot at the start of that log, and catches up from there. A permanent learner keeps its own log
+///   meanwhile (StandbyCopy).
 ///
 /// threads: the member's.  errors: error(), which stays: the state is of no use any more. What else fails is
 /// told to on_error and done again.
@@ -38,6 +39,7 @@
 #include "cluster_member/member_opening.h"
 #include "cluster_member/options.h"
 #include "cluster_member/snapshot_fetch.h"
+#include "cluster_member/standby_copy.h"
 #include "raft/node.h"
 
 namespace fulmar::cluster {
@@ -90,6 +92,9 @@ class SnapshotKeeper {
     /// It is to be opened anew, from the directory.
     [[nodiscard]] bool is_installed() const { return install_ == Install::kDone; }
 
+    [[nodiscard]] StandbyCopy& copy() { return copy_; }
+    [[nodiscard]] const StandbyCopy& copy() const { return copy_; }
+
     /// Of the newest on disk; -1: there is none.
     [[nodiscard]] std::int64_t newest() const { return shelf_.newest(); }
     /// Returns the position of the oldest snapshot from which the log goes on, or -1. A log that begins at 0
@@ -117,7 +122,7 @@ class SnapshotKeeper {
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
   private:
-    enum class Install : std::uint8_t { kNone, kStopping, kCutting, kNaming, kDone };
+    enum class Install : std::uint8_t { kNone, kStopping, kCutting, kNaming, kKeeping, kDone };
 
     void load();
     void begin_to_take();
@@ -157,6 +162,7 @@ class SnapshotKeeper {
     [[nodiscard]] bool is_of_this_log(const SnapshotHead& head) const;
     void use_fetched(const SnapshotHead& head, bool is_ordered);
     void install();
+    void look_at_copy();
 
     void fail(const Error& error) { error_ = error_ ? error_ : error; }
 
@@ -206,6 +212,8 @@ class SnapshotKeeper {
     raft::MemberId join_told_by_ = raft::kNobody;
     Install install_ = Install::kNone;
     std::int64_t installing_ = -1;
+    StandbyCopy copy_;
+    std::unique_ptr<NameChanges> keeping_;  // makes the log the old copy
 };
 
 }  // namespace fulmar::cluster

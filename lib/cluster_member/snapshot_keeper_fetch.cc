@@ -81,7 +81,8 @@ void SnapshotKeeper::read_join_head() {
 /// One that the log here cannot do without, or a copy of one that was not taken here.
 bool SnapshotKeeper::lacks(std::int64_t position) const {
     const bool is_taking = holds_state() || output_ != nullptr || shelf_.is_busy();
-    const bool is_copy = !is_taking && position > shelf_.newest() && position <= state_.position();
+    const bool is_copy = !is_taking && position > shelf_.newest() &&
+                         position <= std::min(state_.position(), copy_.snapshots_until());
     return is_copy || (needed_ >= 0 && position >= needed_);
 }
 
@@ -106,7 +107,7 @@ void SnapshotKeeper::fetch(Instant now, const raft::Order& order) {
         }
         older = join_at_;
     }
-    if (!fetch_.is_idle() || now < fetch_at_) {
+    if (!fetch_.is_idle() || now < fetch_at_ || copy_.how_to_install() == StandbyCopy::Install::kWait) {
         return;
     }
     const raft::MemberId source = older ? next_source_of_older(*older, leader) : next_source();
@@ -157,17 +158,35 @@ void SnapshotKeeper::use_fetched(const SnapshotHead& head, bool is_ordered) {
     if (head.position <= node_.commit() && !is_of_this_log(head)) {
         fetch_.refuse("it belongs to a different history than this member's log");
     } else if (head.position <= node_.commit()) {
-        if (head.position <= node_.durable()) {  // Otherwise it waits, as in take().
+        if (head.position > copy_.snapshots_until()) {
+            fetch_.take();
+        } else if (head.position <= node_.durable()) {  // Otherwise it waits, as in take().
             shelf_.put(fetch_.file_name(), head.position);
             fetch_.take();
         }
     } else if (!would_skip_claims && (head.position > log_.end() || (is_ordered && !is_of_this_log(head)))) {
+        look_at_copy();
+        const StandbyCopy::Install how = copy_.how_to_install();
+        if (how == StandbyCopy::Install::kWait) {
+            return fetch_.take();
+        }
+        if (how == StandbyCopy::Install::kKeepLog) {
+            keeping_ = std::make_unique<NameChanges>(
+                storage_, steps_to_keep(copy_.report().until, fetch_.file_name(), head.position));
+        }
         installing_ = head.position;
         install_ = Install::kStopping;
     } else if (would_skip_claims || head.position < join_at_) {
         fetch_.take();  // The leader has named another place to begin.
     }
     // Else the log has it, and the consensus will say so. Installing it would cut acknowledged log.
+}
+
+void SnapshotKeeper::look_at_copy() {
+    if (loading_ == nullptr) {
+        const std::int64_t length = node_.leader_commit() - std::max(needed_, join_at_);
+        copy_.look(disk_free_, needed_ >= 0 ? std::max<std::int64_t>(length, 1) : 0);
+    }
 }
 
 /// What is not known to be committed goes before the snapshot counts, since it may be another log's.
@@ -186,8 +205,15 @@ void SnapshotKeeper::install() {
     } else if (install_ == Install::kCutting && log_.is_still() && !shelf_.is_busy()) {
         FULMAR_SIM_ASSERT(fetch_.whole() != nullptr && log_.end() < installing_,
             "an installed snapshot was checked, and the old log ends before it");
-        shelf_.put(fetch_.file_name(), installing_);
-        install_ = Install::kNaming;
+        if (keeping_ == nullptr) {
+            shelf_.put(fetch_.file_name(), installing_);
+        }
+        install_ = keeping_ == nullptr ? Install::kNaming : Install::kKeeping;
+    } else if (install_ == Install::kKeeping) {
+        keeping_->poll();
+        if (keeping_->is_done()) {
+            keeping_->error() ? fail(*keeping_->error()) : void(install_ = Install::kDone);
+        }
     } else if (install_ == Install::kNaming && !shelf_.is_busy()) {
         shelf_.error() ? fail(*shelf_.error()) : void(install_ = Install::kDone);
     }

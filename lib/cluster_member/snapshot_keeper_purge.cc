@@ -89,7 +89,7 @@ bool SnapshotKeeper::knows_claims() const {
 }
 
 void SnapshotKeeper::tidy(Instant now) {
-    if (!knows_claims()) {
+    if (!knows_claims() || copy_.holds_files()) {
         return;
     }
     const std::int64_t all_before = counted();

@@ -56,6 +56,7 @@ class MemberJudge {
             found_.push_back(health::Trouble{Kind::kBackupSilent, name}
                                  .with("it", "backup '" + name + "'")
                                  .with("time", base::duration_text(silence))
+                                 .when("branched", of_.has_inherited_backup)
                                  .with("members", of_.addresses));
         }
         return std::move(found_);

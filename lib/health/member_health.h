@@ -203,6 +203,12 @@ struct MemberHealth {
 
     /// Only a leader knows them.
     std::vector<ZoneHealth> zones{};
+    bool has_lost_standby = false;   ///< This member leads the only zone that a takeover has left.
+    bool has_similar_zones = false;  ///< This member leads, and two zones' names differ only in case.
+    bool waits_for_room = false;     ///< See StandbyCopy.
+    bool awaits_takeover = false;    ///< See MarkKeeper.
+    /// A backup's claim is from before the last recovery or restore.
+    bool has_inherited_backup = false;
 
     /// units: ns since 1970
     void set_snapshot_age(std::int64_t now_ns) {
@@ -339,6 +345,18 @@ inline constexpr auto kHealthFacts = std::to_array<HealthFact>({
         "1 while a member's feed refuses readers because it has 256.", {.trouble = health::Kind::kFeedFull}},
     {&MemberHealth::has_leaders_verdict, 7565, "Cluster leader's verdict",
         "fulmar_cluster_has_leaders_verdict", "1 while a follower shows the verdict of its leader."},
+    {&MemberHealth::has_lost_standby, 7566, "Cluster standby lost", "fulmar_cluster_standby_lost",
+        "1 while a takeover has left a leader without a standby zone.",
+        {.trouble = health::Kind::kNoStandby}},
+    {&MemberHealth::has_similar_zones, 7567, "Cluster zones similar", "fulmar_cluster_zones_similar",
+        "1 while a leader knows two zones whose names differ only in case.",
+        {.trouble = health::Kind::kZonesSimilar}},
+    {&MemberHealth::waits_for_room, 7568, "Cluster waits for room", "fulmar_cluster_waits_for_room",
+        "1 while a learner has no room for a newer log beside its usable one.",
+        {.trouble = health::Kind::kWaitsForRoom, .add_figures = add_free_space}},
+    {&MemberHealth::awaits_takeover, 7569, "Cluster awaits takeover", "fulmar_cluster_awaits_takeover",
+        "1 while a member is marked for a takeover, and has not joined the new history.",
+        {.trouble = health::Kind::kAwaitsTakeover}},
 });
 
 /// Returns the type id of a field's counter. It does not compile for a field without a row.

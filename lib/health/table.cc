@@ -44,7 +44,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "member {leaderless} reaches neither a leader nor enough members for an election|too few members are left to go on]][[, since {missing} cannot be reached]]",
         "[[{?all}start that member, or remove it|"
         "start what is down in zone {zone}, or check the line to it; as a last resort, keep that zone stopped "
-        "and take over with `fulmar cluster recover DIR`, which loses the messages that only that zone has|"
+        "and take over with `fulmar cluster takeover --to ZONE`, which loses the messages that only that zone has|"
         "{?missing}start what is down, or check the network|"
         "{?root}<cluster status> shows who is missing]]"},
     {Kind::kNoCommits, "no_commits", kCritical, kCluster, "fulmar_cluster_stall",
@@ -106,10 +106,19 @@ constexpr auto kTable = std::to_array<KindRow>({
         "[[the gateway '{subject}' is not of the tenant {tenant}|a gateway is not of a tenant]], but its name has that "
         "tenant's prefix",
         "give it another name, since applications may take it for the tenant's"},
+    {Kind::kNoStandby, "no_standby", kWarning, kCluster, "fulmar_cluster_standby_lost", "FulmarTroubleLasts",
+        "no standby zone is left after the takeover",
+        "bring the old zone back as the guide's page on a standby says, or add another by `fulmar site standby --zone NEW-NAME`; "
+        "to do without one, remove the lost hosts by `fulmar site remove`, and deploy with --restart"},
+    {Kind::kZonesSimilar, "zones_similar", kWarning, kCluster, "fulmar_cluster_zones_similar",
+        "FulmarTroubleLasts", "two zones have names that differ only in case",
+        "give the members of one data centre the same `zone`, and restart those that change"},
     {Kind::kZoneNotReady, "zone_not_ready", kWarning, kCluster, "fulmar_zone_not_ready", "FulmarZoneNotReady",
         "zone {subject} could not take over[[, because {lack}]][[{?silent}, and it is {time} behind]]",
         "[[{?silent}check the line to it, and start its members that are down|"
-        "{?no_replica}start a standby replica on the driver of one of its members|"
+        "{?no_replica}start its replicas that have ended, or start a standby replica on the driver of one of its members|"
+        "{?logins}deploy again, or give all members the same `credentials-file` and reload them|"
+        "{?behind}check the line to it, and its members' disks|"
         "{?lack}wait while its members copy the snapshots; if that lasts, their output says why|"
         "<cluster status> on the leader says why]]"},
     {Kind::kZoneBehind, "zone_behind", kWarning, kCluster, "fulmar_zone_behind", "FulmarZoneBehind",
@@ -198,6 +207,14 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarClusterMayFoundAlone",
         "{it} lists only itself in [members], so it could found a second cluster after losing its disk",
         "restart it with `may-found = false`"},
+    {Kind::kAwaitsTakeover, "awaits_takeover", kWarning, kMember, "fulmar_cluster_awaits_takeover",
+        "FulmarTroubleLasts",
+        "{it} is marked for a takeover that has not finished, so it follows no other zone",
+        "finish that with `fulmar cluster takeover --to ZONE`, or add --abort to undo it"},
+    {Kind::kWaitsForRoom, "waits_for_room", kWarning, kMember, "fulmar_cluster_waits_for_room",
+        "FulmarTroubleLasts",
+        "{it} has its zone's newest usable log, and no room to catch up beside that[[, with {free} free]]",
+        "give its disk more space, or wait until another member of its zone has caught up"},
     {Kind::kRingMissing, "ring_missing", kWarning, kMember, "fulmar_cluster_ring_missing",
         "FulmarClusterRingMissing", "{it} cannot make its member.ring, so commands take longer",
         "check its disk and free space; <errors> has the reason"},
@@ -261,7 +278,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "earlier with <sequencer snapshot {subject} --drop {snapshot}>|"
         "<sequencer continue {subject}> accepts the order and lets the diverged ones write; if their snapshot "
         "lacks state too, withdraw it instead with <sequencer snapshot {subject} --drop {snapshot}>|"
-        "{?standby}let a standby write with <sequencer promote {subject}>|"
+        "{?standby}start one, or let a standby write with <sequencer promote {subject}>|"
         "{?diverged}<sequencer continue {subject}> accepts the order and lets the diverged ones write|"
         "{?unswitched}start the build that ran during its last switch, which then takes the snapshot that the "
         "others wait for|"
@@ -343,7 +360,8 @@ constexpr auto kTable = std::to_array<KindRow>({
         "for good, give up its state with <sequencer retire {subject}>"},
     {Kind::kBackupSilent, "backup_silent", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} has not reported for {time}",
-        "see that `fulmar backup run` runs[[, or end its claim with <backup retire {subject} --members {members}>]]"},
+        "[[{?branched}the new history needs a new backup: deploy again, or name a new machine by `deploy backup "
+        "MACHINE`, or give `fulmar backup run` an empty directory|see that `fulmar backup run` runs]][[, or end its claim with <backup retire {subject} --members {members}>]]"},
     {Kind::kSnapshotsUnusable, "snapshots_unusable", kWarning, kApplication, "fulmar_sequencer_snapshots",
         "FulmarSnapshotsNotKept",
         "{it} [[(version {version}) ]]has no usable snapshots[[ ({reason})]], so it cannot start again once"

@@ -28,6 +28,8 @@ enum class Kind : std::uint8_t {
     kSourceIdsLow,
     kLimited,
     kTenantsNameHeld,
+    kNoStandby,
+    kZonesSimilar,
     kZoneNotReady,
     kZoneBehind,
     // One member
@@ -48,6 +50,8 @@ enum class Kind : std::uint8_t {
     kFeedFull,
     kDiskLow,
     kMayFoundAlone,
+    kAwaitsTakeover,
+    kWaitsForRoom,
     kRingMissing,
     kSnapshotFailing,
     kClockWrong,

@@ -138,6 +138,13 @@ bool explains(const Trouble& cause, const Trouble& other) {
                    ((is_same_subject && other.kind == kZoneBehind) ||
                        (is_one_of(other, {kUnreachable, kCatchingUp, kMemberBehind}) &&
                            lists_member(cause, "learners", other)));
+        case kNoStandby:
+            return other.kind == kRemoved ||
+                   (other.kind == kNoSpareVoter && other.figures.contains("removed"));
+        case kWaitsForRoom:
+        case kAwaitsTakeover:
+            return (is_same_subject && is_one_of(other, {kCatchingUp, kMemberBehind})) ||
+                   (is_one_of(other, {kZoneBehind, kZoneNotReady}) && lists_member(other, "learners", cause));
         case kZoneBehind:
             return (is_same_subject && other.kind == kZoneNotReady && !is_silent_zone(other)) ||
                    (is_one_of(other, {kCatchingUp, kMemberBehind}) && lists_member(cause, "learners", other));

@@ -29,6 +29,8 @@ std::string ZoneHealth::lack_text() const {
         case ZoneLack::kNone: break;
         case ZoneLack::kMembers: return "too few of its members answer";
         case ZoneLack::kSnapshots: return "none of its members holds every snapshot";
+        case ZoneLack::kLogins: return "its logins differ from the leader's";
+        case ZoneLack::kLog: return "it is behind";
         case ZoneLack::kReplica:
             return "it has no live replica of " +
                    (application.empty() ? "a required application" : "'" + application + "'");
@@ -45,6 +47,8 @@ health::Troubles troubles_of(const ZoneHealth& zone) {
         found.push_back(zone_trouble(health::Kind::kZoneNotReady, zone)
                             .with("lack", zone.lack_text())
                             .when("silent", zone.lack == ZoneLack::kMembers)
+                            .when("logins", zone.lack == ZoneLack::kLogins)
+                            .when("behind", zone.lack == ZoneLack::kLog)
                             .with("application", zone.lack == ZoneLack::kReplica ? zone.application : "")
                             .when("no_replica", zone.lack == ZoneLack::kReplica));
     }

@@ -24,12 +24,25 @@ inline constexpr std::size_t kZoneNameMax = 40;
     });
 }
 
+[[nodiscard]] constexpr bool differ_only_in_case(std::string_view a, std::string_view b) {
+    const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; };
+    return a != b && std::ranges::equal(a, b, {}, lower, lower);
+}
+
 /// The first thing that keeps a zone from taking over. The numbers are in counters.
 enum class ZoneLack : std::uint8_t {
     kNone = 0,
     kMembers = 1,    ///< No majority of its members answers.
     kSnapshots = 2,  ///< No member that answers holds every listed snapshot.
     kReplica = 3,    ///< A required application has no live replica there.
+    kLogins = 4,     ///< A member has other logins than the leader.
+    kLog = 5,        ///< It is behind.
+};
+
+/// How far a takeover could use a member's directory.
+struct UsableCopy {
+    std::int64_t until = -1;  ///< -1: nowhere, or not known
+    bool is_partial = false;  ///< Otherwise all that the member acknowledges is usable.
 };
 
 /// A replica that runs beside a member, and has caught up.
@@ -53,6 +66,8 @@ struct ZoneHealth {
     ZoneLack lack = ZoneLack::kNone;
     std::string application{};  ///< the one of ZoneLack::kReplica; counters do not have it
     std::vector<ZoneReplica> standbys{};
+    /// This leader has seen them, and no replica of their application is live beside their member now.
+    std::vector<ZoneReplica> gone{};
     // It has these troubles. A lag or a lack becomes one when it has lasted.
     bool is_behind = false;
     bool is_not_ready = false;

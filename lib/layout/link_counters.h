@@ -37,6 +37,13 @@ inline constexpr std::int32_t kLinkFolder = 7510;
 inline constexpr std::int32_t kLinkPeerCertificateExpiry = 7511;
 /// Counts the times that a peer has told this driver that it is denied. Older drivers lack it.
 inline constexpr std::int32_t kLinkDenials = 7512;
+/// Handshakes that this driver has begun, and that have not ended. Older drivers lack it.
+inline constexpr std::int32_t kLinkHandshakesOpen = 7513;
+/// A client adds this one. From then on the driver tells its label to each peer that it denies.
+inline constexpr std::int32_t kLinkOwnNotice = 7514;
+/// It is 1 once a member that denies this driver has told it a notice. The label is then `links: ` and that
+/// text.
+inline constexpr std::int32_t kLinkHeardNotice = 7515;
 /// The renewal_due_at() of those two, in seconds since 1970. Older drivers lack both.
 inline constexpr std::int32_t kLinkCertificateDue = 7518;
 inline constexpr std::int32_t kLinkPeerCertificateDue = 7519;
@@ -49,6 +56,7 @@ inline constexpr std::int64_t kExpiryWarnedMax_s = std::int64_t{30} * 24 * 60 * 
     return expires_at - std::clamp<std::int64_t>((expires_at - begins_at) / 5, 0, kExpiryWarnedMax_s);
 }
 
+inline constexpr std::size_t kLinkNoticeMax = 255;
 inline constexpr std::string_view kLinkLabelStart = "links: ";
 /// The labels of a sealed image's counters end with this and its peer's name.
 inline constexpr std::string_view kImagePeerMark = " link-peer=";

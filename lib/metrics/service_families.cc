@@ -24,7 +24,7 @@ constexpr std::array kGatewayStates{"open"sv, "gone"sv, "halted"sv, "no_feed"sv}
 constexpr std::array kClaimStates{"fine"sv, "half"sv, "four_fifths"sv, "lost"sv, "full"sv};
 constexpr std::array kBackupClaimStates{"fine"sv, "half"sv, "four_fifths"sv, "lost"sv};
 constexpr std::array kSnapshotsStates{"fine"sv, "failing"sv, "unusable"sv, "disputed"sv, "doubted"sv};
-constexpr std::array kZoneLacks{"none"sv, "members"sv, "snapshots"sv, "replica"sv};
+constexpr std::array kZoneLacks{"none"sv, "members"sv, "snapshots"sv, "replica"sv, "logins"sv, "log"sv};
 
 constexpr Typed per_member(
     std::int32_t type, Family::Kind kind, std::string_view name, std::string_view help, double unit = 1) {

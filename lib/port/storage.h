@@ -109,7 +109,12 @@ struct StorageCompletion {
 
 inline constexpr std::size_t kFileNameLengthMax = 255;
 
+/// The only subfolder. kReplace moves files into it and out of it, and it exists while it has any. kList
+/// names them with this prefix.
+inline constexpr std::string_view kOldCopyFolder = "old-copy/";
+
 [[nodiscard]] constexpr bool is_file_name(std::string_view name) {
+    name.remove_prefix(name.starts_with(kOldCopyFolder) ? kOldCopyFolder.size() : 0);
     return !name.empty() && name.size() <= kFileNameLengthMax && name != "." && name != ".." &&
            name.find('/') == std::string_view::npos && name.find('\0') == std::string_view::npos;
 }

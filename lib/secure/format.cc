@@ -23,6 +23,7 @@ constexpr std::size_t kAcknowledged = 58;
 namespace greeting_field {
 constexpr std::size_t kType = 0;
 constexpr std::size_t kReason = 1;
+constexpr std::size_t kNoticeLength = 2;
 constexpr std::size_t kKeyNumber = 4;
 constexpr std::size_t kGeneration = 8;
 constexpr std::size_t kRun = 16;
@@ -119,7 +120,8 @@ std::optional<Greeting> Greeting::read(Bytes bytes) {
     const auto type = load_le<std::uint8_t>(bytes.data(), greeting_field::kType);
     if (type == kGreetingRefused) {
         const auto reason = load_le<LinkRefusal>(bytes.data(), greeting_field::kReason);
-        return Greeting{.refusal = reason < LinkRefusal::kCount ? reason : LinkRefusal::kHandshake};
+        return Greeting{.refusal = reason < LinkRefusal::kCount ? reason : LinkRefusal::kHandshake,
+            .notice_length = load_le<std::uint8_t>(bytes.data(), greeting_field::kNoticeLength)};
     }
     const Greeting greeting{.key_number = load_le<std::uint32_t>(bytes.data(), greeting_field::kKeyNumber),
         .generation = load_le<std::uint64_t>(bytes.data(), greeting_field::kGeneration),
@@ -135,6 +137,7 @@ std::array<std::byte, Greeting::kBytes> Greeting::write() const {
     std::array<std::byte, kBytes> bytes{};
     store_le(bytes.data(), greeting_field::kType, refusal ? kGreetingRefused : kGreetingReady);
     store_le(bytes.data(), greeting_field::kReason, refusal.value_or(LinkRefusal{}));
+    store_le(bytes.data(), greeting_field::kNoticeLength, notice_length);
     store_le(bytes.data(), greeting_field::kKeyNumber, key_number);
     store_le(bytes.data(), greeting_field::kGeneration, generation);
     store_le(bytes.data(), greeting_field::kRun, run);

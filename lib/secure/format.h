@@ -139,6 +139,7 @@ struct Greeting {
     std::uint32_t key_number = 0;
     std::uint64_t generation = 0;  ///< one more than of any keys that this end has with the other
     RunId run{};
+    std::uint8_t notice_length = 0;  ///< So many bytes follow a denial.
 
     [[nodiscard]] static std::optional<Greeting> read(Bytes bytes);
     [[nodiscard]] std::array<std::byte, kBytes> write() const;

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/plant.h"
+#include "base/printable.h"
 
 namespace fulmar::secure {
 
@@ -36,7 +37,7 @@ void Handshake::advance(Instant now, Bytes bytes) {
     if (const auto& peer = tls_->peer(); peer && !failure_) {
         failure_ = converse(now, *peer);
         if (failure_ && failure_->reason != LinkRefusal::kByPeer) {
-            tls_->write(Greeting{.refusal = failure_->reason}.write());
+            refuse(failure_->reason);
         }
     }
     if (FULMAR_PLANTED(kLinkUpEarly) && failure_ && !start_.is_server && own_.key_number != 0) {
@@ -50,9 +51,19 @@ void Handshake::advance(Instant now, Bytes bytes) {
     }
 }
 
+void Handshake::refuse(LinkRefusal reason) {
+    const std::string notice = reason == LinkRefusal::kDenied ? context_.journal.own_notice() : "";
+    tls_->write(
+        Greeting{.refusal = reason, .notice_length = static_cast<std::uint8_t>(notice.size())}.write());
+    if (!notice.empty()) {
+        tls_->write(std::as_bytes(std::span(notice)));
+    }
+}
+
 /// TLS has verified the peer's certificate. Returns why there will be no link.
 std::optional<Refusal> Handshake::converse(Instant now, const Certificate& peer) {
-    if (const auto role = context_.links.roles().judge(peer); !role) {
+    const auto role = context_.links.roles().judge(peer);
+    if (!role) {
         return Refusal{role.error(), peer.name};
     }
     if (name_hash(context_.crypto, peer.name) != start_.run.name_hash) {
@@ -68,6 +79,15 @@ std::optional<Refusal> Handshake::converse(Instant now, const Certificate& peer)
     }
     const auto theirs = Greeting::read(Bytes(input_).first(Greeting::kBytes));
     if (theirs && theirs->refusal) {
+        if (input_.size() < Greeting::kBytes + theirs->notice_length) {
+            return std::nullopt;
+        }
+        if (theirs->notice_length > 0 && *role == LinkRole::kMember) {
+            const std::string_view notice(
+                reinterpret_cast<const char*>(&input_[Greeting::kBytes]), theirs->notice_length);
+            context_.journal.change(
+                [&](LinkReport& report) { report.heard_notice = base::printable(notice); });
+        }
         return Refusal{LinkRefusal::kByPeer, peer.name, peers_reason(*theirs->refusal),
             *theirs->refusal == LinkRefusal::kDenied && !start_.is_server};
     }

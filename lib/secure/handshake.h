@@ -25,6 +25,7 @@ class Handshake {
         Crypto& crypto;
         LinkTable& links;
         Posts& posts;
+        Journal& journal;
     };
     struct Start {
         bool is_server = false;
@@ -53,6 +54,7 @@ class Handshake {
 
   private:
     void advance(Instant now, Bytes bytes);
+    void refuse(LinkRefusal reason);
     [[nodiscard]] std::optional<Refusal> converse(Instant now, const Certificate& peer);
     [[nodiscard]] Greeting new_greeting() const;
     [[nodiscard]] std::optional<LinkRefusal> add_keys(

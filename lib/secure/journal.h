@@ -38,7 +38,9 @@ struct LinkReport {
     std::size_t links = 0;
     std::uint64_t handshakes = 0;
     std::uint64_t denials = 0;
-    std::string rejected_files;  ///< why; empty while the files are in force
+    std::size_t open_handshakes = 0;  ///< that this driver has begun
+    std::string heard_notice;         ///< of the last member that has denied this driver with one
+    std::string rejected_files;       ///< why; empty while the files are in force
 
     // These are since the last report.
     std::string last_refusal;
@@ -78,6 +80,22 @@ class Journal {
         tell(now, address, refusal);
     }
 
+    /// Returns what denied peers are told.
+    [[nodiscard]] std::string own_notice() {
+        const std::lock_guard lock(mutex_);
+        return own_notice_;
+    }
+
+    /// Returns false if the keeper is in the way. threads: the conductor.
+    [[nodiscard]] bool try_set_own_notice(const std::string& notice) {
+        const std::unique_lock lock(mutex_, std::try_to_lock);
+        if (lock) {
+            own_notice_ = notice.substr(0, layout::kLinkNoticeMax);
+        }
+        return lock.owns_lock();
+    }
+    /// relaxed: the mutex orders the report. threads: any.
+    [[nodiscard]] bool has_news() const { return has_news_.load(std::memory_order_relaxed); }
     /// Returns nothing unless something has changed. threads: the conductor.
     [[nodiscard]] std::optional<LinkReport> take_report();
 
@@ -86,6 +104,7 @@ class Journal {
     std::atomic<bool> has_news_{false};
     std::mutex mutex_;
     LinkReport report_;
+    std::string own_notice_;
     std::map<std::tuple<LinkRefusal, port::IpAddress, std::string>, Instant> quiet_until_;  ///< the keeper's
 };
 

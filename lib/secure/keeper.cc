@@ -33,7 +33,7 @@ Keeper::Keeper(const LinkOptions& options, const RunId& run, Crypto& crypto,
     : journal_(journal),
       credentials_(std::move(credentials)),
       links_(options, run, crypto, std::move(roles), posts, journal),
-      context_{run, crypto, links_, posts} {
+      context_{run, crypto, links_, posts, journal} {
     show_credentials();
 }
 
@@ -92,6 +92,12 @@ int Keeper::poll(Instant now) {
         return true;
     });
     std::erase_if(pauses_, [now](const auto& each) { return now >= each.second.until; });
+    const auto open = static_cast<std::size_t>(std::ranges::count_if(handshakes_, [](const auto& each) {
+        return !each.second.handshake->start().is_server && !each.second.handshake->is_finished();
+    }));
+    if (std::exchange(open_told_, open) != open) {
+        journal_.change([open](LinkReport& report) { report.open_handshakes = open; });
+    }
     links_.poll(now);
     return work;
 }

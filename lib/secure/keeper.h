@@ -66,6 +66,7 @@ class Keeper {
     std::map<Key, Open> handshakes_;
     std::map<Claim, Pause> pauses_;  ///< after a failure
     Instant last_poll_;
+    std::size_t open_told_ = 0;
 };
 
 }  // namespace fulmar::secure

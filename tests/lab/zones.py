@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Two sealed zones of three hosts, with a round trip of 20 ms and 0.1 % loss each way, run the guide's page on a standby under
-load. Moves lose and double nothing, whoever is killed or wherever the line is cut. After a takeover the old zone's export has
-every answered message that is lost, and that zone becomes the standby."""
+load. Moves lose and double nothing, whoever is killed or wherever the line is cut. A takeover is killed at each step. The old zone's
+export then has every answered message that is lost, and that zone becomes the standby."""
 import os
 import sys
 import time
@@ -10,7 +10,7 @@ import lab
 from zones_load import Load
 from zones_moves import STEPS, VICTIMS, Moves
 from zones_site import DELAY_MS, LOSS, PAGE, ZONES, TwoZones
-from zones_takeover import BRING_BACK, Takeover
+from zones_takeover import Takeover
 
 SCENES = ('kills', 'cuts', 'takeover')
 MOVE = 'Move there and back'
@@ -77,7 +77,7 @@ def play(run):
         if 'takeover' in scenes:
             result['takeover'] = Takeover(run, site).play()
             moves.serving, moves.loads = 'standby', [Load(site, zone, f'back-{zone}') for zone in ZONES]
-            moves.by_page(BRING_BACK)
+            moves.make()
             audit(site, moves.loads)
             assert not any(site.untyped.values()), f'these commands of {PAGE} have not run: {site.untyped}'
     return {**result, 'moves': len(moves.done), 'disturbed_moves': len(faults),

@@ -53,7 +53,6 @@ class TwoZones(contextlib.ExitStack):
         super().__init__()
         self.untyped = blocks_of_page()
         self.typed = []
-        self.variables = {}
         try:
             self.top = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix='fulmar-zones-')))
             self.top.chmod(0o755)
@@ -110,9 +109,7 @@ class TwoZones(contextlib.ExitStack):
         for name, value in chosen.items():
             block, count = re.subn(rf'\b{name}=\S+', f'{name}={value}', block)
             assert count == 1, f'{PAGE} does not set {name} below "{heading}"'
-        earlier = ''.join(f'{name}={value}\n' for name, value in self.variables.items())
-        self.variables.update(re.findall(r'^(\w+)=(\S+)$', block, re.M))
-        return ['bash', '-ec', earlier + block]
+        return ['bash', '-ec', block]
 
     def type_next(self, heading, **chosen):
         done = self.attempt(*(command := self.next_block(heading, **chosen)))

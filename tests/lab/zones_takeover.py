@@ -4,10 +4,12 @@ import time
 
 from harness import await_that, json_lines
 from zones_load import Load
-from zones_site import ROOT, ZONES
+from zones_site import LOG, ROOT, ZONES
 
 TAKE_OVER = 'Take over after a disaster'
 BRING_BACK = 'Bring the old zone back'
+COMMAND = ('fulmar', 'cluster', 'takeover', '--to', 'standby')
+STEPS = ('looking', 'stopping', 'marking', 'recovering', 'starting', 'waiting')
 ALERTS = ('FulmarZoneBehind', 'FulmarZoneNotReady')
 SILENT_AFTER_S = 2
 USAGE_ERROR = 2
@@ -52,18 +54,41 @@ class Takeover:
         await_that(lambda: firing(self.site, leader) == set(ALERTS), 'the alerts of a cut line', 30)
         self.result['alerts'] = {'firing': ALERTS, 'after_s': round(time.monotonic() - began, 1)}
 
+    def interrupt(self, step):
+        """Kills the command when it begins this step."""
+        tool = self.site.start(*COMMAND, '--yes')
+        await_that(lambda: step in tool.stdout, f'the takeover is {step}', 60)
+        tool.kill()
+
+    def await_unchanged(self):
+        await_that(lambda: all(self.site.own_status(member) for member in ZONES['standby']), 'the members run', 30)
+        assert not any(list(self.site.machine(member).path(LOG).glob('takeover-*')) for member in ZONES['standby'])
+
+    def rehearse(self):
+        site = self.site
+        assert 'all messages after index' in site.succeed(*COMMAND, '--dry-run')
+        self.await_unchanged()
+        refused = site.attempt('sh', '-c', 'echo no | "$@"', 'sh', *COMMAND)
+        assert refused.returncode == 1 and 'is a standby again' in refused.stderr, refused.output()
+        self.await_unchanged()
+        self.interrupt('marking')
+        site.succeed(*COMMAND, '--abort')
+        self.await_unchanged()
+
     def take_over(self):
         """Returns the last index that is kept, and the position of the cut."""
         site = self.site
-        logs = re.findall(r'belongs to member (\d+): its log goes from \d+ to (\d+), and its last leadership term is (\d+)',
-                          site.type_next(TAKE_OVER))
-        _, log_end, best = max((int(term), int(end), int(member)) for member, end, term in logs)
-        kept = [member for member in ZONES['standby'] if member != best]
+        self.rehearse()
+        plan = json_lines(site.succeed(*COMMAND, '--dry-run', '--json'))[-1]
+        kept, log_end = plan['kept'], plan['lost_behind']
         segments = {member: site.full_segments(member) for member in kept}
         received = {member: site.bytes_received(member) for member in kept}
         began = time.monotonic()
-        printed = site.type_next(TAKE_OVER, best=site.hosts[best].address, others=','.join(map(str, kept)))
+        for step in STEPS:
+            self.interrupt(step)
+        printed = site.type_next(TAKE_OVER)
         self.result['serves_after_s'] = round(time.monotonic() - began, 1)
+        assert site.attempt(*COMMAND, '--abort').returncode == 1, 'a finished takeover was undone'
         await_that(lambda: {each['id'] for each in site.status().get('members', []) if each['standing'] == 'voter'} ==
                    set(ZONES['standby']), 'the kept members vote', 30)
         most = max(site.bytes_received(member) - received[member] for member in kept)
@@ -71,9 +96,8 @@ class Takeover:
         for member, before in segments.items():
             assert before and before.items() <= site.full_segments(member).items(), f'member {member} has rewritten its log'
         self.result['kept'] = {'members': kept, 'log_bytes': log_end, 'most_bytes_received': most}
-        cut = re.search(r'the log is cut after index (\d+) .*\n +commands after position (\d+) are lost', printed)
-        assert cut, f'`recover` does not print the last index: {printed}'
-        return int(cut[1]), int(cut[2])
+        assert f'after position {log_end}:' in printed, printed
+        return plan['last_index'], log_end
 
     def await_suspension(self, returned):
         """The old zone is offered one more request when its time is up, by a gateway that knows no other members."""
@@ -92,7 +116,7 @@ class Takeover:
         exports = [json_lines(file.read_text(encoding='utf-8')) for file in self.site.top.glob('lost-*.json')]
         assert len(exports) == len(ZONES['main']), 'a host has no export'
         longest = max(exports, key=len)
-        assert longest[0]['index'] == last_index + 1, f'`recover` has printed {last_index}, and the export begins {longest[0]}'
+        assert longest[0]['index'] == last_index + 1, f'the takeover has printed {last_index}, and the export begins {longest[0]}'
         survived, exported = messages(self.site.order()), messages(longest)
         lost = [payment for payment in old_load.payments if payment.request not in survived]
         assert lost, 'the old zone has answered nothing while the line was cut'

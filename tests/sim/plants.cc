@@ -238,6 +238,12 @@ constexpr PlantRow row_of(std::span<const PlantRow> rows, Plant plant) {
     return *std::ranges::find(rows, plant, &PlantRow::plant);
 }
 constexpr std::array kTogether{
+    PlantRow{Plant::kCatchUpErases, "catch-up-erases", "a standby erases its usable copy to catch up"},
+    PlantRow{Plant::kLastStartRemoved, "last-start-removed",
+        "a standby removes snapshots before it has newer ones"},
+    PlantRow{
+        Plant::kMarkIgnored, "mark-ignored", "a marked member follows the old zone when the line returns"},
+    PlantRow{Plant::kDeniedUntold, "denied-untold", "a denied member is not told of the newer history"},
     PlantRow{Plant::kStaleEnd, "stale-end", "a reader takes the end of one member's feed for the order's"},
     PlantRow{Plant::kRulesMixed, "rules-mixed", "a starting replica has old rules and the new version"},
     PlantRow{Plant::kLastSnapshotPruned, "last-snapshot-pruned",

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
+#include <map>
 #include <system_error>
 
 #include "apps/fulmar/archive_storage.h"
@@ -25,8 +27,10 @@ Status apply_to_order(sequencer::MemberOrder& state, std::span<const std::byte> 
     return Done{};
 }
 
-/// Brings `state` to the end of the member's log.
-Status read_member_order(ArchiveStorage& storage, const Survivor& survivor, sequencer::MemberOrder& state) {
+/// Brings `state` to the end of the member's log. `look` gets each position that it passes before that end.
+Status read_member_order(
+    ArchiveStorage& storage, const Survivor& survivor, sequencer::MemberOrder& state,
+    const std::function<void(std::int64_t)>& look = [](std::int64_t) {}) {
     if (survivor.snapshot > 0) {
         cluster::SnapshotInput input(storage.hub(), cluster::snapshot_name(survivor.snapshot),
             [&state](std::span<const std::byte> record) { return backup::load_order_record(state, record); });
@@ -44,8 +48,11 @@ Status read_member_order(ArchiveStorage& storage, const Survivor& survivor, sequ
             .start_position = survivor.log.start_position,
             .position = survivor.snapshot},
         survivor.ring, survivor.log_end,
-        {.take = [&](std::span<const std::byte> message,
-                     std::int64_t begin) { applied = apply_to_order(state, message, begin); },
+        {.take =
+                [&](std::span<const std::byte> message, std::int64_t begin) {
+                    look(begin);
+                    applied = apply_to_order(state, message, begin);
+                },
             .wants_more = [&applied] { return applied.has_value(); }});
     storage.run(messages);
     return messages.error() ? Status(Unexpected{*messages.error()}) : applied;
@@ -76,8 +83,9 @@ Result<std::vector<HeldApplication>> examine_applications(const std::string& dir
     FULMAR_TRY_VOID(read_member_order(storage, survivor, state));
     const std::int64_t log_begin = survivor.log.start_position;
     for (const sequencer::ClaimedApplication& claimed : state.claims().applications()) {
-        HeldApplication& held = applications.emplace_back(
-            HeldApplication{.name = claimed.name, .active_version = claimed.active_version()});
+        HeldApplication& held = applications.emplace_back(HeldApplication{.name = claimed.name,
+            .active_version = claimed.active_version(),
+            .is_required = claimed.role == sequencer::ReplicaRole::kWriter && !claimed.rules.is_optional()});
         for (const sequencer::KeptSnapshot& listed : claimed.snapshots) {
             held.snapshots.push_back({listed, state_of_file(storage, dir, listed)});
         }
@@ -89,6 +97,40 @@ Result<std::vector<HeldApplication>> examine_applications(const std::string& dir
                        find_starts(claimed, {.log_begin = log_begin, .holds = is_sound}).empty();
     }
     return applications;
+}
+
+Result<std::optional<std::int64_t>> usable_end(const std::string& dir, const Survivor& survivor) {
+    FULMAR_TRY(storage, ArchiveStorage::open(dir, true));
+    sequencer::MemberOrder state;
+    struct Stretch {
+        std::vector<sequencer::ClaimedApplication> applications;
+        std::int64_t released = 0;
+        std::int64_t end = 0;
+    };
+    std::vector<Stretch> stretches;  // of the log, in which the claims stay the same
+    auto look = [&, changes = UINT64_MAX](std::int64_t position) mutable {
+        if (const sequencer::Claims& claims = state.claims();
+            std::exchange(changes, claims.changes()) != claims.changes()) {
+            stretches.push_back(
+                {{claims.applications().begin(), claims.applications().end()}, claims.released().position});
+        }
+        stretches.back().end = position;
+    };
+    FULMAR_TRY_VOID(read_member_order(storage, survivor, state, look));
+    look(survivor.log_end);
+    std::map<std::string, bool> checked;
+    const auto is_sound = [&](const sequencer::KeptSnapshot& each) {
+        const auto [file, is_new] = checked.try_emplace(each.file_name());
+        if (is_new) {
+            file->second = state_of_file(storage, dir, each) == HeldSnapshot::State::kSound;
+        }
+        return file->second;
+    };
+    const auto last = std::find_if(stretches.rbegin(), stretches.rend(), [&](const Stretch& each) {
+        return !lacks_start(each.applications, {.log_begin = each.released},
+            sequencer::Stock{.log_begin = survivor.log.start_position, .holds = is_sound});
+    });
+    return last != stretches.rend() ? std::optional(last->end) : std::nullopt;
 }
 
 Result<sequencer::Place> end_of_order(const std::string& dir, const Survivor& survivor) {

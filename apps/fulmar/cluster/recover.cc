@@ -12,14 +12,12 @@
 #include <vector>
 
 #include "apps/fulmar/archive_storage.h"
+#include "apps/fulmar/cluster/best_copy.h"
 #include "apps/fulmar/cluster/held_applications.h"
 #include "apps/fulmar/cluster/member_line.h"
-#include "apps/fulmar/cluster/survivor.h"
 #include "apps/fulmar/cluster_verbs.h"
 #include "base/utc_text.h"
 #include "cluster/export_advice.h"
-#include "cluster/snapshot_search.h"
-#include "cluster_log/log_opening.h"
 #include "cluster_log/quorum_recovery.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/flags/number_flags.h"
@@ -56,6 +54,27 @@ MemberFates fates_of(const Survivor& survivor, const raft::Membership& next) {
     std::ranges::sort(fates.kept);
     std::ranges::sort(fates.lost);
     return fates;
+}
+
+/// Returns the other members of a standby's zone. Members of older releases have noted no zones, so all
+/// learners count then.
+std::vector<raft::MemberId> neighbours_of(const BestCopy& copy) {
+    const raft::Member* own = copy.log.own();
+    std::vector<raft::MemberId> ids;
+    if (own == nullptr || !copy.log.can_keep()) {
+        return ids;
+    }
+    auto zones = copy.marks.zones;
+    bool has_other_zone = false;
+    for (const raft::Member& other : copy.log.membership().members) {
+        if (&other == own || raft::stands_for_given_up(other) || !other.disk.is_set()) {
+            continue;
+        }
+        const bool is_known = !zones[own->id].empty() && !zones[other.id].empty();
+        const bool is_near = is_known ? zones[own->id] == zones[other.id] : !own->is_voter && !other.is_voter;
+        is_near ? ids.push_back(other.id) : void(has_other_zone = true);
+    }
+    return has_other_zone ? ids : std::vector<raft::MemberId>();
 }
 
 /// As --give-up takes them.
@@ -198,10 +217,14 @@ void print_next_steps(const Survivor& survivor, const MemberFates& fates, const 
         fmt::print("Done. Start member {}, which leads alone.\n", own);
         return;
     }
+    const bool was_standby = survivor.own() != nullptr && !survivor.own()->is_voter;
     fmt::print(
         "Done. Start member {0}, which leads alone. For each ID of {1}: {2}empty that member's directory, start "
-        "it, and run `fulmar cluster replace ID --dir DRIVER-DIR` with the `driver-dir` of member {0}.\n",
-        own, fmt::join(fates.lost, ", "), cluster::export_first(survivor.log_end));
+        "it, and run `fulmar cluster replace ID --dir DRIVER-DIR` with the `driver-dir` of member {0}.\n{3}",
+        own, fmt::join(fates.lost, ", "), cluster::export_first(survivor.log_end),
+        was_standby
+            ? "A deploy or `fulmar cluster add` brings one of another zone back without a vote instead.\n"
+            : "");
 }
 
 void print_command(const Survivor& survivor, const MemberFates& fates, const std::string& dir) {
@@ -209,21 +232,10 @@ void print_command(const Survivor& survivor, const MemberFates& fates, const std
         "Nothing was changed. Where several members are left, go on from the one with the highest term "
         "and, among these, the longest log. To do it, run `fulmar cluster recover {} --give-up {}{}`\n",
         shell_word(dir), list_of(fates.lost), fates.kept.empty() ? "" : " --keep " + list_of(fates.kept));
-    if (fates.kept.empty() && fates.lost.size() > 1 && !ran_in_memory(survivor) &&
-        survivor.history.id().is_set()) {
+    if (fates.kept.empty() && fates.lost.size() > 1 && survivor.can_keep()) {
         fmt::print(
             "Name other members that are left in --keep instead of --give-up, and they keep their logs.\n");
     }
-}
-
-/// As the log was made.
-cluster::LogOptions options_of(const archive::Recording& log) {
-    cluster::LogOptions options;
-    options.stream_id = log.stream_id;
-    options.term_length = log.term_buffer_length;
-    options.mtu = log.mtu_length;
-    options.segment_length = log.segment_file_length;
-    return options;
 }
 
 cluster::RecoveryDraw draw_recovery() {
@@ -233,31 +245,12 @@ cluster::RecoveryDraw draw_recovery() {
 }
 
 /// Returns what was appended to the log.
-Result<cluster::BranchPlan> change(
-    const std::string& dir, const Survivor& survivor, const MemberFates& fates) {
+Result<cluster::BranchPlan> change(const std::string& dir, const BestCopy& copy, const MemberFates& fates) {
     FULMAR_TRY(storage, ArchiveStorage::open(dir, false));
-    const std::int64_t epoch_ms = drivers::SystemClock().epoch_ms();
-    cluster::SnapshotSearch search(
-        storage.hub(), [](const Error& error) { (void)report("cluster recover", error); });
-    storage.run(search);
-    if (search.error()) {
-        return Unexpected{*search.error()};
-    }
-    // The disk has its name: no other is drawn.
-    cluster::LogOpening::Subject subject{.options = options_of(survivor.log),
-        .begin = {},
-        .fresh_disk = survivor.promise.disk,
-        .epoch_ms = epoch_ms};
-    if (const auto& snapshot = search.newest()) {
-        subject.begin = {snapshot->position, snapshot->term, snapshot->membership, search.history()};
-    }
-    cluster::LogOpening opening(storage.hub(), std::move(subject));
-    storage.run(opening);
-    if (opening.error()) {
-        return Unexpected{*opening.error()};
-    }
-    Result<cluster::BranchPlan> plan = cluster::plan_recovery(opening, draw_recovery(), epoch_ms, fates.kept);
-    cluster::LogBranching branching(opening.take_store(), plan);
+    FULMAR_TRY(opening, open_copy(storage, copy));
+    Result<cluster::BranchPlan> plan =
+        cluster::plan_recovery(*opening, draw_recovery(), drivers::SystemClock().epoch_ms(), fates.kept);
+    cluster::LogBranching branching(opening->take_store(), plan);
     storage.run(branching);
     if (branching.error()) {
         return Unexpected{*branching.error()};
@@ -265,13 +258,30 @@ Result<cluster::BranchPlan> change(
     return plan;
 }
 
+void print_going_back(const std::string& dir, const MemberFates& fates, bool is_meant) {
+    const auto whole = examine_survivor(dir);
+    fmt::print("  a newer part of the log is removed, because {}\n",
+        whole ? "the member was catching up and lacks the snapshots for it" : whole.error().message);
+    if (!is_meant) {
+        fmt::print("  export that first by `fulmar sequencer log --member-dir {} --json`\n", shell_word(dir));
+    }
+    if (!is_meant && !fates.kept.empty()) {
+        fmt::print(
+            "  a kept member that has such a part too is refused: `fulmar cluster takeover` keeps it\n");
+    }
+}
+
 Status recover(const RecoverOptions& options) {
     FULMAR_TRY_VOID(read_promise(options.dir));  // before a file is made in somebody else's directory
     FULMAR_TRY(lock, drivers::DirectoryLock::take(options.dir));
-    FULMAR_TRY(survivor, examine_survivor(options.dir));
-    FULMAR_TRY(next, cluster::surviving_membership(
-                         survivor.memberships, survivor.promise, survivor.last_term, options.kept));
-    FULMAR_TRY_VOID(cluster::check_level_keeps(survivor.history.level, options.kept));
+    FULMAR_TRY_VOID(settle_directory(options.dir));
+    FULMAR_TRY(copy, find_best_copy(options.dir));
+    const Survivor& survivor = copy.log;
+    const bool proposes = options.given_up.empty() && options.kept.empty() && !options.json;
+    const std::vector<raft::MemberId> kept = proposes ? neighbours_of(copy) : options.kept;
+    FULMAR_TRY(next,
+        cluster::surviving_membership(survivor.memberships, survivor.promise, survivor.last_term, kept));
+    FULMAR_TRY_VOID(cluster::check_level_keeps(survivor.history.level, kept));
     const MemberFates fates = fates_of(survivor, next);
     std::vector<raft::MemberId> named = options.given_up;
     const bool is_meant = !named.empty();
@@ -284,14 +294,17 @@ Status recover(const RecoverOptions& options) {
                 list_of(named), fates.own, fates.kept.empty() ? "" : " with --keep " + list_of(fates.kept),
                 list_of(fates.lost)));
     }
-    FULMAR_TRY(stateless, lost_applications(options.dir, survivor));
-    const auto end = end_of_order(options.dir, survivor);
+    FULMAR_TRY(stateless, lost_applications(copy.folder, survivor));
+    const auto end = end_of_order(copy.folder, survivor);
     if (!end) {
         fmt::print(stderr, "warning: the cut's index is unknown, because {}\n", end.error().message);
     }
     const auto cut = end ? *end : sequencer::Place{.position = survivor.log_end, .time_ns = survivor.time_ns};
     if (!options.json) {
         print_plan(survivor, fates, options.dir, cut);
+        if (copy.is_older) {
+            print_going_back(options.dir, fates, is_meant);
+        }
         for (const std::string& name : stateless) {
             fmt::print(
                 "  the application {} cannot start, because this directory has no usable snapshot of it: copy the "
@@ -301,12 +314,13 @@ Status recover(const RecoverOptions& options) {
     }
     std::optional<cluster::BranchPlan> done;
     if (is_meant) {
-        FULMAR_TRY(begun, change(options.dir, survivor, fates));
+        FULMAR_TRY(begun, change(options.dir, copy, fates));
         done = std::move(begun);
     }
     if (options.json) {
         nlohmann::ordered_json result = json_of(survivor, fates, done);
         result["lost_applications"] = stateless;
+        result["removes_newer_log"] = copy.is_older;
         result["last_index"] = cut.index > 0 ? nlohmann::ordered_json(cut.index) : nullptr;
         result["last_time"] = base::utc_text(cut.time_ns);
         result["last_time_ns"] = cut.time_ns;

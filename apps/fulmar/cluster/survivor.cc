@@ -120,7 +120,8 @@ Status read_newest_snapshot(ArchiveStorage& storage, const std::string& dir, Sur
 }
 
 /// Reads the log after the snapshot, since the member itself begins there.
-Status read_surviving_log(ArchiveStorage& storage, const std::string& dir, Survivor& survivor) {
+Status read_surviving_log(
+    ArchiveStorage& storage, const std::string& dir, std::int64_t until, Survivor& survivor) {
     FULMAR_TRY(directory, ArchiveDirectory::open(dir, kMemberAdvice));
     FULMAR_TRY(recordings, directory.select({}));
     if (recordings.empty()) {
@@ -137,8 +138,8 @@ Status read_surviving_log(ArchiveStorage& storage, const std::string& dir, Survi
         return unusable_log(tail.error().message);
     }
     survivor.ring = *std::move(tail);
-    const std::int64_t end = survivor.ring.end();
-    survivor.frames_end = std::max(directory.end_position(log), end);
+    const std::int64_t end = std::min(survivor.ring.end(), until);
+    survivor.frames_end = std::min(std::max(directory.end_position(log), end), until);
     survivor.log_end = survivor.snapshot;
     if (end <= survivor.snapshot) {
         return Done{};
@@ -185,12 +186,16 @@ Result<cluster::Promise> read_promise(const std::string& dir) {
 }
 
 Result<Survivor> examine_survivor(const std::string& dir) {
+    return examine_survivor(dir, dir, INT64_MAX);
+}
+
+Result<Survivor> examine_survivor(const std::string& dir, const std::string& files, std::int64_t until) {
     Survivor survivor;
     FULMAR_TRY(promise, read_promise(dir));
     survivor.promise = promise;
-    FULMAR_TRY(storage, ArchiveStorage::open(dir, true));
-    FULMAR_TRY_VOID(read_newest_snapshot(storage, dir, survivor));
-    FULMAR_TRY_VOID(read_surviving_log(storage, dir, survivor));
+    FULMAR_TRY(storage, ArchiveStorage::open(files, true));
+    FULMAR_TRY_VOID(read_newest_snapshot(storage, files, survivor));
+    FULMAR_TRY_VOID(read_surviving_log(storage, files, until, survivor));
     if (survivor.memberships.empty()) {
         return fail(ErrorCode::kGeneric,
             "the log names no members: this member has never followed a leader, so go on from another one, or "

@@ -28,6 +28,10 @@ struct Survivor {
     cluster::History history;
 
     [[nodiscard]] const raft::Membership& membership() const { return memberships.back().membership; }
+    /// Returns null if the log does not name this member.
+    [[nodiscard]] const raft::Member* own() const { return cluster::find_survivor(membership(), promise); }
+    /// Whether a recovery from this log can keep other members.
+    [[nodiscard]] bool can_keep() const { return promise.owner == raft::kNobody && history.id().is_set(); }
     /// The next term is drawn, and is at least this.
     [[nodiscard]] raft::Term least_next_term() const {
         return cluster::branch_term(std::max(last_term, promise.state.term), 0);
@@ -38,5 +42,8 @@ struct Survivor {
 [[nodiscard]] Result<cluster::Promise> read_promise(const std::string& dir);
 /// errors: the member could not start from this directory, or its log names no members.
 [[nodiscard]] Result<Survivor> examine_survivor(const std::string& dir);
+/// The same for the log in the folder `files`, as if it ended at `until`.
+[[nodiscard]] Result<Survivor> examine_survivor(
+    const std::string& dir, const std::string& files, std::int64_t until);
 
 }  // namespace fulmar::cli

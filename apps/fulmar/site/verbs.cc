@@ -111,7 +111,14 @@ Result<SiteOutcome> add_gateway(site::Site& site, const SiteOptions& options) {
 
 Result<SiteOutcome> add_standby(site::Site& site, const SiteOptions& options) {
     FULMAR_TRY(members, members_on(options.hosts, options.machines, options.host));
+    const bool is_known =
+        std::ranges::count(site.description().hosts(), options.host.zone, &site::Member::zone) > 0;
     FULMAR_TRY_VOID(site.add_standby(std::move(members), kFirstZone));
+    if (is_known) {
+        return SiteOutcome{fmt::format(
+            "They join the zone {}, which has hosts already. Hosts of another data centre need their own --zone",
+            options.host.zone)};
+    }
     return SiteOutcome{fmt::format(
         "The zone {} is to follow without a vote. The other members take their zone and election-timeout by a restart",
         options.host.zone)};

@@ -58,6 +58,9 @@ function placed(kind, rows, partyOf) {
 
 function replicasOf(service) {
     const rows = service.applications.flatMap(({name, replicas}) => (replicas ?? []).map(row => ({...row, application: name})));
+    const isListed = gone => rows.some(row => row.application === gone.application && row.name === gone.name);
+    const gone = (service.zones ?? []).flatMap(zone => zone.gone_replicas ?? []).filter(each => !isListed(each));
+    rows.push(...gone.map(each => ({...each, state: 'gone'})));
     return placed('replica', rows, row => `${row.application}/${row.name}`);
 }
 

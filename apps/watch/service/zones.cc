@@ -59,6 +59,12 @@ CallResult<Zones> view_zones(StatusSource& line) {
             zone.standbys.push_back(
                 {std::string(standby.data<"application">()), std::string(standby.data<"replica">())});
         }
+        for (const auto gone : answer->group<"gone">()) {
+            if (std::ranges::binary_search(zone.members, gone.get<"member">())) {
+                zone.gone.push_back(
+                    {base::printable(gone.data<"application">()), base::printable(gone.data<"replica">())});
+            }
+        }
         all.zones.push_back(std::move(zone));
     }
     return all;
@@ -76,12 +82,16 @@ nlohmann::ordered_json zones_json(const std::vector<ZoneStatus>& zones) {
     using nlohmann::ordered_json;
     ordered_json list = ordered_json::array();
     for (const ZoneStatus& zone : zones) {
+        ordered_json gone = ordered_json::array();
+        for (const auto& [application, replica] : zone.gone) {
+            gone.push_back({{"application", application}, {"name", replica}});
+        }
         list.push_back({{"name", zone.name}, {"members", zone.members}, {"voters", zone.voters},
             {"indexes_behind", zone.indexes_behind ? ordered_json(*zone.indexes_behind) : ordered_json()},
             {"seconds_behind",
                 zone.time_behind ? ordered_json(base::in_seconds(*zone.time_behind)) : ordered_json()},
             {"round_trip_ns", zone.round_trip ? ordered_json(zone.round_trip->ns) : ordered_json()},
-            {"ready", zone.lack.empty()}, {"lack", zone.lack}});
+            {"ready", zone.lack.empty()}, {"lack", zone.lack}, {"gone_replicas", std::move(gone)}});
     }
     return list;
 }

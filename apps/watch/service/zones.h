@@ -32,6 +32,7 @@ struct ZoneStatus {
     bool is_behind = false;              ///< It has that trouble.
     std::vector<Standby> standbys{};     ///< those that have caught up, and are not promoted
     std::vector<std::int32_t> voters{};  ///< those of `members` that vote
+    std::vector<Standby> gone{};         ///< replicas that were live there, and have no successor
 };
 
 struct Zones {

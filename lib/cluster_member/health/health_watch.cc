@@ -48,6 +48,8 @@ std::optional<Duration> warning_delay(const health::Trouble& trouble, const Memb
         case Kind::kAnswersLost: return Duration{};
         case Kind::kRestarted: return own.is_in_memory ? std::nullopt : std::optional(kTroubleSettles);
         case Kind::kLostDisk:
+        case Kind::kWaitsForRoom:
+        case Kind::kZonesSimilar:
         case Kind::kTimeAhead:
         case Kind::kClaimHigh:
         case Kind::kClaimNearLimit:

@@ -63,6 +63,7 @@ class MemberComparison {
     /// Returns a line of text for each present difference.
     [[nodiscard]] const std::vector<std::string>& differences() const { return differences_; }
     [[nodiscard]] const PeerSettings& settings() const { return settings_; }
+    [[nodiscard]] PeerSettings& settings() { return settings_; }
     /// errors: the member's settings or services differ from this one's, or are not known yet.
     [[nodiscard]] Status check_alike(raft::MemberId member) const;
 

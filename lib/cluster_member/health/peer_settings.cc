@@ -48,6 +48,11 @@ void PeerSettings::tell(raft::MemberId to) {
             .set<"logMtu">(options_.log_mtu)
             .set<"durability">(static_cast<std::uint8_t>(options_.durability))
             .set<"writers">(options_.layer.writers_digest)
+            .set<"loginNames">(options_.login_digests.names)
+            .set<"loginSecrets">(
+                options_.link_mode == layout::LinkMode::kRequire ? options_.login_digests.secrets : 0)
+            .set<"usableUntil">(copy_of(options_.id).until)
+            .set<"isPartial">(copy_of(options_.id).is_partial ? 1 : 0)
             .set<"isOutside">(is_outside ? 1 : 0);
         message.data<"ingress">(options_.further_own.empty()
                                     ? std::string_view(own.ingress).substr(0, is_usual ? 0 : kComparedTextMax)
@@ -64,6 +69,9 @@ bool PeerSettings::on_message(const Direction& way, std::span<const std::byte> m
     Told& told = told_[way.from];
     told.difference = differing_setting(*theirs, options_);
     told.lacks_us = theirs->get<"isOutside">() != 0;
+    told.logins = {theirs->get<"loginNames">().value_or(0), theirs->get<"loginSecrets">().value_or(0)};
+    copies_[way.from] = {
+        theirs->get<"usableUntil">().value_or(-1), theirs->get<"isPartial">().value_or(0) != 0};
     if (told.ingress != theirs->data<"ingress">()) {
         told.ingress = base::printable(theirs->data<"ingress">());
     }
@@ -81,6 +89,31 @@ std::string_view PeerSettings::zone_of(raft::MemberId member) const {
     }
     const auto found = zones_.find(member);
     return found == zones_.end() ? std::string_view() : found->second;
+}
+
+void PeerSettings::remember(const std::map<raft::MemberId, std::string>& zones) {
+    std::ranges::copy_if(zones, std::inserter(zones_, zones_.end()),
+        [this](const auto& each) { return each.first != options_.id && is_zone_name(each.second); });
+}
+
+bool PeerSettings::has_other_logins(raft::MemberId member) const {
+    const auto differ = [](std::uint64_t a, std::uint64_t b) { return a != 0 && b != 0 && a != b; };
+    const Told* told = find(member);
+    return told != nullptr && (differ(told->logins.names, options_.login_digests.names) ||
+                                  differ(told->logins.secrets, options_.login_digests.secrets));
+}
+
+void PeerSettings::set_own_copy(const UsableCopy& copy) {
+    if (std::exchange(copies_[options_.id], copy).is_partial != copy.is_partial) {
+        for (const MemberAddress& member : options_.members) {
+            tell(member.id);
+        }
+    }
+}
+
+UsableCopy PeerSettings::copy_of(raft::MemberId member) const {
+    const auto found = copies_.find(member);
+    return found == copies_.end() ? UsableCopy{} : found->second;
 }
 
 const PeerSettings::Told* PeerSettings::find(raft::MemberId member) const {

@@ -9,6 +9,7 @@
 
 #include "cluster_member/consensus_links.h"
 #include "cluster_member/options.h"
+#include "health/zone_health.h"
 #include "raft/node.h"
 
 namespace fulmar::cluster {
@@ -20,6 +21,7 @@ class PeerSettings {
         std::string difference;  ///< It names a setting and both values, and is empty if all agree.
         std::string ingress;     ///< It is empty if the member has no [ingress] address.
         bool lacks_us = false;   ///< That member leads, and its membership lacks this member.
+        MemberOptions::LoginDigests logins{};
     };
 
     PeerSettings(const MemberOptions& options, const raft::Node& node, ConsensusLinks& links)
@@ -32,7 +34,9 @@ class PeerSettings {
     /// MemberOptions::members has changed.
     void on_members() {
         std::erase_if(told_, [this](const auto& each) { return options_.find(each.first) == nullptr; });
-        std::erase_if(zones_, [this](const auto& each) { return options_.find(each.first) == nullptr; });
+        std::erase_if(zones_, [this](const auto& each) {
+            return options_.find(each.first) == nullptr && node_.membership().find(each.first) == nullptr;
+        });
     }
 
     /// Returns null if the member is not connected, or has not sent its settings yet.
@@ -44,6 +48,15 @@ class PeerSettings {
     /// Returns the zone that a member has told last, even if it is silent now. It is empty without one.
     [[nodiscard]] std::string_view zone_of(raft::MemberId member) const;
     [[nodiscard]] bool knows_zones() const { return !options_.zone.empty() || !zones_.empty(); }
+    /// Takes the zones that other members had before this member's start.
+    void remember(const std::map<raft::MemberId, std::string>& zones);
+
+    /// What a member does not report counts as equal.
+    [[nodiscard]] bool has_other_logins(raft::MemberId member) const;
+    /// The others hear at once when the copy becomes partial or whole.
+    void set_own_copy(const UsableCopy& copy);
+    /// Returns what a member has told last, even if it is silent now.
+    [[nodiscard]] UsableCopy copy_of(raft::MemberId member) const;
 
   private:
     const MemberOptions& options_;
@@ -51,6 +64,7 @@ class PeerSettings {
     ConsensusLinks& links_;
     std::map<raft::MemberId, Told> told_;
     std::map<raft::MemberId, std::string> zones_;
+    std::map<raft::MemberId, UsableCopy> copies_;
 };
 
 }  // namespace fulmar::cluster

@@ -102,6 +102,7 @@ void PeerVitals::on(raft::MemberId from, const sbe::Decoder<VitalsAnswer>& answe
             answer.get<"isSnapshotFailing">() != 0, answer.get<"signs">().value_or(0),
             answer.get<"layerState">().value_or(0), answer.get<"placement">().value_or(0)},
         std::min(took, usual + (took - usual) / kRoundTripRiseShare)};
+    links_.set_round_trip(from, *round_trip(from));
 }
 
 bool PeerVitals::answers(raft::MemberId member, Instant now) const {

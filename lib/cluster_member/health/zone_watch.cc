@@ -8,6 +8,7 @@ namespace fulmar::cluster {
 namespace {
 
 constexpr std::size_t kZoneMarksMax = 1024;
+constexpr std::size_t kGoneListedMax = 16;
 /// Old marks stay this share of their age apart, so a few hundred cover years.
 constexpr std::int64_t kZoneMarkGapShare = 16;
 
@@ -18,6 +19,7 @@ struct ZoneTally {
     std::int64_t position = -1;
     bool is_complete = false;
     bool has_leader = false;
+    bool has_other_logins = false;
 
     void add(const ZoneWatch::MemberView& member) {
         zone.name = member.zone;
@@ -26,6 +28,7 @@ struct ZoneTally {
         has_leader = has_leader || member.leads;
         if (member.answers) {
             ++answering;
+            has_other_logins = has_other_logins || member.has_other_logins;
             is_complete = is_complete || member.is_complete;
             zone.round_trip = std::max(zone.round_trip, member.round_trip);
         }
@@ -36,7 +39,7 @@ struct ZoneTally {
                std::ranges::count(zone.learners, replica.member) > 0;
     }
 
-    void find_lack(const ZoneWatch::View& view) {
+    void find_lack(const ZoneWatch::View& view, bool lags) {
         const auto unserved = std::ranges::find_if(view.required, [&](const std::string& application) {
             return std::ranges::none_of(view.replicas,
                 [&](const ZoneReplica& each) { return each.application == application && hosts(each); });
@@ -48,6 +51,25 @@ struct ZoneTally {
         } else if (unserved != view.required.end()) {
             zone.lack = ZoneLack::kReplica;
             zone.application = *unserved;
+        } else if (has_other_logins) {
+            zone.lack = ZoneLack::kLogins;
+        } else if (lags) {
+            zone.lack = ZoneLack::kLog;
+        }
+    }
+    void find_gone(const ZoneWatch::View& view, auto& seen) {
+        std::erase_if(seen, [&](const auto& each) {
+            return !hosts(each.second) || std::ranges::count(view.required, each.second.application) == 0;
+        });
+        auto missing = seen;
+        for (const ZoneReplica& replica : view.replicas) {
+            if (hosts(replica)) {
+                missing.erase({replica.application, replica.member});
+                seen[{replica.application, replica.member}] = replica;
+            }
+        }
+        for (const auto& [place, replica] : missing) {
+            zone.gone.push_back(replica);
         }
     }
 };
@@ -114,12 +136,13 @@ std::vector<ZoneHealth> ZoneWatch::judge(const View& view) {
         ZoneHealth& zone = tally.zone;
         Progress& progress = zones_[named.first];
         measure_lag(tally.has_leader ? marks_.back().position : tally.position, progress, zone);
-        tally.find_lack(view);
+        const bool lags = !zone.time_behind || *zone.time_behind > kLagMax;
+        tally.find_lack(view, lags);
+        tally.find_gone(view, progress.seen);
         std::ranges::copy_if(view.replicas, std::back_inserter(zone.standbys),
             [&tally](const ZoneReplica& each) { return each.is_standby && tally.hosts(each); });
 
         const bool stands_by = tallies.size() >= 2 && !tally.has_leader;
-        const bool lags = !zone.time_behind || *zone.time_behind > kLagMax;
         zone.is_behind = has_settled(stands_by && lags, progress.behind_since, now);
         zone.is_not_ready =
             has_settled(stands_by && zone.lack != ZoneLack::kNone, progress.lacking_since, now);
@@ -151,6 +174,16 @@ void encode_zones(sbe::Encoder<ZonesAnswer>& answer, const std::vector<ZoneHealt
         }
         entry.data<"name">(zone.name);
         entry.data<"lack">(zone.lack_text());
+    }
+    auto gone = answer.group<"gone">();
+    for (const ZoneHealth& zone : zones) {
+        for (const ZoneReplica& replica :
+            std::span(zone.gone).first(std::min(zone.gone.size(), kGoneListedMax))) {
+            auto entry = gone.add();
+            entry.set<"member">(replica.member);
+            entry.data<"application">(replica.application);
+            entry.data<"replica">(replica.name);
+        }
     }
 }
 

@@ -38,8 +38,9 @@ class ZoneWatch {
         bool leads = false;
         bool answers = false;
         bool is_complete = false;    ///< See Layer::is_complete().
-        std::int64_t position = -1;  ///< what it has acknowledged, or -1
+        std::int64_t position = -1;  ///< how far its copy is usable, or -1
         std::optional<Duration> round_trip{};
+        bool has_other_logins = false;
     };
     /// What the leader knows at present.
     struct View {
@@ -60,6 +61,7 @@ class ZoneWatch {
         std::optional<Mark> reached;
         Instant behind_since = Instant::never();
         Instant lacking_since = Instant::never();
+        std::map<std::pair<std::string, std::int32_t>, ZoneReplica> seen;  ///< by application and member
     };
 
     void thin_out();

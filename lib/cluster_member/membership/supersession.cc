@@ -100,6 +100,9 @@ std::optional<std::int64_t> Supersession::find_rival(Instant now) const {
     if (reported_ && is_news(*reported_)) {
         return reported_;
     }
+    if (denied_at_ && denied_in_ == parts_.histories.own_history().id() && is_news(*denied_at_)) {
+        return denied_at_;
+    }
     for (const MemberAddress& member : parts_.options.members) {
         if (const auto branch = recovery_of(member.id); branch && is_news(*branch)) {
             return branch;

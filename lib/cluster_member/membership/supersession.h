@@ -41,6 +41,12 @@ class Supersession {
     /// Returns false if the message is not a RivalHeard.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
 
+    /// Takes the result of DenialNotices::exchange().
+    void on_denied(std::optional<std::int64_t> branch) {
+        denied_at_ = branch;
+        denied_in_ = parts_.histories.own_history().id();
+    }
+
     [[nodiscard]] bool is_superseded() const { return branch_.has_value(); }
     /// Whether an operator has kept this cluster although it was superseded.
     [[nodiscard]] bool is_kept() const { return noted(Note::kResumed).has_value(); }
@@ -72,6 +78,8 @@ class Supersession {
     const Parts parts_;
     std::optional<std::int64_t> branch_;
     std::optional<std::int64_t> reported_;  // the rival's branch position, as a follower has reported it
+    std::optional<std::int64_t> denied_at_;
+    HistoryId denied_in_;  // A member that catches up only passes through that history.
     Instant report_at_{};
     bool had_leader_ = false;
     std::optional<raft::MemberId> twin_;  // a member that has given up this one's disk, and vice versa

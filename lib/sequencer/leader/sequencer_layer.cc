@@ -81,6 +81,9 @@ class SequencerLayer final : public OrderLayer {
     [[nodiscard]] std::int64_t log_needed_from() const override {
         return limits_own_log() ? retention_handler_.log_needed_from() : OrderLayer::log_needed_from();
     }
+    [[nodiscard]] cluster::Starts starts() const override {
+        return retention_handler_.snapshots().starts(claims().released().position);
+    }
     [[nodiscard]] Status check_dismissal(raft::MemberId member) const override {
         return retention_handler_.snapshots().check_dismissal(member, claims().released().position);
     }

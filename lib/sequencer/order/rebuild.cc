@@ -23,6 +23,13 @@ std::vector<RebuildStart> find_starts(const ClaimedApplication& application, con
     return starts;
 }
 
+bool lacks_start(std::span<const ClaimedApplication> applications, const Stock& whole, const Stock& stock) {
+    return std::ranges::any_of(applications, [&](const ClaimedApplication& each) {
+        return each.role == ReplicaRole::kWriter && !each.rules.is_optional() &&
+               find_starts(each, stock).empty() && !find_starts(each, whole).empty();
+    });
+}
+
 std::optional<RebuildStart> best_start(std::span<const RebuildStart> starts, std::uint32_t version) {
     if (starts.empty()) {
         return std::nullopt;

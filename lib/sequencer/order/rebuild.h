@@ -42,6 +42,10 @@ struct RebuildStart {
 [[nodiscard]] std::vector<RebuildStart> find_starts(
     const ClaimedApplication& application, const Stock& stock);
 
+/// Returns whether a required application has a start in `whole`, and none in `stock`.
+[[nodiscard]] bool lacks_start(
+    std::span<const ClaimedApplication> applications, const Stock& whole, const Stock& stock);
+
 /// Returns the newest start that suits `version`. If none does, returns the newest start of all.
 [[nodiscard]] std::optional<RebuildStart> best_start(
     std::span<const RebuildStart> starts, std::uint32_t version);

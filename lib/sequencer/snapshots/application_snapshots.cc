@@ -62,6 +62,7 @@ class ApplicationSnapshots::Parts final : private Uploads::Host {
         return log_needed_for_lacked(ledger_, files_, std::max(member_.log.begin_position(), released));
     }
     [[nodiscard]] std::span<const KeptSnapshot> lost() const { return lost_; }
+    [[nodiscard]] cluster::Starts starts(std::int64_t released) const;
     [[nodiscard]] bool is_complete(raft::MemberId member) const;
     [[nodiscard]] Status check_dismissal(raft::MemberId member, std::int64_t released) const;
     [[nodiscard]] std::vector<LogAllowance> allowances() const;
@@ -174,7 +175,7 @@ void ApplicationSnapshots::Parts::review() {
     }
     want();
     // The list is partial while the state is being loaded.
-    if (!member_.snapshots.holds_state()) {
+    if (!member_.snapshots.holds_state() && !member_.snapshots.copy().holds_files()) {
         files_.remove_condemned(applied(), now_);
     }
     reviewed_revision_ = files_.revision();
@@ -317,6 +318,21 @@ bool ApplicationSnapshots::Parts::has_claimed_log(const MemberHoldings& holdings
            holdings.log_begin <= member_.log.begin_position();
 }
 
+cluster::Starts ApplicationSnapshots::Parts::starts(std::int64_t released) const {
+    const auto is_obtainable = [this](
+                                   const KeptSnapshot& each) { return std::ranges::count(lost_, each) == 0; };
+    const auto is_held = [this](const KeptSnapshot& each) { return files_.holds(each); };
+    if (!lacks_start(ledger_.applications(), {.log_begin = released, .holds = is_obtainable},
+            {.log_begin = member_.log.begin_position(), .holds = is_held})) {
+        return cluster::Starts::kHeld;
+    }
+    const auto lacks_room = [this](const KeptSnapshot& each) {
+        return copies_ && copies_->lacks_room_for(each);
+    };
+    return std::ranges::any_of(listed().all(), lacks_room) ? cluster::Starts::kNoRoom
+                                                           : cluster::Starts::kLacking;
+}
+
 bool ApplicationSnapshots::Parts::is_complete(raft::MemberId member) const {
     if (!keeps_snapshots() || FULMAR_PLANTED(kPromotedWithoutLog)) {
         return true;
@@ -454,6 +470,10 @@ std::int64_t ApplicationSnapshots::needed_from(std::int64_t released) const {
 
 std::span<const KeptSnapshot> ApplicationSnapshots::lost() const {
     return parts_->lost();
+}
+
+cluster::Starts ApplicationSnapshots::starts(std::int64_t released) const {
+    return parts_->starts(released);
 }
 
 bool ApplicationSnapshots::is_complete(raft::MemberId member) const {

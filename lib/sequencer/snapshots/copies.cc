@@ -105,7 +105,8 @@ void Copies::fetch(std::span<const KeptSnapshot> wanted, std::int64_t room, Inst
         attempts.lacks_room = false;
         fetched_ = snapshot;
         checksum_ = {};
-        const std::int32_t session_id = fetch_.start(now, static_cast<std::int64_t>(snapshot.length));
+        const std::int32_t session_id =
+            fetch_.start(now, member_.links.patience_for(source), static_cast<std::int64_t>(snapshot.length));
         return member_.links.send<CopyRequest>(source, [&](auto& request) {
             put_snapshot(request, snapshot);
             request.template set<"sessionId">(session_id);

@@ -30,4 +30,21 @@ TEST_CASE("history survey: a member that has left does not make a restore look l
     CHECK(survey.conflict().empty());
 }
 
+TEST_CASE("history survey: it waits for a handshake, but not for ever") {
+    std::array<std::byte, 256> buffer{};
+    sbe::Encoder<cluster::HistoryNotice> notice(buffer);
+    notice.set<"hasLeader">(1).set<"isSuperseded">(0);
+    notice.group<"histories">().add().set<"high">(1).set<"low">(1).set<"isRestored">(0);
+    notice.data<"alike">("0=a:1");
+    HistorySurvey survey;
+    survey.on_notice(0, *notice.finish(), parse_endpoints("0=a:1,1=b:1").value(), Instant{});
+    Duration waited{};
+    for (; survey.is_pending() && waited < seconds(3); waited = waited + milliseconds(10)) {
+        survey.on_handshake(Instant{} + waited);
+        (void)survey.poll(1, false, Instant{} + waited);
+    }
+    CHECK(waited > seconds(1));
+    CHECK_FALSE(survey.is_pending());
+}
+
 }  // namespace fulmar::cluster_client

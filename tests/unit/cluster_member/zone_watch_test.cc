@@ -119,6 +119,27 @@ TEST_CASE_FIXTURE(
     CHECK(standby().lack == ZoneLack::kMembers);
 }
 
+TEST_CASE_FIXTURE(TwoZones, "zones: one that answers is not ready with other logins, or without progress") {
+    view.members.at(4).has_other_logins = true;
+    run(kStep, 1);
+    CHECK(standby().lack == ZoneLack::kLogins);
+    view.members.at(4).has_other_logins = false;
+    run(kStep, 1);
+    CHECK(standby().lack == ZoneLack::kNone);
+    watch.note({end.at + seconds(2), end.position + 64, end.index});
+    CHECK(watch.judge(view).at(1).lack == ZoneLack::kLog);
+}
+
+TEST_CASE_FIXTURE(TwoZones, "zones: a replica that has ended stays listed until another runs there") {
+    view.replicas.pop_back();
+    run(seconds(1), 1);
+    REQUIRE(standby().gone.size() == 1);
+    CHECK(standby().gone.front().name == "d");
+    view.replicas.push_back({"bank", "e", 3, true});
+    run(kStep, 1);
+    CHECK(standby().gone.empty());
+}
+
 TEST_CASE_FIXTURE(TwoZones, "zones: the leader's zone has no trouble, and a new leader waits again") {
     view.replicas.clear();
     run(seconds(6), 1);

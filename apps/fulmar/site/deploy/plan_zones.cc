@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "apps/fulmar/site/deploy/plan.h"
+#include "health/zone_health.h"
 
 namespace fulmar::site {
 namespace {
@@ -61,9 +62,21 @@ void judge_left_behind(const Target& target, const Part& host, Plan& plan) {
 }  // namespace
 
 void judge_zones(const Situation& now, Plan& plan) {
+    std::set<std::string> zones;
+    for (const Part& part : now.wanted.parts) {
+        const auto is_similar = [&](const std::string& each) {
+            return cluster::differ_only_in_case(each, part.zone);
+        };
+        if (const auto other = std::ranges::find_if(zones, is_similar);
+            zones.insert(part.zone).second && other != zones.end()) {
+            plan.notes.push_back(
+                fmt::format("{} and {} are two zones: if they are one, spell them alike in site.toml", *other,
+                    part.zone));
+        }
+    }
     if (!now.rivals.empty() && !now.wanted.copies) {
         plan.refusals.push_back(fmt::format(
-            "{} lead clusters of different histories, as after a takeover: stop the old zone's members, and deploy again",
+            "{} lead clusters of different histories, as after a takeover: stop the old zone's members, export their logs and move them aside, and deploy again",
             fmt::join(now.rivals, " and ")));
         return;
     }

@@ -5,7 +5,7 @@ site_machine_lib = static_library('fulmar_site_machine',
 
     'leader_probe.cc', 'path_probe.cc', 'running_probes.cc', 'stored_probes.cc',
 
-    'serving.cc', 'ssh_line.cc', 'wire.cc',
+    'serving.cc', 'ssh_line.cc', 'wire.cc', 'zone_host.cc',
     cpp_args: ['-DFULMAR_VERSION="' + meson.project_version() + '"'],
     include_directories: [lib_inc, root_inc],
     dependencies: site_machine_deps,

@@ -33,6 +33,10 @@ MachineAnswer carry_out_request(Machine& machine, const MachineRequest& request)
         Result<Survey> found = survey(machine, *request.survey);
         return found ? MachineAnswer{.survey = *std::move(found)} : MachineAnswer{found.error().message};
     }
+    if (request.takeover) {
+        Result<ZoneHost> host = take_step(machine, *request.takeover);
+        return host ? MachineAnswer{.host = *std::move(host)} : MachineAnswer{host.error().message};
+    }
     const Status done = request.step ? site::apply(machine, *request.step) : Done{};
     return done ? MachineAnswer{}
                 : MachineAnswer{done.error().message, {}, done.error().code == ErrorCode::kStorageSpace};

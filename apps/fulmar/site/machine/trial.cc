@@ -93,12 +93,15 @@ Status try_settings(const Service& service, const std::string& scratch) {
     const bool is_member = service.kind == Service::Kind::kMember;
     const std::string name = is_member ? "fulmar-node" : "fulmard";
     const std::string beside = std::filesystem::path(own_program()).replace_filename(name);
-    const ProgramEnd end =
-        run_program({.words = {::access(beside.c_str(), X_OK) == 0 ? beside : name, "--config",
-                         scratch + main_file_of(service.unit), "--print-config"},
-            .variables = is_member ? Words() : Words{"FULMAR_DIR=" + service.driver_dir},
-            .inherits_variables = false,
-            .folder = scratch});
+    Words words{::access(beside.c_str(), X_OK) == 0 ? beside : name, "--config",
+        scratch + main_file_of(service.unit), "--print-config"};
+    if (is_member) {
+        words.insert(words.end(), {"--dir", service.data_dir});  // The settings must fit the stored log.
+    }
+    const ProgramEnd end = run_program({.words = std::move(words),
+        .variables = is_member ? Words() : Words{"FULMAR_DIR=" + service.driver_dir},
+        .inherits_variables = false,
+        .folder = scratch});
     return end.status == 0 ? Status(Done{}) : fail(ErrorCode::kGeneric, replaced(end.reason(), scratch, ""));
 }
 

@@ -28,8 +28,13 @@ struct WireBytes {
 // NOLINTEND(bugprone-macro-parentheses)
 
 FULMAR_WIRE_FIELDS(MachineGreeting, site_protocol, version)
-FULMAR_WIRE_FIELDS(MachineRequest, survey, step)
-FULMAR_WIRE_FIELDS(MachineAnswer, error, survey, lacks_space)
+FULMAR_WIRE_FIELDS(MachineRequest, survey, step, takeover)
+FULMAR_WIRE_FIELDS(MachineAnswer, error, survey, lacks_space, host)
+FULMAR_WIRE_FIELDS(cluster::TakeoverMark, term, survivor)
+FULMAR_WIRE_FIELDS(TakeoverStep, kind, cluster, mark, lost, kept)
+FULMAR_WIRE_FIELDS(HostLog, term, end, index, time_ns, voters, learners, lost_applications, is_older,
+    can_start, keepable, branch)
+FULMAR_WIRE_FIELDS(ZoneHost, id, zone, address, runs, mark, far_members, log, why_no_log)
 FULMAR_WIRE_FIELDS(Access, readers, name, is_executable)
 FULMAR_WIRE_FIELDS(File, content, access, subject)
 FULMAR_WIRE_FIELDS(Item, path, use, files)
@@ -282,7 +287,7 @@ Result<std::optional<MachineRequest>> read_request(std::FILE* input) {
         return std::optional<MachineRequest>();
     }
     std::optional<MachineRequest> request = WireReader(input).message<MachineRequest>(line);
-    if (!request || request->survey.has_value() == request->step.has_value()) {
+    if (!request || (request->survey ? 1 : 0) + (request->step ? 1 : 0) + (request->takeover ? 1 : 0) != 1) {
         return fail(ErrorCode::kGeneric,
             "the input is no whole request: let `fulmar site deploy` of the same release run this command");
     }

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "apps/fulmar/site/deploy/step.h"
+#include "apps/fulmar/site/machine/zone_host.h"
 
 namespace fulmar::site {
 
@@ -24,16 +25,18 @@ struct MachineGreeting {
     std::string version{};
 };
 
-/// It has one of the two.
+/// It has one of the three.
 struct MachineRequest {
     std::optional<SurveyRequest> survey{};
     std::optional<Step> step{};
+    std::optional<TakeoverStep> takeover{};
 };
 
 struct MachineAnswer {
     std::optional<std::string> error{};
     std::optional<Survey> survey{};
     bool lacks_space = false;  ///< The error is of that kind.
+    std::optional<ZoneHost> host{};
 };
 
 [[nodiscard]] MachineGreeting own_greeting();

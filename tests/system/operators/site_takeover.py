@@ -1,0 +1,73 @@
+"""`fulmar cluster takeover` on a deployed site, whose old zone goes on running."""
+import json
+import os
+import subprocess
+
+from harness import FULMAR, await_that, json_lines, main
+from harness.machines import Machines
+from harness.site_rig import HOSTS, SMALL_MEMBER, SiteRig, add_settings, replace_in
+
+BANK = os.path.join(os.environ.get('FULMAR_EXAMPLES', 'build/apps/examples'), 'bank')
+MAIN = '10.0.0.20'
+
+
+class SiteTakeover(SiteRig):
+    def try_tool(self, *args):
+        return self.machines.attempt(FULMAR, *args, '--cluster', self.site)
+
+    def tool(self, *args):
+        return self.machines.succeed(FULMAR, *args, '--cluster', self.site)
+
+    def await_lack(self, lack):
+        def standby():
+            zones = json.loads(self.try_tool('cluster', 'status', '--json').stdout or '{}').get('zones', [])
+            return next((json.dumps(zone) for zone in zones if zone['name'] == 'standby'), '')
+        await_that(lambda: lack in standby(), f'the standby has {lack}', 60)
+
+    def refuse_a_setting_that_the_log_cannot_take(self):
+        before = self.machines.files()
+        add_settings(self.site, 'log-mtu = 1344\n')
+        self.assert_fails(self.try_deploy(), 'mtu of 1408')
+        self.assertEqual(self.machines.files(), before)
+        replace_in(self.description, 'log-mtu = 1344\n', '')
+
+    def miss_a_deploy(self):
+        self.change('site gateway', 'till')
+        with self.machines.away(*HOSTS):
+            self.try_deploy()
+        self.await_lack('logins')
+        self.deploy()
+        self.await_lack('"ready": true')
+
+    def take_over(self):
+        command = 'cluster', 'takeover', '--to', 'standby'
+        before = self.machines.processes()
+        self.assertEqual(json_lines(self.tool(*command, '--dry-run', '--json'))[-1]['given_up'], [0])
+        self.assertEqual(self.machines.processes(), before)
+        self.assert_fails(self.try_tool('cluster', 'takeover', '--to', 'north'), '--ssh')
+        self.assert_fails(self.try_tool(*command), 'is a standby again')
+        self.await_lack('"ready": true')
+
+        self.assertIn('has taken over', self.tool(*command, '--yes'))
+        self.assertIn('after position', self.tool(*command))
+        self.assert_fails(self.try_tool(*command, '--abort'), 'cannot be undone')
+
+    def test_a_standby_takes_over(self):
+        self.machines = Machines(self, MAIN, *HOSTS, are_real=True)
+        subprocess.run(['strip', '-o', self.top / 'bank', BANK], check=True)  # Each deploy hashes it.
+        self.init(MAIN, '--standby', ','.join(HOSTS), '--application', self.top / 'bank')
+        add_settings(self.site, SMALL_MEMBER)
+        self.deploy()
+        self.tool('status', '--wait', '--live', 'bank=1')
+        self.tool('send', 'alice 100')
+        self.refuse_a_setting_that_the_log_cannot_take()
+        self.miss_a_deploy()
+        self.take_over()
+        self.assertEqual(self.tool('send', 'alice 1'), 'alice has 101\n')
+        await_that(lambda: 'no_standby' in self.try_tool('status', '--json').stdout, 'the status misses the standby', 60)
+        members = json.loads(self.tool('cluster', 'status', '--json'))['members']
+        self.assertEqual({each['id'] for each in members if each['voter']}, {1, 2, 3})
+
+
+if __name__ == '__main__':
+    main()
