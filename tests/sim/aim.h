@@ -65,6 +65,16 @@ namespace fulmar::sim {
     return seed % 3 == 0;
 }
 
+/// The old zone runs again in the middle of the takeover, and the line is back.
+[[nodiscard]] constexpr bool aims_at_returning_zone(std::uint64_t seed) {
+    return seed % 10 == 2 || seed % 10 == 6;
+}
+
+/// The links are sealed, and the new zone denies that old one.
+[[nodiscard]] constexpr bool aims_at_denied_zone(std::uint64_t seed) {
+    return seed % 10 == 6;
+}
+
 /// A sequencer has Requesters.
 [[nodiscard]] constexpr bool aims_at_requesters(std::uint64_t seed) {
     return seed % 13 % 3 == 2;

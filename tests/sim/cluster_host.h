@@ -46,6 +46,7 @@ class ClusterHost final : public Actor {
     void set_members(const std::vector<cluster::MemberAddress>& members) {
         options_.member.members = members;
     }
+    void set_zone(const std::string& zone) { options_.member.zone = zone; }
     /// Null until its log is read.
     [[nodiscard]] cluster::Member* member() const { return is_up() ? process_->member.get() : nullptr; }
     [[nodiscard]] raft::MemberId id() const { return options_.member.id; }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "archive/segment.h"
+#include "cluster/snapshot_file.h"
 #include "drivers/storage_memory/memory_disk.h"
 #include "wire/frame.h"
 
@@ -29,17 +30,23 @@ class MemberDirectory {
     };
 
     /// Each snapshot that a member begins to install starts a new recording. The last one is its log.
-    explicit MemberDirectory(drivers::MemoryDisk& disk) : disk_(disk) {
+    explicit MemberDirectory(drivers::MemoryDisk& disk, std::string_view folder = "")
+        : disk_(disk), folder_(folder) {
         for (const port::DirectoryEntry& entry : disk.list()) {
-            if (const auto segment = archive::parse_segment_name(entry.name)) {
+            const std::string name = entry.name.starts_with(folder) ? entry.name.substr(folder.size()) : "";
+            if (const auto segment = archive::parse_segment_name(name)) {
                 recording_ = std::max(recording_, segment->recording_id);
             }
+            newest_snapshot_ = std::max(newest_snapshot_, cluster::snapshot_position(name).value_or(0));
         }
     }
 
+    /// Returns the position of the member's own newest snapshot, or 0.
+    [[nodiscard]] std::int64_t newest_snapshot() const { return newest_snapshot_; }
+
     /// Returns nothing if there is no such file.
     [[nodiscard]] std::optional<std::vector<std::byte>> file(const std::string& name) {
-        const auto opened = disk_.open(name);
+        const auto opened = disk_.open(folder_ + name);
         if (opened.code != drivers::MemoryDisk::Code::kOk) {
             return std::nullopt;
         }
@@ -86,7 +93,7 @@ class MemberDirectory {
     /// A segment that is not there leaves `into` as it is.
     void read_log(std::int64_t position, std::span<std::byte> into) {
         const std::int64_t offset = position % kSegmentLength;
-        const auto opened = disk_.open(archive::segment_name(recording_, position - offset));
+        const auto opened = disk_.open(folder_ + archive::segment_name(recording_, position - offset));
         if (opened.code == drivers::MemoryDisk::Code::kOk) {
             (void)disk_.read(opened.file, static_cast<std::uint64_t>(offset), into);
             disk_.close(opened.file);
@@ -94,7 +101,9 @@ class MemberDirectory {
     }
 
     drivers::MemoryDisk& disk_;
+    const std::string folder_;
     std::int64_t recording_ = 0;
+    std::int64_t newest_snapshot_ = 0;
 };
 
 }  // namespace fulmar::sim

@@ -33,7 +33,7 @@ sim_profiles = static_library('sim_profiles',
 sim_history = static_library('sim_history',
     'history/history_lives.cc', 'history/history_oracle.cc', 'history/history_world.cc', 'history/history_world_events.cc',
     'together/together_backup.cc', 'together/together_members.cc', 'together/together_world.cc',
-    'together/zones_takeover.cc', 'together/zones_world.cc',
+    'together/zones_line.cc', 'together/zones_takeover.cc', 'together/zones_world.cc',
     'bugs/bugs.cc', 'bugs/bugs_drift.cc', 'bugs/bugs_life.cc', 'bugs/bugs_model.cc', 'bugs/bugs_operator.cc', 'bugs/bugs_world.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: sim_deps,
@@ -64,7 +64,7 @@ sim_status = static_library('sim_status',
 sim_site = static_library('sim_site',
     'site/cluster.cc', 'site/cluster_changes.cc', 'site/computer.cc', 'site/desk.cc', 'site/desk_draws.cc', 'site/disk.cc',
     'site/oracle_deploy.cc', 'site/oracle_step.cc', 'site/program.cc', 'site/remembered.cc', 'site/run.cc', 'site/session.cc',
-    'site/systemd.cc', 'site/walk.cc', 'site/walk_faults.cc', 'site/walk_hosts.cc',
+    'site/systemd.cc', 'site/walk.cc', 'site/walk_faults.cc', 'site/walk_hosts.cc', 'site/walk_zones.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: site_core_deps,
     override_options: lightly_optimized)
@@ -168,6 +168,8 @@ pinned_seeds = [
     ['together', 'purged_beside_removed', '94', '1', 'read_beside_removed,log_purged'],
     # A zone takes over from its worst log, so a kept member is refused. The old zone returns and gets the votes.
     ['together', 'takeover', '84', '300', 'taken_over,kept_member_refused,moved'],
+    # A zone takes over while it catches up, and the old zone returns denied.
+    ['together', 'takeover_in_catch_up', '86', '100', 'went_back_to_usable_copy,denied_zone_suspended'],
     # A replica reports an index from before a restore, and a lower index is then skipped.
     ['bugs', 'skip_after_restore', '128', '512', 'restored,timer_skipped'],
     # A replica starts from a hand-over's snapshot, and diverges in its replay.
@@ -193,7 +195,7 @@ test('sim tried plants', find_program('python3'), args: ['-B', files('tried_plan
 test('sim plants', simulate, args: ['--check-plants'], suite: 'long', timeout: 300)
 test('sim cluster_plants', simulate, args: ['--profile', 'cluster', '--check-plants'], suite: 'long', timeout: 900)
 test('sim sequencer_plants', simulate, args: ['--profile', 'sequencer', '--check-plants'], suite: 'long', timeout: 3600)
-test('sim together_plants', simulate, args: ['--profile', 'together', '--check-plants'], suite: 'long', timeout: 900)
+test('sim together_plants', simulate, args: ['--profile', 'together', '--check-plants'], suite: 'long', timeout: 3600)
 test('sim bugs_plants', simulate, args: ['--profile', 'bugs', '--check-plants'], suite: 'long', timeout: 900)
 test('sim inboxes_plants', simulate, args: ['--profile', 'inboxes', '--check-plants'], suite: 'long', timeout: 900)
 test('sim tenants_plants', simulate, args: ['--profile', 'sequencer-sealed', '--seed', '4', '--check-plants'], suite: 'long', timeout: 900)

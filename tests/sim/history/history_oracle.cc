@@ -109,6 +109,9 @@ void HistoryOracle::add(MemberDirectory::Message message) {
     log_.entries.push_back({std::move(message), index()});
     if (claims().changes() != changes) {
         check_new_snapshots();
+        if (const sequencer::ClaimedApplication* required = claims().find(kRequired)) {
+            log_.starts[end()] = sequencer::find_starts(*required, {});
+        }
     }
     if (claims().released().position > released) {
         count(HistoryCount::kReleased);
@@ -210,6 +213,7 @@ void HistoryOracle::on_taken_over(raft::MemberId survivor, std::int64_t position
     }
     outside_.erase(survivor);
     taken_over_at_ = position;
+    is_branching_ = true;
 }
 
 void HistoryOracle::check_bytes(
@@ -363,6 +367,29 @@ void HistoryOracle::check_log_of(ClusterHost& host) {
                       " votes, and lacks a snapshot with its log at or before the released position " +
                       std::to_string(released) + "; its disk has" + files);
     }
+}
+
+HistoryOracle::Copy HistoryOracle::copy_in(MemberDirectory directory, std::int64_t limit) const {
+    const std::int64_t first = directory.newest_snapshot();
+    const auto last = std::ranges::partition_point(log_.entries, [&](const Entry& each) {
+        return each.message.end <= first || directory.message_at(each.message.begin, limit) == each.message;
+    });
+    Copy copy{.end = last == log_.entries.begin() ? -1 : std::prev(last)->message.end};
+    const auto is_held = [&](const sequencer::RebuildStart& start) {
+        return directory.has_frame(start.place.position) &&
+               (!start.snapshot || directory.file(start.snapshot->file_name()));
+    };
+    auto lacking = log_.starts.begin();
+    for (auto each = std::reverse_iterator(last); each != log_.entries.rend() && each->message.end >= first;
+         ++each) {
+        const auto after = log_.starts.upper_bound(each->message.end);
+        if (after != log_.starts.begin() && after != std::exchange(lacking, after) &&
+            std::ranges::any_of(std::prev(after)->second, is_held)) {
+            copy.usable_end = each->message.end;
+            break;
+        }
+    }
+    return copy;
 }
 
 std::uint64_t HistoryOracle::sum_up_to(std::uint64_t index) const {

@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "fulmar/sequencer.h"
+#include "sequencer/order/rebuild.h"
 #include "sequencer/state/member_order.h"
 #include "tests/sim/cluster_host.h"
 #include "tests/sim/history/history_world.h"
@@ -94,6 +95,13 @@ class HistoryOracle {
     void check_disks();
     /// Fails unless the member's disk has the committed log in [begin, end).
     void check_bytes(ClusterHost& host, std::int64_t begin, std::int64_t end, const std::string& when);
+    struct Copy {
+        std::int64_t end = -1;  ///< of the committed log that the directory has
+        std::int64_t usable_end =
+            -1;  ///< the last position at which it has a start for the required application
+    };
+    [[nodiscard]] Copy copy_in(MemberDirectory directory, std::int64_t limit = INT64_MAX) const;
+
     /// The disk of this member is lost, or it is promoted with a new one.
     void set_replacing(raft::MemberId member, bool is_replacing);
     [[nodiscard]] const std::set<raft::MemberId>& replacing() const { return replacing_; }
@@ -159,6 +167,8 @@ class HistoryOracle {
         std::map<std::uint64_t, std::uint64_t> weights;  ///< of all messages, by index
         std::set<std::uint64_t> open;                    ///< inputs without an answer
         std::set<std::string> seen_snapshots;
+        /// Those of the required application, by the position from which the log lists them.
+        std::map<std::int64_t, std::vector<sequencer::RebuildStart>> starts;
         std::vector<std::int64_t> backup_positions;
         SequencerVersions versions;
         std::uint64_t digest = 0;

@@ -202,8 +202,10 @@ void HistoryWorld::add_processes() {
 }
 
 ClusterHost* HistoryWorld::leader() {
-    const auto found = std::ranges::find_if(
-        hosts_, [](const auto& host) { return host->member() != nullptr && host->member()->is_serving(); });
+    const auto found = std::ranges::find_if(hosts_, [this](const auto& host) {
+        return host->member() != nullptr && host->member()->is_serving() &&
+               std::ranges::count(given_up_, host.get()) == 0;
+    });
     return found == hosts_.end() ? nullptr : found->get();
 }
 

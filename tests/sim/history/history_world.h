@@ -57,6 +57,10 @@ enum class HistoryCount : std::uint8_t {
     kTakenOverInMove,
     kKeptPromoted,
     kKeptRefused,
+    kOldCopyKept,
+    kWentBack,
+    kOldZoneReturned,
+    kDeniedZoneSuspended,
     kCount,
 };
 inline constexpr std::size_t kHistoryCounts = static_cast<std::size_t>(HistoryCount::kGrownFromOne);
@@ -68,7 +72,8 @@ inline constexpr std::array<std::string_view, kTogetherCounts> kHistoryCountName
     "grown_from_one", "member_added", "member_removed", "member_cut_off", "restarted_after_failed_sync",
     "switched_in_place", "handed_over", "hand_over_cancelled", "skipped", "pruned", "restorable_checked",
     "live_checked", "end_checked", "read_beside_removed", "moved", "taken_over", "taken_over_in_move",
-    "kept_member_promoted", "kept_member_refused"};
+    "kept_member_promoted", "kept_member_refused", "old_copy_kept", "went_back_to_usable_copy",
+    "old_zone_returned", "denied_zone_suspended"};
 
 struct HistoryWorldResult {
     std::uint64_t hash = 0;

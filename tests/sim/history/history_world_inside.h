@@ -111,6 +111,7 @@ class HistoryWorld {
     std::vector<std::unique_ptr<Node>> nodes_;
     HistoryOracle::Hosts hosts_;
     std::vector<Instant> back_at_;
+    std::vector<ClusterHost*> given_up_;  // They run on in a former history, and no client reaches them.
     HistoryOracle oracle_;
 
     std::deque<Replica> replicas_;

@@ -153,6 +153,9 @@ std::string Sealing::roles_at(int host) {
     if (flaw_ == Flaw::kDenied && host != stranger()) {
         roles += "deny " + at(stranger()).name + "\n";
     }
+    for (const int other : shut_out_) {
+        roles += std::ranges::count(shut_out_, host) == 0 ? "deny " + at(other).name + "\n" : "";
+    }
     return denied_at(host) == kNobody ? roles : roles + "deny " + at(denied_).name + "\n";
 }
 

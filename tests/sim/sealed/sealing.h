@@ -56,6 +56,11 @@ class Sealing final : public PacketObserver, public Actor {
 
     /// All others deny that machine until then, unless somebody is denied already.
     void deny(int host, Instant until);
+    /// All others deny these machines until the next call.
+    void shut_out(std::vector<int> hosts) {
+        shut_out_ = std::move(hosts);
+        ++files_;
+    }
     /// The meddler, the outsiders and the operator stop. Keys go on changing.
     void calm();
 
@@ -113,6 +118,7 @@ class Sealing final : public PacketObserver, public Actor {
     std::uint32_t rotation_steps_ = 0;
     int denied_ = kNobody;
     Instant denied_until_;
+    std::vector<int> shut_out_;
 
     std::unordered_map<std::uint64_t, int> unopened_;  ///< how many were offered, by digest
     std::unordered_set<std::uint32_t> key_numbers_;

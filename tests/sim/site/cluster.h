@@ -73,6 +73,8 @@ class Cluster {
     [[nodiscard]] const Log& copy_named(const std::string& text) const { return copies_.at(text); }
     /// The members go on with their logs in a new history, as after `fulmar cluster recover`.
     void recover(Order& order);
+    /// These members go on with their logs, and all others are given up.
+    void take_over(const std::vector<int>& kept);
     void check_placing(Computer& host);
     void check_setting_aside(Computer& host, const std::string& dir);
 

@@ -176,6 +176,18 @@ void Cluster::recover(Order& order) {
     order.leader.reset();
 }
 
+void Cluster::take_over(const std::vector<int>& kept) {
+    const Order& from = orders.back();
+    Order& order = orders.emplace_back(Order{from.histories, {}, from.active_build, from.term});
+    order.histories.push_back(new_history());
+    for (const int id : kept) {
+        order.seats[id] = {from.seats.at(id).address, true};
+    }
+    for (const int id : kept) {
+        catch_up(orders.size() - 1, id);
+    }
+}
+
 void Cluster::check_placing(Computer& host) {
     run_.count("log_placed");
     run_.require(host.log() != nullptr && !disks_that_voted_.contains(host.log()->disk),

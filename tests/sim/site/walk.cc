@@ -33,11 +33,14 @@ Description draw_site(Run& run) {
 }  // namespace
 
 Walk::Walk(std::uint64_t seed, bool verbose)
-    : run_(seed, verbose), cluster_(run_), desk_(run_, draw_site(run_)) {}
+    : has_zones_(seed % 8 == 6), run_(seed, verbose), cluster_(run_), desk_(run_, draw_site(run_)) {}
 
 sim::RunResult Walk::run() && {
     draw_deploy(desk_);
     pass_moments(4);
+    if (has_zones_) {
+        add_standby();
+    }
     for (int left = 2 + run_.up_to(6); left > 0 && !run_.has_failed(); --left) {
         draw_event();
         pass_moments(run_.up_to(3));
@@ -55,6 +58,9 @@ void Walk::pass_moments(int count) {
 }
 
 void Walk::draw_event() {
+    if (has_zones_ && run_.chance(0.3)) {
+        draw_change_of_zone();
+    }
     if (run_.chance(0.4)) {
         draw_fault();
     }
@@ -169,6 +175,14 @@ void Walk::lose_folder() {
 
 /// A deploy leaves these decisions to the operator, and two of them need a cluster that runs.
 void Walk::decide() {
+    for (const Order& order : cluster_.orders) {
+        if (has_zones_ && &order != &cluster_.orders.back() && order.leader &&
+            !cluster_.declared_gone.contains(*order.leader)) {
+            run_.note("> stop the leader of a former history");
+            must(cluster_.computer(order.seats.at(*order.leader).address)
+                     .control(Control::kStop, places().member_unit()));
+        }
+    }
     if (!lost_disks_.empty() || cluster_.orders.empty()) {
         desk_.mend(cluster_.orders.empty() ? "" : cluster_.orders.back().active_build);
         (void)Session(run_, cluster_, desk_, {.superseded = last_generations()}).deploy();

@@ -38,6 +38,11 @@ class Walk {
     [[nodiscard]] bool can_spare(int member);
     [[nodiscard]] bool is_restoring() const;
 
+    // walk_zones.cc
+    void add_standby();
+    /// The other zone gets the votes by a move or by a takeover.
+    void draw_change_of_zone();
+
     // walk_faults.cc
     void draw_fault();
     void take_away(Computer& computer);
@@ -45,6 +50,7 @@ class Walk {
     void lose_disk();
     void end_faults();
 
+    const bool has_zones_;
     Run run_;
     Cluster cluster_;
     Desk desk_;

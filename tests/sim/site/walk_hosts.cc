@@ -32,7 +32,9 @@ void Walk::add_host() {
     const bool is_reused = former.is_removed && !cluster_.computer(former.host.name).is_gone;
     const std::string address = is_reused ? former.host.name : address_of_host(site.members.back().id + 1);
     if (desk_.change("secure add member " + address, [&](Site& opened) -> Status {
-            FULMAR_TRY_VOID(opened.add_host(member_at(address, !site.hosts().front()->port.empty())));
+            Member member = member_at(address, !site.hosts().front()->port.empty());
+            member.zone = site.hosts().front()->zone;
+            FULMAR_TRY_VOID(opened.add_host(std::move(member)));
             return Done{};
         })) {
         run_.count("host_added");
@@ -82,7 +84,7 @@ void Walk::give_commands() {
         } else if (lost_disks_.erase(member->id) > 0) {
             run_.note(fmt::format("> cluster replace {}", member->id));
             seat->second.disk.reset();
-        } else if (!seat->second.is_voter && !desk_.has_restored_logs() &&
+        } else if (!seat->second.is_voter && member->zone.empty() && !desk_.has_restored_logs() &&
                    cluster_.presence(*order, member->id) == Cluster::Presence::kPresent && run_.chance(0.6)) {
             run_.note(fmt::format("> cluster promote {}", member->id));
             seat->second.is_voter = true;

@@ -11,14 +11,15 @@
 
 namespace fulmar::sim {
 
-TogetherWorld::TogetherWorld(std::uint64_t seed, bool verbose)
+TogetherWorld::TogetherWorld(std::uint64_t seed, bool verbose, SealedCounts* sealed)
     : TogetherWorld(seed, verbose,
           {.hosts = aims_at_zones(seed) ? 2 * kZoneSize : kHosts,
               .founders = aims_at_growth(seed) && !aims_at_zones(seed) ? 1 : 3,
               .pace = {microseconds(200), milliseconds(4)},
               .connect_timeout = SequencerOptions{}.connect_timeout,
               .thinning = 3,
-              .hash_cost = aims_at_slow_hashes(seed) ? kSlowHash : Duration{}}) {
+              .hash_cost = aims_at_slow_hashes(seed) ? kSlowHash : Duration{},
+              .sealed = sealed}) {
     for (Replica& replica : replicas_) {
         replica.home.build = {1, hands_over_ ? 1U : 2U};
     }
@@ -275,7 +276,10 @@ void TogetherWorld::cancel_hand_over() {
 }
 
 HistoryWorldResult run_together_world(std::uint64_t seed, bool verbose) {
-    return aims_at_zones(seed) ? ZonesWorld(seed, verbose).run() : TogetherWorld(seed, verbose).run();
+    SealedCounts unused;
+    return aims_at_zones(seed)
+               ? ZonesWorld(seed, verbose, aims_at_denied_zone(seed) ? &unused : nullptr).run()
+               : TogetherWorld(seed, verbose).run();
 }
 
 }  // namespace fulmar::sim

@@ -20,7 +20,7 @@ namespace fulmar::sim {
 
 class TogetherWorld : public HistoryWorld {
   public:
-    TogetherWorld(std::uint64_t seed, bool verbose);
+    TogetherWorld(std::uint64_t seed, bool verbose, SealedCounts* sealed = nullptr);
     ~TogetherWorld() override { processes_.clear(); }
 
   protected:

@@ -3,19 +3,30 @@
 #include <string>
 #include <utility>
 
+#include "cluster/name_changes.h"
 #include "tests/sim/aim.h"
 #include "tests/sim/together/zones_world.h"
 
 namespace fulmar::sim {
+namespace {
+
+bool takes_messages(const ClusterHost* host) {
+    return host->member() != nullptr && host->member()->is_serving() &&
+           !host->member()->state().is_suspended();
+}
+
+}  // namespace
 
 void ZonesWorld::take_over(int zone) {
     has_trouble_ = false;
     const std::vector<ClusterHost*> standby = hosts_of(zone);
-    await("the standby zone has caught up", [&standby, wanted = oracle_.end()] {
-        return std::ranges::all_of(standby, [wanted](const ClusterHost* host) {
-            return host->member() != nullptr && host->member()->state().position() >= wanted;
-        });
-    });
+    await_standby(zone);
+    fall_behind(zone);
+    if (aims_at_takeover_in_move(plan_.seed) || aims_at_worse_log(plan_.seed)) {
+        mend_line();
+        await_standby(zone);
+        usable_ends_.clear();
+    }
     if (aims_at_takeover_in_move(plan_.seed)) {
         // The last of these changes may be under way, and the move is at least one change from its end.
         const int changes = static_cast<int>(choices_.between(1, 2 * kZoneSize - 1));
@@ -45,6 +56,16 @@ void ZonesWorld::take_over(int zone) {
             time_.now + milliseconds(choices_.between(0, 300));
     }
     oracle_.on_taken_over(survivor.host->id(), survivor.end);
+    if (aims_at_returning_zone(plan_.seed)) {
+        // The other seeds follow the recipe of `cluster recover`, which has no marks.
+        for (ClusterHost* host : standby) {
+            drivers::MemoryDisk& disk = host->disk();
+            disk.close(
+                disk.create(cluster::TakeoverMark{survivor.last_term, survivor.host->id()}.name(), 0).file);
+            disk.sync_directory();
+        }
+        restart_old_zone(1 - zone);
+    }
     voters_position_ = 0;
     recover_from(*survivor.host, survivor.committed, kept_ids);
     if (verdict_.failed()) {
@@ -53,17 +74,10 @@ void ZonesWorld::take_over(int zone) {
     result_.count(HistoryCount::kTakenOver);
     has_trouble_ = false;
     settle_kept(kept);
-    has_trouble_ = true;
-}
-
-void ZonesWorld::cut_line(const std::function<bool(raft::MemberId)>& is_on_one_side, Duration duration) {
-    for (const auto& from : hosts_) {
-        for (const auto& to : hosts_) {
-            if (is_on_one_side(from->id()) != is_on_one_side(to->id())) {
-                net_.cut(from->id(), to->id(), time_.now + duration);
-            }
-        }
+    if (!given_up_.empty()) {
+        await_suspension();
     }
+    has_trouble_ = true;
 }
 
 std::vector<ZonesWorld::StoppedLog> ZonesWorld::stop_after_disaster(int zone, const ClusterHost* lagging) {
@@ -75,12 +89,13 @@ std::vector<ZonesWorld::StoppedLog> ZonesWorld::stop_after_disaster(int zone, co
         run_for(lag);
     }
     verdict_.note("the line between the zones is cut");
-    cut_line([zone](raft::MemberId id) { return zone_of(id) == zone; }, apart);
+    cut_line([zone](raft::MemberId id) { return zone_of(id) == zone; }, kForEver);
     run_for(apart);
     const std::vector<ClusterHost*> standby = hosts_of(zone);
     await("the standby zone runs", [&standby] {
-        return std::ranges::none_of(
-            standby, [](const ClusterHost* host) { return host->member() == nullptr; });
+        return std::ranges::none_of(standby, [](const ClusterHost* host) {
+            return host->member() == nullptr || host->member()->snapshots().is_installing();
+        });
     });
     if (verdict_.failed()) {
         return {};
@@ -107,10 +122,82 @@ std::vector<ZonesWorld::StoppedLog> ZonesWorld::stop_after_disaster(int zone, co
         }
     }
     stop_cluster();
-    for (ClusterHost* host : standby) {
-        list_all_hosts(*host);
+    mend_line();
+    for (StoppedLog& log : logs) {
+        list_all_hosts(*log.host);
+        if (usable_ends_.erase(log.host) > 0) {
+            go_back(log);
+        }
     }
     return logs;
+}
+
+raft::Term ZonesWorld::cut_log(ClusterHost& host, std::int64_t position) {
+    OpenDisk disk(host.disk(), 1);
+    cluster::MemberOptions options = member_options_;
+    options.id = host.id();
+    cluster::MemberOpening opening(disk.hub, options, {1, 1}, host.node().clock().epoch_ms());
+    opening.cut_at(position);
+    run_tool({&disk}, [&](Instant now) { return opening.poll(now), opening.is_done(); });
+    if (verdict_.failed() || !is_fine("going back", opening.error())) {
+        return 0;
+    }
+    const raft::Term last_term = opening.log().facts().terms.last_term();
+    const auto store = opening.log().take_store();
+    store->close();
+    run_tool({&disk}, [&](Instant now) { return (void)store->poll(now), store->is_closed(); });
+    return last_term;
+}
+
+void ZonesWorld::go_back(StoppedLog& log) {
+    (void)cut_log(*log.host, INT64_MAX);  // The oracle does not read what only the write-ahead ring has.
+    drivers::MemoryDisk& files = log.host->disk();
+    HistoryOracle::Copy copy = oracle_.copy_in(MemberDirectory(files));
+    if (copy.usable_end == copy.end) {
+        return;
+    }
+    if (copy.usable_end < 0) {
+        copy = oracle_.copy_in(MemberDirectory(files, port::kOldCopyFolder));
+        OpenDisk disk(files, 1);
+        cluster::NameChanges changes(disk.hub, cluster::DirectoryMarks::of(files.list()).steps_to_return());
+        run_tool({&disk}, [&](Instant) { return changes.poll(), changes.is_done(); });
+    }
+    verdict_.note(
+        "member " + std::to_string(log.host->id()) + " goes back to " + std::to_string(copy.usable_end));
+    result_.count(HistoryCount::kWentBack);
+    log = {log.host, log.disk, cut_log(*log.host, copy.usable_end), copy.usable_end, copy.usable_end};
+}
+
+/// The oracle follows one history, so no client reaches that zone.
+void ZonesWorld::restart_old_zone(int zone) {
+    verdict_.note("the old zone runs again");
+    given_up_ = hosts_of(zone);
+    observer_->die(kForEver);
+    end_seeker_->die(kForEver);
+    std::vector<int> ids;
+    for (const ClusterHost* host : given_up_) {
+        ids.push_back(host->id());
+        back_at_[static_cast<std::size_t>(host->id())] = time_.now;
+        net_.cut(host->id(), clients_machine(), time_.now + kForEver);
+        net_.cut(clients_machine(), host->id(), time_.now + kForEver);
+    }
+    if (sealing_ != nullptr) {
+        sealing_->shut_out(ids);
+    }
+    await("the old zone serves", [this] { return std::ranges::any_of(given_up_, takes_messages); });
+    run_for(milliseconds(choices_.between(100, 600)));
+}
+
+void ZonesWorld::await_suspension() {
+    await("the old zone serves no more", [this] { return std::ranges::none_of(given_up_, takes_messages); });
+    result_.count(sealing_ != nullptr ? HistoryCount::kDeniedZoneSuspended : HistoryCount::kOldZoneReturned);
+    for (ClusterHost* host : std::exchange(given_up_, {})) {
+        kill(*host, kForEver, false);
+    }
+    if (sealing_ != nullptr) {
+        sealing_->shut_out({});
+    }
+    net_.mend();
 }
 
 /// A member with a longer log that it has not committed may be kept or refused.

@@ -9,8 +9,15 @@
 
 namespace fulmar::sim {
 
-ZonesWorld::ZonesWorld(std::uint64_t seed, bool verbose) : TogetherWorld(seed, verbose), choices_(seed, 113) {
+ZonesWorld::ZonesWorld(std::uint64_t seed, bool verbose, SealedCounts* sealed)
+    : TogetherWorld(seed, verbose, sealed), choices_(seed, 113) {
     keeps_members_ = true;
+    for (const auto& host : hosts_) {
+        host->set_zone(zone_of(host->id()) == 0 ? "east" : "west");
+    }
+    if (sealing_ != nullptr) {
+        sealing_->calm();
+    }
 }
 
 void ZonesWorld::live() {
@@ -31,6 +38,9 @@ void ZonesWorld::live() {
 
 void ZonesWorld::step() {
     TogetherWorld::step();
+    if (time_.now.ns % milliseconds(20).ns == 0) {
+        check_copies();
+    }
     ClusterHost* leading = leader();
     if (leading == nullptr) {
         return;

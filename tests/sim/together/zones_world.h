@@ -1,16 +1,20 @@
 /// A world of together_world.h with two zones of three members. One zone votes, and the other has permanent
-/// learners. The operator moves the votes there and back. Then the voting zone is lost, at rest or in the
-/// middle of a move, and the other takes over with kept members. The old zone returns empty, and gets the
-/// votes again.
+/// learners. The operator moves the votes there and back. The line becomes thin or long, and may be cut for
+/// longer than the log is kept. Then the voting zone is lost: at rest, during a catch-up or in the middle of
+/// a move. The other takes over with kept members, while the old zone may run again. That one returns empty
+/// at last, and gets the votes again.
 ///
 /// What must hold: all of together_world.h; a kept member whose log ends at or before the branch keeps its
-/// disk and gets its vote; one that has committed beyond the branch never follows the new history.
+/// disk and gets its vote; one that has committed beyond the branch never follows the new history. The
+/// position from which a learner could take over never falls. An old zone that reaches the new one stops
+/// serving.
 /// threads: one.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -21,7 +25,7 @@ namespace fulmar::sim {
 /// The oracle's members are the voters.
 class ZonesWorld final : public TogetherWorld {
   public:
-    ZonesWorld(std::uint64_t seed, bool verbose);
+    ZonesWorld(std::uint64_t seed, bool verbose, SealedCounts* sealed);
 
   private:
     /// What a member of the surviving zone held when it was stopped.
@@ -49,19 +53,34 @@ class ZonesWorld final : public TogetherWorld {
     void command_move_step(cluster::Member& leading, int zone);
     void move_to(int zone);
 
+    // zones_line.cc
+    void cut_line(const std::function<bool(raft::MemberId)>& is_on_one_side, Duration duration);
+    void await_standby(int zone);
+    /// Returns at some moment of the zone's catch-up.
+    void fall_behind(int zone);
+    void draw_line(int zone);
+    void mend_line();
+    void check_copies();
+
     // zones_takeover.cc
     void take_over(int zone);
-    void cut_line(const std::function<bool(raft::MemberId)>& is_on_one_side, Duration duration);
     /// Lets the other zone fail, and stops all members. `lagging` is cut off earlier, unless it is null.
     [[nodiscard]] std::vector<StoppedLog> stop_after_disaster(int zone, const ClusterHost* lagging);
+    /// Returns the last term that is left.
+    raft::Term cut_log(ClusterHost& host, std::int64_t position);
+    /// Removes the part of a stopped learner's log from which the application cannot start.
+    void go_back(StoppedLog& log);
+    void restart_old_zone(int zone);
+    void await_suspension();
     void settle_kept(const std::vector<StoppedLog>& kept);
 
     base::Prng choices_;
     /// The operator repeats this at the leader. It may be empty.
     std::function<void(cluster::Member&)> operation_;
     Instant repeat_at_;
-    std::int64_t voters_position_ = 0;  // of the membership that the oracle knows
-    int vote_changes_ = 0;              // since the last move began
+    std::map<ClusterHost*, std::int64_t> usable_ends_;  // of the learners that check_copies() watches
+    std::int64_t voters_position_ = 0;                  // of the membership that the oracle knows
+    int vote_changes_ = 0;                              // since the last move began
 };
 
 }  // namespace fulmar::sim
