@@ -57,7 +57,7 @@ ALLOWED = {
     'cluster_member': {'archive', 'archive_streams', 'base', 'client', 'cluster', 'cluster_log', 'fulmar', 'layout',
                        'health', 'config', 'port', 'raft', 'wire'},
     'metrics': {'archive', 'archive_server', 'cluster_member', 'sequencer/client', 'sequencer/leader', 'observe', 'layout',
-                'health', 'base', 'fulmar'},
+                'config', 'health', 'base', 'fulmar'},
     'cluster_log': {'archive', 'base', 'cluster', 'fulmar', 'port', 'raft', 'wire'},
 }
 DPDK_ROOMS = ('pmd_glue', 'drivers/packet_dpdk', 'tests/dpdk', 'perf/micro', 'perf/instructions/echo_calls.cc')

@@ -91,7 +91,7 @@ def audit(site, name):
             purges += words[1] == 'PURGED'
             continue
         own, number = got[words[0]], int(words[1])
-        assert not own or number > own[-1][0], f'the reader in {name} got message {number} of writer {words[0]} after {own[-1][0]}'
+        assert not own or number > own[-1][0], f'{name} got message {number} of writer {words[0]} after {own[-1][0]}'
         own.append((number, purges))
     missing = 0
     for life, first, end in site.lines('writer'):
@@ -100,7 +100,7 @@ def audit(site, name):
             at = bisect.bisect_left(own, (number,))
             (_, before), (found, after) = own[at - 1] if at else (None, 0), own[at] if at < len(own) else (None, purges)
             missing += found != number
-            assert found == number or after > before, f'the reader in {name} lacks message {number} of writer {life} without a gap'
+            assert found == number or after > before, f'{name} lacks message {number} of writer {life} without a gap'
     return {'messages': sum(map(len, got.values())), 'durable_behind_gaps': missing, 'gaps': gaps}
 
 

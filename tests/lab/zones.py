@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Two sealed zones of three hosts, with a round trip of 20 ms and 0.1 % loss each way, run the guide's page on a standby under
-load. Moves lose and double nothing, whoever is killed or wherever the line is cut. A takeover is killed at each step. The old zone's
-export then has every answered message that is lost, and that zone becomes the standby."""
+load. Moves lose and double nothing, whoever is killed or wherever the line is cut. A takeover is killed at each step. The old
+zone's export then has every answered message that is lost, and that zone becomes the standby."""
 import os
 import sys
 import time

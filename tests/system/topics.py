@@ -238,7 +238,8 @@ class Topics(ArchiveTest):
         disk = small_disk(self)
         self.archive(disk, None, '--low-storage-space-threshold', '1m')
         self.verb('record', 'aeron:ipc', '1001', '--detach')
-        writer = self.start([FULMAR, 'pub', '--dir', self.dir, '--channel', 'aeron:ipc', '--stream', '1001'], stdin=subprocess.PIPE)
+        writer = self.start([FULMAR, 'pub', '--dir', self.dir, '--channel', 'aeron:ipc', '--stream', '1001'],
+                            stdin=subprocess.PIPE)
 
         def newest():
             writer.send('last\n')

@@ -51,6 +51,16 @@ bool operator_agrees() {
     return word == "yes" || word == "y";
 }
 
+/// A shell and its terminal may each send the signal. With nohup it stays ignored.
+void take_hang_up_for_stop() {
+    struct sigaction stop {};
+    (void)::sigaction(SIGTERM, nullptr, &stop);
+    stop.sa_flags = 0;
+    if (std::signal(SIGHUP, SIG_IGN) != SIG_IGN) {
+        (void)::sigaction(SIGHUP, &stop, nullptr);
+    }
+}
+
 class Takeover {
   public:
     Takeover(const TakeoverOptions& options, const CLI::App& verb, const std::string& cluster)
@@ -87,6 +97,7 @@ class Takeover {
     /// The hosts that answer have most votes, as they do after a recovery.
     [[nodiscard]] bool has_votes(const site::HostLog& log) const;
     [[nodiscard]] Status check_chosen_member();
+    [[nodiscard]] Status check_not_replaced(const Host& survivor) const;
     [[nodiscard]] Status check_silent_voters(const Host& survivor) const;
     [[nodiscard]] bool is_missed(int member) const {
         return !hosts_.is_far(member) && hosts_.near(member) == nullptr &&
@@ -109,7 +120,8 @@ class Takeover {
 };
 
 void Takeover::say(const std::string& text) const {
-    options_.line.common.json ? print_json({{"step", text}}) : fmt::print("{}\n", base::printable(text));
+    // The members must start again even if the terminal has gone.
+    options_.line.common.json ? print_json({{"step", text}}) : void(std::puts(base::printable(text).c_str()));
     (void)std::fflush(stdout);
 }
 
@@ -155,6 +167,20 @@ Status Takeover::check_chosen_member() {
             marked->survivor));
 }
 
+/// An old zone has the votes in its own log.
+Status Takeover::check_not_replaced(const Host& survivor) const {
+    for (const Host& host : hosts_.all()) {
+        if (host.seen && host.seen->log && hosts_.is_far(host.seen->id) && host.seen->log->branch > 0 &&
+            cluster::is_term_after_cut(survivor.seen->log->term, host.seen->log->term)) {
+            return fail(ErrorCode::kGeneric,
+                fmt::format(
+                    "zone '{}' has taken over from this one, as the log on {} shows: bring this zone back as its standby, and use `fulmar cluster move`",
+                    host.seen->zone, host.machine));
+        }
+    }
+    return Done{};
+}
+
 /// The zone may serve already, although ssh reaches only some of its hosts.
 Status Takeover::check_silent_voters(const Host& survivor) const {
     std::vector<int> silent = survivor.seen->log->voters;
@@ -194,15 +220,14 @@ site::TakeoverStep Takeover::plan(const Host& survivor) {
     say(fmt::format("  these members are given up: {}", fmt::join(step.lost, ", ")));
     for (const int id : step.lost) {
         for (const Host& host : hosts_.all()) {
-            if (host.seen && host.seen->id == id && host.seen->runs && hosts_.is_far(id)) {
-                say(fmt::format(
-                    "  member {} still runs on {}: stop it, or use `fulmar cluster move` if its zone works",
-                    id, host.machine));
+            if (host.seen && host.seen->id == id && host.seen->runs && hosts_.near(id) == nullptr) {
+                say(fmt::format("  member {} still runs on {}: stop it{}", id, host.machine,
+                    hosts_.is_far(id) ? ", or use `fulmar cluster move` if its zone works" : ""));
             }
         }
         if (is_missed(id)) {
             say(fmt::format(
-                "  member {} may be of this zone, and cannot be reached: name its host by --ssh to keep it",
+                "  member {} may be of this zone, and cannot be reached: to keep it, bring its host back or name it by --ssh",
                 id));
         }
     }
@@ -264,6 +289,13 @@ Status Takeover::await_service(const std::string& members, std::size_t voters) {
     Instant voters_awaited_until = Instant::never();
     for (std::string told;;) {
         FULMAR_TRY(view, watch.look());
+        if (view.member && (*view.member)->get<"isServing">() != 0 &&
+            hosts_.is_far((*view.member)->get<"memberId">())) {
+            way_on_ = "";
+            return fail(
+                ErrorCode::kGeneric, fmt::format("member {} of another zone leads: see `fulmar status`",
+                                         (*view.member)->get<"memberId">()));
+        }
         std::string lack = view.verdict.is_stopped()
                                ? words_for(view.verdict.cause->trouble, view.reader).text
                            : !view.member || (*view.member)->get<"isServing">() == 0 ? "no leader serves yet"
@@ -349,7 +381,9 @@ Result<std::string> Takeover::carry_out() {
     // A crash may have left a directory that can be read only after kStop.
     const auto newest = best();
     const bool is_recovered = newest && has_votes(*(*newest)->seen->log);
-    FULMAR_TRY_VOID(newest && !is_recovered ? check_silent_voters(**newest) : Done{});
+    if (newest) {
+        FULMAR_TRY_VOID(is_recovered ? check_not_replaced(**newest) : check_silent_voters(**newest));
+    }
     if (options_.is_dry_run) {
         FULMAR_TRY_VOID(newest);
         is_recovered ? say("the zone has the votes already") : void(plan(**newest));
@@ -395,6 +429,7 @@ Run add_cluster_takeover(CLI::App& cluster) {
         }
         watch_signals();
         site::outlast_signal(SIGPIPE);
+        take_hang_up_for_stop();
         return Takeover(*options, *verb, file->name).run();
     };
 }

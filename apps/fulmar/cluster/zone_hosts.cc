@@ -90,8 +90,8 @@ Status ZoneHosts::find(const std::vector<int>& left_out) {
     std::ranges::sort(near_, {}, [](const Host* host) { return host->seen->id; });
     if (near_.empty()) {
         return fail(ErrorCode::kGeneric,
-            fmt::format("no host of a zone {} answers ({}): correct --to, or name its hosts by --ssh",
-                config::in_quotes(zone_), findings));
+            fmt::format("no host of a zone {} answers ({}): correct --to{}, or name its hosts by --ssh",
+                config::in_quotes(zone_), findings, left_out.empty() ? "" : " or --give-up"));
     }
     return Done{};
 }

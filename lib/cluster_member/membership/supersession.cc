@@ -86,7 +86,15 @@ std::optional<std::int64_t> Supersession::recovery_of(raft::MemberId member) con
     const HistoryId own = parts_.histories.own_history().id();
     const History& theirs = report->lineage.history;
     if (own.is_set()) {
-        return recovered_at(theirs, own);
+        // An interrupted takeover was repeated from a member that this recovery has kept, and without this
+        // one.
+        const std::vector<Branch>& branches = parts_.histories.own_history().branches;
+        const raft::Member* kept = parts_.node.membership().find(member);
+        const bool is_repeated = is_refused && kept != nullptr && !kept->is_voter &&
+                                 parts_.former.hears(member) && branches.size() > 1 &&
+                                 branches.back().cause == BranchCause::kRecovered &&
+                                 std::ranges::count(theirs.branches, own, &Branch::id) == 0;
+        return recovered_at(theirs, is_repeated ? branches[branches.size() - 2].id : own);
     }
     const bool was_restored = std::ranges::count(theirs.branches, BranchCause::kRestored, &Branch::cause) > 0;
     return is_refused && !was_restored ? std::optional(kAtFirstLevel) : std::nullopt;

@@ -1,13 +1,16 @@
 """`fulmar cluster takeover` on a deployed site, whose old zone goes on running."""
 import json
 import os
+import pathlib
 import subprocess
+import tarfile
 
-from harness import FULMAR, await_that, json_lines, main
+from harness import FULMAR, await_that, json_lines, main, run
 from harness.machines import Machines
 from harness.site_rig import HOSTS, SMALL_MEMBER, SiteRig, add_settings, replace_in
 
 BANK = os.path.join(os.environ.get('FULMAR_EXAMPLES', 'build/apps/examples'), 'bank')
+SAMPLE = pathlib.Path(__file__).resolve().parents[2] / 'golden/standby/old-copy.tar.xz'
 MAIN = '10.0.0.20'
 
 
@@ -51,6 +54,16 @@ class SiteTakeover(SiteRig):
         self.assertIn('has taken over', self.tool(*command, '--yes'))
         self.assertIn('after position', self.tool(*command))
         self.assert_fails(self.try_tool(*command, '--abort'), 'cannot be undone')
+        self.assert_fails(self.try_tool('cluster', 'takeover', '--to', 'main', '--yes'), "zone 'standby' has taken over")
+
+    def test_the_stored_old_copy_is_recovered(self):
+        log = self.top / 'log'
+        with tarfile.open(SAMPLE) as sample:
+            sample.extractall(log)
+        done = json.loads(run([FULMAR, 'cluster', 'recover', log, '--give-up', 0, '--json']).stdout)
+        self.assertEqual((done['last_index'], done['removes_newer_log'], done['lost_applications']), (19, True, []))
+        self.assertEqual(list(log.glob('old-copy*')), [])
+        self.assertIn('alice has 100', run([FULMAR, 'sequencer', 'log', '--member-dir', log, '--json']).stdout)
 
     def test_a_standby_takes_over(self):
         self.machines = Machines(self, MAIN, *HOSTS, are_real=True)

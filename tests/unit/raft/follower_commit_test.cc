@@ -151,6 +151,27 @@ TEST_CASE("raft node: a leader in memory sends no notices, unless a learner need
     CHECK(at.node.commit() == 256);
 }
 
+TEST_CASE("raft node: a learner that lags gets few heartbeats, until it has caught up") {
+    Membership first = members(3);
+    first.members.push_back({3, disk_of(3), false});
+    Pledging at(Durability::kQuorum, first);
+    const auto heartbeats_for_500_commits = [&at](bool keeps_up) {
+        std::ptrdiff_t count = 0;
+        for (int i = 0; i < 500; ++i) {
+            const std::int64_t end = at.node.log_end() + 64;
+            at.append(end, end);
+            at.hear(1, 1, Ack{.position = end});
+            at.hear(3, 1, Ack{.position = keeps_up ? end : 64});
+            at.pass(milliseconds(1));
+            count += std::ranges::count(of<Heartbeat>(at.ready()), 3, &Message::to);
+        }
+        return count;
+    };
+    (void)heartbeats_for_500_commits(false);
+    CHECK(heartbeats_for_500_commits(false) == 20);
+    CHECK(heartbeats_for_500_commits(true) >= 500);
+}
+
 TEST_CASE("raft node: a read waits for what a follower may have committed") {
     Pledging at(Durability::kMemory);
     (void)at.ready();

@@ -172,6 +172,19 @@ TEST_CASE("network_publication: a lost last packet is announced by an early hear
     CHECK(read[0] == message(1, 100));
 }
 
+TEST_CASE("network_publication: behind a bottleneck a tail probe waits for a quarter of the round trip") {
+    StreamPair pair;
+    connect(pair);
+    pair.publication->on_rtt_measurement(
+        {.flags = wire::flag::kReply, .reception_delta = milliseconds(40).ns}, nullptr, {}, pair.batch);
+    REQUIRE(pair.offer(message(1, 100)) > 0);
+    (void)pair.sender_out();
+    pair.now = pair.now + milliseconds(9);
+    CHECK(pair.sender_out().empty());
+    pair.now = pair.now + milliseconds(1);
+    CHECK(pair.sender_out().size() == 1);
+}
+
 TEST_CASE("network_publication: a sleeping sender probes early only for a minute after a loss") {
     StreamPair pair;
     connect(pair);
