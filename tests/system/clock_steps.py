@@ -28,6 +28,7 @@ class ClockSteps(SystemTest):
     def await_beats(self, seconds, directory=None):
         """The driver has beaten several times by the clock as it was set."""
         cnc = Cnc(directory or self.dir)
+        await_that(lambda: abs(cnc.heartbeat_ms() / 1000 - time.time() - seconds) < 30, 'its timer reads the clock')
         for _ in range(3):
             last = cnc.heartbeat_ms()
             await_that(lambda: cnc.heartbeat_ms() != last, 'the driver beats')

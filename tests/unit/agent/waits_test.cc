@@ -269,7 +269,7 @@ TEST_CASE("agent: an endpoint that nobody uses closes while another client waits
 
 TEST_CASE("agent: a client that sends without end while it waits is refused, and the others are served") {
     Waits waits;
-    waits.first->add_publication(named_channel, kStream);
+    waits.first->add_publication(named_channel + "|tags=7", kStream);
     const std::string label(200, 'x');
     // A fill of the ring at a time.
     for (int round = 0; round < 1000 && waits.first->count(layout::EventType::kError) == 0; ++round) {
