@@ -183,7 +183,7 @@ foreach row : pinned_seeds
 endforeach
 # These seeds once failed, and may not reach their scenes now. They must still pass.
 foreach profile, seeds : {'transport': ['7700461', '1976823211', '2559304852'], 'archive': ['1976817674'], 'sequencer': ['953', '173'],
-    'sequencer-sealed': ['118'], 'together': ['261'], 'bugs': ['77']}
+    'sequencer-sealed': ['118'], 'together': ['261', '490'], 'bugs': ['77']}
     foreach seed : seeds
         test('sim @0@ seed @1@'.format(profile, seed), simulate, args: ['--profile', profile, '--seed', seed], suite: 'sim')
     endforeach

@@ -75,6 +75,7 @@ class RetentionHandler final : private RetentionHost, private SnapshotLedger {
     [[nodiscard]] std::optional<Place> oldest_place() const override { return places_.oldest(); }
     [[nodiscard]] health::Troubles snapshot_troubles() const override { return snapshots_.troubles(); }
     [[nodiscard]] std::span<const KeptSnapshot> lost_snapshots() const override { return snapshots_.lost(); }
+    [[nodiscard]] bool is_seeking_snapshots() const override { return snapshots_.is_seeking(); }
     [[nodiscard]] std::string_view member_addresses() const override;
     [[nodiscard]] const ApplicationLogins* logins() const override;
     void warn(const std::string& line) override;

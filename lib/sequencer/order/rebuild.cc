@@ -24,9 +24,11 @@ std::vector<RebuildStart> find_starts(const ClaimedApplication& application, con
 }
 
 bool lacks_start(std::span<const ClaimedApplication> applications, const Stock& whole, const Stock& stock) {
+    // A leader would purge the log before that.
+    const Stock kept{std::max(stock.log_begin, whole.log_begin), stock.log_end, stock.holds};
     return std::ranges::any_of(applications, [&](const ClaimedApplication& each) {
         return each.role == ReplicaRole::kWriter && !each.rules.is_optional() &&
-               find_starts(each, stock).empty() && !find_starts(each, whole).empty();
+               find_starts(each, kept).empty() && !find_starts(each, whole).empty();
     });
 }
 

@@ -139,7 +139,8 @@ void Retention::plan() {
     // One of a hand-over's snapshots is always discarded, so neither may replace an earlier one.
     const bool is_handing_over = std::ranges::any_of(claims_.applications(),
         [](const ClaimedApplication& each) { return each.rules.hand_over() != nullptr; });
-    if (is_settled() && !is_handing_over && !withdraw_doubted(inputs) && !release(inputs)) {
+    if (is_settled() && !is_handing_over && !withdraw_doubted(inputs) && !host_.is_seeking_snapshots() &&
+        !release(inputs)) {
         drop_one(inputs);
     }
 }

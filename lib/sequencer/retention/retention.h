@@ -45,6 +45,8 @@ class RetentionHost {
     [[nodiscard]] virtual health::Troubles snapshot_troubles() const = 0;
     /// Returns the listed snapshots that no voter holds any more.
     [[nodiscard]] virtual std::span<const KeptSnapshot> lost_snapshots() const = 0;
+    /// A listed snapshot may yet turn out to be lost, as after a takeover.
+    [[nodiscard]] virtual bool is_seeking_snapshots() const { return false; }
     /// Returns the members' addresses in the form that `--members` takes.
     [[nodiscard]] virtual std::string_view member_addresses() const = 0;
     /// Returns the setting `sequencer.logins`, or null if only the log decides which principal owns a name.

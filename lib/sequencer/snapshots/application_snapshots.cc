@@ -62,6 +62,12 @@ class ApplicationSnapshots::Parts final : private Uploads::Host {
         return log_needed_for_lacked(ledger_, files_, std::max(member_.log.begin_position(), released));
     }
     [[nodiscard]] std::span<const KeptSnapshot> lost() const { return lost_; }
+    [[nodiscard]] bool is_seeking() const {
+        return !own_.is_troubled &&
+               std::ranges::any_of(ledger_.applications(), [this](const ClaimedApplication& each) {
+                   return !each.snapshots.empty() && !files_.holds(each.snapshots.back());
+               });
+    }
     [[nodiscard]] cluster::Starts starts(std::int64_t released) const;
     [[nodiscard]] bool is_complete(raft::MemberId member) const;
     [[nodiscard]] Status check_dismissal(raft::MemberId member, std::int64_t released) const;
@@ -343,7 +349,16 @@ bool ApplicationSnapshots::Parts::is_complete(raft::MemberId member) const {
     for (const KeptSnapshot& snapshot : lost_) {
         obtainable -= listed_.contains(SnapshotKey::of(snapshot)) ? digest_of(snapshot) : 0;
     }
-    return peer != nullptr && !uploads_.is_logging() && peer->held_digest == obtainable &&
+    // After a takeover no voter may have the newest ones, and it takes long until they count as lost.
+    const std::uint64_t held = listed_.held_digest(files_);
+    const auto has_no_more = [&](const raft::Member& each) {
+        const MemberHoldings* other = peers_.find(each, now_);
+        return (!each.is_voter && each.id != member) || each.id == member_.options.id ||
+               (other != nullptr && other->held_digest == held);
+    };
+    const bool is_like_voters = listed_.are_checked(files_) &&
+                                std::ranges::all_of(member_.consensus.membership().members, has_no_more);
+    return peer != nullptr && !uploads_.is_logging() && (peer->held_digest == obtainable || is_like_voters) &&
            has_claimed_log(*peer);
 }
 
@@ -470,6 +485,10 @@ std::int64_t ApplicationSnapshots::needed_from(std::int64_t released) const {
 
 std::span<const KeptSnapshot> ApplicationSnapshots::lost() const {
     return parts_->lost();
+}
+
+bool ApplicationSnapshots::is_seeking() const {
+    return parts_->is_seeking();
 }
 
 cluster::Starts ApplicationSnapshots::starts(std::int64_t released) const {

@@ -48,6 +48,8 @@ class ApplicationSnapshots {
     [[nodiscard]] std::int64_t needed_from(std::int64_t released) const;
     /// Returns the listed snapshots that no voter holds any more.
     [[nodiscard]] std::span<const KeptSnapshot> lost() const;
+    /// This member lacks an application's newest snapshot, and has not asked the others for long yet.
+    [[nodiscard]] bool is_seeking() const;
     /// Starts before `released` are not missed, and neither are snapshots that all members have lost.
     [[nodiscard]] cluster::Starts starts(std::int64_t released) const;
     /// For the leader: whether `member` holds all log that claims cover, and every snapshot that is not lost.

@@ -110,7 +110,8 @@ void HistoryOracle::add(MemberDirectory::Message message) {
     if (claims().changes() != changes) {
         check_new_snapshots();
         if (const sequencer::ClaimedApplication* required = claims().find(kRequired)) {
-            log_.starts[end()] = sequencer::find_starts(*required, {});
+            log_.starts[end()] =
+                sequencer::find_starts(*required, {.log_begin = claims().released().position});
         }
     }
     if (claims().released().position > released) {
