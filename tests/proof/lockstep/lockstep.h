@@ -262,6 +262,16 @@ class Lockstep : public sim::RaftWatcher {
         }
     }
 
+    /// The code spares a learner that lags most heartbeats. In the model the network may lose them.
+    static bool is_spared(
+        const Host& host, const Model::Message& m, unsigned left, std::span<const raft::Message> rest) {
+        const auto is_left = [left](raft::MemberId id) { return (left >> (id + 1) & 1U) != 0; };
+        const auto* heartbeat = rest.empty() ? nullptr : std::get_if<raft::Heartbeat>(&rest.front().body);
+        return m.kind == Model::Heartbeat && (heartbeat == nullptr || !is_left(rest.front().to)) &&
+               std::ranges::none_of(host.node->membership().members,
+                   [&](const raft::Member& each) { return each.is_voter && is_left(each.id); });
+    }
+
     /// `all` ends with the messages of this step.
     void compare_messages(const Host& host, std::span<const raft::Message> all) {
         std::size_t& next = seen_[host.id].messages;
@@ -270,7 +280,7 @@ class Lockstep : public sim::RaftWatcher {
             for (int j = 1; j <= Model::MEMBERS; ++j) {
                 left |= model_.is_sent_to(&model_.node.data[host.id], m, j) ? 1U << j : 0;
             }
-            for (; left != 0; ++next) {
+            for (; left != 0 && !is_spared(host, m, left, all.subspan(next)); ++next) {
                 same("a message is sent", next < all.size(), true);
                 const Model::Message real = words_.message(all[next]);
                 same("message.kind", real.kind, m.kind);
