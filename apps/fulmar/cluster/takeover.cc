@@ -282,21 +282,17 @@ Status Takeover::await_service(const std::string& members, std::size_t voters) {
     StatusOptions line = options_.line;
     line.login.addresses.members = members;
     line.login.timeout_s = std::min(line.login.timeout_s, StatusOptions().login.timeout_s);
-    ServiceWatch watch(line, verb_);
+    std::optional<ServiceWatch> watch(std::in_place, line, verb_);
     drivers::SystemClock clock;
     const Instant end = clock.now() + options_.line.login.timeout();
     // A kept member that cannot follow is left to the status.
     Instant voters_awaited_until = Instant::never();
     for (std::string told;;) {
-        FULMAR_TRY(view, watch.look());
-        if (view.member && (*view.member)->get<"isServing">() != 0 &&
-            hosts_.is_far((*view.member)->get<"memberId">())) {
-            way_on_ = "";
-            return fail(
-                ErrorCode::kGeneric, fmt::format("member {} of another zone leads: see `fulmar status`",
-                                         (*view.member)->get<"memberId">()));
-        }
-        std::string lack = view.verdict.is_stopped()
+        FULMAR_TRY(view, watch->look());
+        // The old zone may still serve while this one starts.
+        const bool is_far = view.member && hosts_.is_far((*view.member)->get<"memberId">());
+        std::string lack = is_far ? "a member of another zone answers: see `fulmar status`"
+                           : view.verdict.is_stopped()
                                ? words_for(view.verdict.cause->trouble, view.reader).text
                            : !view.member || (*view.member)->get<"isServing">() == 0 ? "no leader serves yet"
                            : view.order ? lack_of_writer(*view.order, *view.member, view.reader)
@@ -314,6 +310,9 @@ Status Takeover::await_service(const std::string& members, std::size_t voters) {
         }
         if (clock.now() >= end || !wait_seconds(0.1)) {
             return fail(ErrorCode::kGeneric, "the zone has the votes, but " + lack);
+        }
+        if (is_far) {
+            watch.emplace(line, verb_);
         }
         // The remedies are for troubles that last.
         if (clock.now() + options_.line.login.timeout() >= end + seconds(10) &&

@@ -7,7 +7,7 @@ import tarfile
 
 from harness import FULMAR, await_that, json_lines, main, run
 from harness.machines import Machines
-from harness.site_rig import HOSTS, SMALL_MEMBER, SiteRig, add_settings, replace_in
+from harness.site_rig import HOSTS, MEMBER, SMALL_MEMBER, SiteRig, add_settings, replace_in
 
 BANK = os.path.join(os.environ.get('FULMAR_EXAMPLES', 'build/apps/examples'), 'bank')
 SAMPLE = pathlib.Path(__file__).resolve().parents[2] / 'golden/standby/old-copy.tar.xz'
@@ -76,6 +76,7 @@ class SiteTakeover(SiteRig):
         self.refuse_a_setting_that_the_log_cannot_take()
         self.miss_a_deploy()
         self.take_over()
+        self.machines[MAIN].shell(f'systemctl stop {MEMBER}')
         self.assertEqual(self.tool('send', 'alice 1'), 'alice has 101\n')
         await_that(lambda: 'no_standby' in self.try_tool('status', '--json').stdout, 'the status misses the standby', 60)
         members = json.loads(self.tool('cluster', 'status', '--json'))['members']
