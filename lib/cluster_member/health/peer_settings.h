@@ -51,7 +51,7 @@ class PeerSettings {
     /// Takes the zones that other members had before this member's start.
     void remember(const std::map<raft::MemberId, std::string>& zones);
 
-    /// What a member does not report counts as equal.
+    /// A member that reports no logins counts as equal.
     [[nodiscard]] bool has_other_logins(raft::MemberId member) const;
     /// The others hear at once when the copy becomes partial or whole.
     void set_own_copy(const UsableCopy& copy);
