@@ -36,7 +36,7 @@ class C(SequencerTest):
                   'FREE_PORT': str(udp_port())}
         done = run([TESTS, '--duration'], 300, env={**ALONE, **MAY_LEAK, **places})
         print(done.stdout)
-        self.assertEqual(done.returncode, 0, done.output())
+        self.assertEqual(done.returncode, 0, re.findall(r'.*ERROR.*\n.*', done.stdout) or done.output())
 
     @unittest.skipIf(SLOW > 1, 'cc cannot link a library that has the sanitizers of clang')
     def test_the_programs_of_the_manual(self):

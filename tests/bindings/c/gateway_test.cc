@@ -81,8 +81,10 @@ TEST_CASE_FIXTURE(Sequencer, "c gateway: each message ends once, in its own way"
     CHECK((called.kind == FULMAR_ANSWERED && called.text == "called" && called.index > called.cause));
     const auto ends = take(3);
     CHECK((ends[0].number == numbers[0] && ends[0].kind == FULMAR_SEQUENCED && ends[0].text == "sent"));
-    CHECK((ends[1].number == numbers[1] && ends[1].kind == FULMAR_TIMED_OUT &&
-           ends[1].cause == ends[0].index + 1));
+    CHECK((ends[1].number == numbers[1] && ends[1].kind == FULMAR_TIMED_OUT));
+    // The answer to the first message may lie between the two.
+    CHECK(ends[1].cause > ends[0].index);
+    CHECK(ends[1].cause < ends[2].cause);
     CHECK((ends[2].number == numbers[2] && ends[2].kind == FULMAR_ANSWERED && ends[2].text.empty()));
     // A bookmark passes no message that the program has not seen.
     CHECK(fulmar::parse_bookmark(ends[1].place).value().index < ends[2].index);
