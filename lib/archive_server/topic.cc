@@ -13,6 +13,8 @@ constexpr Duration kContinuationWait = seconds(2);
 /// Readers of a later run wait only so long to learn whether there is a gap before it.
 constexpr Duration kContinuationWaitBeforeOthers = milliseconds(250);
 constexpr Duration kTopicCountInterval = milliseconds(250);
+/// Tails must be released as fast as all of a topic's writers together can end runs.
+constexpr std::size_t kReleasesMax = 64;
 
 }  // namespace
 
@@ -24,7 +26,8 @@ Topic::Topic(const TopicParts& parts, const std::string& name, TopicNote& note)
       retention_(parts, note),
       shown_(note.run_count),
       unsettled_at_(context_.now),
-      deaf_at_(context_.now) {
+      deaf_at_(context_.now),
+      recovered_(context_.catalog.commit()) {
     constexpr std::array kLabels{"bytes", "oldest message in ms", "newest message in ms", "readers", "gaps"};
     for (std::size_t i = 0; i < counters_.size(); ++i) {
         counters_[i] =
@@ -216,31 +219,31 @@ void Topic::decide_ends() {
 }
 
 int Topic::drain() {
-    if (release_ != nullptr) {
-        release_->poll();
+    for (TailRelease& release : releases_) {
+        release.poll();
     }
-    if (release_ == nullptr || !release_->is_done()) {
-        return 0;
+    return static_cast<int>(releases_.remove_if([](const TailRelease& each) { return each.is_done(); }));
+}
+
+void Topic::release_tails() {
+    const Catalog& catalog = context_.catalog.catalog();
+    for (; !unreleased_.empty() && releases_.size() < kReleasesMax; unreleased_.pop_front()) {
+        const std::int64_t id = unreleased_.front();
+        if (!context_.catalog.is_persisted(recovered_) || recordings_.is_ending(id)) {
+            return;
+        }
+        if (const std::size_t index = catalog.find(id);
+            index != catalog.size() && !context_.damaged.contains(id) && !recordings_.is_active(id)) {
+            releases_.emplace_back(context_.storage, catalog.at(index));
+        }
     }
-    release_.reset();
-    return 1;
 }
 
 int Topic::poll() {
     const int changes = show_begun() + keep_up(parts_.file.failure());
     version_ += changes;
     decide_ends();
-    if (release_ == nullptr && !unreleased_.empty() && context_.catalog.is_idle()) {
-        const Catalog& catalog = context_.catalog.catalog();
-        const std::int64_t id = unreleased_.front();
-        unreleased_.pop_front();
-        if (const std::size_t index = catalog.find(id);
-            index != catalog.size() && !context_.damaged.contains(id) && !recordings_.is_active(id)) {
-            release_ = std::make_unique<TailRelease>(context_.storage, catalog.at(index));
-        } else if (recordings_.is_ending(id)) {
-            unreleased_.push_back(id);
-        }
-    }
+    release_tails();
     if (context_.now >= next_count_) {
         count();
     }

@@ -7,8 +7,8 @@
 #include <array>
 #include <cstdint>
 #include <deque>
+#include <list>
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -28,7 +28,7 @@ class Topic final : public LastingRecording {
     int poll();
     /// Only finishes what uses the disk.
     int drain();
-    [[nodiscard]] bool is_idle() const { return release_ == nullptr; }
+    [[nodiscard]] bool is_idle() const { return releases_.empty(); }
 
     [[nodiscard]] std::uint64_t id() const { return note_.id; }
     [[nodiscard]] std::int64_t version() const { return version_; }
@@ -64,6 +64,7 @@ class Topic final : public LastingRecording {
     void look_for_lost_runs(const StreamNote& stream);
     int show_begun();
     void decide_ends();
+    void release_tails();
     void count();
 
     const TopicParts parts_;
@@ -80,8 +81,9 @@ class Topic final : public LastingRecording {
     std::int64_t room_ = 0;                // for the runs that were open when the last one began
     Instant unsettled_at_;                 // when a run was last about to begin
     Instant deaf_at_;                      // when it last had no subscription
+    const CatalogFile::Ticket recovered_;  // for the stop positions that the start has found
     std::deque<std::int64_t> unreleased_;  // recordings
-    std::unique_ptr<TailRelease> release_;
+    std::list<TailRelease> releases_;
     std::array<PendingCounter, 5> counters_;
     Instant next_count_;
 };
