@@ -23,9 +23,10 @@ struct SendingScene : InboxScene, sim::PacketObserver {
             REQUIRE(run_until([this] { return board->core.is_live(); }, seconds(5)));
         }
     }
-    void on_sent(int host, const port::Endpoint& /*source*/, const port::Endpoint& /*to*/,
+    void on_sent(int host, const port::Endpoint& /*source*/, const port::Endpoint& to,
         std::span<const std::byte> bytes) override {
-        ++datagrams;
+        // Heartbeats and status messages are shorter, and follow the clock.
+        datagrams += to.ip == sim::SimNet::address_of(kClients) && bytes.size() > 64 ? 1 : 0;
         sent[static_cast<std::size_t>(host)] += std::ssize(bytes);
     }
     void on_arrived(
@@ -56,7 +57,7 @@ struct SendingScene : InboxScene, sim::PacketObserver {
     }
 
     std::array<std::int64_t, kMembers + 1> sent{};
-    int datagrams = 0;
+    int datagrams = 0;  ///< with messages for the clients
 };
 
 TEST_CASE_FIXTURE(SendingScene, "sending: the leader feeds writers only while a follower's feed is missing") {
@@ -102,8 +103,7 @@ TEST_CASE_FIXTURE(SendingScene, "sending: receipts halve an inbox, and travel wi
         return datagrams / 100.0;
     };
     const double whole = datagrams_with(Receipts::kNone);
-    // One is saved, and the counts include heartbeats.
-    CHECK(datagrams_with(Receipts::kWithAnswers) <= whole - 0.5);
+    CHECK(datagrams_with(Receipts::kWithAnswers) <= whole - 1);
 }
 
 TEST_CASE("sending: a receipt waits a millisecond at most, and only for a gateway that awaits answers") {
