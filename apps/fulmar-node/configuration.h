@@ -14,6 +14,8 @@ struct Configuration {
     Configuration() {
         watch::add_settings(table, http);
         daemon::add_timestamps(table, has_timestamps);
+        table.add_switch({"check-log"}, checks_log,
+            "Let --print-config also check that the settings fit the log in `dir`.");
     }
     Configuration(const Configuration&) = delete;  // The table refers to the options.
     Configuration& operator=(const Configuration&) = delete;
@@ -36,6 +38,7 @@ struct Configuration {
     }();
     watch::HttpOptions http;
     bool has_timestamps = false;
+    bool checks_log = false;
     config::SettingTable table = setting_table(options);
     config::SettingsLoader loader{table, setting_scope()};
 };

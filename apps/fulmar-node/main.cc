@@ -16,6 +16,7 @@
 #include "drivers/driver_runtime/signals.h"
 #include "drivers/driver_runtime/version.h"
 #include "drivers/memory_map/system_clock.h"
+#include "drivers/node_runtime/stored_check.h"
 #include "drivers/output/output.h"
 #include "drivers/packet_dpdk/address_hold.h"
 
@@ -165,7 +166,7 @@ int main_of(int argc, char** argv) {
     drivers::start_output();
     drivers::raise_file_limit();
     Configuration configuration;
-    auto& [options, http, has_timestamps, table, loader] = configuration;
+    auto& [options, http, has_timestamps, checks_log, table, loader] = configuration;
     const auto invocation = configuration.read(argc, argv);
     if (!invocation) {
         return report(invocation.error(), kExitUsage);
@@ -187,7 +188,8 @@ int main_of(int argc, char** argv) {
         return report(read.error(), kExitUsage);
     }
     if (invocation->prints_config) {
-        const Status sound = drivers::Node::check(std::move(options));
+        const Status fits = checks_log ? drivers::check_stored_log(options) : Done{};
+        const Status sound = fits ? drivers::Node::check(std::move(options)) : fits;
         return sound ? 0 : report(sound.error(), kExitUsage);
     }
     if (options.member.cluster_name.empty()) {

@@ -29,7 +29,6 @@
 #include "drivers/node_runtime/link_checks.h"
 #include "drivers/node_runtime/secrets.h"
 #include "drivers/node_runtime/services.h"
-#include "drivers/node_runtime/stored_check.h"
 #include "drivers/storage_fault/fault_storage.h"
 #include "drivers/storage_file/file_storage.h"
 #include "fulmar/idle.h"
@@ -75,7 +74,8 @@ cluster::MemberOptions::LoginDigests digests_of(const std::vector<config::Creden
             sum += base::load_le<std::uint64_t>(
                 cluster::MacKey(cluster::Secret{}).sign(std::as_bytes(std::span(text))).data(), 0);
         }
-        return sum;
+        constexpr int kHashBits = cluster::MemberOptions::LoginDigests::kHashBits;
+        return texts.size() << kHashBits | sum >> (64 - kHashBits);
     };
     return {digest([](const auto& line) { return line.principal; }),
         digest([](const auto& line) { return line.principal + "\n" + line.shown + "\n" + line.answered; })};
@@ -239,7 +239,6 @@ Status RunningNode::check_options() {
     for (const std::string& service : options_.services) {
         FULMAR_TRY_VOID(check_service(service));
     }
-    FULMAR_TRY_VOID(check_stored_log(options_));
     return check_driver(options_.driver);
 }
 

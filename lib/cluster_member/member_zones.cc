@@ -99,7 +99,7 @@ ZoneWatch::View Member::view_of_zones() const {
             .is_complete = is_own || !layer_ || layer_->is_complete(member.id),
             .position = copy.is_partial ? copy.until : node_.acknowledged_by(member.id),
             .round_trip = is_own ? std::optional(Duration{}) : health_.round_trip(member.id),
-            .has_other_logins = comparison_.settings().has_other_logins(member.id)});
+            .lacks_logins = comparison_.settings().lacks_logins(member.id)});
     }
     if (layer_) {
         view.required = layer_->required_applications();

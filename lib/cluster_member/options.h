@@ -84,8 +84,9 @@ struct MemberOptions {
     std::string release{};
     /// The data centre in which it runs (is_zone_name()). It may be empty.
     std::string zone{};
-    /// Members compare their logins by these. A 0 is not compared.
+    /// Members compare their logins by these. Each has their count above a hash. A 0 is not compared.
     struct LoginDigests {
+        static constexpr int kHashBits = 40;
         std::uint64_t names = 0;
         std::uint64_t secrets = 0;
     };

@@ -109,7 +109,7 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kNoStandby, "no_standby", kWarning, kCluster, "fulmar_troubles", "FulmarTroubleLasts",
         "no standby zone is left after the takeover",
         "bring the old zone back as the guide's page on a standby says, or add another by `fulmar site standby --zone NEW-NAME`; "
-        "to do without one, remove the lost hosts by `fulmar site remove`, and deploy with --restart"},
+        "to do without one, remove the lost hosts by `fulmar site remove`, deploy, and restart one member after the other"},
     {Kind::kZonesSimilar, "zones_similar", kWarning, kCluster, "fulmar_troubles", "FulmarTroubleLasts",
         "two zones have names that differ only in case",
         "give the members of one data centre the same `zone`, and restart those that change"},

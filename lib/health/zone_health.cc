@@ -29,7 +29,7 @@ std::string ZoneHealth::lack_text() const {
         case ZoneLack::kNone: break;
         case ZoneLack::kMembers: return "too few of its members answer";
         case ZoneLack::kSnapshots: return "none of its members holds every snapshot";
-        case ZoneLack::kLogins: return "its logins differ from the leader's";
+        case ZoneLack::kLogins: return "it lacks some of the leader's logins";
         case ZoneLack::kLog: return "it is behind";
         case ZoneLack::kReplica:
             return "it has no live replica of " +

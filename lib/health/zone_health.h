@@ -35,7 +35,7 @@ enum class ZoneLack : std::uint8_t {
     kMembers = 1,    ///< No majority of its members answers.
     kSnapshots = 2,  ///< No member that answers holds every listed snapshot.
     kReplica = 3,    ///< A required application has no live replica there.
-    kLogins = 4,     ///< A member has other logins than the leader.
+    kLogins = 4,     ///< A member lacks one of the leader's logins.
     kLog = 5,        ///< It is behind.
 };
 

@@ -61,6 +61,10 @@ void take_hang_up_for_stop() {
     }
 }
 
+bool has_member(const site::HostLog& log, int id) {
+    return std::ranges::count(log.voters, id) + std::ranges::count(log.learners, id) > 0;
+}
+
 class Takeover {
   public:
     Takeover(const TakeoverOptions& options, const CLI::App& verb, const std::string& cluster)
@@ -97,6 +101,7 @@ class Takeover {
     /// The hosts that answer have most votes, as they do after a recovery.
     [[nodiscard]] bool has_votes(const site::HostLog& log) const;
     [[nodiscard]] Status check_chosen_member();
+    [[nodiscard]] Status check_given_up(const site::HostLog& log) const;
     [[nodiscard]] Status check_not_replaced(const Host& survivor) const;
     [[nodiscard]] Status check_silent_voters(const Host& survivor) const;
     [[nodiscard]] bool is_missed(int member) const {
@@ -167,8 +172,23 @@ Status Takeover::check_chosen_member() {
             marked->survivor));
 }
 
-/// An old zone has the votes in its own log.
+Status Takeover::check_given_up(const site::HostLog& log) const {
+    for (const int id : options_.given_up) {
+        if (!has_member(log, id) &&
+            std::ranges::count(listed_, id, &cluster_client::MemberEndpoint::member_id) == 0) {
+            return fail(ErrorCode::kGeneric,
+                fmt::format("--give-up names {}, which is no member: the cluster file lists the ids", id));
+        }
+    }
+    return Done{};
+}
+
+/// An old zone has votes in its own log. A learner's log may only be catching up with an earlier takeover.
 Status Takeover::check_not_replaced(const Host& survivor) const {
+    if (std::ranges::none_of(
+            survivor.seen->log->voters, [this](int id) { return hosts_.near(id) != nullptr; })) {
+        return Done{};
+    }
     for (const Host& host : hosts_.all()) {
         if (host.seen && host.seen->log && hosts_.is_far(host.seen->id) && host.seen->log->branch > 0 &&
             cluster::is_term_after_cut(survivor.seen->log->term, host.seen->log->term)) {
@@ -330,7 +350,7 @@ Result<std::string> Takeover::finish() {
     std::vector<cluster_client::MemberEndpoint> addresses;
     for (Host* host : hosts_.near()) {
         const int id = host->seen->id;
-        if (std::ranges::count(log.voters, id) + std::ranges::count(log.learners, id) > 0) {
+        if (has_member(log, id)) {
             const auto known = std::ranges::find(listed_, id, &cluster_client::MemberEndpoint::member_id);
             addresses.push_back({id, known != listed_.end() ? known->endpoint : host->seen->address});
             members.push_back(host);
@@ -381,7 +401,9 @@ Result<std::string> Takeover::carry_out() {
     const auto newest = best();
     const bool is_recovered = newest && has_votes(*(*newest)->seen->log);
     if (newest) {
-        FULMAR_TRY_VOID(is_recovered ? check_not_replaced(**newest) : check_silent_voters(**newest));
+        FULMAR_TRY_VOID(check_not_replaced(**newest));
+        FULMAR_TRY_VOID(is_recovered ? Done{} : check_silent_voters(**newest));
+        FULMAR_TRY_VOID(is_recovered ? Done{} : check_given_up(*(*newest)->seen->log));
     }
     if (options_.is_dry_run) {
         FULMAR_TRY_VOID(newest);

@@ -232,15 +232,6 @@ class Renderer {
         }
     }
 
-    /// A member without a zone misses no standby.
-    [[nodiscard]] bool has_given_up_other_zones(const Member& member) const {
-        const auto is_elsewhere = [&](const Member& other) {
-            return !other.zone.empty() && other.zone != member.zone;
-        };
-        return std::ranges::any_of(site_.members, is_elsewhere) &&
-               std::ranges::none_of(site_.hosts(), [&](const Member* host) { return is_elsewhere(*host); });
-    }
-
     [[nodiscard]] Settings settings_of(const Member& member) const {
         Settings settings;
         settings.set("id", std::to_string(member.id));
@@ -265,7 +256,7 @@ class Renderer {
         if (const std::string cpu = cpu_of(member, 0); !cpu.empty()) {
             settings.set("cpu", cpu);
         }
-        if (!member.zone.empty() && !has_given_up_other_zones(member)) {
+        if (!member.zone.empty()) {
             settings.set("zone", member.zone);
         }
         if (member.is_standby) {

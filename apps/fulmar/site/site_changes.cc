@@ -130,12 +130,9 @@ Status Site::add_standby(std::vector<Member> members, const std::string& first_z
         member.zone = member.zone.empty() && !member.is_removed ? first_zone : member.zone;
     }
     for (const Member& added : members) {
-        const bool is_only_zone =
-            std::ranges::all_of(site_.hosts(), [&](const Member* each) { return each->zone == added.zone; });
         for (const Member* other : site_.hosts()) {
             const bool is_same = other->host.name == added.host.name;
-            if (is_same ? other->zone != added.zone
-                        : other->zone == added.zone && (!other->is_standby || is_only_zone)) {
+            if (is_same ? other->zone != added.zone : other->zone == added.zone && !other->is_standby) {
                 return fail(ErrorCode::kGeneric,
                     fmt::format(
                         "member {} at {} is in the zone {} already: give the standby its own hosts and its own name",

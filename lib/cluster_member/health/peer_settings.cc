@@ -96,11 +96,15 @@ void PeerSettings::remember(const std::map<raft::MemberId, std::string>& zones) 
         [this](const auto& each) { return each.first != options_.id && is_zone_name(each.second); });
 }
 
-bool PeerSettings::has_other_logins(raft::MemberId member) const {
-    const auto differ = [](std::uint64_t a, std::uint64_t b) { return a != 0 && b != 0 && a != b; };
+bool PeerSettings::lacks_logins(raft::MemberId member) const {
+    const auto lacks = [](std::uint64_t theirs, std::uint64_t ours) {
+        constexpr int kHashBits = MemberOptions::LoginDigests::kHashBits;
+        return theirs != 0 && theirs != ours && theirs >> kHashBits <= ours >> kHashBits;
+    };
     const Told* told = find(member);
-    return told != nullptr && (differ(told->logins.names, options_.login_digests.names) ||
-                                  differ(told->logins.secrets, options_.login_digests.secrets));
+    const MemberOptions::LoginDigests& own = options_.login_digests;
+    return told != nullptr &&
+           (lacks(told->logins.names, own.names) || lacks(told->logins.secrets, own.secrets));
 }
 
 void PeerSettings::set_own_copy(const UsableCopy& copy) {

@@ -51,8 +51,8 @@ class PeerSettings {
     /// Takes the zones that other members had before this member's start.
     void remember(const std::map<raft::MemberId, std::string>& zones);
 
-    /// A member that reports no logins counts as equal.
-    [[nodiscard]] bool has_other_logins(raft::MemberId member) const;
+    /// A member that reports no logins, or more than this one has, is not known to lack any.
+    [[nodiscard]] bool lacks_logins(raft::MemberId member) const;
     /// The others hear at once when the copy becomes partial or whole.
     void set_own_copy(const UsableCopy& copy);
     /// Returns what a member has told last, even if it is silent now.

@@ -19,7 +19,7 @@ struct ZoneTally {
     std::int64_t position = -1;
     bool is_complete = false;
     bool has_leader = false;
-    bool has_other_logins = false;
+    bool lacks_logins = false;
 
     void add(const ZoneWatch::MemberView& member) {
         zone.name = member.zone;
@@ -28,7 +28,7 @@ struct ZoneTally {
         has_leader = has_leader || member.leads;
         if (member.answers) {
             ++answering;
-            has_other_logins = has_other_logins || member.has_other_logins;
+            lacks_logins = lacks_logins || member.lacks_logins;
             is_complete = is_complete || member.is_complete;
             zone.round_trip = std::max(zone.round_trip, member.round_trip);
         }
@@ -51,7 +51,7 @@ struct ZoneTally {
         } else if (unserved != view.required.end()) {
             zone.lack = ZoneLack::kReplica;
             zone.application = *unserved;
-        } else if (has_other_logins) {
+        } else if (lacks_logins) {
             zone.lack = ZoneLack::kLogins;
         } else if (lags) {
             zone.lack = ZoneLack::kLog;

@@ -40,7 +40,7 @@ class ZoneWatch {
         bool is_complete = false;    ///< See Layer::is_complete().
         std::int64_t position = -1;  ///< how far its copy is usable, or -1
         std::optional<Duration> round_trip{};
-        bool has_other_logins = false;
+        bool lacks_logins = false;
     };
     /// What the leader knows at present.
     struct View {

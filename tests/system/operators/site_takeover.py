@@ -48,6 +48,7 @@ class SiteTakeover(SiteRig):
         self.assertEqual(json_lines(self.tool(*command, '--dry-run', '--json'))[-1]['given_up'], [0])
         self.assertEqual(self.machines.processes(), before)
         self.assert_fails(self.try_tool('cluster', 'takeover', '--to', 'north'), '--ssh')
+        self.assert_fails(self.try_tool(*command, '--dry-run', '--give-up', '9'), 'which is no member')
         self.assert_fails(self.try_tool(*command), 'is a standby again')
         self.await_lack('"ready": true')
 
@@ -70,6 +71,7 @@ class SiteTakeover(SiteRig):
         subprocess.run(['strip', '-o', self.top / 'bank', BANK], check=True)  # Each deploy hashes it.
         self.init(MAIN, '--standby', ','.join(HOSTS), '--application', self.top / 'bank')
         add_settings(self.site, SMALL_MEMBER)
+        replace_in(self.description, 'newcomer = true\n', '')  # as in a table that was added by hand
         self.deploy()
         self.tool('status', '--wait', '--live', 'bank=1')
         self.tool('send', 'alice 100')

@@ -120,10 +120,10 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(TwoZones, "zones: one that answers is not ready with other logins, or without progress") {
-    view.members.at(4).has_other_logins = true;
+    view.members.at(4).lacks_logins = true;
     run(kStep, 1);
     CHECK(standby().lack == ZoneLack::kLogins);
-    view.members.at(4).has_other_logins = false;
+    view.members.at(4).lacks_logins = false;
     run(kStep, 1);
     CHECK(standby().lack == ZoneLack::kNone);
     watch.note({end.at + seconds(2), end.position + 64, end.index});

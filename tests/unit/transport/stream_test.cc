@@ -172,7 +172,7 @@ TEST_CASE("network_publication: a lost last packet is announced by an early hear
     CHECK(read[0] == message(1, 100));
 }
 
-TEST_CASE("network_publication: behind a bottleneck a tail probe waits for a quarter of the round trip") {
+TEST_CASE("network_publication: on a congested path a tail probe waits for a quarter of the round trip") {
     StreamPair pair;
     connect(pair);
     pair.publication->on_rtt_measurement(

@@ -191,9 +191,10 @@ Result<bool> Wishes::learn_membership(const Situation& now) {
 
             has_changed = true;
         }
-        if (seen != nullptr && std::exchange(member.is_newcomer, false)) {
-            has_changed = true;
-        }
+        // The founders would wait for a learner that they list.
+        const bool is_founded_without = has_no_cluster && !is_restoring && member.is_learner;
+        const bool is_newcomer = seen == nullptr && (member.is_newcomer || is_founded_without);
+        has_changed = std::exchange(member.is_newcomer, is_newcomer) != is_newcomer || has_changed;
         if (!member.to_deny.empty() && (is_restoring || has_no_cluster || (is_known && seen == nullptr))) {
             FULMAR_TRY_VOID(site_->set_denied(std::exchange(member.to_deny, ""), true));
             has_changed = true;

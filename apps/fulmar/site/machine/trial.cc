@@ -96,7 +96,7 @@ Status try_settings(const Service& service, const std::string& scratch) {
     Words words{::access(beside.c_str(), X_OK) == 0 ? beside : name, "--config",
         scratch + main_file_of(service.unit), "--print-config"};
     if (is_member) {
-        words.insert(words.end(), {"--dir", service.data_dir});  // The settings must fit the stored log.
+        words.insert(words.end(), {"--check-log", "--dir", service.data_dir});
     }
     const ProgramEnd end = run_program({.words = std::move(words),
         .variables = is_member ? Words() : Words{"FULMAR_DIR=" + service.driver_dir},
