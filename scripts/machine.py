@@ -7,10 +7,11 @@ import json
 import os
 import pathlib
 import shlex
+import signal
 import subprocess
 import sys
 from dataclasses import dataclass
-from typing import Any, NoReturn, Union
+from typing import Any, NoReturn, Sequence, Union
 
 
 @dataclass(frozen=True)
@@ -21,6 +22,7 @@ class Write:
     text: str
     restores: bool = True
     may_fail: bool = False
+    advice: str = ''  # after a failure
 
     def __str__(self) -> str:
         return f'echo {shlex.quote(self.text)} > {shlex.quote(self.path)}'
@@ -47,7 +49,7 @@ class Run:
 Step = Union[Write, Remove, Run]
 HERE = pathlib.Path(__file__).resolve().parent
 # How a user names this folder: a package has it elsewhere than a checkout.
-SCRIPTS = 'scripts' if (HERE.parent / 'meson.build').exists() else str(HERE)
+SCRIPTS = 'scripts' if (HERE.parent / 'meson.build').exists() else shlex.quote(str(HERE))
 
 
 class Machine:
@@ -58,6 +60,10 @@ class Machine:
         self.options = options
         self.root = pathlib.Path(options.root)
         self.is_real = options.root == '/'
+        self.is_applying = options.apply or options.undo
+        self.shown: list[str] = []
+        self.warned: set[str] = set()
+        self.left_undone = ''  # It makes the script fail after its steps.
         self.memory = f'/run/fulmar/{self.name}.json'
         self.before: dict[str, Any] = json.loads(self.read(self.memory) or '{"files": {}, "commands": []}')
 
@@ -67,7 +73,7 @@ class Machine:
     def read(self, path: str) -> str:
         """Empty where there is no such file, or the kernel has nothing to say in it."""
         try:
-            return self.path(path).read_text(encoding='utf-8').strip()
+            return self.path(path).read_text(encoding='utf-8', errors='replace').strip()
         except OSError:
             return ''
 
@@ -75,8 +81,27 @@ class Machine:
         """Files that match, as paths of the machine."""
         return sorted(f'/{path.relative_to(self.root)}' for path in self.root.glob(pattern.lstrip('/')))
 
+    def link(self, path: str) -> str:
+        """The last name of a link's target, or an empty text."""
+        return self.path(path).readlink().name if self.path(path).is_symlink() else ''
+
+    def ask(self, *command: str) -> str:
+        """What the command prints, or an empty text. A folder has that in a file below /answers."""
+        if not self.is_real:
+            return self.read(f'/answers/{" ".join(command)}')
+        try:
+            return subprocess.run(command, capture_output=True, text=True, check=False,
+                                  env={'PATH': f'{os.environ.get("PATH", os.defpath)}:/usr/sbin:/sbin'}).stdout
+        except OSError:
+            return ''
+
+    def warn(self, why: str) -> None:
+        if why not in self.warned:
+            self.warned.add(why)
+            print(f'{SCRIPTS}/{self.name}: {why}', file=sys.stderr)
+
     def refuse(self, why: str) -> NoReturn:
-        print(f'{SCRIPTS}/{self.name}: {why}', file=sys.stderr)
+        self.warn(why)
         sys.exit(1)
 
     def show(self, state: dict[str, Any], text: str) -> None:
@@ -88,25 +113,38 @@ class Machine:
                 *(Write(path, text, restores=False) for path, text in reversed(self.before['files'].items())),
                 Remove(self.memory)]
 
-    def take(self, steps: list[Step]) -> None:
-        """Shows the steps; with --apply and --undo they are taken."""
-        is_taken = self.options.apply or self.options.undo
-        if is_taken and self.is_real and os.geteuid() != 0:
+    def begin(self, steps: Sequence[Step]) -> None:
+        """Shows the steps; with --apply and --undo they are taken. A signal waits until all are taken and remembered."""
+        if self.is_applying and self.is_real and os.geteuid() != 0:
             self.refuse(f'only root can do this: sudo {shlex.join(sys.argv)}')
-        if not self.options.json:
-            print('\n'.join(map(str, steps)) or 'nothing to do')
-        if is_taken:
-            for step in steps:
+        self.shown += map(str, steps)
+        if steps and not self.options.json:
+            print('\n'.join(map(str, steps)), flush=True)
+        former = signal.pthread_sigmask(signal.SIG_BLOCK, (signal.SIGINT, signal.SIGTERM, signal.SIGHUP))
+        try:
+            for step in steps if self.is_applying else ():
                 self._take(step)
-        elif steps and not self.options.json:
-            print('\nNothing was changed. --apply takes these steps.')
+        finally:
+            signal.pthread_sigmask(signal.SIG_SETMASK, former)
+
+    def take(self, steps: Sequence[Step], **facts: Any) -> None:
+        """As begin(), for the last steps. The facts go into the JSON."""
+        self.begin(steps)
         if self.options.json:
-            print(json.dumps({'steps': [str(step) for step in steps], 'applied': is_taken}))
+            print(json.dumps({'steps': self.shown, 'applied': self.is_applying, **facts}))
+        elif not self.shown:
+            print('nothing to do')
+        elif not self.is_applying:
+            print('\nNothing was changed. --apply takes these steps.')
+        if self.left_undone:
+            (self.refuse if self.is_applying else self.warn)(self.left_undone)
 
     def _take(self, step: Step) -> None:
         try:
             if isinstance(step, Remove):
                 self.path(step.path).unlink(missing_ok=True)
+                if step.path == self.memory:
+                    self.before = {'files': {}, 'commands': []}
             elif isinstance(step, Write):
                 before = self.read(step.path)
                 self._write(step.path, step.text)
@@ -124,7 +162,8 @@ class Machine:
         except (OSError, subprocess.CalledProcessError) as error:
             if isinstance(step, Write) and step.may_fail:
                 return
-            self.refuse(f'"{step}" failed: {getattr(error, "strerror", None) or error}')
+            advice = f'; {step.advice}' if isinstance(step, Write) and step.advice else ''
+            self.refuse(f'"{step}" failed: {getattr(error, "strerror", None) or error}{advice}')
 
     def _remember(self) -> None:
         """In one step, since udev may be reading it."""
@@ -137,6 +176,7 @@ class Machine:
 
 
 def parser(description: str, epilog: str) -> argparse.ArgumentParser:
+    signal.signal(signal.SIGINT, signal.SIG_DFL)
     arguments = argparse.ArgumentParser(description=description, epilog=epilog.replace('scripts/', f'{SCRIPTS}/'),
                                         formatter_class=argparse.RawDescriptionHelpFormatter)
     arguments.add_argument('--apply', action='store_true', help='take the steps that are otherwise only shown')

@@ -63,7 +63,8 @@ endif
 
 if with_apps
     # The programs' messages name them in this place (pmd_glue/script_path.h).
-    install_data('../cpus', '../hugepages', '../machine.py', '../nic', install_dir: get_option('datadir') / 'fulmar/scripts')
+    install_data('../cpus', '../hugepages', '../interfaces.py', '../machine.py', '../nic',
+        install_dir: get_option('datadir') / 'fulmar/scripts')
 endif
 
 cmake_dir = get_option('libdir') / 'cmake/fulmar'

@@ -9,8 +9,8 @@ from install_hosts import Host, journals_on_failure
 SSH, KERNEL, MEMBER = '10.0.0.10', '10.0.1.20', '10.0.1.10'
 INIT = f'fulmar init %s {MEMBER} --ssh {SSH} --port pci:%s --prefix 24 --cpus 1-2 --application ./bank\n'
 UNTOUCHED = 'test ! -e /etc/fulmar/prod'
-# A minimal Debian has no sudo, and the scripts run as root.
-SUDO = 'sudo() { "$@"; }\n'
+# A minimal Debian has neither sudo nor GRUB, and the scripts run as root.
+SUDO = 'sudo() { "$@"; }; ln -sf /bin/true /usr/sbin/update-grub\n'
 
 
 def check_parties(host):

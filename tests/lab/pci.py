@@ -2,8 +2,8 @@
 """Drivers on pairs of PCI network devices, each pair joined by a cable, in a virtual machine that emulates them: round
 trips, streams, a device that is reset, a link that is taken away and given back, datagrams of 9000 bytes, and the kernel's stack
 at the other end, with and without a VLAN. `tap` is no PCI device, and here because the machine's kernel has rules for it.
-Another machine plays scenarios: an echo between inline drivers, a sequencer that loses its leader, a sealed one whose every party
-has a card and a core, and bonds that lose links.
+Another machine plays scenarios: an echo between inline drivers, also on vfio without an IOMMU, a sequencer that loses its leader,
+a sealed one whose every party has a card and a core, and bonds that lose links.
 A third frees processors for a driver's agents, and starts again."""
 import itertools
 import os
@@ -22,7 +22,7 @@ DEVICES = {'e1000e': 'e1000e', 'e1000': 'e1000', 'vmxnet3': 'vmxnet3', 'virtio':
            'virtio-4': f'virtio-net-pci,mq=on,vectors={2 * QUEUES + 2}', 'tap': None}
 # The cards of each scenario, by cable.
 SCENARIOS = {'inline': [['virtio', 'e1000e']], 'sequencer': [['virtio'] * 4], 'bypass': [['virtio'] * 4],
-             'active-backup': [['virtio', 'virtio']] * 2, 'lacp': [['e1000e', 'e1000']] * 2}
+             'active-backup': [['virtio', 'virtio']] * 2, 'lacp': [['e1000e', 'e1000']] * 2, 'no-iommu': [['virtio'] * 2]}
 FIRST_SLOT = 4
 # Three for agents, and as many for the rest.
 CORES_TO_FREE = 6
@@ -97,6 +97,7 @@ def play_machine(run, kinds, part, results, has_iommu=False, settings='', **more
 def play(run):
     kinds = run.options.nics.split(',') if run.options.nics and not run.options.only else []
     scenarios = run.options.only or (list(SCENARIOS) if kinds == list(DEVICES) else [])
+    scenarios = [name for name in scenarios if name != 'no-iommu' or run.options.iommu != 'yes']
     unknown = [kind for kind in kinds if kind not in DEVICES]
     assert not unknown, f'--nics: there is no {unknown[0]}; one of {" ".join(DEVICES)}'
     results = {name: {'pass': False, 'passed': [], 'failed': {}} for name in ['machine', *kinds, *scenarios]}

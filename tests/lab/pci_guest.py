@@ -311,7 +311,8 @@ def free_processor():
     def interrupts():
         return json.loads(script('cpus', '--json'))['cpus'][cpu]['interrupts']
     before = interrupts()
-    script('cpus', str(cpu), '--keep', '--apply')
+    for _ in range(2):
+        script('cpus', str(cpu), '--apply')
     assert interrupts() < before, (interrupts(), before)
     script('cpus', '--undo')
     assert interrupts() == before, (interrupts(), before)

@@ -7,7 +7,7 @@ import subprocess
 
 from bypass_site import BypassSite, kernel_udp
 from harness import FULMAR, PERF, Driver, Process, await_that, json_lines, run
-from pci_commands import command, nics, script
+from pci_commands import TOP, command, nics, script
 
 NODE, PEER = os.environ['FULMAR_NODE'], os.environ['SEQUENCER_PEER']
 SNMP = pathlib.Path('/proc/net/snmp')
@@ -64,6 +64,28 @@ class Inline(Scenario):
         assert ping.returncode == 0 and pong.stop() == 0, f'{ping.output()} {pong.output()}'
         figures = json_lines(ping.stdout)[-1]
         assert [figures[key] for key in ('messages', 'lost', 'duplicated', 'corrupted')] == [500, 0, 0, 0], figures
+
+
+class NoIommu(Inline):
+    """The same on vfio without an IOMMU. Debian's kernels lack that mode, and the script must then leave the cards alone."""
+
+    def __init__(self, *args):
+        super().__init__(*args)
+        command('modprobe', 'vfio-pci')
+        has_mode = os.path.exists('/sys/module/vfio/parameters/enable_unsafe_noiommu_mode')
+        self.STEPS = ('mode', 'echo') if has_mode else ('refusal',)
+
+    def ask_for_mode(self):
+        addresses = [end['address'] for end in self.ends]
+        said = run([f'{TOP}/scripts/nic', 'bind', *addresses, '--unsafe-no-iommu', '--apply']).stderr
+        return said, {(nic['driver'], nic['iommu_group']) for nic in nics() if nic['address'] in addresses}
+
+    def mode(self):
+        assert (found := self.ask_for_mode()) == ('', {('vfio-pci', '')}), found
+
+    def refusal(self):
+        said, cards = self.ask_for_mode()
+        assert 'lack this mode' in said and cards == {('virtio-pci', '')}, (said, cards)
 
 
 class Sequencer(Scenario):
@@ -193,7 +215,8 @@ class Bond(Scenario):
 
 
 def play_scenario(host, number, kind, ends):
-    with {'inline': Inline, 'sequencer': Sequencer, 'bypass': Bypass}.get(kind, Bond)(host, number, kind, ends) as scenario:
+    classes = {'inline': Inline, 'no-iommu': NoIommu, 'sequencer': Sequencer, 'bypass': Bypass}
+    with classes.get(kind, Bond)(host, number, kind, ends) as scenario:
         for step in scenario.STEPS:
             if not host.step(kind, step, lambda: scenario.play(step)):
                 break

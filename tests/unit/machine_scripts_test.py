@@ -95,6 +95,12 @@ class Hugepages(MachineTest):
         self.assertEqual(self.pages(), ['8', '0'])
         self.assertFalse(os.path.exists(self.root + kept))
 
+    def test_leaves_a_larger_pool_and_what_is_kept_for_another_node(self):
+        self.take('4m', '--at-least', '--keep', '--apply')
+        self.assertEqual(self.pages(), ['8', '2'])
+        self.take('6m', '--node', '1', '--keep', '--apply')
+        self.assertEqual([line[-1] for line in self.read('/etc/tmpfiles.d/fulmar-hugepages.conf').splitlines()], ['8', '3'])
+
     def test_mounts_them_where_nobody_has(self):
         self.write('/proc/mounts', 'proc /proc proc rw 0 0')
         self.assertIn('mount -t hugetlbfs nodev /dev/hugepages', self.take('512m', '--node', '1'))
@@ -135,6 +141,8 @@ class Nic(MachineTest):
         self.assertIn('modprobe uio_pci_generic', self.take('bind', FIRST))
         self.write(f'{DEVICES}/{FIRST}/vendor', '0x1d0f')
         self.assertIn('modprobe igb_uio', self.take('bind', FIRST))
+        self.write('/proc/sys/kernel/osrelease', '6.2.0')
+        self.assertIn('modprobe vfio-pci', self.take('bind', FIRST, '--unsafe-no-iommu'))
 
     def test_igb_uio_combines_writes_also_after_a_restart(self):
         self.assertIn('modprobe igb_uio wc_activate=1', self.take('bind', FIRST, '--driver', 'igb_uio'))
@@ -209,8 +217,30 @@ class Nic(MachineTest):
         self.assert_refused(['bind', FIRST, '--apply'], 'default route', 'eth0')
         self.assertEqual(self.read(f'{DEVICES}/{FIRST}/driver_override'), '(null)')
 
+    def test_refuses_the_card_of_an_ssh_connection_on_any_port(self):
+        self.write('/proc/net/route', 'Iface\tDestination\neth0\t0001000A')
+        self.write('/proc/net/tcp6', '0: 0000000000000000FFFF00000501000A:08AE 0000000000000000FFFF00000901000A:C000 01')
+        self.take('bind', FIRST)
+        self.write('/proc/700/environ', 'A=b\0SSH_CONNECTION=10.0.1.9 49152 10.0.1.5 2222\0')
+        self.assert_refused(['bind', FIRST], 'ssh')  # without the program ip
+        self.write('/answers/ip -o address', '2: eth1    inet 10.0.1.5/24 brd 10.0.1.255')
+        self.take('bind', FIRST)
+        self.assert_refused(['bind', SECOND], 'ssh', 'eth1')
+        self.write('/answers/ip route get 10.0.1.9 from 10.0.1.5', '10.0.1.9 from 10.0.1.5 dev eth0 uid 0')
+        self.assert_refused(['bind', FIRST], 'ssh', 'eth0')
+
+    def test_refuses_the_card_below_a_tunnel_or_beside_one_without_a_link(self):
+        routes = 'Iface\n{} 00000000 00000000 1 0 0 50 00000000\neth0 00000000 00000000 1 0 0 100 00000000'
+        self.write('/proc/net/route', routes.format('tun0'))
+        self.assert_refused(['bind', FIRST], 'default route')
+        self.write('/proc/net/route', routes.format('eth1'))
+        self.take('bind', FIRST)
+        self.write('/sys/class/net/eth1/carrier', '0')
+        self.assert_refused(['bind', FIRST], 'default route')
+
     def test_leaves_alone_what_must_stay(self):
-        self.assert_refused(['bind', SECOND], 'stays with mlx5_core', f'--port pci:{SECOND}')
+        self.assertIn(f'stays with mlx5_core. Use it with --port pci:{SECOND}', self.take('bind', SECOND, '--apply'))
+        self.assertEqual(self.read(f'{DEVICES}/{SECOND}/driver_override'), '(null)')
         self.assert_refused(['bind', '0000:09:00.0'], 'no PCI network device 0000:09:00.0')
         self.assert_refused(['bind'], 'bind what')
 
@@ -253,12 +283,32 @@ class Cpus(MachineTest):
         self.assertIn('isolcpus=managed_irq,domain,2,3 nohz_full=2,3 rcu_nocbs=2,3 irqaffinity=0,1,4,5',
                       self.read('/etc/default/grub.d/fulmar-cpus.cfg'))
         self.assertIn(f'w+ {self.system}/cpu6/online - - - - 0', self.read('/etc/tmpfiles.d/fulmar-cpus.conf'))
-        self.assert_refused(['1'], 'freed before: sudo scripts/cpus --undo')
+        self.assert_refused(['0', '--apply'], 'processor 0')
+        self.assertEqual(self.read(f'{self.system}/cpu6/online'), '0')
+        self.take('1', '--keep', '--apply')
+        self.assertEqual([self.read(f'{self.system}/cpu{cpu}/online') for cpu in range(8)], list('11111011'))
+        self.assertEqual([self.read(f'/proc/irq/{irq}/smp_affinity_list') for irq in (24, 25)], ['0,2,3,4,6,7', '2'])
+        self.assertIn('domain,1 ', self.read('/etc/default/grub.d/fulmar-cpus.cfg'))
         self.take('--undo')
         self.assertEqual(self.read(f'{self.system}/cpu2/cpufreq/scaling_governor'), 'powersave')
         self.assertEqual([self.read(f'{self.system}/cpu{cpu}/online') for cpu in range(8)], list('11111111'))
         self.assertEqual([self.read(f'/proc/irq/{irq}/smp_affinity_list') for irq in (24, 25)], ['0-7', '2'])
         self.assertEqual([*pathlib.Path(self.root).glob('etc/**/fulmar*')], [])
+
+    def test_keeps_them_by_grubby_and_fails_without_a_tool(self):
+        os.unlink(f'{self.root}/usr/sbin/update-grub')
+        self.assert_refused(['2', '--keep', '--apply'], 'update-grub or grubby', 'isolcpus=managed_irq,domain,2 ')
+        self.write('/usr/sbin/grubby', '')
+        self.write('/answers/grubby --info=DEFAULT', 'args="ro nohz_full=7"')
+        self.assertIn("--update-kernel=ALL '--args=isolcpus=managed_irq,domain,2 ", self.take('2', '--keep', '--apply'))
+        self.write(f'{self.system}/isolated', '2')  # after a restart
+        self.assertRegex(self.take('--undo'), "'--remove-args=isolcpus nohz_full .*\n.* --args=nohz_full=7\n")
+        self.assertIn('isolcpus=', self.take('2', '--keep'))
+
+    def test_leaves_the_kernels_arguments_to_tuned(self):
+        self.write('/proc/1/status', 'Name:\tsystemd\nCpus_allowed_list:\t0-1,4-5')
+        self.assertEqual([each['cpu'] for each in json.loads(self.take('--json'))['cpus'] if each['isolated']], [2, 3, 6, 7])
+        self.assertNotIn('isolcpus', self.take('2', '--keep'))
 
     def test_refuses_what_cannot_be(self):
         self.assert_refused(['0-1'], 'processor 0')
