@@ -19,10 +19,12 @@
 #include "pmd_glue/interrupt_thread.h"
 #include "pmd_glue/log_capture.h"
 #include "pmd_glue/memif_pages.h"
+#include "pmd_glue/packed_drivers.h"
 #include "pmd_glue/pci_check.h"
 #include "pmd_glue/probe_failure.h"
 #include "pmd_glue/script_path.h"
 #include "pmd_glue/signal_scope.h"
+#include "pmd_glue/vdev_probe.h"
 
 namespace fulmar::pmd_glue {
 namespace {
@@ -149,10 +151,16 @@ Status Device::create(const DeviceSpec& spec, const DeviceOptions& options) {
     }
     info_.carries_checksums = !is_memif() && spec.kind != Kind::kRing && spec.kind != Kind::kNull;
     info_.kernel_senders = info_.kernel_senders || spec.kind == Kind::kTap;
+    if (!has_vdev_driver(vdev.name)) {
+        const std::string driver = vdev.name.substr(0, vdev.name.find_last_not_of("0123456789") + 1);
+        const std::string why = why_not_loaded(driver);
+        return fail(ErrorCode::kGeneric,
+            fmt::format("{}: {} has no driver {}: {}", info_.name, eal_mode().version, driver,
+                why.empty() ? "install librte_" + driver + ", or use the DPDK in Fulmar's tarball" : why));
+    }
     vdev_name_ = vdev.name;
     vdev_arguments_ = vdev.arguments;
-    // rte_eal_hotplug_add() takes no more than 128 bytes of arguments.
-    const int probed = ::rte_vdev_init(vdev.name.c_str(), vdev.arguments.c_str());
+    const int probed = probe_vdev(vdev.name, vdev.arguments);
     if (probed != 0) {
         vdev_name_.clear();
         return failure("create it", probed);
@@ -170,6 +178,9 @@ Status Device::find_port(const DeviceSpec& spec) {
     if (reason.empty()) {
         reason = spec.kind == Kind::kPci ? explain_probe_failure(name, eal_mode().complaints)
                                          : "its driver has made no Ethernet port";
+    }
+    if (const std::string advice = spec.kind == Kind::kPci ? pci_advice(name) : ""; !advice.empty()) {
+        reason += "; " + advice;
     }
     return fail(ErrorCode::kGeneric, fmt::format("{}: no such device is available: {}", info_.name, reason));
 }
@@ -260,6 +271,7 @@ bool Device::retry(Instant now) {
         return is_up;
     }
     if (is_up) {
+        refusals_ = 0;
         connect_time_ = kConnectTime;
         link_waits_since_ = Instant::never();
         return true;
@@ -276,6 +288,7 @@ bool Device::retry(Instant now) {
         // The peer may have one queue, and asking again takes its time from the thread that polls.
         connect_time_ = std::min(connect_time_ * 2, kConnectTimeMax);
     }
+    refusals_ = started_ && !was_up_ && part_ == 0 ? refusals_ + 1 : 0;
     link_waits_since_ = now;
     was_up_ = false;
     const SigpipeBlocked quiet;

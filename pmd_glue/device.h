@@ -238,7 +238,8 @@ class Device {
     std::uint16_t port_id_ = 0xFFFF;
     bool configured_ = false;
     bool started_ = false;
-    bool was_up_ = false;  ///< since the last start
+    bool was_up_ = false;           ///< since the last start
+    std::atomic<int> refusals_{0};  ///< by a memif's server, since the link was last up
     std::uint16_t part_ = 0;
     Duration connect_time_;
     Instant link_waits_since_ = Instant::never();

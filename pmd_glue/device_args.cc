@@ -23,6 +23,7 @@
 
 #include "base/bytes.h"
 #include "pmd_glue/eal.h"
+#include "pmd_glue/packed_drivers.h"
 #include "pmd_glue/xdp_queue.h"
 
 namespace fulmar::pmd_glue {
@@ -179,6 +180,7 @@ Result<VdevArgs> af_xdp_args(const DeviceSpec& spec, const DeviceOptions& option
     FULMAR_TRY_VOID(await_xdp_queue(spec.target, options.part));
     VdevArgs vdev;
     quiet_xdp_libraries();
+    use_packed_xdp_programs();
     vdev.name = fmt::format("net_af_xdp{}", next_index());
     vdev.mtu = std::min(interface.mtu, kDefaultMtu);
     vdev.carrier_interface = spec.target;

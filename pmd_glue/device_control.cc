@@ -134,6 +134,10 @@ std::string Device::trouble() const {
     if (is_gone()) {
         return explain_absence();
     }
+    if (refusals_ > 1) {  // A server that is just starting refuses once.
+        return info_.name +
+               ": its server runs, but does not accept this client: a memif has only one, so stop the other client or use another socket";
+    }
     const std::string reason = refuses_groups() ? group_filter_->trouble() : std::string();
     if (reason.empty()) {
         return {};

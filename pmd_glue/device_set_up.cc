@@ -49,6 +49,16 @@ Unexpected<Error> Device::failure(const std::string& what, int error) const {
     if (reason.empty()) {
         reason = ::rte_strerror(error < 0 ? -error : error);
     }
+    // XDP needs each frame in one page. Intel's drivers leave this much of it, and others a little more.
+    constexpr std::int32_t kXdpMtuMax = 3046;
+    if (kind_ == DeviceSpec::Kind::kAfXdp) {
+        if (const auto interface = inspect_interface(tapped_interface_);
+            interface && interface->mtu > kXdpMtuMax) {
+            reason =
+                fmt::format("the interface's MTU of {} is too large for XDP ({}): ip link set {} mtu 1500",
+                    interface->mtu, reason, tapped_interface_);
+        }
+    }
     return fail(ErrorCode::kGeneric, fmt::format("{}: cannot {}: {}", info_.name, what, reason));
 }
 

@@ -8,6 +8,7 @@
 #include <pthread.h>
 #include <rte_eal.h>
 #include <rte_errno.h>
+#include <rte_hypervisor.h>
 #include <rte_lcore.h>
 #include <rte_version.h>
 #include <sched.h>
@@ -15,6 +16,7 @@
 
 #include "pmd_glue/hugepages.h"
 #include "pmd_glue/log_capture.h"
+#include "pmd_glue/packed_drivers.h"
 #include "pmd_glue/runtime_dir.h"
 #include "pmd_glue/signal_scope.h"
 
@@ -84,6 +86,18 @@ std::vector<std::string> build_args(
     return args;
 }
 
+/// On Hyper-V that driver takes the kernel's spare interfaces, unless its own arguments say otherwise.
+/// source: vdev_netvsc_scan_callback
+void leave_netvsc_alone(std::vector<std::string>& args) {
+    const auto names_it = [](const std::string& word) {
+        return word.find("vdev_netvsc") != std::string::npos;
+    };
+    if (::rte_hypervisor_get() == RTE_HYPERVISOR_HYPERV && std::ranges::none_of(args, names_it) &&
+        has_driver_file("net_vdev_netvsc")) {
+        args.emplace_back("--vdev=net_vdev_netvsc,ignore=1");
+    }
+}
+
 int call_init(std::vector<std::string>& args, bool mute) {
     std::vector<char*> argv;
     argv.reserve(args.size() + 1);
@@ -139,12 +153,16 @@ Result<EalMode> start_eal(const EalOptions& options) {
     auto args = build_args(options, with_hugepages, first_allowed_cpu(allowed), prefix);
 
     install_log_sink(options.verbose);
+    load_packed_drivers();
+    leave_netvsc_alone(args);
     const int started = call_init(args, !options.verbose);
     const int error = rte_errno;
     // EAL pins its caller; where our threads run is decided elsewhere.
     ::pthread_setaffinity_np(::pthread_self(), sizeof allowed, &allowed);
     if (started < 0) {
-        eal.failure = explain_failure(error, hugepages, with_hugepages);
+        // Another program may have taken the pages meanwhile.
+        eal.failure = explain_failure(
+            error, hugepage_status(std::int64_t{options.hugepage_memory_mib} << 20), with_hugepages);
         return fail(ErrorCode::kGeneric, eal.failure);
     }
 

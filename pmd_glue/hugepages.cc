@@ -48,9 +48,10 @@ HugepageStatus hugepage_status(std::int64_t needed_bytes, const std::string& roo
     HugepageStatus status;
     std::error_code error;
     for (const auto& entry : fs::directory_iterator(root + "/sys/kernel/mm/hugepages", error)) {
-        // hugepages-2048kB
+        // Such as hugepages-2048kB. Arm also has pages of 64 KiB, of which DPDK can map too few.
         std::int64_t kilobytes = 0;
-        if (std::sscanf(entry.path().filename().c_str(), "hugepages-%" SCNd64 "kB", &kilobytes) != 1) {
+        if (std::sscanf(entry.path().filename().c_str(), "hugepages-%" SCNd64 "kB", &kilobytes) != 1 ||
+            kilobytes * 1024 < kUsualPage) {
             continue;
         }
         HugepageStatus pages;

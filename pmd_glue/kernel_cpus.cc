@@ -47,6 +47,21 @@ std::vector<CpuInfo> online_cpus() {
     return cpus;
 }
 
+std::vector<int> cpus_kept_by_systemd() {
+    std::string name;
+    std::ifstream("/proc/1/comm") >> name;
+    cpu_set_t used;
+    if (name != "systemd" || ::sched_getaffinity(1, sizeof used, &used) != 0) {
+        return {};
+    }
+    const std::vector<int> isolated = cpus_in_file("isolated");
+    std::vector<int> kept = cpus_in_file("online");
+    std::erase_if(kept, [&](int cpu) {
+        return CPU_ISSET(static_cast<std::size_t>(cpu), &used) || std::ranges::count(isolated, cpu) > 0;
+    });
+    return kept;
+}
+
 std::vector<CpuInfo> usable_of(std::vector<CpuInfo> machine) {
     const std::vector<int> isolated = cpus_in_file("isolated");
     for (CpuInfo& cpu : machine) {

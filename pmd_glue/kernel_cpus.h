@@ -14,4 +14,7 @@ namespace fulmar::pmd_glue {
 /// Marks the isolated processors, and keeps those that the calling thread may use.
 [[nodiscard]] std::vector<CpuInfo> usable_of(std::vector<CpuInfo> machine);
 
+/// Those that systemd's own affinity leaves out although the kernel does not isolate them, as tuned sets it.
+[[nodiscard]] std::vector<int> cpus_kept_by_systemd();
+
 }  // namespace fulmar::pmd_glue

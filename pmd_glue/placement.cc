@@ -67,7 +67,7 @@ Result<std::vector<CpuInfo>> listed_cpus(std::span<const int> list, std::span<co
         if (found == cpus.end()) {
             return fail(ErrorCode::kGeneric,
                 "processor " + std::to_string(number) +
-                    " does not exist, or this process may not use it: choose one that `taskset -cp $$` lists");
+                    " does not exist, or this process may not use it: choose one that `lscpu` lists and its cgroup's cpuset has");
         }
         chosen.push_back(*found);
     }
@@ -79,13 +79,9 @@ Result<std::vector<CpuInfo>> listed_cpus(std::span<const int> list, std::span<co
 std::vector<CpuInfo> usable_cpus(std::span<const CpuInfo> machine, std::span<const int> affinity) {
     const bool is_default = std::ranges::all_of(
         machine, [&](const CpuInfo& cpu) { return contains(affinity, cpu.cpu) != cpu.isolated; });
-    std::vector<CpuInfo> cpus;
-    for (CpuInfo cpu : machine) {
-        const bool is_allowed = contains(affinity, cpu.cpu);
-        if (is_allowed || cpu.isolated) {
-            cpu.only_by_name = !is_allowed && !is_default;
-            cpus.push_back(cpu);
-        }
+    std::vector<CpuInfo> cpus(machine.begin(), machine.end());
+    for (CpuInfo& cpu : cpus) {
+        cpu.only_by_name = !contains(affinity, cpu.cpu) && !is_default;
     }
     return cpus;
 }
@@ -194,7 +190,8 @@ Status pin_this_thread(int cpu) {
     const int result = ::pthread_setaffinity_np(::pthread_self(), sizeof set, &set);
     if (result != 0) {
         return fail(ErrorCode::kGeneric, "cannot run on processor " + std::to_string(cpu) + ": " +
-                                             std::generic_category().message(result));
+                                             std::generic_category().message(result) +
+                                             ": choose one of this process's cpuset");
     }
     return Done{};
 }

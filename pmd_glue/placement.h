@@ -27,7 +27,8 @@ struct CpuInfo {
 [[nodiscard]] Result<std::vector<CpuInfo>> usable_cpus();
 
 /// The same for a given machine and affinity. An affinity of all processors that are not isolated is the
-/// kernel's default, and leaves the isolated ones to us. Any other was set on purpose, and is obeyed.
+/// kernel's default, and leaves the isolated ones to us. Any other was set on purpose, so only the user names
+/// a processor beyond it.
 [[nodiscard]] std::vector<CpuInfo> usable_cpus(
     std::span<const CpuInfo> machine, std::span<const int> affinity);
 

@@ -106,15 +106,17 @@ Result<std::shared_ptr<PollingCore>> PollingCore::reserve(
     FULMAR_TRY(cpu, choose_cpu(wish, usable, numa_node));
     auto reserved = std::make_shared<PollingCore>();
     reserved->cpu_ = cpu;
-    reserved->is_shared_ = !reserved->claims_.take(cpu);
+    reserved->is_named_ = wish != kBestCpuWord;
     (void)::sched_getaffinity(0, sizeof reserved->before_, &reserved->before_);
     const int physical = std::ranges::find(usable, cpu, &CpuInfo::cpu)->core;
     cpu_set_t core{};
     for (const CpuInfo& each : usable) {
         if (each.core == physical) {
             CPU_SET(static_cast<std::size_t>(each.cpu), &core);
+            reserved->siblings_.push_back(each.cpu);
         }
     }
+    reserved->set_claimed(true);
     reserved->move_threads_off(core);
     return reserved;
 }
@@ -133,6 +135,20 @@ Result<std::shared_ptr<PollingCore>> PollingCore::enter(
     FULMAR_TRY_VOID(pin_this_thread(core->cpu_));
     entered_core = core;
     return core;
+}
+
+void PollingCore::set_claimed(bool is_claimed) {
+    // Another program's `auto` would choose the processor that this one has chosen.
+    if (!is_claimed && is_named_) {
+        claims_.release();
+    }
+    if (entered_by_ && ::pthread_equal(*entered_by_, ::pthread_self()) != 0) {
+        const cpu_set_t spare = spare_cpus().value_or(before_);
+        is_claimed ? void(pin_this_thread(cpu_)) : void(::sched_setaffinity(0, sizeof spare, &spare));
+    }
+    is_shared_ = is_claimed && (!claims_.take(cpu_) || std::ranges::any_of(siblings_, [this](int each) {
+        return claims_.is_taken(each);
+    }));
 }
 
 std::shared_ptr<PollingCore> PollingCore::of_this_thread() {
@@ -181,7 +197,7 @@ cpu_set_t withheld_cpus() {
 
 std::string PollingCore::warning() const {
     return is_shared_ ? "warning: another thread of Fulmar polls on processor " + std::to_string(cpu_) +
-                            " too, so each delays the other: give each its own cpu"
+                            " or its core too, so each delays the other: give each its own cpu"
                       : "";
 }
 

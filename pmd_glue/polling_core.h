@@ -43,7 +43,9 @@ class PollingCore {
     PollingCore& operator=(const PollingCore&) = delete;
 
     [[nodiscard]] int cpu() const { return cpu_; }
-    /// Whether another polling thread of Fulmar had the processor first.
+    /// Claims the processor again, or leaves it to others while this thread sleeps.
+    void set_claimed(bool is_claimed);
+    /// Whether another polling thread of Fulmar had the processor, or another of its core, at the last claim.
     [[nodiscard]] bool is_shared() const { return is_shared_; }
     /// Returns one line if it is shared, and else nothing.
     [[nodiscard]] std::string warning() const;
@@ -52,6 +54,8 @@ class PollingCore {
     void move_threads_off(const cpu_set_t& core) const;
 
     int cpu_ = -1;
+    std::vector<int> siblings_;  // includes cpu_
+    bool is_named_ = false;
     bool is_shared_ = false;
     CpuClaims claims_;
     cpu_set_t before_{};

@@ -35,7 +35,7 @@ std::string advice_for(const std::string& address, std::span<const std::string> 
             complaints, [text](const std::string& line) { return line.find(text) != std::string::npos; });
     };
     if (mention("DDP package")) {
-        return "install Intel's DDP package as /lib/firmware/intel/ice/ddp/ice.pkg";
+        return "install Intel's DDP package as /lib/firmware/intel/ice/ddp/ice.pkg, unpacked if the system has it as .xz or .zst";
     }
     if (mention("/dev/vfio") && mention("Permission denied")) {
         return fmt::format(

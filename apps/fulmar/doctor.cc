@@ -25,6 +25,8 @@
 #include "health/placement_words.h"
 #include "metrics/link_rows.h"
 #include "pmd_glue/hugepages.h"
+#include "pmd_glue/kernel_cpus.h"
+#include "pmd_glue/packed_drivers.h"
 #include "pmd_glue/pci_check.h"
 #include "pmd_glue/placement.h"
 #include "pmd_glue/script_path.h"
@@ -123,6 +125,11 @@ void check_cores(Findings& findings) {
 /// Looks at the processors that a driver's agents would choose. Agents that share one need no isolation.
 void check_isolation(Findings& findings) {
     const auto plan = pmd_glue::plan_placement({.roles = {"conductor", "sender", "receiver"}, .cpus = {}});
+    if (const std::vector<int> kept = pmd_glue::cpus_kept_by_systemd(); !kept.empty()) {
+        return findings.add(Health::kOk, "isolation",
+            fmt::format(
+                "systemd keeps processors {} free: name them in `cpu` or `cpus`", fmt::join(kept, ",")));
+    }
     if (!plan || !plan->enough()) {
         return;
     }
@@ -141,6 +148,15 @@ void check_isolation(Findings& findings) {
                   pmd_glue::script_path("cpus"), list));
 }
 
+void check_dpdk(Findings& findings) {
+    std::vector<std::string_view> missing{"net_memif", "net_af_packet", "net_af_xdp"};
+    std::erase_if(missing, pmd_glue::has_driver_file);
+    findings.add(missing.empty() ? Health::kOk : Health::kNote, "dpdk",
+        missing.empty() ? "it has the drivers for memif, af_packet and af_xdp"
+                        : fmt::format("it lacks the drivers {}: install them, or use Fulmar's tarball",
+                              fmt::join(missing, ", ")));
+}
+
 void check_nics(Findings& findings, bool hugepages) {
     const auto nics = pmd_glue::pci_nics();
     if (nics.empty()) {
@@ -155,6 +171,9 @@ void check_nics(Findings& findings, bool hugepages) {
         const std::string trouble = pmd_glue::pci_trouble(nic.address, hugepages);
         findings.add(trouble.empty() ? Health::kOk : Health::kNote, "nic",
             trouble.empty() ? text + ": --port pci:" + nic.address : text + "; for a pci port: " + trouble);
+        if (const std::string advice = pmd_glue::pci_advice(nic.address); !advice.empty()) {
+            findings.add(Health::kNote, "nic", nic.address + ": " + advice);
+        }
     }
 }
 
@@ -282,6 +301,7 @@ int examine(
     check_isolation(findings);
     const pmd_glue::HugepageStatus hugepages = pmd_glue::hugepage_status();
     findings.add(hugepages.usable ? Health::kOk : Health::kNote, "hugepages", hugepages.reason);
+    check_dpdk(findings);
     check_nics(findings, hugepages.usable);
     check_shared_memory(findings, common.dir);
     check_locked_memory(findings);

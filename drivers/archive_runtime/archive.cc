@@ -148,7 +148,7 @@ class RunningArchive final : public Archive {
     std::optional<ArchiveSleep> sleep_;  // with IdleStrategy::kWake
     Idle inline_idle_{options_.idle};
     std::shared_ptr<pmd_glue::PollingCore> core_;
-    std::unique_ptr<Counter> placement_;
+    ShownPlacement placement_;
     std::vector<std::unique_ptr<AgentRunner>> runners_;
     std::array<std::uint64_t, 3> rounds_{};  ///< by runner
     std::array<std::uint64_t, 3> rounds_seen_{};
@@ -400,10 +400,7 @@ Status RunningArchive::take_core() {
             description_.push_back(core_->warning());
         }
     }
-    FULMAR_TRY(counter,
-        show_placement(*client_, "archive " + std::to_string(::getpid()), options_.idle, core_.get()));
-    placement_ = std::move(counter);
-    return Done{};
+    return placement_.show(*client_, "archive " + std::to_string(::getpid()), options_.idle, core_);
 }
 
 /// A recovery takes as long as the disk does. Meanwhile the driver, its other clients and other archives must
@@ -550,6 +547,7 @@ int RunningArchive::poll_inline_driver(Instant now) {
 
 int RunningArchive::poll_conductor(Instant now) {
     if (touch_mark(now)) {
+        placement_.poll();
         check_directory();
         take_fresh_topics();
     }
@@ -615,7 +613,7 @@ void RunningArchive::close() {
     sleep_.reset();
     server_.reset();
     reload_alarm_.reset();
-    placement_.reset();
+    placement_ = {};
     client_.reset();
     if (driver_ != nullptr) {
         driver_->close();

@@ -59,18 +59,34 @@ PollingWishes PollingWishes::of(const std::string& port, int cpu, const std::str
     return {port, core, idle};
 }
 
-Result<std::unique_ptr<Counter>> show_placement(
-    Client& client, const std::string& party, IdleStrategy idle, const pmd_glue::PollingCore* core) {
-    const Placement placement{.network = network_of(client.counters()),
+Status ShownPlacement::show(Client& client, const std::string& party, IdleStrategy idle,
+    std::shared_ptr<pmd_glue::PollingCore> core) {
+    core_ = std::move(core);
+    placement_ = {.network = network_of(client.counters()),
         .spins = idle == IdleStrategy::kSpin || idle == IdleStrategy::kNoOp,
-        .shares_core = core != nullptr && core->is_shared(),
-        .cpu = core != nullptr ? core->cpu() : -1};
+        .cpu = core_ != nullptr ? core_->cpu() : -1};
     const std::string label =
         (std::string(layout::kPlacementLabel) + party).substr(0, layout::kCounterLabelMax);
     FULMAR_TRY(counter,
         client.add_counter({.type_id = layout::counter_type::kPlacement, .key = {}, .label = label}));
-    counter->set(placement.encoded());
-    return counter;
+    counter_ = std::move(counter);
+    renew();
+    return Done{};
+}
+
+void ShownPlacement::renew() {
+    if (counter_ != nullptr) {
+        placement_.shares_core = core_ != nullptr && core_->is_shared();
+        counter_->set(placement_.encoded());
+    }
+}
+
+void ShownPlacement::claim_again() {
+    if (const auto now = std::chrono::steady_clock::now(); now >= claim_at_) {
+        claim_at_ = now + std::chrono::milliseconds(100);
+        core_->set_claimed(true);
+        renew();
+    }
 }
 
 std::string why_no_link(const Client& client) {
@@ -78,10 +94,15 @@ std::string why_no_link(const Client& client) {
     client.counters().for_each([&why](const auto& counter) {
         if (counter.type_id == layout::counter_type::kPortLink && counter.value == 0) {
             const std::string_view label = counter.label;
-            why = std::string(label.substr(0, label.rfind(' '))) + " has no link: " +
-                  (label.starts_with("port memif:")
-                          ? "check that its other end runs, and that this user may write to its socket"
-                          : "check its cable, and that both ends are up");
+            why =
+                std::string(label.substr(0, label.rfind(' '))) + " has no link: " +
+                (label.starts_with("port memif:")
+                        ? "a memif joins only two programs, so check that its other end runs and has no other client, and that this user may write to its socket"
+                        : "check its cable, and that both ends are up");
+        } else if (counter.type_id == layout::counter_type::kPortArpUnanswered && counter.value > 0 &&
+                   why.empty()) {
+            why = "nobody answers ARP on port " + std::string(layout::port_of(counter.label)) +
+                  ": start the other end, or, where only the router answers, write ip=ADDRESS/32,gw=ROUTER";
         }
     });
     return why;
@@ -115,6 +136,7 @@ Status PollingThread::start(const PollingWishes& wishes, ClientOptions& client, 
     if (!cpu.empty()) {
         FULMAR_TRY(core, pmd_glue::PollingCore::enter(cpu, pmd_glue::usable_of(pmd_glue::online_cpus())));
         core_ = std::move(core);
+        set_resting(wishes.rests);
         if (core_->is_shared()) {
             tell({ErrorCode::kGeneric, core_->warning()});
         }
@@ -161,6 +183,13 @@ Status PollingThread::start_driver(
         }
     };
     return Done{};
+}
+
+void PollingThread::set_resting(bool rests) {
+    if (core_ != nullptr) {
+        idle_ = Idle(rests ? IdleStrategy::kWake : strategy_, kParkMax);
+        core_->set_claimed(!rests);
+    }
 }
 
 void PollingThread::watch(Client& client, Waiter& waiter) const {

@@ -3,6 +3,7 @@
 /// threads: the one that polls.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -13,6 +14,7 @@
 #include "drivers/driver_runtime/idle.h"
 #include "fulmar/client.h"
 #include "fulmar/driver.h"
+#include "layout/placement.h"
 #include "pmd_glue/polling_core.h"
 
 namespace fulmar::drivers {
@@ -24,6 +26,7 @@ struct PollingWishes {
     std::optional<std::string> idle{};
     std::vector<std::string> settings{};  ///< of the driver inside
     bool drains = false;                  ///< That driver delivers before it closes.
+    bool rests = false;                   ///< at first
 
     [[nodiscard]] static PollingWishes of(const std::string& port, int cpu, const std::string& idle);
     [[nodiscard]] std::vector<OwnFlag> flags() {
@@ -32,11 +35,31 @@ struct PollingWishes {
     [[nodiscard]] bool has_port() const { return !port.value_or("").empty(); }
 };
 
-/// Adds the counter of layout/placement.h. party: such as `member 0`.  core: null if it is not pinned.
-[[nodiscard]] Result<std::unique_ptr<Counter>> show_placement(
-    Client& client, const std::string& party, config::IdleStrategy idle, const pmd_glue::PollingCore* core);
+/// The counter of layout/placement.h.
+class ShownPlacement {
+  public:
+    /// party: such as `member 0`.  core: null if it is not pinned.
+    [[nodiscard]] Status show(Client& client, const std::string& party, config::IdleStrategy idle,
+        std::shared_ptr<pmd_glue::PollingCore> core);
+    /// Notices when the other thread has left a shared core.
+    void poll() {
+        if (placement_.shares_core) [[unlikely]] {
+            claim_again();
+        }
+    }
+    /// Shows the result of the core's last claim.
+    void renew();
 
-/// Returns one line if a port of the client's driver has no link, and else nothing.
+  private:
+    void claim_again();
+
+    layout::Placement placement_;
+    std::shared_ptr<pmd_glue::PollingCore> core_;
+    std::unique_ptr<Counter> counter_;
+    std::chrono::steady_clock::time_point claim_at_;
+};
+
+/// Returns one line if a port of the client's driver has no link or gets no answer to ARP, and else nothing.
 [[nodiscard]] std::string why_no_link(const Client& client);
 
 class PollingThread {
@@ -60,9 +83,11 @@ class PollingThread {
     [[nodiscard]] bool sleeps() const { return strategy_ == config::IdleStrategy::kWake; }
     void watch(Client& client, Waiter& waiter) const;
     void idle(int work, Waiter& waiter, Instant deadline) { idle_.idle(work, waiter, deadline); }
-    [[nodiscard]] Result<std::unique_ptr<Counter>> show(Client& client, const std::string& party) const {
-        return show_placement(client, party, strategy_, core_.get());
+    [[nodiscard]] Status show(ShownPlacement& shown, Client& client, const std::string& party) const {
+        return shown.show(client, party, strategy_, core_);
     }
+    /// A thread that rests sleeps whatever its strategy is, and leaves its core to another.
+    void set_resting(bool rests);
 
   private:
     static constexpr Duration kParkMax = microseconds(100);

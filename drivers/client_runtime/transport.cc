@@ -86,6 +86,7 @@ class Transport::Core : Round {
             if (is_done(frames) || now >= deadline || !is_open()) {
                 return thread_.idle(1, waiter_, deadline);
             }
+            placement_.poll();
             thread_.idle(frames + other, waiter_, has_topics_ ? earlier(deadline, next_due(now)) : deadline);
         }
     }
@@ -127,8 +128,7 @@ class Transport::Core : Round {
         FULMAR_TRY(connected, Client::connect(std::move(options)));
         client_ = std::move(connected);
         thread_.watch(*client_, waiter_);
-        FULMAR_TRY(counter, thread_.show(*client_, party));
-        placement_ = std::move(counter);
+        FULMAR_TRY_VOID(thread_.show(placement_, *client_, party));
         // A memif server has no link until its client comes.
         if (wishes.has_port() && !wishes.port->starts_with("memif:server")) {
             link_due_ = client_->now() + kLinkTimeout;
@@ -137,6 +137,7 @@ class Transport::Core : Round {
     }
     int poll_client(Instant now) {
         client_due = driver != nullptr ? now + kClientInterval : Instant::never();
+        placement_.poll();
         if (now >= link_due_) {
             link_due_ = Instant::never();
             if (std::string why = drivers::why_no_link(*client_); !why.empty()) {
@@ -172,7 +173,7 @@ class Transport::Core : Round {
     std::vector<std::unique_ptr<ExclusivePublication>> publications_;
     std::unique_ptr<Polled> unadopted_;  // the events of the subscription that is adopted next
     std::vector<std::string> arguments_;
-    std::unique_ptr<Counter> placement_;
+    drivers::ShownPlacement placement_;
     Waiter waiter_;
     std::optional<drivers::Sealing> lacked_driver_;  // what it looked for in vain at the start
     drivers::LateDriver late_driver_;

@@ -88,11 +88,16 @@ Result<std::unique_ptr<port::PacketPort>> open_device(
     options.gateway = spec.gateway;
     options.vlan = static_cast<std::uint16_t>(spec.vlan);
     options.checksums = checksums(spec.checksum);
+    options.capture = spec.capture;
     options.claim = claim_of(spec);
     FULMAR_TRY(port, DpdkPort::open(options));
     out.description.push_back(port->describe());
     for (const std::string& warning : port->bond_warnings()) {
         out.notes.push_back("warning: " + warning);
+    }
+    if (const std::string advice = spec.kind == DeviceKind::kPci ? pmd_glue::pci_advice(spec.device) : "";
+        !advice.empty()) {
+        out.notes.push_back("warning: " + advice);
     }
     const int pairs = port->queue_pairs();
     if (spec.queues > pairs) {

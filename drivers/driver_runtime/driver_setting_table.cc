@@ -129,7 +129,7 @@ void add_directory(SettingTable& table, DriverSettings& s) {
 void add_ports(SettingTable& table, DriverSettings& s) {
     table.add_list({"port"}, s.ports,
         "A network port to send and receive on; may be repeated: "
-        "DEVICE[,ip=CIDR][,gw=IP][,vlan=N][,mtu=N][,queues=N][,csum=MODE][,timestamps=off][,probe=off][,fault=SPEC]. "
+        "DEVICE[,ip=CIDR][,gw=IP][,vlan=N][,mtu=N][,queues=N][,csum=MODE][,timestamps=off][,probe=off][,capture=FILE][,fault=SPEC]. "
         "With queues=2 sender and receiver have a queue each. DEVICE is udp (kernel sockets), pci:ADDRESS, "
         "pci:[ADDRESS,DRIVER_ARGUMENTS], af_packet:INTERFACE, af_xdp:INTERFACE, memif:server:/PATH, "
         "memif:client:/PATH, tap:NAME, ring:NAME, null:, vdev:[RAW] or bond:[DEVICE,DEVICE]. A bond also "

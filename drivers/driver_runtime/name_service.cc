@@ -25,11 +25,11 @@ struct HostAndPort {
     std::uint16_t port = 0;
 };
 
-Result<HostAndPort> split_host_and_port(std::string_view text) {
+Result<HostAndPort> split_host_and_port(std::string_view text, std::int32_t least_port = 1) {
     const std::size_t colon = text.rfind(':');
     const std::int32_t port =
-        colon == text.npos ? 0 : config::parse_int32(text.substr(colon + 1)).value_or(0);
-    if (colon == 0 || port < 1 || port > UINT16_MAX) {
+        colon == text.npos ? -1 : config::parse_int32(text.substr(colon + 1)).value_or(-1);
+    if (colon == 0 || port < least_port || port > UINT16_MAX) {
         return fail(ErrorCode::kGeneric, "write HOST:PORT");
     }
     std::string_view host = text.substr(0, colon);
@@ -98,7 +98,7 @@ NameService::NameService(
 Status NameService::bind() {
     const std::string_view text = settings_.interface;
     const std::size_t slash = std::min(text.find('/'), text.size());
-    FULMAR_TRY(named, split_host_and_port(text.substr(0, slash)));
+    FULMAR_TRY(named, split_host_and_port(text.substr(0, slash), 0));
     FULMAR_TRY(address, others_.resolve(named.host));
     if (slash < text.size()) {
         const std::int32_t prefix = config::parse_int32(text.substr(slash + 1)).value_or(-1);
@@ -113,8 +113,8 @@ Status NameService::bind() {
     FULMAR_TRY(binding, port_.open(request));
     binding_ = std::move(binding);
     queue().add(*binding_);
-    exchange_.emplace(net::NameExchange::Options{
-        settings_.name, request.local, settings_.timeout, settings_.own_interval, settings_.others_interval});
+    exchange_.emplace(net::NameExchange::Options{settings_.name, {address, binding_->local().port},
+        settings_.timeout, settings_.own_interval, settings_.others_interval});
     return Done{};
 }
 

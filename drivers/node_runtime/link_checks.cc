@@ -1,5 +1,6 @@
 #include "drivers/node_runtime/link_checks.h"
 
+#include <algorithm>
 #include <string>
 
 #include "client/hosts.h"
@@ -91,6 +92,18 @@ Status check_links(const NodeOptions& options, const DriverSettings& driver, boo
         }
     }
     return Done{};
+}
+
+std::string unrouted_member(const NodeOptions& options, const DriverSettings& driver) {
+    for (const cluster::MemberAddress& member : options.member.members) {
+        const std::string_view host = client::host_of(member.log);
+        const auto needs_router = [host](
+                                      const std::string& port) { return config::needs_router(port, host); };
+        if (!driver.ports.empty() && std::ranges::all_of(driver.ports, needs_router)) {
+            return std::string(host);
+        }
+    }
+    return "";
 }
 
 }  // namespace fulmar::drivers

@@ -1,4 +1,4 @@
-/// The checks that a member with a `secure-dir` must pass before it starts.
+/// Checks a member's `secure-dir` and its ports before it starts.
 /// threads: start-up. It may wait for a name server.
 #pragma once
 
@@ -11,5 +11,8 @@ namespace fulmar::drivers {
 /// has_log: the directory has a log, which keeps its `log-mtu`.
 /// errors: the driver's name has not the role member, or a sealed frame of the log fits into no packet.
 [[nodiscard]] Status check_links(const NodeOptions& options, const DriverSettings& driver, bool has_log);
+
+/// Returns the address of a member that none of the driver's ports reaches, or an empty text.
+[[nodiscard]] std::string unrouted_member(const NodeOptions& options, const DriverSettings& driver);
 
 }  // namespace fulmar::drivers

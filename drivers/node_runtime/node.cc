@@ -33,6 +33,7 @@
 #include "drivers/storage_file/file_storage.h"
 #include "fulmar/idle.h"
 #include "fulmar/waiter.h"
+#include "health/path_troubles.h"
 #include "port/endpoint.h"
 
 namespace fulmar::drivers {
@@ -175,7 +176,9 @@ class RunningNode final : public Node {
     std::unique_ptr<Client> client_;
     std::unique_ptr<Client> log_client_;
     std::unique_ptr<Counter> reload_alarm_;
-    std::unique_ptr<Counter> placement_;
+    std::string unrouted_;
+    std::unique_ptr<Counter> router_alarm_;
+    ShownPlacement placement_;
     std::optional<IngressWatch> ingress_;
     Waiter waiter_;
     Idle idle_{options_.idle, kNodeParkMax};
@@ -226,6 +229,7 @@ Status RunningNode::prepare_links() {
     link_mode_ = link_mode_of(driver);
     const std::int32_t usual_mtu = agent::DriverOptions().mtu;
     options_.member.answer_mtu = driver.mtu > usual_mtu ? usual_mtu : 0;
+    unrouted_ = unrouted_member(options_, driver);
     return check_links(options_, driver, has_log());
 }
 
@@ -390,9 +394,13 @@ Status RunningNode::open_driver() {
     const std::string name = "fulmar-node " + std::to_string(options_.member.id);
     FULMAR_TRY_VOID(connect(client_, name));
     FULMAR_TRY_VOID(connect(log_client_, name));  // Tools know a member's streams by this name.
-    FULMAR_TRY(placement, show_placement(*client_, "member " + std::to_string(options_.member.id),
-                              options_.idle, pmd_glue::PollingCore::of_this_thread().get()));
-    placement_ = std::move(placement);
+    FULMAR_TRY_VOID(placement_.show(*client_, "member " + std::to_string(options_.member.id), options_.idle,
+        pmd_glue::PollingCore::of_this_thread()));
+    if (!unrouted_.empty()) {
+        FULMAR_TRY(alarm, client_->add_counter({health::kNoRouterType, {}, "No router for " + unrouted_}));
+        router_alarm_ = std::move(alarm);
+        router_alarm_->set(1);
+    }
     if (sleeps()) {
         waiter_.watch(*client_);
         waiter_.watch(*log_client_);
@@ -541,6 +549,7 @@ int RunningNode::poll() {
     if (now >= watch_at_ && !error_) [[unlikely]] {
         watch_at_ = now + kWatchInterval;
         watch_files();
+        placement_.poll();
         member_->set_ingress_lost(ingress_ && ingress_->is_lost());
     }
     return work;

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "drivers/workers/start_thread.h"
+#include "pmd_glue/await_condition.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -56,7 +57,7 @@ struct LineWriter::Queue {
 void LineWriter::Queue::run() {
     std::unique_lock lock(mutex);
     for (;;) {
-        changed.wait(lock, [this] { return is_closed || !lines.empty(); });
+        pmd_glue::await_condition(changed, lock, [this] { return is_closed || !lines.empty(); });
         if (is_closed) {
             return;
         }
@@ -97,7 +98,7 @@ LineWriter::~LineWriter() {
     std::unique_lock lock(queue_->mutex);
     queue_->is_closed = true;
     queue_->changed.notify_all();
-    queue_->changed.wait(lock, [this] { return !queue_->is_reporting; });
+    pmd_glue::await_condition(queue_->changed, lock, [this] { return !queue_->is_reporting; });
 }
 
 void LineWriter::write(std::string line) {

@@ -97,7 +97,15 @@ Result<std::unique_ptr<DpdkPort>> DpdkPort::open(const DpdkPortOptions& options)
         devices.push_back(std::move(device));
     }
     const pmd_glue::PreferredMemory near_device(devices.front()->info().numa_node);
-    return std::unique_ptr<DpdkPort>(new DpdkPort(options, ip, std::move(parts), std::move(devices)));
+    std::unique_ptr<DpdkPort> opened(new DpdkPort(options, ip, std::move(parts), std::move(devices)));
+    if (!options.capture.empty()) {
+        FULMAR_TRY(capture, FrameCapture::open(options.capture, opened->devices_));
+        opened->capture_ = std::move(capture);
+        for (const auto& queue : opened->queues_) {
+            queue->set_capture(*opened->capture_);
+        }
+    }
+    return opened;
 }
 
 DpdkPort::DpdkPort(
@@ -128,6 +136,7 @@ DpdkPort::DpdkPort(
 
 DpdkPort::~DpdkPort() {
     queues_.clear();
+    capture_.reset();
     if (bond_ != nullptr) {
         devices_.resize(1);  // The others hold buffers of the first link's pools.
     }
@@ -272,6 +281,9 @@ void DpdkPort::statistics(port::StatisticsList& out) const {
         out.add(types::kPortHandOverDropped, "hand-over-dropped",
             to_receiver_->dropped() + to_sender_->dropped());
     }
+    if (capture_ != nullptr) {
+        out.add(types::kPortCaptureDropped, "capture-dropped", capture_->dropped());
+    }
     add_state_counters(out);
     add_dpdk_counters(device, out);
 }
@@ -292,6 +304,13 @@ void DpdkPort::add_state_counters(port::StatisticsList& out) const {
     }
     out.add_level(types::kPortGroupsRefused, "groups-refused", refuses_groups ? 1 : 0);
     out.add_level(types::kPortLink, "link", is_link_up() ? 1 : 0);
+    if (device().info().carries_checksums) {  // Other devices have no network.
+        out.add_level(types::kPortArpUnanswered, "arp-unanswered",
+            !is_link_up()                                     ? 0
+            : is_router_silent()                              ? 2
+            : is_set_in_any_queue(&net::NetStats::all_silent) ? 1
+                                                              : 0);
+    }
     out.add_level(types::kPortDeviceGone, "device-gone", is_gone ? 1 : 0);
     const std::uint64_t rival = base::read_count(net_stats().rival);
     out.add_level(types::kPortAddressConflict, "address-conflict",
@@ -319,7 +338,10 @@ std::string DpdkPort::trouble() const {
     if (is_router_silent() && is_link_up()) {
         return name_ + ": the router does not answer ARP; check it, and the port's gw=";
     }
-    return bond_ != nullptr ? bond_trouble() : std::string();
+    if (std::string text = bond_ != nullptr ? bond_trouble() : ""; !text.empty()) {
+        return text;
+    }
+    return capture_ != nullptr ? capture_->trouble() : "";
 }
 
 std::string DpdkPort::address_trouble() const {
@@ -330,14 +352,14 @@ std::string DpdkPort::address_trouble() const {
     wire::MacAddress mac;
     std::memcpy(mac.bytes.data(), &rival, mac.bytes.size());
     return fmt::format(
-        "{}: the machine with the MAC address {} has the same address {}, {}: change one's ip=", name_,
-        wire::to_string(mac), port::to_string(ip_),
+        "{}: the machine with the MAC address {} has the same address {}, {}: change one's ip=, or add probe=off if that is a router which answers for all addresses",
+        name_, wire::to_string(mac), port::to_string(ip_),
         (rival & net::NetStats::kRivalWasFirst) != 0 ? "so this port stays silent" : "which this port keeps");
 }
 
-bool DpdkPort::is_router_silent() const {
+bool DpdkPort::is_set_in_any_queue(std::uint64_t net::NetStats::*level) const {
     return std::ranges::any_of(
-        queues_, [](const auto& queue) { return base::read_count(queue->net_stats().router_silent) != 0; });
+        queues_, [level](const auto& queue) { return base::read_count(queue->net_stats().*level) != 0; });
 }
 
 bool DpdkPort::is_link_up() const {

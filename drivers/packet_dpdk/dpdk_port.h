@@ -40,6 +40,7 @@ struct DpdkPortOptions {
     /// Sender and receiver are polled by threads of their own. Where the device has one queue pair, the
     /// receiver's works with it for both.
     bool two_threads = false;
+    std::string capture;  ///< a file for FrameCapture; empty: none
 };
 
 /// threads: open() any; queue() as the seam says.
@@ -77,7 +78,8 @@ class DpdkPort final : public port::PacketPort {
     [[nodiscard]] std::vector<std::string> bond_warnings() const;
 
   private:
-    [[nodiscard]] bool is_router_silent() const;
+    [[nodiscard]] bool is_set_in_any_queue(std::uint64_t net::NetStats::*level) const;
+    [[nodiscard]] bool is_router_silent() const { return is_set_in_any_queue(&net::NetStats::router_silent); }
     [[nodiscard]] std::string address_trouble() const;
     [[nodiscard]] Result<std::unique_ptr<port::Binding>> open_in_group(const port::BindRequest& request);
     using Devices = std::vector<std::unique_ptr<pmd_glue::Device>>;
@@ -99,6 +101,7 @@ class DpdkPort final : public port::PacketPort {
     std::uint16_t queue_pairs_;
     const pmd_glue::PortParts parts_;
     Devices devices_;  ///< one, a memif for each queue, or a bond's links
+    std::unique_ptr<FrameCapture> capture_;
     std::unique_ptr<PortBond> bond_;
     std::string_view bond_mode_;
     std::unique_ptr<PacketRelay> to_receiver_;  ///< none: one queue

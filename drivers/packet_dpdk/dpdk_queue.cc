@@ -164,6 +164,9 @@ void DpdkQueue::hear_kernel(Instant now, std::size_t link, pmd_glue::KernelFrame
         auto* const bytes = rte_pktmbuf_mtod(buffer, std::byte*);
         std::memcpy(bytes, frame.bytes.data(), frame.length);
         pmd_glue::set_length(*buffer, frame.length);
+        if (capture_ != nullptr) {
+            capture_->add(*buffer);
+        }
         if (bond_ != nullptr && take_for_bond(now, link, *buffer)) {
             continue;
         }

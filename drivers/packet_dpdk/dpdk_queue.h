@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "drivers/packet_dpdk/dpdk_binding.h"
+#include "drivers/packet_dpdk/frame_capture.h"
 #include "drivers/packet_dpdk/packet_relay.h"
 #include "drivers/packet_dpdk/port_bond.h"
 #include "drivers/packet_dpdk/port_groups.h"
@@ -61,6 +62,8 @@ class DpdkQueue final : public port::PacketQueue {
     [[nodiscard]] const net::NetStats& net_stats() const { return stack_.stats(); }
     /// As of the last look, at most kLinkCheck old. threads: owner.
     [[nodiscard]] bool link_up() const { return link_up_; }
+    /// It gets the frames that the device's callbacks would miss.
+    void set_capture(FrameCapture& capture) { capture_ = &capture; }
 
   private:
     static constexpr std::size_t kBurst = port::kBurstMax;
@@ -191,6 +194,7 @@ class DpdkQueue final : public port::PacketQueue {
     net::LinkSet polled_links_ = 0;
     net::LinkSet grouped_links_ = 0;
     std::size_t last_link_ = 0;
+    FrameCapture* capture_ = nullptr;
 };
 
 }  // namespace fulmar::drivers

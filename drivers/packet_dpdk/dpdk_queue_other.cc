@@ -118,7 +118,15 @@ bool DpdkQueue::take_one(Instant now, const HandedPacket& handed, port::RxPacket
 
 /// Gives frames that our device cannot take now to the other queue. Returns how many it took.
 std::size_t DpdkQueue::send_aside(std::span<rte_mbuf*> buffers) {
-    return waiting_count_ == 0 ? give_to_send(buffers) : 0;
+    if (waiting_count_ == 0) {
+        return give_to_send(buffers);
+    }
+    // They will count as repeats when the device is first offered them.
+    for (const rte_mbuf* buffer :
+        buffers.first(capture_ != nullptr && !sends_by_other_ ? buffers.size() : 0)) {
+        capture_->add(*buffer);
+    }
+    return 0;
 }
 
 std::size_t DpdkQueue::give_to_send(std::span<rte_mbuf*> buffers) {

@@ -190,7 +190,9 @@ void DpdkQueue::transmit(std::span<rte_mbuf*> buffers) {
 
 void DpdkQueue::flush_waiting() {
     const auto waiting = std::span(waiting_).subspan(waiting_first_, waiting_count_);
+    FrameCapture::is_repeat = true;
     const std::size_t taken = sends_by_other_ ? give_to_send(waiting) : burst(waiting);
+    FrameCapture::is_repeat = false;
     waiting_first_ += taken;
     waiting_count_ -= taken;
 }

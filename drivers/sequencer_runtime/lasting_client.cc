@@ -21,6 +21,7 @@ LastingClient::~LastingClient() {
 
 Status LastingClient::place(PollingWishes wishes, std::string party, const ErrorHandler& tell) {
     party_ = std::move(party);
+    rests_ = wishes.rests;
     // A session's streams are made while its requests wait, so their memory comes as it is used.
     wishes.settings.emplace_back("term-buffer-sparse-file=true");
     sealing_.add_to(wishes.settings);
@@ -41,8 +42,7 @@ Status LastingClient::connect() {
     thread_.watch(*client_, waiter_);
     if (!party_.empty()) {
         // It is only for display, so a driver without room for it serves all the same.
-        auto shown = thread_.show(*client_, party_);
-        placement_ = shown ? *std::move(shown) : nullptr;
+        (void)thread_.show(placement_, *client_, party_);
     }
     return Done{};
 }
@@ -55,7 +55,7 @@ Result<std::string> LastingClient::connect_for(const SequencerOptions& sequencer
 
 void LastingClient::disconnect() {
     waiter_.core().forget_watched();
-    placement_.reset();
+    placement_ = {};
     client_.reset();
 }
 

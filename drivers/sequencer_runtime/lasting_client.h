@@ -5,6 +5,7 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "drivers/client_runtime/linked_driver.h"
 #include "drivers/client_runtime/polling_thread.h"
@@ -53,15 +54,26 @@ class LastingClient {
         return thread_.polls_driver() && client_ ? thread_.poll(now) + client_->poll(now) : 0;
     }
     void flush(Instant now) { thread_.flush(now); }
-    void idle(int work, Instant deadline = Instant::never()) { thread_.idle(work, waiter_, deadline); }
+    void idle(int work, Instant deadline = Instant::never()) {
+        placement_.poll();
+        thread_.idle(work, waiter_, deadline);
+    }
+    /// See PollingThread.
+    void set_resting(bool rests) {
+        if (std::exchange(rests_, rests) != rests) [[unlikely]] {
+            thread_.set_resting(rests);
+            placement_.renew();
+        }
+    }
 
   private:
     PollingThread thread_;
+    bool rests_ = false;
     std::string party_;
     ClientOptions options_;
     Sealing sealing_;
     std::shared_ptr<Client> client_;
-    std::unique_ptr<Counter> placement_;
+    ShownPlacement placement_;
     Waiter waiter_;
 };
 

@@ -76,7 +76,9 @@ std::optional<int> ReplicaProgram::begin(Application& application, SnapshotCheck
         return print_failure(chosen.error());
     }
     const std::string party = "replica " + options_.group + "/" + follower_options_.replica;
-    if (const Status placed = client_.place(flags_->wishes(), party, driver.on_error); !placed) {
+    PollingWishes wishes = flags_->wishes();
+    wishes.rests = may_await_switch_ = follower_options_.awaits_switch;
+    if (const Status placed = client_.place(std::move(wishes), party, driver.on_error); !placed) {
         return print_failure(placed.error());
     }
     if (!follower_options_.waits_for_cluster) {
@@ -112,6 +114,8 @@ std::optional<int> ReplicaProgram::poll() {
         return on_failure();
     }
     lines_->update(now);
+    // Two builds of an application have one core. The one that awaits its switch stays empty.
+    client_.set_resting(may_await_switch_ && follower_->index() == 0);
     polled_at_ = now;
     return std::nullopt;
 }
@@ -177,6 +181,7 @@ std::optional<int> ReplicaProgram::on_failure() {
 std::optional<int> ReplicaProgram::leave(std::optional<int> status) {
     lines_.reset();
     follower_.reset();
+    client_.set_resting(true);
     client_.disconnect();
     attempt_at_ = Instant::never();
     return status;

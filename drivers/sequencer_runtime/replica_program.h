@@ -70,6 +70,7 @@ class ReplicaProgram {
     Instant attempt_at_{};
     Instant end_at_ = Instant::never();
     Instant polled_at_{};
+    bool may_await_switch_ = false;
     int work_ = 0;
     std::atomic<bool> is_stopped_ = false;
 };

@@ -2,7 +2,6 @@
 
 #include <cerrno>
 #include <cstring>
-#include <linux/magic.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 #include <utility>
@@ -25,8 +24,9 @@ SystemOutcome not_synced(int error) {
 
 /// An object mount answers a sync by uploading the whole file, and may refuse further writes.
 bool may_be_object_mount(int fd) {
+    constexpr int kFuseMagic = 0x65735546;  // source: statfs(2). The headers of RHEL 9 lack it.
     struct statfs system {};
-    return ::fstatfs(fd, &system) == 0 && system.f_type == FUSE_SUPER_MAGIC;
+    return ::fstatfs(fd, &system) == 0 && system.f_type == kFuseMagic;
 }
 
 }  // namespace

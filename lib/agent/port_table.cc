@@ -40,7 +40,7 @@ Result<port::PacketPort*> PortTable::route(const port::IpAddress& address) const
         message += std::to_string(candidate->prefix_length());
         message += ')';
     }
-    return fail(ErrorCode::kInvalidChannel, std::move(message));
+    return fail(ErrorCode::kInvalidChannel, message + "; give a DPDK port its router by gw=");
 }
 
 port::IpAddress PortTable::own_address(const port::InterfaceQuery& query) const {

@@ -17,8 +17,8 @@ constexpr std::int32_t kVlanMax = 4094;  // 802.1Q keeps 0 and 4095 for itself
 constexpr std::size_t kBondLinksMax = 8;
 constexpr int kDefaultPrefixLength = 24;
 
-constexpr std::array<std::string_view, 11> kOptionNames{
-    "ip", "gw", "vlan", "mtu", "queues", "csum", "timestamps", "probe", "fault", "mode", "lacp-timeout"};
+constexpr std::array<std::string_view, 12> kOptionNames{"ip", "gw", "vlan", "mtu", "queues", "csum",
+    "timestamps", "probe", "fault", "mode", "lacp-timeout", "capture"};
 
 struct NumberOption {
     std::string_view key;
@@ -125,6 +125,17 @@ Status parse_timestamps(std::string_view value, PortSpec& out) {
     return Done{};
 }
 
+Status parse_capture(std::string_view value, PortSpec& out) {
+    if (out.has_kernel_stack()) {
+        return wrong("udp passes through the kernel, where tcpdump sees it; leave capture out");
+    }
+    if (value.empty()) {
+        return wrong("capture= needs a file, such as capture=port.pcap");
+    }
+    out.capture = value;
+    return Done{};
+}
+
 Status parse_links(PortSpec& bond) {
     for (std::string_view rest = bond.device; !rest.empty();) {
         FULMAR_TRY(device, take_device_text(rest, rest));
@@ -160,6 +171,9 @@ Status parse_option(std::string_view key, std::string_view value, PortSpec& out)
     }
     if (key == "probe") {
         return parse_probe(value, out);
+    }
+    if (key == "capture") {
+        return parse_capture(value, out);
     }
     if (key == "gw") {
         const auto ip = port::parse_ip(value);
@@ -201,7 +215,8 @@ Status parse_option(std::string_view key, std::string_view value, PortSpec& out)
                                  ? "; arguments for the device's driver go into pci:[ADDRESS,key=value]"
                                  : "";
     return wrong("option " + quoted(key) + " is unknown" + suggestion(key, kOptionNames) +
-                 " (known: ip gw vlan mtu queues csum timestamps probe fault mode lacp-timeout)" + hint);
+                 " (known: ip gw vlan mtu queues csum timestamps probe fault mode lacp-timeout capture)" +
+                 hint);
 }
 
 Status parse_options(std::string_view options, PortSpec& out) {
@@ -254,7 +269,8 @@ Status apply_address_defaults(PortSpec& out) {
 Status check_together(const PortSpec& spec) {
     const bool has_gateway = spec.gateway.family != port::IpAddress::Family::kNone;
     // It may lie beyond the network: clouds give a host an address alone, and a router on the same wire.
-    if (has_gateway && (spec.gateway.family != spec.ip.family || spec.gateway == spec.ip)) {
+    if (has_gateway && !spec.has_kernel_stack() &&
+        (spec.gateway.family != spec.ip.family || spec.gateway == spec.ip)) {
         return wrong("gw=" + quoted(port::to_string(spec.gateway)) + " cannot be a router for " +
                      port::to_string(spec.ip) + ": name another host, of the same family");
     }
@@ -294,6 +310,13 @@ Result<PortSpec> parse_port_spec(std::string_view text) {
     }
     out.text = text;
     return out;
+}
+
+bool needs_router(std::string_view port_text, std::string_view host) {
+    const auto spec = parse_port_spec(port_text);
+    const auto ip = port::parse_ip(host);
+    return spec && ip && !spec->has_kernel_stack() && !spec->is_memif() && !spec->gateway.is_v4() &&
+           !port::prefix_matches(spec->ip, *ip, spec->prefix_length);
 }
 
 std::string_view to_string(DeviceKind kind) {

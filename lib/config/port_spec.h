@@ -1,6 +1,6 @@
 /// What a user types for a port:
 /// `DEVICE[,ip=CIDR][,gw=IP][,vlan=N][,mtu=N][,queues=N][,csum=auto|on|off][,timestamps=on|off][,fault=SPEC]`
-/// and `[,probe=on|off]`, with DEVICE one of
+/// and `[,probe=on|off][,capture=FILE]`, with DEVICE one of
 /// `udp`, `pci:ADDR`, `pci:[ADDR,driver's,arguments]`, `af_packet:IF`, `af_xdp:IF`, `memif:server:/path`,
 /// `memif:client:/path`, `tap:NAME`, `ring:NAME`, `null:`, `vdev:[raw,string]`, `bond:[DEVICE,DEVICE]`. A
 /// device takes commas only inside its brackets. A bond also has `mode=active-backup|lacp` and
@@ -53,6 +53,7 @@ struct PortSpec {
     LacpTimeout lacp_timeout = LacpTimeout::kNotGiven;
     bool has_timestamps = true;  ///< The device is asked to stamp the frames that it receives.
     bool probes_address = true;  ///< The port asks by ARP whether its address is free.
+    std::string capture;         ///< a file for its frames; empty: none
 
     [[nodiscard]] bool has_kernel_stack() const { return kind == DeviceKind::kUdp; }
     /// A PCI device as DPDK takes it after -a.
@@ -68,6 +69,9 @@ struct PortSpec {
 
 /// errors: kGeneric, one line that quotes the spec, says what is wrong and what to write instead.
 [[nodiscard]] Result<PortSpec> parse_port_spec(std::string_view text);
+
+/// Whether this is a DPDK port without `gw=`, and the host is an IP address beyond its subnet.
+[[nodiscard]] bool needs_router(std::string_view port_text, std::string_view host);
 
 /// `pci`, `af_packet`, `memif:server` ...
 [[nodiscard]] std::string_view to_string(DeviceKind kind);

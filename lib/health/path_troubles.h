@@ -1,5 +1,6 @@
-/// Finds the troubles that a single counter of a driver shows: those of layout/path_counters.h, an address
-/// conflict, and a failed reload. `top` and the status of a member on that driver use it.
+/// Finds the troubles that a single counter of a driver shows: those of layout/path_counters.h, a port's
+/// address and neighbours, a shared core, and a failed reload. `top` and the status of a member on that
+/// driver use it.
 /// threads: pure functions.
 #pragma once
 
@@ -9,6 +10,7 @@
 
 #include "health/trouble.h"
 #include "layout/path_counters.h"
+#include "layout/placement.h"
 #include "layout/port_counters.h"
 #include "layout/shortage_counters.h"
 
@@ -16,11 +18,14 @@ namespace fulmar::health {
 
 /// The type of a counter that is 1 while a member or an archive could not read its configuration again.
 inline constexpr std::int32_t kReloadFailedType = 7408;
+/// The type of a counter that is 1 if none of a member's ports reaches some other member.
+inline constexpr std::int32_t kNoRouterType = 7571;
 
 [[nodiscard]] constexpr bool is_path_counter(std::int32_t type) {
     using namespace layout::counter_type;
     return type == kWindowLimit || type == kLongPacketsLost || type == kSteadyLoss ||
-           type == kPortAddressConflict || type == kReloadFailedType || type == kPeerLacksSpace;
+           type == kPortAddressConflict || type == kReloadFailedType || type == kPeerLacksSpace ||
+           type == kNoRouterType || type == kPortArpUnanswered || type == kPlacement;
 }
 
 /// Returns nothing for a counter that is fine, or of another type.
@@ -45,6 +50,17 @@ inline constexpr std::int32_t kReloadFailedType = 7408;
     }
     if (value > 0 && type == kReloadFailedType) {
         return Trouble{Kind::kReloadFailed};
+    }
+    if (value > 0 && (type == kNoRouterType || type == layout::counter_type::kPortArpUnanswered)) {
+        return Trouble{type == kNoRouterType ? Kind::kNoRouter : Kind::kArpUnanswered}.when(
+            "router", value > 1);
+    }
+    if (const auto placed =
+            type == layout::counter_type::kPlacement ? layout::Placement::decode(value) : std::nullopt;
+        placed && placed->spins && placed->shares_core) {
+        return Trouble{Kind::kCoreShared}
+            .with("cpu", placed->cpu)
+            .with("party", label.substr(std::min(label.size(), layout::kPlacementLabel.size())));
     }
     return std::nullopt;
 }

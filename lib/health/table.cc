@@ -43,6 +43,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "[[{?all}nothing is committed, because durability `all` waits for a missing voter|"
         "member {leaderless} reaches neither a leader nor enough members for an election|too few members are left to go on]][[, since {missing} cannot be reached]]",
         "[[{?all}start that member, or remove it|"
+        "{?unrouted}start what is down, and check the DPDK port's router and prefix, as the further troubles say|"
         "start what is down in zone {zone}, or check the line to it; as a last resort, keep that zone stopped "
         "and take over with `fulmar cluster takeover --to ZONE`, which loses the messages that only that zone has|"
         "{?missing}start what is down, or check the network|"
@@ -135,6 +136,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "[[{?caller}follow `fulmar cluster status --dir DRIVER-DIR` on that member's host; if that cluster "
         "is no longer wanted, stop its members and restart this one|"
         "{?waits}check that its `dir` is mounted, or set `may-found = true` for a cluster's first start|"
+        "{?unrouted}start the other members, and check the DPDK port's router and prefix, as the further troubles say|"
         "{?new}if the cluster has run before, <cluster status --members {members}> says whether `replace` "
         "or `recover` helps, and a member that it does not list needs `add`; at a cluster's first start, a "
         "leader is elected when all voters are there|"
@@ -440,6 +442,18 @@ constexpr auto kTable = std::to_array<KindRow>({
         "another machine has the same address as a DPDK port here[[{?silent}, which stays silent]]",
         "give one of them another `ip=`; the driver's output has the other's MAC address; behind a router that "
         "answers for every address, give the port `probe=off`"},
+    {Kind::kNoRouter, "no_router", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
+        "another member is beyond the subnet of the DPDK port here, which has no router",
+        "give each host its `router` in site.toml, or the port its `gw=`, and restart the members"},
+    {Kind::kArpUnanswered, "arp_unanswered", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
+        "[[{?router}the router of a DPDK port here does not answer ARP|"
+        "a DPDK port here asks for its neighbours by ARP, and none has ever answered]]",
+        "[[{?router}check the host's `router` in site.toml, or the port's `gw=`|"
+        "start the other end, and check the cable and the VLAN; where only the router answers, as on GCP, write "
+        "`ip=ADDRESS/32,gw=ROUTER`, or `prefix = 32` and `router` in site.toml]]"},
+    {Kind::kCoreShared, "core_shared", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
+        "[[{party}|a program]] spins on a core[[ (cpu {cpu})]] on which another thread of Fulmar polls, so each delays the other",
+        "give each a `cpu` on a core of its own; `lscpu -e` shows which processors share one"},
     {Kind::kBondLinkLost, "bond_link_lost", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
         "its bond has lost a link",
         "check the cable and the switch of the link that the driver's output names"},

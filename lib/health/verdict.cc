@@ -67,6 +67,10 @@ bool is_about_inputs(const Trouble& trouble) {
     return is_one_of(trouble, {Kind::kInputsRefused, Kind::kInputsHeld});
 }
 
+bool is_about_routing(const Trouble& trouble) {
+    return is_one_of(trouble, {Kind::kNoRouter, Kind::kArpUnanswered});
+}
+
 bool does_stop(const Trouble& trouble, bool are_inputs_stopped) {
     const auto* const row = std::ranges::find(kStops, trouble.kind, &Stop::kind);
     if (row == kStops.end()) {
@@ -253,6 +257,9 @@ Verdict verdict_of(Troubles troubles, const std::optional<Cause>& told) {
         }
         Trouble& root = roots.emplace_back(Cause{each, stops, is_told ? told->age : std::nullopt}).trouble;
         root.when("root", true);
+        if (is_one_of(each, {Kind::kNoQuorum, Kind::kNoLeader})) {
+            root.when("unrouted", std::ranges::any_of(troubles, is_about_routing));
+        }
         if (each.kind == Kind::kNoQuorum) {
             root.with("missing", missing)
                 .with("leaderless", leaderless == troubles.end() ? "" : leaderless->subject);

@@ -31,6 +31,9 @@ inline constexpr std::int32_t kPortResets = 7114;  ///< that the device has aske
 inline constexpr std::int32_t kPortGroupsRefused = 7115;
 /// 1 while another machine claims the port's address, and 2 if that one had it first.
 inline constexpr std::int32_t kPortAddressConflict = 7116;
+/// 1 while the port asks for neighbours, and none but its router has ever answered. 2: that is silent.
+inline constexpr std::int32_t kPortArpUnanswered = 7117;
+inline constexpr std::int32_t kPortCaptureDropped = 7118;  ///< frames that its capture lacks
 /// 1 while a card of the port is removed, or its interface deleted.
 inline constexpr std::int32_t kPortDeviceGone = 7120;
 inline constexpr std::int32_t kPortLinksUsable = 7121;  ///< of a bond

@@ -23,16 +23,23 @@ struct PathRow {
     static constexpr health::About kAbout = health::About::kProcess;
 };
 
+[[nodiscard]] constexpr const char* path_row_name(health::Kind kind) {
+    switch (kind) {
+        case health::Kind::kWindowLimited: return "socket buffer";
+        case health::Kind::kPacketsTooLong: return "MTU";
+        case health::Kind::kLossyPath: return "loss";
+        case health::Kind::kPeerLacksSpace: return "receiver";
+        case health::Kind::kAddressConflict:
+        case health::Kind::kArpUnanswered: return "address";
+        default: return "configuration";
+    }
+}
+
 [[nodiscard]] inline std::vector<PathRow> path_rows(const Look& look) {
     std::vector<PathRow> rows;
     for (const observe::CounterView& counter : look.counters()) {
         if (const auto trouble = health::path_trouble(counter.type_id, counter.value, counter.label)) {
-            rows.push_back({trouble->kind == health::Kind::kWindowLimited     ? "socket buffer"
-                            : trouble->kind == health::Kind::kPacketsTooLong  ? "MTU"
-                            : trouble->kind == health::Kind::kLossyPath       ? "loss"
-                            : trouble->kind == health::Kind::kPeerLacksSpace  ? "receiver"
-                            : trouble->kind == health::Kind::kAddressConflict ? "address"
-                                                                              : "configuration"});
+            rows.push_back({path_row_name(trouble->kind)});
             add_trouble(rows.back(), *trouble, look);
         } else if (counter.type_id == layout::counter_type::kSpaceLacking && counter.value > 0) {
             const std::vector<MemberReading> members = read_members(look);

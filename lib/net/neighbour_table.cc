@@ -80,6 +80,10 @@ void NeighbourTable::set_state(std::uint32_t index, NeighbourState state) {
     if (entries_[index].ip == options_.router && state != NeighbourState::kIncomplete) {
         base::count(
             stats_.router_silent, (state == NeighbourState::kFailed ? 1U : 0U) - stats_.router_silent);
+    } else if (state != NeighbourState::kIncomplete) {
+        has_heard_any_ = has_heard_any_ || usable;
+        const bool are_silent = state == NeighbourState::kFailed && !has_heard_any_;
+        base::count(stats_.all_silent, (are_silent ? 1U : 0U) - stats_.all_silent);
     }
     if (usable != (usable_[index] != 0)) {
         usable_[index] = usable ? 1 : 0;

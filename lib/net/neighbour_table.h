@@ -141,6 +141,7 @@ class NeighbourTable {
     std::vector<std::uint32_t> slots_;  // open addressing, twice the capacity: index or kNone
     std::size_t size_ = 0;
     std::size_t unneeded_ = 0;
+    bool has_heard_any_ = false;  // other than the router
     std::uint64_t version_ = 1;
     Instant next_due_ = Instant::never();
 };

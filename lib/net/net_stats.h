@@ -48,6 +48,7 @@ struct NetStats {
     std::uint64_t address_conflicts = 0;   ///< somebody else claims our address
     std::uint64_t rival = 0;  ///< its MAC address in the first bytes while it does, and kRivalWasFirst
     std::uint64_t router_silent = 0;  ///< 1 from when it has failed until it is heard
+    std::uint64_t all_silent = 0;  ///< 1 while a neighbour has failed, and none but the router was ever heard
     std::uint64_t parked = 0;
     std::uint64_t parked_dropped = 0;
 

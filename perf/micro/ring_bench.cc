@@ -16,6 +16,7 @@
 #include <thread>
 #include <vector>
 
+#include "fulmar/idle.h"
 #include "ring_peers.h"
 #include "ring_peers_unpackaged.h"
 
@@ -53,7 +54,7 @@ class Backoff {
         if (++spins_ % 4096 == 0) {
             std::this_thread::yield();
         }
-        __builtin_ia32_pause();
+        fulmar::cpu_relax();
     }
 
   private:

@@ -98,7 +98,8 @@ TEST_CASE("dpdk placement: isolated cores are ours by default, and not against a
     CHECK(cpu_for({0, 1}) == 1);
     CHECK(cpu_for({3, 7}) == 3);
     CHECK(cpu_for({0, 1}, {3}) == 3);
-    CHECK(cpu_for({0, 1}, {2}) == -2);
+    CHECK(cpu_for({0, 1}, {2}) == 2);
+    CHECK(cpu_for({0, 1}, {8}) == -2);
 }
 
 TEST_CASE("dpdk placement: a driver takes no core that another one has, until that one ends") {

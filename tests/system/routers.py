@@ -90,6 +90,7 @@ class Routers(SystemTest):
                           '--message', 'unheard', '--timeout', 60)
         self.sender.await_line('the router does not answer ARP')
         await_that(lambda: 'cannot send' in self.sender.fulmar('top', '--once').stdout, 'the trouble')
+        await_that(lambda: 'does not answer ARP' in self.sender.fulmar('doctor').stdout, 'the doctor names it')
         ip(near, 'link set bridge arp on')
         self.connect()
         await_that(lambda: 'cannot send' not in self.sender.fulmar('top', '--once').stdout, 'the trouble ends')

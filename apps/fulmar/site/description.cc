@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "apps/fulmar/site/certificates.h"
+#include "config/port_spec.h"
 #include "config/text.h"
 #include "drivers/cluster_file/cluster_file.h"
 
@@ -33,6 +34,14 @@ Status check_member(const Member& member, const Description& site) {
             return refuse(
                 fmt::format("is on the host of member {}: each member needs its own host", other->id));
         }
+    }
+    if (!member.router.empty() && (member.port.empty() || member.port == "udp")) {
+        return refuse("has a `router`, which is for a DPDK port: give it a `port`, or leave the router out");
+    }
+    if (const auto router = port::parse_ip(member.router);
+        !member.router.empty() && (!router || !router->is_v4() || member.router == member.host.name)) {
+        return refuse("has the router " + config::quoted(member.router) +
+                      ": give the IPv4 address of its subnet's router");
     }
     if (member.port.empty() || member.port == "udp" || member.port.find(",ip=") != std::string::npos) {
         return Done{};
@@ -71,6 +80,40 @@ Status check_names(const Description& site) {
 }
 
 }  // namespace
+
+std::string Member::whole_port() const {
+    const auto lacks = [this](
+                           const char* key) { return port != "udp" && port.find(key) == std::string::npos; };
+    return port + (lacks(",ip=") ? fmt::format(",ip={}/{}", host.name, prefix) : "") +
+           (lacks(",gw=") && !router.empty() ? ",gw=" + router : "");
+}
+
+std::string router_warning(const Description& site) {
+    for (const Member* member : site.hosts()) {
+        if (const auto port = config::parse_port_spec(member->whole_port());
+            port && !member->router.empty() && port->prefix_length < 32 &&
+            common_bits(member->router, member->host.name) < port->prefix_length) {
+            return fmt::format(
+                "the `router` of member {}, {}, is beyond its subnet: correct it in site.toml, or set `prefix = 32`",
+                member->id, member->router);
+        }
+        for (const Member* other : site.hosts()) {
+            if (other != member && other->port == member->port &&
+                other->port.find(",ip=") != std::string::npos) {
+                return fmt::format(
+                    "members {} and {} have a port with the same ip=: take ip= and gw= out of `port`, and set `prefix` and `router`",
+                    member->id, other->id);
+            }
+            if (!member->settings.has("port") && !site.settings.has("port") &&
+                config::needs_router(member->whole_port(), other->host.name)) {
+                return fmt::format(
+                    "member {} cannot reach {}, which is beyond its port's subnet: give each host its `router` in site.toml",
+                    member->id, other->host.name);
+            }
+        }
+    }
+    return "";
+}
 
 std::vector<const Member*> Description::hosts() const {
     std::vector<const Member*> present;

@@ -41,8 +41,11 @@ struct Member {
     bool is_standby = false;
     /// It was added, and no deploy has seen it in the cluster yet.
     bool is_newcomer = false;
+    std::string router{};  ///< of its port
 
     [[nodiscard]] std::string folder() const { return host_folder(id); }
+    /// Returns `port` with the address and the router, unless it has its own.
+    [[nodiscard]] std::string whole_port() const;
     [[nodiscard]] std::string machine() const { return ssh.empty() ? host.name : ssh; }
     [[nodiscard]] std::string page_host() const { return page.empty() ? host_of_machine(machine()) : page; }
 };
@@ -115,5 +118,8 @@ struct Description {
 
 /// errors: names collide, or a value could not be rendered.
 [[nodiscard]] Status check(const Description& site);
+
+/// Returns one line if a host's port lacks an address of its own or a router, and else nothing.
+[[nodiscard]] std::string router_warning(const Description& site);
 
 }  // namespace fulmar::site

@@ -29,6 +29,7 @@ void member_keys(auto& keys, auto& member) {
     keys.key("page", member.page);
     keys.key("port", member.port);
     keys.prefix("prefix", member.prefix);
+    keys.key("router", member.router);
     keys.key("cpus", member.cpus);
     keys.key("zone", member.zone);
     keys.key("standby", member.is_standby);

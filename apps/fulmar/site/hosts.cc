@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <arpa/inet.h>
 #include <array>
+#include <bit>
 #include <cctype>
 #include <fmt/format.h>
 
 #include "config/text.h"
+#include "port/endpoint.h"
 
 namespace fulmar::site {
 namespace {
@@ -127,6 +129,12 @@ Status check_machine(const std::string& machine) {
 
 std::string host_of_machine(const std::string& machine) {
     return config::to_lower(machine.substr(machine.rfind('@') + 1));
+}
+
+int common_bits(const std::string& one, const std::string& other) {
+    const auto a = port::parse_ip(one);
+    const auto b = port::parse_ip(other);
+    return a && b && a->is_v4() && b->is_v4() ? std::countl_zero(a->to_v4() ^ b->to_v4()) : -1;
 }
 
 }  // namespace fulmar::site

@@ -48,4 +48,7 @@ struct Host {
 [[nodiscard]] Status check_machine(const std::string& machine);
 [[nodiscard]] std::string host_of_machine(const std::string& machine);
 
+/// Returns how many leading bits two IPv4 addresses share, or -1 if one is none.
+[[nodiscard]] int common_bits(const std::string& one, const std::string& other);
+
 }  // namespace fulmar::site

@@ -1,4 +1,5 @@
 // fulmar init: describes a new site, and writes its folder.
+#include <algorithm>
 #include <fmt/format.h>
 #include <memory>
 #include <span>
@@ -33,6 +34,13 @@ site::Words machines_from(const InitOptions& options, std::size_t first, std::si
     const auto all = std::span(options.machines);
     const auto own = all.size() < first + count ? all.first(0) : all.subspan(first, count);
     return {own.begin(), own.end()};
+}
+
+/// Returns a word that is no address first, so that the site's check refuses it.
+std::string nearest_router(const std::string& list, const std::string& host) {
+    const site::Words routers = CLI::detail::split(list, ',');
+    return std::ranges::max(routers, {},
+        [&host](const std::string& each) { return static_cast<unsigned>(site::common_bits(each, host)); });
 }
 
 Status add_first_standby(const InitOptions& options, site::Site& made) {
@@ -107,6 +115,7 @@ Result<SiteOutcome> init_site(InitOptions& options) {
     }
     FULMAR_TRY_VOID(made.save(present_author()));
     FULMAR_TRY_VOID(folder.commit());
+    warn_of_routers(made.description());
     return SiteOutcome{
         fmt::format(
             "{} is written, and its site.toml describes it. It has all the cluster's secrets, so keep it safe",
@@ -129,6 +138,7 @@ Result<std::vector<site::Member>> members_on(
         members[at].id = static_cast<int>(at);
         members[at].host = parsed[at];
         members[at].ssh = machines.empty() ? "" : machines[at];
+        members[at].router = nearest_router(model.router, parsed[at].name);
     }
     return members;
 }
@@ -140,6 +150,9 @@ void add_host_options(CLI::App& verb, site::Member& host) {
     verb.add_option("--prefix", host.prefix, "the bits of that address that name its network")
         ->check(CLI::Range(1, 32))
         ->capture_default_str();
+    verb.add_option("--router", host.router,
+            "the routers of the ports' subnets, if there are several; each host gets the one nearest to its address")
+        ->type_name("ADDRESS,...");
     verb.add_option("--cpus", host.cpus,
             "processors such as 2-3: the member spins on the first, and each application on one of the others")
         ->type_name("LIST");

@@ -62,7 +62,15 @@ Result<site::Site> open_site(const FolderOptions& options, site::Folder& folder)
             "fulmar: warning: every user can read the site's secrets: run `chmod -R go-rwx {}`\n",
             options.word());
     }
-    return site::Site::open(folder);
+    FULMAR_TRY(opened, site::Site::open(folder));
+    warn_of_routers(opened.description());
+    return opened;
+}
+
+void warn_of_routers(const site::Description& described) {
+    if (const std::string warning = site::router_warning(described); !warning.empty()) {
+        fmt::print(stderr, "fulmar: warning: {}\n", warning);
+    }
 }
 
 site::Author present_author() {

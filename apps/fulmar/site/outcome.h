@@ -30,6 +30,8 @@ int tell(std::string_view verb, const FolderOptions& options, const Result<SiteO
 void lock_folder(const FolderOptions& options);
 /// Returns this user on this machine, and the present time.
 [[nodiscard]] site::Author present_author();
+void warn_of_routers(const site::Description& described);
+
 /// errors: `fulmar init` has not written the folder.
 [[nodiscard]] Result<site::Site> open_site(const FolderOptions& options, site::Folder& folder);
 

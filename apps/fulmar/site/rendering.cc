@@ -198,10 +198,7 @@ class Renderer {
     }
 
     [[nodiscard]] std::string port_of(const Member& member) const {
-        const Member& owner = FULMAR_SITE_PLANTED(kCopiesPort) ? *site_.hosts().front() : member;
-        return member.port == "udp" || member.port.find(",ip=") != std::string::npos
-                   ? member.port
-                   : fmt::format("{},ip={}/{}", member.port, owner.host.name, member.prefix);
+        return (FULMAR_SITE_PLANTED(kCopiesPort) ? *site_.hosts().front() : member).whole_port();
     }
 
     /// A host may not have the address at which ssh reaches it, and often resolves its own name to loopback.

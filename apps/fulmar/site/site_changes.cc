@@ -47,6 +47,13 @@ Status inherit_placement(Member& added, const Description& site) {
         is_ip_address(added.host.name) && added.host.name.find(':') == std::string::npos) {
         added.port += fmt::format(",ip={}/{}", added.host.name, added.prefix);
     }
+    for (const Member* other : site.hosts()) {
+        const bool is_neighbour = common_bits(other->host.name, added.host.name) >= other->prefix ||
+                                  (other->prefix == 32 && std::ranges::count(site.hosts(), other->router,
+                                                              &Member::router) == std::ssize(site.hosts()));
+        added.router =
+            added.router.empty() && is_neighbour && added.port != "udp" ? other->router : added.router;
+    }
     added.cpus = added.cpus.empty() && cpus.size() == 1 ? *cpus.begin() : added.cpus;
     return Done{};
 }

@@ -17,7 +17,7 @@ inline constexpr const char* kStandbyZone = "standby";
 /// Returns a member like `model` for each host. `machines` is empty, or has one for each.
 [[nodiscard]] Result<std::vector<site::Member>> members_on(
     const site::Words& hosts, const site::Words& machines, const site::Member& model);
-/// Adds --port, --prefix and --cpus.
+/// Adds --port, --prefix, --router and --cpus.
 void add_host_options(CLI::App& verb, site::Member& host);
 
 // machine/verbs.cc. These are verbs of `fulmar site`.

@@ -19,6 +19,8 @@ namespace {
 constexpr double kLeaderDetour_s = 1;
 /// A second leader may be in another zone. Only a member that is silent makes the tool wait so long.
 constexpr Duration kWaitForSecondLeader = milliseconds(300);
+/// If only suspended members have answered, a cluster that has replaced theirs may only be slower.
+constexpr Duration kWaitForSuccessor = seconds(2);
 
 using watch::is_led_by_another;
 
@@ -42,8 +44,9 @@ bool has_tenants_driver(const std::string& dir) {
 }
 
 /// A cluster file's driver may be that of a member which has just ended. The tool then starts its own.
-CallResult<std::unique_ptr<MemberLine>> open_by_any_driver(StatusOptions options, std::string_view verb) {
-    options.wait_for_others = kWaitForSecondLeader;
+CallResult<std::unique_ptr<MemberLine>> open_by_any_driver(
+    StatusOptions options, std::string_view verb, Duration wait_for_others) {
+    options.wait_for_others = wait_for_others;
     const auto* const file = cluster_in_use();
     if (file != nullptr && options.common.dir == file->driver_dir) {
         if (is_driver_running(file->driver_dir)) {
@@ -60,9 +63,16 @@ CallResult<std::unique_ptr<MemberLine>> open_by_any_driver(StatusOptions options
 }  // namespace
 
 CallResult<Done> ServiceWatch::open() {
-    FULMAR_TRY(line, open_by_any_driver(options_, verb_.get_name()));
+    FULMAR_TRY(line, open_by_any_driver(options_, verb_.get_name(), kWaitForSecondLeader));
     line_ = std::move(line);
     if (options_.is_remote()) {
+        const auto heard = line_->heard();
+        if (!heard.empty() && std::ranges::all_of(heard,
+                                  [](const auto& each) { return health_in(each.second).is_suspended; })) {
+            line_.reset();
+            FULMAR_TRY(again, open_by_any_driver(options_, verb_.get_name(), kWaitForSuccessor));
+            line_ = std::move(again);
+        }
         return Done{};
     }
     FULMAR_TRY(own, line_->status());

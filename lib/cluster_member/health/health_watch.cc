@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "client/own_placement.h"
 #include "client/shortage_state.h"
 #include "cluster/state_machine.h"
 #include "cluster_member/membership/former_members.h"
@@ -85,7 +84,7 @@ HealthWatch::HealthWatch(const Parts& parts)
       vitals_(parts.options, parts.links, parts.clock),
       disk_(parts.storage),
       counters_(parts.options, parts.client),
-      placement_(client::own_placement(parts.client)),
+      placement_counter_(client::own_placement_counter(parts.client)),
       space_lacking_(client::find_shortage(parts.client.counters(), layout::counter_type::kSpaceLacking)),
       full_control_port_(
           client::find_shortage(parts.client.counters(), layout::counter_type::kFullControlPort)) {
@@ -111,7 +110,7 @@ void HealthWatch::on_members() {
 bool HealthWatch::on_message(const Direction& way, std::span<const std::byte> message) {
     if (!vitals_.on_message(way, message,
             {health_.standing, !parts_.snapshots.failure().empty(), signs_for_peers(health_),
-                health_.layer_state, placement_})) {
+                health_.layer_state, placement(health_.id)})) {
         return false;
     }
     if (!time_.is_known()) {

@@ -9,6 +9,7 @@
 #include <span>
 #include <string>
 
+#include "client/own_placement.h"
 #include "cluster_member/health/disk_room.h"
 #include "cluster_member/health/health_counters.h"
 #include "cluster_member/health/leader_time.h"
@@ -65,7 +66,7 @@ class HealthWatch {
     [[nodiscard]] std::optional<layout::LinkMode> link_mode(raft::MemberId member, Instant now) const;
     /// Returns the member's encoded placement (layout/placement.h), or 0 if it has reported none.
     [[nodiscard]] std::int32_t placement(raft::MemberId member) const {
-        return member == health_.id ? placement_
+        return member == health_.id ? client::placement_in(parts_.client, placement_counter_)
                                     : vitals_.told(member).value_or(PeerVitals::Told{}).placement;
     }
     [[nodiscard]] std::optional<Duration> round_trip(raft::MemberId member) const {
@@ -103,7 +104,7 @@ class HealthWatch {
     DiskRoom disk_;
     MemberHealth health_;
     HealthCounters counters_;
-    const std::int32_t placement_;
+    const std::int32_t placement_counter_;
     // The ids of two of the driver's counters.
     const std::int32_t space_lacking_;
     const std::int32_t full_control_port_;

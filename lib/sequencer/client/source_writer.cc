@@ -132,7 +132,7 @@ int SourceWriter::poll(Instant now, int fragments_max) {
         if (confirmation_ == Confirmation::kRequested && now >= resend_at_) [[unlikely]] {
             send_open();
         }
-        if (owes_placement_) [[unlikely]] {
+        if (now >= placement_due_) [[unlikely]] {
             tell_placement();
         }
     } else if (now >= resend_at_) {
@@ -155,12 +155,16 @@ void SourceWriter::note_leader() {
 }
 
 void SourceWriter::tell_placement() {
-    if (!placement_) {
-        placement_ = client::own_placement(client_);
+    if (!placement_counter_) {
+        placement_counter_ = client::own_placement_counter(client_);
     }
-    owes_placement_ = *placement_ != 0 && !send_control<RecipientAndState>([this](auto& message) {
-        message.template set<"application">(recipient_).template set<"placement">(*placement_);
-    });
+    const std::int32_t placement = client::placement_in(client_, *placement_counter_);
+    if (placement == told_placement_ || send_control<RecipientAndState>([&](auto& message) {
+            message.template set<"application">(recipient_).template set<"placement">(placement);
+        })) {
+        told_placement_ = placement;
+        placement_due_ = now_ + seconds(1);  // Another thread may come to its core, or leave it.
+    }
 }
 
 ClusterClientOptions SourceWriter::session_options() const {
@@ -389,7 +393,8 @@ void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
     }
     sender_.emplace(outbox_, session_->frame_length() - (options_.is_eager ? kEagerPrefix : 0));
     sender_->on_progress(sequence + 1, sequence, now_);
-    owes_placement_ = true;
+    told_placement_ = 0;
+    placement_due_ = {};
     round_trip_ = now_ - opened_at_;
     catch_up_to_ = sequence;
     catch_up_deadline_ = now_ + kCatchUpTimeout;
@@ -448,7 +453,8 @@ bool SourceWriter::end_if_lost(std::uint64_t next) {
 
 void SourceWriter::on_new_leader() {
     note_leader();
-    owes_placement_ = true;
+    told_placement_ = 0;
+    placement_due_ = {};
     queue_.hold = Hold::kNone;
     answer_term_ = 0;  // A leader of an older version would not replace it.
     unanswered_ = 0;

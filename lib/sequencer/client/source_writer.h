@@ -227,11 +227,12 @@ class SourceWriter final : private cluster_client::Companion {
     OnDelivery on_delivery_;
     std::optional<Opening> opening_;
     std::optional<BatchSender> sender_;
-    std::int64_t progress_term_ = 0;            ///< the term of the latest progress report
-    std::optional<std::uint64_t> catch_up_to_;  ///< the last sequenced message when this term started
-    Instant catch_up_deadline_{};               ///< when must_catch_up() stops waiting
-    std::optional<std::int32_t> placement_;     ///< looked up once (layout/placement.h)
-    bool owes_placement_ = false;               ///< The present leader has not been sent placement_ yet.
+    std::int64_t progress_term_ = 0;                 ///< the term of the latest progress report
+    std::optional<std::uint64_t> catch_up_to_;       ///< the last sequenced message when this term started
+    Instant catch_up_deadline_{};                    ///< when must_catch_up() stops waiting
+    std::optional<std::int32_t> placement_counter_;  ///< looked up once (layout/placement.h)
+    std::int32_t told_placement_ = 0;                ///< to the present leader
+    Instant placement_due_ = Instant::never();
     std::uint64_t sequenced_ = 0;
     QueueNews queue_;
     Instant opened_at_{};  ///< when the oldest unanswered open request was sent

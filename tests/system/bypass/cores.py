@@ -32,8 +32,23 @@ class Cores(BankTest):
 
     def test_a_shared_core_is_a_warning(self):
         self.member('--cpu', CPU, '--idle', 'wake')
-        self.assertIn(f'polls on processor {CPU} too', self.replica('--cpu', CPU, '--idle', 'wake').stderr)
+        self.assertIn(f'polls on processor {CPU} or its core too', self.replica('--cpu', CPU, '--idle', 'wake').stderr)
         await_that(lambda: self.parties().get('replica', {}).get('shares_core'), 'the status says so')
+
+    def test_two_spinners_on_one_core_are_a_trouble_until_one_ends(self):
+        def is_told():
+            return 'core_shared' in run([FULMAR, 'status', '--dir', self.dir, '--json']).stdout
+        self.member()
+        first = self.replica('--cpu', CPU)
+        self.start([BANK, *self.members, '--dir', self.dir, '--replica', 'b', '--cpu', CPU, '--await-switch'])
+        await_that(is_told, 'the trouble begins')
+        first.stop()
+        await_that(lambda: not is_told() and not self.parties()['replica']['shares_core'], 'the trouble ends')
+
+    def test_a_named_core_may_lie_outside_the_affinity(self):
+        member = self.start(['taskset', '-c', CPUS[0], *self.member_command(), '--cpu', CPU])
+        member.await_line('ready: ')
+        assert_one_thread_on(member, CPU)
 
     def test_a_wrong_core_is_one_line(self):
         archive = [ARCHIVE, '--archive-dir', f'{self.scratch}/archive', '--dir', self.dir]

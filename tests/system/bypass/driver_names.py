@@ -15,7 +15,8 @@ class DriverNames(SystemTest):
     def test_a_channel_names_a_driver_that_a_third_one_has_told_of(self):
         first = udp_port()
         hub = self.named('hub', first, '')
-        left, right = (self.named(name, udp_port(), f'no-port,localhost:{first}') for name in ('left', 'right'))
+        left, right = (self.named(name, port, f'no-port,localhost:{first}')
+                       for name, port in (('left', udp_port()), ('right', 0)))
         self.await_counter(left, 'Resolver cache entries: name=left', 2)
         self.await_counter(left, f'Bootstrap neighbor: name=localhost:{first} resolved=127.0.0.1:{first}', 1)
         self.assertIn("'no-port' is not told this driver's name: write HOST:PORT", left.stdout)

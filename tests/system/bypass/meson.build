@@ -5,7 +5,7 @@ transport_peer = executable('transport_peer', 'transport_peer.cc', dependencies:
     override_options: lightly_optimized, build_by_default: false)
 system_env.set('INLINE_TELLER_LOAD', inline_teller_load.full_path())
 system_env.set('TRANSPORT_PEER', transport_peer.full_path())
-foreach name : ['addresses', 'cores', 'driver_names', 'gateways', 'transports']
+foreach name : ['addresses', 'captures', 'cores', 'driver_names', 'gateways', 'transports']
     test('system bypass ' + name.replace('_', ' '), system_python, args: files(name + '.py'), env: system_env,
         depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, fulmar_archive_exe, bank_exes, stream_exes, teller_load,
             inline_teller_load, transport_peer],

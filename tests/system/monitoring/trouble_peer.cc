@@ -123,6 +123,11 @@ Values symptoms_of(Kind kind) {
         case Kind::kPortRefusesGroups:
             return {{layout::counter_type::kPortLink, 1}, {layout::counter_type::kPortGroupsRefused, 1}};
         case Kind::kAddressConflict: return {{layout::counter_type::kPortAddressConflict, 2}};
+        case Kind::kNoRouter: return {{health::kNoRouterType, 1}};
+        case Kind::kArpUnanswered: return {{layout::counter_type::kPortArpUnanswered, 1}};
+        case Kind::kCoreShared:
+            return {{layout::counter_type::kPlacement,
+                layout::Placement{.spins = true, .shares_core = true, .cpu = 1}.encoded()}};
         case Kind::kNoSpace: return {{layout::counter_type::kSpaceLacking, 1 << 20}};
         case Kind::kWindowLimited: return {{layout::counter_type::kWindowLimit, 212'992}};
         case Kind::kPacketsTooLong: return {{layout::counter_type::kLongPacketsLost, 8192}};

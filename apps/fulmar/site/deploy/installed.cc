@@ -47,6 +47,7 @@ Survey survey_files(Machine& machine, const SurveyRequest& request) {
         found.package_units.insert(found.package_units.end(),
             machine.look_at(std::string("/usr/lib/systemd/system/") + unit) ? 1 : 0, unit);
     }
+    found.has_selinux = machine.look_at("/sys/fs/selinux/enforce").has_value();
     const Settings member = installed.settings_of(installed.places().member_unit());
     found.member_id = config::parse_int32(member.text("id"));
     found.member_address = member.text("members." + member.text("id"));

@@ -15,6 +15,9 @@ namespace fulmar::site {
 namespace {
 
 constexpr const char* kRootDropIn = "/site-root.conf";
+/// SELinux confines a service whose first program is not in a folder named bin (lib/decisions/0156). A user's
+/// own drop-ins come later.
+constexpr const char* kSelinuxDropIn = "/00-selinux.conf";
 
 /// Returns what follows `start` in the text, up to one of the characters `ends`.
 std::string word_after(const std::string& text, std::string_view start, const char* ends = " \r\n") {
@@ -166,6 +169,9 @@ class PartReader {
             FULMAR_TRY_VOID(add_item(service, kUnitsFolder + path, "units/" + path, Use::kStart, {}));
         }
         service.items.push_back({kUnitsFolder + folder + kRootDropIn});
+        if (service.kind == Service::Kind::kReplica) {
+            service.items.push_back({kUnitsFolder + folder + kSelinuxDropIn});
+        }
         service.items.push_back(text_item(kUnitsFolder + folder + "/site-files.conf",
             fmt::format(
                 "[Service]\nEnvironment={}={}\n", kFingerprintVariable, service.fingerprint().text())));
@@ -230,10 +236,10 @@ Result<Part> read_part(Folder& folder, const std::string& prefix) {
 }
 
 Service fitted_to(const Survey& machine, Service service) {
+    const std::string folder = replaced(machine.programs_folder, " ", "\\x20") + "/";
     const auto with_programs = [&](const std::string& text) {
-        return replaced(
-            replaced(text, "\nExecStart=/usr/bin/", "\nExecStart=" + machine.programs_folder + "/"),
-            "\nExecStart=!/usr/bin/", "\nExecStart=!" + machine.programs_folder + "/");
+        return replaced(replaced(text, "\nExecStart=/usr/bin/", "\nExecStart=" + folder),
+            "\nExecStart=!/usr/bin/", "\nExecStart=!" + folder);
     };
     // A unit of the package is preferred, since upgrades renew it.
     std::erase_if(service.items, [&](const Item& item) {
@@ -244,9 +250,17 @@ Service fitted_to(const Survey& machine, Service service) {
     const bool needs_root = !service.ports.empty() &&
                             (service.user != kPackageUser ||
                                 (facts != machine.services.end() && facts->second.readiness.needs_root));
+    std::string command;  // of a replica
     for (Item& item : service.items) {
         if (item.path.ends_with("@.service") && item.files.contains("")) {
             item = text_item(item.path, with_programs(*item.files[""].content.bytes));
+        } else if (item.path.ends_with(".service") && item.files.contains("")) {
+            for (const std::string& line : lines_of(*item.files[""].content.bytes)) {
+                command = line.starts_with("ExecStart=/") ? line.substr(line.find('/')) : command;
+            }
+        } else if (item.path.ends_with(kSelinuxDropIn) && machine.has_selinux.value_or(false) &&
+                   !command.empty()) {
+            item = text_item(item.path, "[Service]\nExecStart=\nExecStart=/usr/bin/env " + command + "\n");
         } else if (item.path.ends_with(kRootDropIn) && needs_root) {
             item = text_item(item.path,
                 with_programs(replaced(filled("without-iommu.conf", {}), "=fulmar", "=" + service.user)));

@@ -137,6 +137,7 @@ struct Survey {
     std::optional<ClusterView> cluster{};
     std::optional<bool> passes_long_frames{};           ///< to all probed hosts
     std::optional<std::string> loses_long_frames_to{};  ///< a probed host that only short ones reach
+    std::optional<bool> has_selinux{};
 };
 
 }  // namespace fulmar::site

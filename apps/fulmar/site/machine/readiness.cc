@@ -20,6 +20,7 @@
 #include "apps/fulmar/site/machine/local_files.h"
 #include "config/port_spec.h"
 #include "pmd_glue/hugepages.h"
+#include "pmd_glue/kernel_cpus.h"
 #include "pmd_glue/pci_check.h"
 #include "pmd_glue/placement.h"
 #include "pmd_glue/script_path.h"
@@ -173,12 +174,15 @@ class Inspection {
             return;
         }
         found_.needs_root = found_.needs_root || !nic->has_iommu;
+        needs_unsafe_mode_ =
+            needs_unsafe_mode_ || !(nic->has_iommu || nic->has_legacy_interrupts || nic->stays_with_kernel);
         if (carries_ssh(nic->interface)) {
             refuse_for_ssh(fmt::format("the card {} ({})", address, nic->interface));
         } else if (const std::string route = pmd_glue::default_route_trouble(address); !route.empty()) {
             found_.obstacles.push_back(fmt::format("the card {} may carry ssh, since {}", address, route));
-        } else if (!pmd_glue::pci_trouble(address, true).empty()) {
-            faults_.push_back("the card " + address + " is not bound for DPDK");
+        } else if (const std::string why = pmd_glue::pci_trouble(address, true); !why.empty()) {
+            nic->stays_with_kernel ? found_.obstacles.push_back(fmt::format("the card {}: {}", address, why))
+                                   : faults_.push_back("the card " + address + " is not bound for DPDK");
         }
     }
 
@@ -204,12 +208,13 @@ class Inspection {
         };
         const std::set<int> online = listed("online");
         const std::set<int> isolated = listed("isolated");
+        const std::vector<int> kept = pmd_glue::cpus_kept_by_systemd();
         std::vector<int> shared;
         for (const int cpu : wanted) {
             if (!online.empty() && !online.contains(cpu)) {
                 found_.obstacles.push_back(
                     fmt::format("this machine has no processor {}, so correct `cpus`", cpu));
-            } else if (!isolated.contains(cpu)) {
+            } else if (!isolated.contains(cpu) && std::ranges::count(kept, cpu) == 0) {
                 shared.push_back(cpu);
             }
         }
@@ -225,8 +230,11 @@ class Inspection {
             all.push_back(fmt::format("sudo {} {} --keep --apply", pmd_glue::script_path(script), arguments));
         };
         if (!cards_.empty()) {
-            add("hugepages", "1g");
-            add("nic", fmt::format("bind {}", fmt::join(cards_, " ")));
+            if (!has_hugepages()) {  // The script would also lower their number.
+                add("hugepages", "1g");
+            }
+            add("nic", fmt::format("bind {}{}", fmt::join(cards_, " "),
+                           needs_unsafe_mode_ ? " --unsafe-no-iommu" : ""));
         }
         if (!cpus_.empty()) {
             add("cpus", fmt::format("{}", fmt::join(cpus_, ",")));
@@ -237,6 +245,7 @@ class Inspection {
     Readiness found_;
     Words faults_;  ///< They become one obstacle, which ends with the commands.
     Words cards_;
+    bool needs_unsafe_mode_ = false;
     std::set<int> cpus_;
 };
 

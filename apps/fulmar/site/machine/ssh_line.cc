@@ -35,10 +35,12 @@ constexpr std::size_t kSshErrorsKept = 2000;
 constexpr int kNoSuchVerbStatus = 2;
 constexpr int kNoSuchProgramStatus = 127;
 
-/// SSH_CONNECTION tells the survey which card carries ssh, and sudo would drop it.
+/// SSH_CONNECTION tells the survey which card carries ssh, and sudo would drop it. On RHEL, sudo's path lacks
+/// /usr/local/bin.
 constexpr const char* kRemoteCommand =
     R"sh(if [ "$(id -u)" = 0 ]; then exec fulmar site machine; )sh"
-    R"sh(elif command -v sudo >/dev/null; then exec sudo -n env "SSH_CONNECTION=${SSH_CONNECTION-}" fulmar site machine; )sh"
+    R"sh(elif command -v sudo >/dev/null; then exec sudo -n env "SSH_CONNECTION=${SSH_CONNECTION-}" )sh"
+    R"sh("$(command -v fulmar || echo fulmar)" site machine; )sh"
     R"sh(else echo "the user is not root, and sudo is missing: log in as root, or install sudo" >&2; exit 1; fi)sh";
 
 Instant ssh_clock() {

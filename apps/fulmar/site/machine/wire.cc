@@ -55,7 +55,7 @@ FULMAR_WIRE_FIELDS(ServiceFacts, state, started, installed, digests, readiness, 
 FULMAR_WIRE_FIELDS(MemberFacts, is_ready, leads, knows_leader)
 FULMAR_WIRE_FIELDS(Survey, identity, programs_folder, package_units, generations, units, running, member_id,
     member_address, member, denied_anywhere, denied_everywhere, services, addresses, backup_history, log,
-    cluster, passes_long_frames, loses_long_frames_to)
+    cluster, passes_long_frames, loses_long_frames_to, has_selinux)
 #undef FULMAR_WIRE_FIELDS
 
 void wire_fields(Piece& whole, const auto& visitor) {
