@@ -8,7 +8,7 @@ python3-fulmar        the wheel's files, for Debian's Python
 libfulmar-java        the jar, its sources and its POM
 fulmar-dbgsym         what a debugger needs of the programs and the shared library
 
-It also leaves the wheel, the jar, the POM, and a tarball of the programs with their libraries, which needs no installation."""
+It also leaves the wheel, the jar, the POM, and a tarball of all this with its own DPDK, for other distributions."""
 from __future__ import annotations
 
 import argparse
@@ -23,7 +23,8 @@ import tempfile
 import zipfile
 
 from manuals import completion, manual
-from tarball import copy_machine_scripts, write_tarball
+from staging import install_into, output_of
+from tarball import cipher_library, write_tarball
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = ROOT / 'build'
@@ -44,13 +45,6 @@ WITH_C_LIBRARY = ('libfulmar-c1', 'python3-fulmar', 'libfulmar-java')
 C_LICENSES = BUILD / 'drivers/bindings/c/LICENSES'
 # DPDK loads these when it starts, so that no program is linked to them.
 DRIVERS_OF_DPDK = 'librte-meta-bus, librte-meta-mempool, librte-meta-net'
-
-
-def output_of(*command: str | pathlib.Path, cwd: str | None = None) -> str:
-    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, check=False, cwd=cwd)
-    if done.returncode != 0:
-        sys.exit(f'scripts/package: {command[0]} failed: {(done.stderr or done.stdout).strip()[-2000:]}')
-    return done.stdout
 
 
 def release() -> str:
@@ -80,20 +74,18 @@ def package_of(file: pathlib.Path) -> str:
 
 def stage(out: pathlib.Path) -> None:
     """Puts what `meson install` leaves into a folder for each package."""
-    everything = out / 'all'
-    output_of('meson', 'install', '-C', BUILD, '--no-rebuild', '--destdir', everything)
-    options = json.loads(output_of('meson', 'introspect', '--buildoptions', BUILD))
-    prefix = {option['name']: option['value'] for option in options}['prefix']
-    installed = everything / prefix.lstrip('/')
+    installed = out / 'all'
+    install_into(BUILD, installed)
     for file in sorted(path for path in installed.rglob('*') if path.is_file()):
-        # Later steps add the other languages and the scripts, in Debian's way.
+        # Later steps add the other languages, in Debian's way.
         if file.is_relative_to(installed / 'share') or file.relative_to(installed).parts[1].startswith('python'):
             continue
         if file.suffix == '.pc':
-            text = file.read_text().replace(f'prefix={prefix}\n', 'prefix=/usr\n')
+            text = re.sub('^prefix=.*', 'prefix=/usr', file.read_text())
             file.write_text(text.replace('-Wl,-rpath,${libdir} ', ''))
         move(file, installed, out / package_of(file))
-    shutil.rmtree(everything)
+    move(installed / 'share/fulmar/scripts', installed, out / 'fulmar')
+    shutil.rmtree(installed)
 
 
 def binding(pattern: str) -> pathlib.Path:
@@ -150,7 +142,6 @@ def add_texts(out: pathlib.Path) -> None:
     for folder in ('man/man1', 'bash-completion/completions'):
         (share / folder).mkdir(parents=True)
     shutil.copytree(ROOT / 'scripts/prometheus', share / 'fulmar/prometheus')
-    copy_machine_scripts(share.parent)
     for program in PROGRAMS:
         path = out / 'fulmar/usr/bin' / program
         (share / f'man/man1/{program}.1').write_text(manual(program, path))
@@ -185,13 +176,6 @@ def shared_libraries(programs: list[pathlib.Path]) -> str:
         return output_of('dpkg-shlibdeps', '-O', *programs, cwd=folder).strip().partition('=')[2]
 
 
-def cipher_package() -> str | None:
-    """The package of intel-ipsec-mb that this build loads, if it was built for one."""
-    header = pathlib.Path('/usr/include/intel-ipsec-mb.h')
-    major = re.search(r'IMB_VERSION_STR "(\d+)', header.read_text()) if header.exists() else None
-    return f'libipsec-mb{major[1]}' if major else None
-
-
 def write_package(out: pathlib.Path, name: str, needs: str, to: pathlib.Path, number: str) -> pathlib.Path:
     folder = out / name
     (folder / 'DEBIAN').mkdir(exist_ok=True)
@@ -204,8 +188,8 @@ def write_package(out: pathlib.Path, name: str, needs: str, to: pathlib.Path, nu
         'Section': SECTIONS.get(name, 'libdevel'),
         'Priority': 'optional', 'Depends': needs, 'Description': DESCRIPTIONS[name],
     }
-    if name in ('fulmar', 'libfulmar-dev', *WITH_C_LIBRARY) and (cipher := cipher_package()):
-        fields['Recommends'] = cipher
+    if name in ('fulmar', 'libfulmar-dev', *WITH_C_LIBRARY) and (cipher := cipher_library()):
+        fields['Recommends'] = f'libipsec-mb{cipher.suffix[1:]}'
     (folder / 'DEBIAN/control').write_text(''.join(f'{key}: {value}\n' for key, value in fields.items()))
     for path in folder.rglob('*'):
         if not path.is_symlink():
@@ -215,22 +199,7 @@ def write_package(out: pathlib.Path, name: str, needs: str, to: pathlib.Path, nu
     return file
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(prog='scripts/package', description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('--out', default='packages', metavar='DIR', help='where to put them [packages]')
-    parser.add_argument('--no-build', action='store_true', help='take the programs that are in build/')
-    arguments = parser.parse_args()
-    if not arguments.no_build:
-        subprocess.run([ROOT / 'scripts/setup', '--bindings'], check=True)
-        subprocess.run([ROOT / 'scripts/build', '--', 'build.ninja'], check=True)
-    wheel, jar = binding('python/*.whl'), binding('java/fulmar.jar')
-    if not arguments.no_build:
-        targets = [os.path.relpath(file.resolve(), BUILD.resolve()) for file in (wheel, jar, jar.with_stem('fulmar-sources'))]
-        subprocess.run([ROOT / 'scripts/build', '--installed', '--', *targets], check=True)
-    to = pathlib.Path(arguments.out).resolve()
-    to.mkdir(parents=True, exist_ok=True)
-    number = version()
+def write_debian_packages(wheel: pathlib.Path, jar: pathlib.Path, to: pathlib.Path, number: str) -> None:
     with tempfile.TemporaryDirectory(prefix='fulmar-package-') as folder:
         out = pathlib.Path(folder)
         out.chmod(0o755)
@@ -256,7 +225,28 @@ def main() -> None:
                 'libfulmar-driver-dev': f'libfulmar-dev {own}, libdpdk-dev, libhwloc-dev, libnuma-dev, libfmt-dev',
                 'fulmar-dbgsym': f'fulmar {own} | libfulmar-c1 {own}'}.items():
             print(os.path.relpath(write_package(out, name, depends, to, number)), flush=True)
-        print(os.path.relpath(write_tarball(programs, f'fulmar_{number}_{os.uname().machine}', to)))
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog='scripts/package', description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument('--out', default='packages', metavar='DIR', help='where to put them [packages]')
+    parser.add_argument('--no-build', action='store_true', help='take the programs that are in build/')
+    parser.add_argument('--no-debian', action='store_true', help='make only the tarball, the wheel and the jar')
+    arguments = parser.parse_args()
+    if not arguments.no_build:
+        subprocess.run([ROOT / 'scripts/setup', '--bindings'], check=True)
+        subprocess.run([ROOT / 'scripts/build', '--', 'build.ninja'], check=True)
+    wheel, jar = binding('python/*.whl'), binding('java/fulmar.jar')
+    if not arguments.no_build:
+        targets = [os.path.relpath(file.resolve(), BUILD.resolve()) for file in (wheel, jar, jar.with_stem('fulmar-sources'))]
+        subprocess.run([ROOT / 'scripts/build', '--installed', '--', *targets], check=True)
+    to = pathlib.Path(arguments.out).resolve()
+    to.mkdir(parents=True, exist_ok=True)
+    number = version()
+    if not arguments.no_debian:
+        write_debian_packages(wheel, jar, to, number)
+    print(os.path.relpath(write_tarball(BUILD, f'fulmar_{number}_{os.uname().machine}', to)))
     for file in (wheel, jar, jar.with_suffix('.pom'), jar.with_stem('fulmar-sources')):
         print(os.path.relpath(shutil.copy(file, to)))
 

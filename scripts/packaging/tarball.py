@@ -1,8 +1,4 @@
-"""Packs the programs with their shared libraries, so that they run from any folder without an installation.
-
-The C library is not packed: the machine's own has to be at least as new as the one that the programs were built with. The packed
-OpenSSL is only for a machine without version 3, because the machine's own gets its updates.
-"""
+"""Packs an installation with its DPDK and its other shared libraries, so that it works in any folder (lib/decisions/0156)."""
 from __future__ import annotations
 
 import pathlib
@@ -11,55 +7,135 @@ import re
 import shutil
 import subprocess
 import tempfile
+from typing import Iterable
 
-HERE = pathlib.Path(__file__).resolve().parent
-LAUNCHER = '''#!/bin/sh
-# Runs the program of the same name with the libraries that came with it.
-top=$(dirname "$(dirname "$(readlink -f "$0")")")
-openssl=":$top/lib/openssl"
-for own in /usr/lib64/libssl.so.3 /usr/lib/%s/libssl.so.3; do [ ! -e "$own" ] || openssl=; done
-LD_LIBRARY_PATH="$top/lib$openssl${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}" exec "$top/libexec/%s" "$@"
-'''
+from staging import HERE, install_into, output_of
+
+NOT_PACKED = re.compile(r'ld-linux|lib(c|m|dl|rt|pthread|stdc\+\+|gcc_s)\.so')
+# These are only for a machine that lacks them, because the machine's own get its updates.
+SPARES = {'lib/openssl': ('libssl.', 'libcrypto.'), 'lib/rdma': ('libibverbs.', 'libmlx', 'libmana.', 'libnl-')}
+# The first needs D-Bus, and the second takes interfaces that nobody has named.
+DRIVERS = re.compile(r'librte_(bus|mempool|net)_(?!pcap|vdev_netvsc)\w+\.so\.\d+')
+HOST_FOLDERS = f'/usr/lib64:/usr/lib/{platform.machine()}-linux-gnu'
+# The run path that CMake adds by itself would be gone after `cmake --install`.
+CMAKE_RUN_PATH = """
+set_target_properties(fulmar::client fulmar::c PROPERTIES
+    INTERFACE_LINK_OPTIONS "-L${_fulmar_prefix}/lib;LINKER:-rpath,${_fulmar_prefix}/lib")
+"""
 
 
-def libraries_of(programs: list[pathlib.Path]) -> dict[pathlib.Path, str]:
-    """Returns each library that the programs load, with the name of its Debian package if it has one."""
-    loaded = subprocess.run(['ldd', *programs], check=True, capture_output=True, text=True).stdout
-    paths = {pathlib.Path(path) for path in re.findall(r'=> (/.*) \(', loaded)}
+def libraries_of(files: Iterable[pathlib.Path]) -> set[pathlib.Path]:
+    loaded = map(pathlib.Path, re.findall(r'=> (/.*) \(', output_of('ldd', *files)))
+    return {path for path in loaded if not NOT_PACKED.match(path.name)}
+
+
+def cipher_library() -> pathlib.Path | None:
+    """The file of intel-ipsec-mb that this build loads, if it was built for one."""
+    header = pathlib.Path('/usr/include/intel-ipsec-mb.h')
+    major = re.search(r'IMB_VERSION_STR "(\d+)', header.read_text()) if header.exists() else None
+    return pathlib.Path(output_of('cc', f'-print-file-name=libIPSec_MB.so.{major[1]}').strip()) if major else None
+
+
+def set_run_path(file: pathlib.Path, libraries: str) -> None:
+    """Unlike a RUNPATH, an RPATH goes before the LD_LIBRARY_PATH of another DPDK."""
+    output_of('patchelf', '--force-rpath', '--set-rpath', f'{libraries}:{HOST_FOLDERS}:{libraries}/openssl', file)
+
+
+def add_libraries(top: pathlib.Path, programs: list[pathlib.Path]) -> set[pathlib.Path]:
+    """Returns the originals."""
+    eal = next(path for path in libraries_of(programs) if path.name.startswith('librte_eal.'))
+    folder = re.findall(rb'/[!-~]*/dpdk/pmds-[\d.]+', eal.read_bytes())[0]
+    drivers = [path for path in pathlib.Path(folder.decode()).iterdir() if DRIVERS.fullmatch(path.name)]
+    loaded_later = [*drivers, *filter(None, [cipher_library()])]
+    originals = {path.name: path for path in [*loaded_later, *libraries_of(programs + loaded_later)]}
+    for name, library in originals.items():
+        copy = top / next((place for place, names in SPARES.items() if name.startswith(names)), 'lib') / name
+        copy.parent.mkdir(exist_ok=True)
+        # DPDK would load all drivers in this folder of the machine. pmd_glue/packed_drivers.h loads the listed ones instead.
+        copy.write_bytes(library.read_bytes().replace(folder, bytes(len(folder))))
+        set_run_path(copy, '$ORIGIN')
+        if name.startswith('libxdp.'):
+            shutil.copytree(library.parent / 'bpf', top / 'lib/bpf', ignore=shutil.ignore_patterns('xdpfilt*', 'xdpdump*'))
+    with open(top / f'lib/{eal.name}.drivers', 'w') as listed:
+        for driver in sorted(drivers, reverse=True):  # mlx5 needs a newer rdma-core than mlx4, so it chooses first.
+            spare = top.glob(f'lib/rdma/lib{driver.name.removeprefix("librte_net_").partition(".")[0]}.*')
+            print(driver.name, *(f'rdma/{file.name}' for file in spare), file=listed)
+    return set(originals.values())
+
+
+def add_licenses(top: pathlib.Path, libraries: set[pathlib.Path], c_licenses: pathlib.Path) -> None:
+    folder = top / 'licenses'
+    shutil.copytree('/usr/share/common-licenses', folder / 'common-licenses')
+    shutil.copy(c_licenses, folder / 'fulmar')
     # dpkg knows some of them under /lib and others under /usr/lib.
-    names = [prefix + str(path).removeprefix('/usr') for path in paths for prefix in ('', '/usr')]
+    names = [prefix + str(path.resolve()).removeprefix('/usr') for path in libraries for prefix in ('', '/usr')]
     found = subprocess.run(['dpkg-query', '--search', *names], check=False, capture_output=True, text=True).stdout
-    packages = {name: package for package, name in re.findall(r'^([^\s:]+)\S* /.*/(.*)$', found, re.M)}
-    return {path: packages.get(path.name, '') for path in paths if packages.get(path.name) != 'libc6'}
+    # A DPDK that was built by hand has the same terms as Debian's.
+    packages = {*re.findall(r'^([^\s:]+)\S* /', found, re.M), 'libdpdk-dev', 'nlohmann-json3-dev'}
+    for line in output_of('dpkg-query', '--show', '--showformat', '${Package} ${source:Package}_${source:Version}\n',
+                          *packages).splitlines():
+        package, source = line.split()
+        shutil.copy(f'/usr/share/doc/{package}/copyright', folder / source)
 
 
-def copy_machine_scripts(prefix: pathlib.Path) -> None:
-    """The programs' messages name them, and look for them in this place (pmd_glue/script_path.h)."""
-    folder = prefix / 'share/fulmar/scripts'
-    folder.mkdir(parents=True)
-    for name in ('nic', 'hugepages', 'cpus', 'machine.py'):
-        shutil.copy(HERE.parent / name, folder)
+def make_relocatable(top: pathlib.Path, libdir: str) -> None:
+    """Users' programs link the packed libraries by their whole names, so a program's own -lfmt still finds the machine's."""
+    packed = {file.name.partition('.')[0].removeprefix('lib'): file.relative_to(top / 'lib')
+              for file in [*top.glob('lib/*.so.*[0-9]'), *top.glob('lib/openssl/*')]}
+
+    def with_packed(text: str) -> str:
+        return re.sub(r'(?<=[ ";])-l(?!fulmar)(\w+)', lambda found: f'-l:{packed[found[1]]}' if found[1] in packed else '', text)
+
+    for file in top.glob('lib/pkgconfig/*.pc'):
+        text = re.sub(r'^prefix=.*', 'prefix=${pcfiledir}/../..', file.read_text()).replace(f'/{libdir}\n', '/lib\n')
+        text = text.replace('Requires: pugixml\n', '').replace('-lfulmar ', '-Wl,-rpath,${libdir} -lfulmar -lpugixml ')
+        # pkgconf joins such neighbouring flags into one, and then does not escape a path's spaces.
+        text = re.sub(r'(-I\S+) -pthread (-idirafter\S+) (-std\S+)', r'\3 -pthread \1 \2', text)
+        file.write_text(with_packed(text))
+    file = top / 'lib/cmake/fulmar/fulmar-config.cmake'
+    text = file.read_text().replace(f'/{libdir}/', '/lib/').replace('find_dependency(pugixml)\n', '')
+    file.write_text(with_packed(text.replace('pugixml::pugixml', '"-lpugixml"')) + CMAKE_RUN_PATH)
 
 
-def write_tarball(programs: list[pathlib.Path], name: str, to: pathlib.Path) -> pathlib.Path:
+def add_manual(top: pathlib.Path) -> None:
+    """Adds what its pages link to as well."""
+    root = HERE.parents[1]
+    linked = {(page.parent / link).resolve() for page in root.glob('apps/manual/**/*.md')
+              for link in re.findall(r'\]\((\.\./[^)#]+)', page.read_text())}
+    for source in {root / 'apps/manual', *linked}:
+        for file in filter(pathlib.Path.is_file, [source, *source.rglob('*')]):
+            (top / 'doc' / file.relative_to(root)).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(file, top / 'doc' / file.relative_to(root))
+    (top / 'manual').symlink_to('doc/apps/manual')
+
+
+def assemble(build: pathlib.Path, top: pathlib.Path) -> None:
+    libdir = install_into(build, top)
+    if libdir != 'lib':
+        shutil.copytree(top / libdir, top / 'lib', symlinks=True, dirs_exist_ok=True)
+        shutil.rmtree(top / libdir)
+    for module in top.glob('lib/python3*'):  # The wheel has it.
+        shutil.rmtree(module)
+    programs, c_library = list(top.glob('bin/*')), (top / 'lib/libfulmar_c.so').resolve()
+    output_of('strip', '--strip-unneeded', *programs, c_library)
+    output_of('strip', '--strip-debug', *top.glob('lib/*.a'))
+    add_licenses(top, add_libraries(top, programs), build / 'drivers/bindings/c/LICENSES')
+    for file in [*programs, c_library]:
+        set_run_path(file, '$ORIGIN/../lib')
+    make_relocatable(top, libdir)
+    shutil.copytree(HERE.parent / 'prometheus', top / 'prometheus')
+    add_manual(top)
+    for pattern in ('*.service', '*.toml', '*.rules', '*.conf', 'postinst'):
+        for file in HERE.glob(pattern):
+            shutil.copy(file, top / 'share/fulmar')
+    for script in ('install', 'selftest'):
+        shutil.copy(HERE / script, top)
+
+
+def write_tarball(build: pathlib.Path, name: str, to: pathlib.Path) -> pathlib.Path:
+    file = to / f'{name}.tar.gz'
     with tempfile.TemporaryDirectory(prefix='fulmar-tarball-') as folder:
-        top = pathlib.Path(folder, name)
-        for part in ('bin', 'lib/openssl', 'libexec', 'licenses'):
-            (top / part).mkdir(parents=True)
-        for program in programs:
-            subprocess.run(['strip', '--strip-unneeded', '-o', top / 'libexec' / program.name, program], check=True)
-            (top / 'bin' / program.name).write_text(LAUNCHER % (f'{platform.machine()}-linux-gnu', program.name))
-            (top / 'bin' / program.name).chmod(0o755)
-        for library, package in libraries_of(programs).items():
-            shutil.copy(library, top / ('lib/openssl' if library.name.startswith(('libssl.', 'libcrypto.')) else 'lib'))
-            terms = pathlib.Path('/usr/share/doc', package, 'copyright')
-            if terms.exists():
-                shutil.copy(terms, top / 'licenses' / package)
-        shutil.copy(HERE.parents[1] / 'LICENSE', top / 'licenses/fulmar')
-        shutil.copytree(HERE.parent / 'prometheus', top / 'prometheus')
-        shutil.copy(HERE / 'selftest', top)
-        copy_machine_scripts(top)
-        file = to / f'{name}.tar.gz'
-        subprocess.run(['tar', '--create', '--use-compress-program', 'gzip -1', '--owner=0', '--group=0', '--mode=a+rX',
-                        '--file', file, '--directory', folder, name], check=True)
+        assemble(build, pathlib.Path(folder, name))
+        output_of('tar', '--create', '--gzip', '--owner=0', '--group=0', '--mode=a+rX,go-w', '--file', file,
+                  '--directory', folder, name)
     return file

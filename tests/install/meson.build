@@ -7,9 +7,8 @@ if get_option('b_sanitize') == 'none'
             fulmar_socket_driver_lib, fulmar_c_lib],
         timeout: 300, kwargs: side_by_side)
     test('system unpacked', isolated, args: files('unpacked.py'),
-        env: install_env + {'FULMAR': fulmar_exe.full_path(), 'FULMAR_NODE': fulmar_node_exe.full_path(),
-            'PYTHONPATH': meson.project_source_root() / 'scripts/packaging'},
-        depends: [fulmard_exe, fulmar_exe, fulmar_node_exe], timeout: 180, kwargs: side_by_side)
+        env: install_env + {'PYTHONPATH': meson.project_source_root() / 'scripts/packaging'},
+        depends: [fulmard_exe, fulmar_exe, fulmar_node_exe], timeout: 400, kwargs: side_by_side)
     test('system subproject parts', find_program('python3'), args: files('subproject_parts.py'), env: install_env,
         suite: 'system', timeout: 180)
     test('system subproject', find_program('python3'), args: files('subproject.py'), env: install_env, depends: fulmard_exe,

@@ -1,29 +1,54 @@
-"""The tarball's programs run from any folder with the libraries that came with them, and its script judges them."""
+"""The tarball works in any folder with the libraries that came with it, and needs no newer runtimes than RHEL 9 has."""
 import os
 import pathlib
 import re
 import socket
 import tempfile
+import zipfile
 
-from harness import FULMAR, FULMARD, SystemTest, main, run, udp_ports
-from tarball import write_tarball
+from harness import SystemTest, main, run, udp_ports
+from tarball import assemble
+
+NEWEST = {'GLIBC': (2, 34), 'GLIBCXX': (3, 4, 29), 'CXXABI': (1, 3, 13), 'GCC': (7, 0, 0), 'OPENSSL': (3, 0, 3)}
 
 
 class Unpacked(SystemTest):
-    def test_selftest_passes_and_fails_when_a_member_cannot_start(self):
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix='fulmar unpacked ')))
-        programs = [pathlib.Path(path) for path in (FULMAR, FULMARD, os.environ['FULMAR_NODE'])]
-        self.assertEqual(run(['tar', '-xf', write_tarball(programs, 'fulmar', folder), '-C', folder]).returncode, 0)
-        loaded = run([folder / 'fulmar/bin/fulmard', '--version'], env={'LD_DEBUG': 'libs'}).stderr
-        self.assertEqual(re.findall(r'calling init: (.*)/librte_eal', loaded), [f'{folder}/fulmar/lib'])
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.top = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix='fulmar unpacked ')), 'fulmar')
+        assemble(pathlib.Path(os.environ['FULMAR_BUILD']), cls.top)
+
+    def test_no_symbol_is_newer_than_the_promise(self):
+        if os.confstr('CS_GNU_LIBC_VERSION') != 'glibc 2.36':
+            self.skipTest('only a tarball from Debian 12 has that promise')
+        for archive in [*self.top.glob('share/*/*.whl'), *self.top.glob('share/java/fulmar.jar')]:
+            with zipfile.ZipFile(archive) as files:
+                files.extractall(self.top / archive.name)
+        binaries = [*self.top.glob('bin/*'), *self.top.rglob('*.so'), *self.top.rglob('*.so.*[0-9]')]
+        needs = {(file.name, name, version) for file in binaries for name, version in re.findall(
+            r'\b([A-Z]+)_([\d.]+)$', run(['objdump', '-p', file]).stdout.partition('Version References')[2], re.M)}
+        self.assertIn(('fulmard', 'GLIBC', '2.34'), needs)
+        self.assertEqual([need for need in needs if tuple(map(int, need[2].split('.'))) > NEWEST.get(need[1], (999,))], [])
+
+    def test_it_loads_its_own_dpdk_and_the_machines_openssl(self):
+        failed = run([self.top / 'bin/fulmard', '--dir', self.dir, '--port', 'vdev:[net_pcap0],ip=10.0.0.1/24'],
+                     env={'LD_DEBUG': 'libs', 'LD_DEBUG_OUTPUT': f'{self.scratch}/loaded'})
+        self.assertIn('has no driver net_pcap', failed.stderr)
+        loaded = pathlib.Path(f'{self.scratch}/loaded.{failed.pid}').read_text()
+        self.assertIn('librte_net_memif', loaded)
+        self.assertEqual({pathlib.Path(each).resolve() for each in re.findall(r'calling init: (.*)/librte_', loaded)},
+                         {self.top / 'lib'})
         self.assertRegex(loaded, r'calling init: (/usr)?/lib\S*/libssl')
-        self.assertTrue((folder / 'fulmar/lib/openssl/libssl.so.3').exists())
+        self.assertTrue((self.top / 'lib/openssl/libssl.so.3').exists())
+
+    def test_selftest_passes_and_fails_when_a_member_cannot_start(self):
         port = udp_ports(13)
-        passed = run([folder / 'fulmar/selftest', port], 60)
+        passed = run([self.top / 'selftest', port], 60)
         self.assertEqual((passed.returncode, passed.stdout.splitlines()[-1], passed.stderr), (0, 'PASS', ''), passed.output())
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as taken:
             taken.bind(('127.0.0.1', port + 1))
-            failed = run([folder / 'fulmar/selftest', port], 60)
+            failed = run([self.top / 'selftest', port], 60)
         self.assertEqual((failed.returncode, failed.stdout.splitlines()[-1]), (1, 'FAIL'), failed.output())
         self.assertIn(f'Address already in use by process {os.getpid()} ', failed.stderr)
 

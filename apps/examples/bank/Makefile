@@ -1,8 +1,10 @@
 # `make` builds the application and the gateway. `make check` runs the test.
 CXXFLAGS ?= -O2 -g -Wall
+# The tarball has its libraries beside the program `fulmar`.
+PKG_CONFIG = PKG_CONFIG_PATH="$$PKG_CONFIG_PATH:$$(dirname "$$(readlink -f "$$(command -v fulmar)")")/../lib/pkgconfig" pkg-config
 # The gateway has a driver of its own. With `make DRIVER=fulmar-driver` that has DPDK.
 DRIVER ?= fulmar-socket-driver
-FULMAR = $(shell pkg-config --cflags --libs fulmar-sequencer $(if $(filter teller,$@),$(DRIVER)))
+FULMAR = $(shell $(PKG_CONFIG) --cflags --libs fulmar-sequencer $(if $(filter teller,$@),$(DRIVER)))
 NO_FULMAR = pkg-config does not find Fulmar: install its libraries, or set PKG_CONFIG_PATH to the folder of fulmar-sequencer.pc
 
 .PHONY: all check clean

@@ -4,7 +4,7 @@
 #   java -cp quotes.jar Publisher     sends some
 #   java -cp quotes.jar StreamTest    the test
 set -eu
-fulmar=${FULMAR_JAR:-$(dirname "$(command -v fulmar)")/../share/java/fulmar.jar}
+fulmar=${FULMAR_JAR:-$(dirname "$(readlink -f "$(command -v fulmar)")")/../share/java/fulmar.jar}
 [ -n "${FULMAR_JAR:-}" ] || [ -f "$fulmar" ] || fulmar=/usr/share/java/fulmar.jar
 if [ ! -f "$fulmar" ]; then
     echo "$fulmar is missing: install the package libfulmar-java, or set FULMAR_JAR to the path of fulmar.jar" >&2

@@ -1,8 +1,10 @@
 # `make` builds the publisher and the subscriber. `make check` runs the test.
 CXXFLAGS ?= -O2 -g -Wall
+# The tarball has its libraries beside the program `fulmar`.
+PKG_CONFIG = PKG_CONFIG_PATH="$$PKG_CONFIG_PATH:$$(dirname "$$(readlink -f "$$(command -v fulmar)")")/../lib/pkgconfig" pkg-config
 # The first driver has DPDK, and the second only kernel sockets.
-DRIVER ?= $(shell pkg-config --exists fulmar-driver && echo fulmar-driver || echo fulmar-socket-driver)
-FULMAR := $(shell pkg-config --cflags --libs $(DRIVER))
+DRIVER ?= $(shell $(PKG_CONFIG) --exists fulmar-driver && echo fulmar-driver || echo fulmar-socket-driver)
+FULMAR := $(shell $(PKG_CONFIG) --cflags --libs $(DRIVER))
 NO_FULMAR = pkg-config does not find Fulmar: install its libraries, or set PKG_CONFIG_PATH to the folder of fulmar.pc
 
 .PHONY: all check clean

@@ -9,6 +9,8 @@ foreach name : ['lost_disks', 'lost_ingress', 'member_commands', 'reloading', 'r
 endforeach
 test('system operators site takeover', system_python, args: files('site_takeover.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, bank_exes], suite: ['system', 'patient'], timeout: 300)
+test('system operators site platforms', system_python, args: files('site_platforms.py'), env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe], suite: ['system', 'patient'], timeout: 300)
 test('system operators securing', system_python, args: [files('../../lab/securing.py'), '--json'], env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer], suite: ['system', 'long'], timeout: 900, is_parallel: false)
 test('system operators site life', system_python, args: files('site_life.py'), env: system_env,
