@@ -232,7 +232,7 @@ TEST_CASE("dpdk port: what cannot be opened says why in one line") {
         {{DeviceSpec::Kind::kMemifServer, "/etc/hostname"}, "is not a socket"},
         {{DeviceSpec::Kind::kPci, "0000:ff:1f.7"}, "no such device"},
         {{DeviceSpec::Kind::kVdev, ""}, "device string"},
-        {{DeviceSpec::Kind::kVdev, "net_nosuchdriver0"}, "cannot create it"},
+        {{DeviceSpec::Kind::kVdev, "net_nosuchdriver0"}, "has no driver net_nosuchdriver"},
         {{DeviceSpec::Kind::kTap, "a-name-that-is-too-long"}, "1 to 15 characters"},
     };
     for (const auto& one : cases) {
