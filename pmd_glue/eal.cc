@@ -153,6 +153,7 @@ Result<EalMode> start_eal(const EalOptions& options) {
     auto args = build_args(options, with_hugepages, first_allowed_cpu(allowed), prefix);
 
     install_log_sink(options.verbose);
+    avoid_other_users_runtime_dir();
     load_packed_drivers();
     leave_netvsc_alone(args);
     const int started = call_init(args, !options.verbose);

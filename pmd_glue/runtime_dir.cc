@@ -1,6 +1,8 @@
 #include "pmd_glue/runtime_dir.h"
 
 #include <algorithm>
+#include <cerrno>
+#include <cstdlib>
 #include <fcntl.h>
 #include <string>
 #include <string_view>
@@ -78,5 +80,20 @@ void RuntimeDir::remove() {
         (void)::close(fd);
     }
 }
+
+// NOLINTBEGIN(concurrency-mt-unsafe): DPDK offers no other way.  source: eal_create_runtime_dir
+void avoid_other_users_runtime_dir() {
+    const char* const named = std::getenv("XDG_RUNTIME_DIR");
+    const std::string usual = std::string(named != nullptr ? named : "/tmp") + "/dpdk";
+    if (::getuid() == 0 || ::access(usual.c_str(), W_OK | X_OK) == 0 || errno != EACCES) {
+        return;
+    }
+    const std::string own = "/tmp/fulmar-dpdk-" + std::to_string(::getuid());
+    (void)::mkdir(own.c_str(), S_IRWXU);
+    if (struct stat found{}; ::lstat(own.c_str(), &found) == 0 && found.st_uid == ::getuid()) {
+        (void)::setenv("RUNTIME_DIRECTORY", own.c_str(), 0);
+    }
+}
+// NOLINTEND(concurrency-mt-unsafe)
 
 }  // namespace fulmar::pmd_glue

@@ -24,4 +24,8 @@ class RuntimeDir {
     int fd_ = -1;
 };
 
+/// Users without a runtime folder all get /tmp/dpdk, which only the first of them may enter. This names
+/// another place then, by a variable of the process. Call it before DPDK starts.
+void avoid_other_users_runtime_dir();
+
 }  // namespace fulmar::pmd_glue

@@ -30,6 +30,7 @@ ninja -C /tmp/meson client driver sequencer
 TARBALL = AS_USER + '''
 tar -xf /packages/fulmar_*.tar.gz
 timeout 60 ./fulmar_*/selftest
+mkdir -p -m 700 /tmp/dpdk  # as this user's programs leave it for those of the next steps
 '''
 STREAM = AS_USER + '''
 fulmar-perf stream --role sub --inline --port memif:server:$PWD/link,fault=loss:0.01 --messages 100000 --json >sub &
