@@ -160,7 +160,7 @@ class Topics(ArchiveTest):
             threads = len(os.listdir('/proc/self/task'))
             ids = {fulmar.Subscription(channel, number, group=group): number for number in range(1, 51)}
             publications = [fulmar.Publication(channel, number, group=group) for number in ids.values()]
-            self.assertLessEqual(len(os.listdir('/proc/self/task')), threads)
+            await_that(lambda: len(os.listdir('/proc/self/task')) <= threads, 'the threads that have opened them end')
             for number, publication in enumerate(publications, 1):
                 publication.offer(b'%d' % number)
             got = [group.receive(30) for _ in ids]
