@@ -206,6 +206,14 @@ void HistoryOracle::rewind(std::int64_t position) {
 
 void HistoryOracle::on_recovered(std::int64_t position) {
     rewind(position);
+    for (const std::string& name : log_.seen_snapshots) {
+        const auto has_it = [&name](const auto& host) {
+            return MemberDirectory(host->disk()).file(name).has_value();
+        };
+        if (std::ranges::none_of(hosts_, has_it)) {
+            lost_with_disks_.insert(name);
+        }
+    }
 }
 
 void HistoryOracle::on_taken_over(raft::MemberId survivor, std::int64_t position) {
@@ -323,7 +331,8 @@ std::optional<std::vector<std::byte>> HistoryOracle::check_holders(const sequenc
         }
     }
     // The disks that a takeover has given up may have been the quorum that held it.
-    if (2 * holders < hosts_.size() - outside_.size() && snapshot.place.position > taken_over_at_) {
+    if (2 * holders < hosts_.size() - outside_.size() && snapshot.place.position > taken_over_at_ &&
+        (content || !lost_with_disks_.contains(snapshot.file_name()))) {
         verdict_.fail(
             "the log lists " + snapshot.file_name() + ", and " + std::to_string(holders) + " disks have it");
     }

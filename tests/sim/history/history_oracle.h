@@ -215,6 +215,7 @@ class HistoryOracle {
     std::set<raft::MemberId> replacing_;
     std::set<raft::MemberId> outside_;
     std::int64_t taken_over_at_ = -1;
+    std::set<std::string> lost_with_disks_;  // snapshots that had not reached the survivor of a recovery
     int cuts_ = 0;
     std::map<std::uint64_t, std::uint64_t> cut_off_;  // the weights of the messages that the last cut took
     std::deque<Told> told_;
