@@ -93,15 +93,24 @@ Status try_settings(const Service& service, const std::string& scratch) {
     const bool is_member = service.kind == Service::Kind::kMember;
     const std::string name = is_member ? "fulmar-node" : "fulmard";
     const std::string beside = std::filesystem::path(own_program()).replace_filename(name);
-    Words words{::access(beside.c_str(), X_OK) == 0 ? beside : name, "--config",
-        scratch + main_file_of(service.unit), "--print-config"};
-    if (is_member) {
-        words.insert(words.end(), {"--check-log", "--dir", service.data_dir});
+    const auto check = [&](const std::string& file, bool checks_log) {
+        Words words{::access(beside.c_str(), X_OK) == 0 ? beside : name, "--config", file, "--print-config"};
+        if (checks_log) {
+            words.insert(words.end(), {"--check-log", "--dir", service.data_dir});
+        }
+        return run_program({.words = std::move(words),
+            .variables = is_member ? Words() : Words{"FULMAR_DIR=" + service.driver_dir},
+            .inherits_variables = false,
+            .folder = scratch});
+    };
+    const std::string installed = main_file_of(service.unit);
+    ProgramEnd end = check(scratch + installed, is_member);
+    // If the installed file does not fit the log either, the member has the setting from its unit's
+    // variables.
+    if (end.status != 0 && is_member && check(installed, true).status != 0 &&
+        check(installed, false).status == 0) {
+        end = check(scratch + installed, false);
     }
-    const ProgramEnd end = run_program({.words = std::move(words),
-        .variables = is_member ? Words() : Words{"FULMAR_DIR=" + service.driver_dir},
-        .inherits_variables = false,
-        .folder = scratch});
     return end.status == 0 ? Status(Done{}) : fail(ErrorCode::kGeneric, replaced(end.reason(), scratch, ""));
 }
 
