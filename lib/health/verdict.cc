@@ -288,6 +288,15 @@ Verdict verdict_of(Troubles troubles, const std::optional<Cause>& told) {
     return verdict;
 }
 
+void Verdict::lead_with(Trouble trouble) {
+    if (const auto former = std::exchange(cause, Cause{std::move(trouble), is_stopped()})) {
+        others.insert(others.begin(), former->trouble);
+        for (Consequence& each : consequences) {
+            ++each.root;
+        }
+    }
+}
+
 std::string headline_of(const Verdict& verdict) {
     if (!verdict.cause) {
         return "No problems";

@@ -34,6 +34,8 @@ struct Verdict {
     std::vector<Consequence> consequences{};
 
     [[nodiscard]] bool is_stopped() const { return cause && cause->stops; }
+    /// Makes a trouble that only the reader knows the cause. All others stay.
+    void lead_with(Trouble trouble);
 };
 
 /// `told` is the cause that a member has found itself. It may know more than its reader.

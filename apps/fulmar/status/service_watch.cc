@@ -118,10 +118,7 @@ CallResult<ServiceView> ServiceWatch::ask() {
     }
     if (const auto trouble = watch::two_leaders_among(line_->heard())) {
         // It comes first, since all else is the view of only one of the two.
-        const health::Cause split{*trouble, view.verdict.is_stopped()};
-        if (const auto former = std::exchange(view.verdict.cause, split)) {
-            view.verdict.others.insert(view.verdict.others.begin(), former->trouble);
-        }
+        view.verdict.lead_with(*trouble);
         line_.reset();  // The next look asks all members again.
     }
     return view;

@@ -45,6 +45,13 @@ TEST_CASE("verdict: each consequence points to the trouble that explains it") {
           std::map<Kind, std::size_t>{{Kind::kNoSpareVoter, 1}, {Kind::kInputsRefused, 0}, {Kind::kAway, 0}});
 }
 
+TEST_CASE("verdict: a consequence keeps its root when another trouble is put first") {
+    Verdict verdict = verdict_of({{Kind::kNoSpareVoter}, {Kind::kUnreachable, "2"}});
+    verdict.lead_with({Kind::kOther});
+    CHECK(verdict.cause.value_or(Cause{{Kind::kAway}}).trouble.kind == Kind::kOther);
+    CHECK(verdict.others.at(verdict.consequences.at(0).root - 1).kind == Kind::kUnreachable);
+}
+
 TEST_CASE("verdict: an application's fault explains why a zone lacks its replica") {
     const auto zone_without = [](const char* application) {
         return Trouble{Kind::kZoneNotReady, "far"}.when("no_replica", true).with("application", application);
