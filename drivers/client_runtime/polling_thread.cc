@@ -101,8 +101,12 @@ std::string why_no_link(const Client& client) {
                         : "check its cable, and that both ends are up");
         } else if (counter.type_id == layout::counter_type::kPortArpUnanswered && counter.value > 0 &&
                    why.empty()) {
-            why = "nobody answers ARP on port " + std::string(layout::port_of(counter.label)) +
-                  ": start the other end, or, where only the router answers, write ip=ADDRESS/32,gw=ROUTER";
+            const bool is_router_silent = counter.value > 1;
+            why =
+                "nobody answers ARP on port " + std::string(layout::port_of(counter.label)) +
+                (is_router_silent
+                        ? ": check that its gw= is the router's address"
+                        : ": start the other end, or, where only the router answers, write ip=ADDRESS/32,gw=ROUTER");
         }
     });
     return why;
