@@ -9,6 +9,13 @@
 #include "transport/claim_room.h"
 
 namespace fulmar::agent {
+namespace {
+
+/// Aeron's services write their snapshots on this IPC stream. Many lose state at back pressure, which Aeron's
+/// driver has only after half a term.
+constexpr std::int32_t kServiceSnapshotStream = 106;
+
+}  // namespace
 
 void Conductor::advance_add(PendingAdd& add) {
     FULMAR_SIM_ASSERT(add.task_id == 0, "an add takes no step while it waits for the resource agent");
@@ -274,8 +281,9 @@ Result<AddStep> Conductor::create_publication_log(PendingAdd& add, std::int32_t 
     if (add.params.sparse.value_or(options_.sparse_terms)) {
         const std::int64_t start = start_position(add, term_length);
         // The conductor takes no pages for the first limit.
-        const std::int64_t limit =
-            start + std::min<std::int64_t>(term_length / 2, layout::LogPages::kAheadMax);
+        const bool needs_window = add.params.is_ipc() && add.stream_id == kServiceSnapshotStream;
+        const std::int64_t limit = start + std::min<std::int64_t>(term_length / 2,
+                                               needs_window ? INT64_MAX : layout::LogPages::kAheadMax);
         first_pages = {term_length, start, limit + transport::claim_room(term_length)};
     }
     add.task_id =

@@ -93,7 +93,7 @@ std::int64_t LogPages::limit(std::int64_t wanted, std::int64_t producer, std::in
     if (covered_ == kComplete) {
         return wanted;
     }
-    const std::int64_t near = std::min(wanted, producer + kAheadMax);
+    const std::int64_t near = std::min(wanted, std::max(producer + kAheadMax, opened_ - claim));
     return cover(near + claim) ? near : std::min(near, supply_->reach() - claim);
 }
 
