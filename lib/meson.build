@@ -11,7 +11,7 @@ if with_drivers
 endif
 if with_apps
     foreach module : ['archive', 'archive_streams', 'raft', 'cluster', 'cluster_services', 'archive_server', 'cluster_log', 'health', 'cluster_member',
-            'sequencer/state', 'sequencer/snapshots', 'sequencer/places', 'sequencer/retention', 'sequencer/leader',
+            'cluster_bridge', 'sequencer/state', 'sequencer/snapshots', 'sequencer/places', 'sequencer/retention', 'sequencer/leader',
             'operator_client', 'backup', 'metrics']
         subdir(module)
     endforeach

@@ -15,6 +15,7 @@ side_by_side = patient + {'is_parallel': has_namespaces}
 # Such a test costs much processor time, and cheaper ones cover its promise in CI.
 costly = side_by_side + {'suite': ['system', 'patient', 'long']}
 subdir('stand_in')
+subdir('container')
 subdir('unit')
 subdir('model')
 subdir('conformance')

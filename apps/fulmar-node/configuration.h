@@ -21,13 +21,15 @@ struct Configuration {
     Configuration& operator=(const Configuration&) = delete;
 
     [[nodiscard]] Result<daemon::Invocation> read(int argc, char** argv) {
-        return daemon::read_invocation(
+        auto invocation = daemon::read_invocation(
             {"fulmar-node",
                 "One member of a cluster: media driver, log, consensus and services in one process.",
                 "Each option is also a key of the configuration file, where members and ingress are tables.\n"
                 "Command line > file > environment (FULMAR_NODE_...).\n"
                 "SIGHUP reads the keys, the logins, their roles and the sequencer's applications again."},
             argc, argv, environ, loader);
+        follow_services(loader, options);
+        return invocation;
     }
 
     drivers::NodeOptions options = [] {

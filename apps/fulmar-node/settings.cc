@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/semantic_version.h"
 #include "cluster_member/membership/member_addresses.h"
 #include "config/duration.h"
 #include "config/protocol_limits.h"
@@ -87,6 +88,24 @@ struct Age {
         return config::ambiguity_of_duration(text);
     }
     [[nodiscard]] std::string show(Duration value) const { return config::format_long_duration(value); }
+    [[nodiscard]] std::string limits() const { return {}; }
+};
+
+/// Aeron packs its three numbers into one.
+struct AppVersion {
+    [[nodiscard]] Result<std::int32_t> parse(std::string_view text) const {
+        std::int32_t packed = 0;
+        for (std::size_t at = 0, part = 0; part < 3 && at < text.size(); ++part) {
+            const std::string_view digits = text.substr(at, text.find('.', at) - at);
+            packed = packed << 8 | (config::parse_int32(digits).value_or(0) & 0xFF);
+            at += digits.size() + 1;
+        }
+        if (show(packed) != text) {
+            return fail(ErrorCode::kGeneric, "must be three numbers of up to 255, such as \"1.0.2\"");
+        }
+        return packed;
+    }
+    [[nodiscard]] std::string show(std::int32_t value) const { return base::semantic_version_text(value); }
     [[nodiscard]] std::string limits() const { return {}; }
 };
 
@@ -207,7 +226,8 @@ void add_identity(SettingTable& table, NodeOptions& o) {
             "The name under which pages and `fulmar status` show the cluster")
         .defaults_to("NAME if the --config file is fulmar-node-NAME.toml");
     table.add({"cluster-id"}, m.cluster_id, Count{}, "Distinguishes clusters that share a network");
-    table.add_list({"services"}, o.services, "echo, kv, or /path/service.so?settings; in this order");
+    table.add_list({"services"}, o.services,
+        "echo, kv, or /path/service.so?settings; in this order. Or only aeron: a ClusteredService in Aeron's Java container");
     table.add({"durability"}, m.durability, Words<Durability>{kDurabilityWords},
         "When a command is acknowledged: a quorum's disks have it (quorum), every disk (all), a quorum's memory "
         "(memory)");
@@ -258,8 +278,10 @@ void add_behaviour(SettingTable& table, NodeOptions& o) {
         "How often an idle leader sends a heartbeat");
     table.add({"session-timeout"}, m.session_timeout, kInterval,
         "The session of a client that is silent for this long is closed");
-    table.add({"time-unit"}, m.time_unit, Words<TimeUnit>{kTimeUnitWords},
-        "The unit of the timestamps that Aeron's clients get: ns, us or ms. Stock Aeron's default is ms");
+    table
+        .add({"time-unit"}, m.time_unit, Words<TimeUnit>{kTimeUnitWords},
+            "The unit of the timestamps that Aeron's clients and services get: ns, us or ms")
+        .defaults_to("ns, and ms for the service aeron");
     table.add({"max-sessions"}, m.sessions_max, Count{1}, "Maximum number of client sessions");
     table.add({"log-term-length"}, m.log_term_length, kBuffer,
         "Length of the log's term buffers; must be the same on all members and can never change");
@@ -370,6 +392,13 @@ void add_sequencer(SettingTable& table, NodeOptions& o) {
         "all members");
 }
 
+void add_container(SettingTable& table, NodeOptions& o) {
+    table.add({"container.app-version"}, o.container.app_version, AppVersion{},
+        "The appVersion that the service aeron gets with each new leader. Must be the same on all members");
+    table.add({"container.archive-stream"}, o.container.archive_stream_id, Count{},
+        "The IPC stream on which the Java container asks for its archive, whose part the member plays");
+}
+
 /// A sequencer's readers are clients: they find its feed four ports after the ingress.
 void set_feeds(MemberOptions& member) {
     for (auto* addresses : {&member.members, &member.further_own}) {
@@ -455,6 +484,22 @@ Status check(const config::SettingsLoader& loader, const NodeOptions& options) {
     return Done{};
 }
 
+Status check_container(const config::SettingsLoader& loader, const NodeOptions& options) {
+    if (!options.has_container) {
+        return Done{};
+    }
+    if (options.services.size() > 1 || options.services[0] != bridge::kServiceName || options.is_sequencer) {
+        return refuse(loader, "services",
+            R"(the service aeron runs alone: write services = ["aeron"], and do not enable the sequencer)");
+    }
+    if (const std::int32_t stream = options.container.archive_stream_id; bridge::is_stream_taken(stream)) {
+        return refuse(loader, "container.archive-stream",
+            "stream " + std::to_string(stream) +
+                " has another use: choose one outside 100 to 110 and 7100 to 7199");
+    }
+    return Done{};
+}
+
 /// Hands a key of the member to its driver, whose settings may only repeat it.
 Status pass_to_driver(const config::SettingsLoader& loader, const std::string& name, const std::string& value,
     std::vector<std::string>& settings) {
@@ -479,7 +524,7 @@ Status pass_to_driver(const config::SettingsLoader& loader, const std::string& n
 SettingTable setting_table(NodeOptions& options) {
     SettingTable table;
     for (const auto add :
-        {add_identity, add_members, add_behaviour, add_history, add_sequencer, add_driver}) {
+        {add_identity, add_members, add_behaviour, add_history, add_sequencer, add_container, add_driver}) {
         add(table, options);
     }
     return table;
@@ -490,6 +535,14 @@ config::SettingScope setting_scope() {
         .property_prefix = "aeron.cluster.",
         .environment_is_weakest = true,
         .environment_is_strict = false};
+}
+
+void follow_services(const config::SettingsLoader& loader, NodeOptions& options) {
+    options.has_container = std::ranges::any_of(options.services,
+        [](std::string_view each) { return each.substr(0, each.find('?')) == bridge::kServiceName; });
+    if (options.has_container && loader.origin("time-unit").layer == config::SettingLayer::kDefault) {
+        options.member.time_unit = TimeUnit::kMilliseconds;
+    }
 }
 
 std::vector<std::string> warnings(const config::SettingsLoader& loader, const NodeOptions& options) {
@@ -506,6 +559,12 @@ std::vector<std::string> warnings(const config::SettingsLoader& loader, const No
                         ": [sequencer] does nothing without enabled = true, so this member is no "
                         "sequencer; add that line, or remove the table");
     }
+    if (const std::string where = loader.origin_of_table("container");
+        !where.empty() && !options.has_container) {
+        lines.push_back(
+            where +
+            R"(: [container] does nothing without services = ["aeron"]; add that line, or remove the table)");
+    }
     return lines;
 }
 
@@ -514,6 +573,7 @@ Status complete(const config::SettingsLoader& loader, NodeOptions& options) {
         set_feeds(options.member);
     }
     FULMAR_TRY_VOID(check(loader, options));
+    FULMAR_TRY_VOID(check_container(loader, options));
     if (!options.cpu.empty() && loader.origin("idle").layer == config::SettingLayer::kDefault) {
         options.idle = config::IdleStrategy::kSpin;
     }

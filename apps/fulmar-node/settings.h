@@ -26,6 +26,9 @@ namespace fulmar::noded {
 /// Whose names a member reads, and that its environment stands below file and flags.
 [[nodiscard]] config::SettingScope setting_scope();
 
+/// Sets the defaults that depend on `services`.
+void follow_services(const config::SettingsLoader& loader, drivers::NodeOptions& options);
+
 /// Returns the loader's warnings, and those about keys that are missing.
 [[nodiscard]] std::vector<std::string> warnings(
     const config::SettingsLoader& loader, const drivers::NodeOptions& options);

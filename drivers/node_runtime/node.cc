@@ -193,6 +193,10 @@ Status RunningNode::start() {
         options_.member.services += options_.member.services.empty() ? "sequencer" : ", sequencer";
     }
     install_sequencer();
+    if (options_.has_container) {
+        bridge::install(options_.member, options_.container);
+        options_.services.clear();
+    }
     if (const std::string warning = loopback_warning(options_.member); !warning.empty()) {
         warn(warning);
     }
@@ -241,7 +245,7 @@ Status RunningNode::check_options() {
         return Unexpected{spec.error()};
     }
     for (const std::string& service : options_.services) {
-        FULMAR_TRY_VOID(check_service(service));
+        FULMAR_TRY_VOID(options_.has_container ? Status(Done{}) : check_service(service));
     }
     return check_driver(options_.driver);
 }

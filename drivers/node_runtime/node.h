@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster_bridge/options.h"
 #include "cluster_member/member.h"
 #include "cluster_member/options.h"
 #include "config/settings.h"
@@ -33,6 +34,9 @@ struct NodeOptions {
     sequencer::LeaderOptions sequencer;
     /// `echo`, `kv`, or a shared object `/path/service.so`, with settings behind a `?`; in this order.
     std::vector<std::string> services;
+    /// With these, Aeron's Java container is the only service.
+    bool has_container = false;
+    bridge::Options container;
     /// The key that members share (cluster/member_key.h). Without it, only sealed links keep strangers out.
     std::string key_file;
     /// Who may connect, a line each (archive_server/credentials.h); empty: everybody.

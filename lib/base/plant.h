@@ -107,6 +107,11 @@ enum class Plant : int {
     kLearnerCommits,     ///< a learner's acknowledgement counts for the commit
     kTwoStepsAtOnce,     ///< two changes of membership are made at once
     kStallUnnoticed,     ///< a leader that commits nothing has no trouble
+    // the bridge to Aeron's container
+    kTimerForgotten,    ///< a timer whose event was lost with the lead is not due again
+    kMessageForgotten,  ///< a service's message that was lost so is not appended again
+    kMovedTimerStays,   ///< a timer that was moved before it fired outlives its event on a slow member
+    kReplayToldEarly,   ///< a replay is answered before its stream has the whole snapshot
     // pauses
     kDesertedImageStays,  ///< an image without subscribers keeps a new one away for a second
     kLeavesSilentLeader,  ///< a follower leaves the live log after any silence

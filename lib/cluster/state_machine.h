@@ -64,6 +64,8 @@ class StateMachine final : private ClusterServiceContext {
         layer_schema_ = layer.schema_id();
         bulk_ = layer.bulk();
     }
+    /// Adds a last service, under the same condition.
+    void install(std::unique_ptr<ClusterService> service) { services_.push_back(std::move(service)); }
 
     /// The next whole message of the log; `position` is behind it, frames and all.
     /// errors: one line that says what and where; from then on always the same.

@@ -145,9 +145,19 @@ ControlledAction Ingress::on_command(std::span<const std::byte> message) {
     if (session == nullptr || is_too_long(*session, payload)) {
         return refuse();
     }
+    if (options_.make_external) [[unlikely]] {
+        return refuse_request(*session);
+    }
     session->sends_requests = true;
     return may_append(*session) && log_.append_command(*command, payload) ? take(*session)
                                                                           : back_pressure(*session);
+}
+
+ControlledAction Ingress::refuse_request(ClientSessions::Session& session) {
+    sessions_.end(session, CloseReason::kServiceAction,
+        "this cluster runs an Aeron service, which takes neither commands nor queries: use AeronCluster, or "
+        "ClusterClient::offer()");
+    return refuse();
 }
 
 /// The log would never take it, and the client would wait for ever.
@@ -166,6 +176,9 @@ ControlledAction Ingress::on_read(std::span<const std::byte> message) {
     ClientSessions::Session* session = read ? sender(read->get<"clusterSessionId">()) : nullptr;
     if (session == nullptr) {
         return refuse();
+    }
+    if (options_.make_external) {
+        return refuse_request(*session);
     }
     session->sends_requests = true;
     if (reads_.is_full()) {

@@ -87,6 +87,8 @@ class Ingress {
     [[nodiscard]] ControlledAction back_pressure(ClientSessions::Session& session);
     /// It is told so, and ends.
     [[nodiscard]] bool is_too_long(ClientSessions::Session& session, std::span<const std::byte> payload);
+    /// An ExternalService takes neither commands nor queries.
+    [[nodiscard]] ControlledAction refuse_request(ClientSessions::Session& session);
     [[nodiscard]] ControlledAction refuse() {
         ++counts_.refused;
         return ControlledAction::kContinue;

@@ -48,10 +48,11 @@ raft::MemberId LeaderTransfer::best_other(const MemberRecords& member_records) c
 void LeaderTransfer::if_cut_off(const MemberRecords& member_records, Instant now) {
     // When one switch fails or returns for all, the members learn of it up to a second apart.
     constexpr Duration kLinksSettle = milliseconds(1500);
-    const auto is_better = [this](raft::MemberId other) {
-        return can_serve(other) && (health_.lacks_ingress || health_.peer(other).has(kSignSought));
+    const bool cannot_serve = health_.lacks_ingress || health_.container != ContainerState::kFine;
+    const auto is_better = [&](raft::MemberId other) {
+        return can_serve(other) && (cannot_serve || health_.peer(other).has(kSignSought));
     };
-    const bool is_cut_off = health_.lacks_ingress || health_.is_out_of_reach;
+    const bool is_cut_off = cannot_serve || health_.is_out_of_reach;
     if (!is_cut_off || node_.role() != raft::Role::kLeader || !is_better(best_other(member_records))) {
         cut_off_since_ = Instant::never();
         return;
@@ -115,6 +116,8 @@ void LeaderTransfer::begin_leaving(Instant now) {
     std::vector<raft::Member> members = node_.membership().members;
     std::stable_partition(members.begin(), members.end(),
         [this](const raft::Member& each) { return !health_.peer(each.id).has(kSignLacksIngress); });
+    std::stable_partition(
+        members.begin(), members.end(), [this](const raft::Member& each) { return can_serve(each.id); });
     for (const raft::Member& member : members) {
         if (is_connected_peer(member.id) && !comparison_.is_apart(member.id) && node_.transfer(member.id)) {
             break;

@@ -25,7 +25,7 @@ class LeaderTransfer {
     /// attempt asks the next member, because a member may be down.
     void if_apart();
     /// If clients cannot reach the leader, it asks a healthy voter that they can reach to lead
-    /// (lib/decisions/0085).
+    /// (lib/decisions/0085). It does the same if its container hangs.
     void if_cut_off(const MemberRecords& member_records, Instant now);
 
     /// A leader that cannot replicate asks the next voter to lead (lib/decisions/0125). Returns false if no

@@ -115,11 +115,7 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
       transfer_(options_, node_, links_, comparison_, health_.health()),
       succession_({options_, node_, links_, comparison_, health_.health(), streams_.publisher(),
           state_.sessions(), clients_.sessions()}),
-      layer_(options_.layer.make
-                 ? options_.layer.make({options_, client_, storage_, node_, *log_, state_, snapshots_,
-                       health_, clients_.leadership(), clients_.sessions(), appender_, links_,
-                       requests_.server().tickets(), seed_of(derive(init.draw, "layer"))})
-                 : nullptr),
+      layer_(options_.layer.make ? options_.layer.make(layer_ports(init.draw)) : nullptr),
       desk_(client_, node_, {options_, links_, clients_.leadership(), appender_, layer_.get()}),
       counters_(options_, client_) {
     health_.facts().ran_in_memory = opening.log().ran_in_memory();
@@ -132,9 +128,19 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
         state_.install(*layer_);
         clients_.ingress().install(*layer_);
     }
+    if (options_.make_external) {
+        auto service = options_.make_external(layer_ports(init.draw));
+        external_ = service.get();
+        state_.install(std::move(service));
+    }
 }
 
 Member::~Member() = default;
+
+LayerPorts Member::layer_ports(const Secret& draw) {
+    return {options_, client_, storage_, node_, *log_, state_, snapshots_, health_, clients_.leadership(),
+        clients_.sessions(), appender_, links_, requests_.server().tickets(), seed_of(derive(draw, "layer"))};
+}
 
 bool Member::is_ready() const {
     return links_.is_open() && streams_.follower().is_open() && clients_.is_open() && desk_.is_open() &&
@@ -209,6 +215,11 @@ int Member::do_chores() {
         chores_.hurry(now_);
         return work;
     }
+    if (external_ != nullptr && !snapshots_.error()) {
+        work += work_or_fail(external_->do_chores(now_));
+        health_.facts().container = external_->state();
+        node_.stand_aside(health().container != ContainerState::kFine);
+    }
     comparison_.poll(now_);
     membership_.histories.poll(now_);
     watch_health();
@@ -226,12 +237,7 @@ int Member::do_chores_after_messages() {
     }
     work += requests_.poll(now_, present_leader(node_));
     if (layer_) {
-        const Result<int> done = layer_->do_chores(now_);
-        if (done) {
-            work += *done;
-        } else {
-            fail(done.error());
-        }
+        work += work_or_fail(layer_->do_chores(now_));
     }
     streams_.read_older_terms(now_);
     membership_.steps.watch(now_);
@@ -370,13 +376,16 @@ std::int64_t Member::apply_limit() const {
 int Member::apply(std::int64_t limit) {
     is_state_held_ = snapshots_.holds_state();
     turn_.begin(now_);
+    if (external_ != nullptr) {
+        counters_.set_commit(node_.commit());  // The container reads only up to this counter.
+    }
     return reader_.poll(now_, limit, streams_.source(), kMessagesMax,
         [this](std::span<const std::byte> message, std::int64_t position) {
             if (is_state_held_) {
                 chores_.hurry(now_);
                 return false;
             }
-            if (turn_.is_over()) {
+            if (turn_.is_over() || (external_ != nullptr && !external_->offer(message, position))) {
                 return false;
             }
             if (const Status applied = state_.apply(message, position); !applied) [[unlikely]] {
@@ -403,6 +412,10 @@ void Member::after_applying() {
 }
 
 int Member::serve_clients() {
+    if (external_ != nullptr) {
+        const int work = external_->poll(now_);
+        return work + clients_.poll(now_, is_serving() && external_->is_behind());
+    }
     const int work = layer_ ? layer_->poll(now_) : 0;
     return work + clients_.poll(now_, turn_.is_over() && reader_.position() < apply_limit());
 }
@@ -428,6 +441,13 @@ void Member::check_errors() {
             fail(*error);
         }
     }
+}
+
+int Member::work_or_fail(const Result<int>& done) {
+    if (!done) {
+        fail(done.error());
+    }
+    return done ? *done : 0;
 }
 
 void Member::fail(const Error& error) {

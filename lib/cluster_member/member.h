@@ -21,6 +21,7 @@
 #include "cluster_member/chore_schedule.h"
 #include "cluster_member/client_service.h"
 #include "cluster_member/consensus_links.h"
+#include "cluster_member/external_service.h"
 #include "cluster_member/health/cause_watch.h"
 #include "cluster_member/health/commit_watch.h"
 #include "cluster_member/health/driver_watch.h"
@@ -132,6 +133,8 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     [[nodiscard]] bool is_shutdown_asked() const { return is_shutdown_asked_; }
 
   private:
+    [[nodiscard]] LayerPorts layer_ports(const Secret& draw);
+
     // member.cc: one turn. A function that returns an int returns the work that it did.
     int move_messages();
     int move_messages_with_chores();
@@ -147,6 +150,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     int apply(std::int64_t limit);
     void after_applying();
     int serve_clients();
+    int work_or_fail(const Result<int>& done);
     void on_visit(Visit& visit);
     void check_errors();
     void fail(const Error& error);
@@ -267,6 +271,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     LeaderTransfer transfer_;
     Succession succession_;
     std::unique_ptr<Layer> layer_;
+    ExternalService* external_ = nullptr;  // state_ owns it
 
     // Operators
     OperatorDesk desk_;

@@ -99,6 +99,7 @@ class MemberCounters {
         Level level = Level::kFirst;
     };
     void set(const Values& values);
+    void set_commit(std::int64_t position) { commit_.set(position); }
     /// Renews the counters that show who lags. Only monitoring reads them, so most duty cycles skip the work.
     void set_progress(
         Instant now, const raft::Node& node, const ConsensusLinks& links, std::int64_t applied) {

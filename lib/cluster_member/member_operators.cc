@@ -245,6 +245,11 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
                         " is a learner and cannot lead: first run `fulmar cluster promote " +
                         std::to_string(member) + "`");
             }
+            for (const health::Trouble& told : views_.followers_troubles(now_)) {
+                if (told.kind == health::Kind::kNoContainer && told.subject == std::to_string(member)) {
+                    return fulmar::fail(ErrorCode::kResourceTemporarilyUnavailable, words_for(told).text);
+                }
+            }
             // The log would take nothing while the leader waits for it.
             if (is_peer(health(), member, Standing::kUnreachable)) {
                 return fulmar::fail(ErrorCode::kResourceTemporarilyUnavailable,

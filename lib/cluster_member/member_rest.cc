@@ -14,7 +14,9 @@ Instant Member::next_due() const {
     const Instant look = earlier(base::next_look(now_, is_steady), chores_.next_look());
     const Instant consensus = membership_.founding.is_barred() ? Instant::never() : node_.next_due();
     const Instant own = earlier(earlier(consensus, log_->next_due()), clients_.next_due(now_));
-    return earlier(earlier(look, own), layer_ ? layer_->next_due(now_) : Instant::never());
+    const Instant of_layer = layer_ ? layer_->next_due(now_) : Instant::never();
+    const Instant of_service = external_ != nullptr ? external_->next_due(now_) : Instant::never();
+    return std::min({look, own, of_layer, of_service});
 }
 
 }  // namespace fulmar::cluster

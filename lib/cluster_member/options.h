@@ -51,6 +51,7 @@ inline constexpr std::array<std::string_view, 3> kTimeUnitNames{"ns", "us", "ms"
                                              : ns / 1'000'000;
 }
 
+class ExternalService;
 class Layer;
 struct LayerPorts;
 
@@ -93,9 +94,12 @@ struct MemberOptions {
     LoginDigests login_digests{};
 
     /// The names of its services, by which members find out that one runs others. Empty: nobody is told.
+    /// Settings on which their results depend may follow after a semicolon.
     std::string services;
 
     LayerOptions layer;
+    /// Makes the only service, each time that the member opens its directory. Empty: the services run inside.
+    std::function<std::unique_ptr<ExternalService>(const LayerPorts&)> make_external{};
 
     /// A new cluster starts at the lowest level that one of its members names here. Later it has no effect.
     Level first_level = kNewestLevel;
@@ -130,7 +134,7 @@ struct MemberOptions {
     Duration session_timeout = seconds(10);
     /// Told to clients, which give a session up after twice this time without a leader.
     Duration announced_leader_timeout = seconds(5);
-    /// The unit of the timestamps that Aeron's clients get. The log and the services always have nanoseconds.
+    /// The unit of the timestamps that Aeron's clients get. The log and C++ services always have nanoseconds.
     TimeUnit time_unit = TimeUnit::kNanoseconds;
     /// A leader opens no more sessions than this.
     std::size_t sessions_max = 4096;

@@ -67,6 +67,7 @@ class SnapshotKeeper {
     /// The state is being loaded or written: apply nothing to it. A snapshot asked for while the disk still
     /// writes the last one does not stop the log; it is taken later.
     [[nodiscard]] bool holds_state() const;
+    [[nodiscard]] bool is_writing() const { return output_ != nullptr; }
     /// The log has come to a SNAPSHOT action.
     void on_action(std::int64_t position);
     /// Whether a leader should append such an action, for the log has grown by so much.

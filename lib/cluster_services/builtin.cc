@@ -14,8 +14,8 @@ Result<std::unique_ptr<ClusterService>> make_builtin_service(std::string_view na
     if (name == "kv") {
         return std::unique_ptr<ClusterService>(std::make_unique<KeyValue>());
     }
-    return fail(
-        ErrorCode::kNotSupported, "there is no cluster service '" + std::string(name) + "': use echo or kv");
+    return fail(ErrorCode::kNotSupported,
+        "there is no cluster service '" + std::string(name) + "': use echo, kv or aeron");
 }
 
 }  // namespace fulmar::cluster_services

@@ -319,6 +319,9 @@ std::string MemberHealth::why_not_ready(const health::Reader& reader) const {
     if (standing == Standing::kRemoved) {
         return "the member is not in the cluster's membership";
     }
+    if (container != ContainerState::kFine) {
+        return "the member's Java container does not work: `fulmar status` says why";
+    }
     if (is_stalled()) {
         return "the cluster commits nothing: `fulmar status` says why";
     }

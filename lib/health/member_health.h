@@ -90,6 +90,12 @@ enum class Stall : std::uint8_t {
 inline constexpr auto kStallNames = std::to_array<std::string_view>(
     {"none", "unknown", "of_leader", "not_received", "not_acknowledged", "own_disk", "not_applied", "apart"});
 
+/// The state of the process that runs a member's service. The numbers are in counters.
+enum class ContainerState : std::uint8_t { kFine = 0, kAbsent = 1, kDoubled = 2, kHangs = 3 };
+/// They are the states of a metric, and the figures of Kind::kNoContainer.
+inline constexpr auto kContainerStateNames =
+    std::to_array<std::string_view>({"fine", "absent", "doubled", "hangs"});
+
 struct PeerHealth {
     raft::MemberId id = raft::kNobody;
     Standing standing = Standing::kUnreachable;
@@ -125,6 +131,7 @@ struct MemberHealth {
     bool has_leader = false;
     bool leads = false;
     Stall stall = Stall::kNone;
+    ContainerState container = ContainerState::kFine;
     /// The other members whose addresses this one knows.
     std::vector<PeerHealth> peers;
     int voters = 0;
@@ -254,9 +261,9 @@ struct HealthFactOptions {
 
 /// A field of MemberHealth that is published as one number. A flag is 1 or 0, and a duration is in ns.
 struct HealthFact {
-    using Field =
-        std::variant<bool MemberHealth::*, std::int32_t MemberHealth::*, std::int64_t MemberHealth::*,
-            Duration MemberHealth::*, Standing MemberHealth::*, Stall MemberHealth::*>;
+    using Field = std::variant<bool MemberHealth::*, std::int32_t MemberHealth::*,
+        std::int64_t MemberHealth::*, Duration MemberHealth::*, Standing MemberHealth::*,
+        Stall MemberHealth::*, ContainerState MemberHealth::*>;
 
     Field field;
     std::int32_t counter = 0;  ///< the counter's type id
@@ -279,6 +286,11 @@ inline void add_session_limit(health::Trouble& trouble, const MemberHealth& of) 
 }
 inline void add_snapshot_failure(health::Trouble& trouble, const MemberHealth& of) {
     trouble.with("reason", of.snapshot_failure.substr(0, kSnapshotFailureMax));
+}
+inline void add_container_state(health::Trouble& trouble, const MemberHealth& of) {
+    const auto state = static_cast<std::size_t>(of.container);
+    trouble.when(kContainerStateNames.at(state < kContainerStateNames.size() ? state : 0), true)
+        .when("stops", of.leads || !of.has_leader);
 }
 
 /// A member allocates its counters in this order, so a new row goes last.
@@ -357,6 +369,11 @@ inline constexpr auto kHealthFacts = std::to_array<HealthFact>({
     {&MemberHealth::awaits_takeover, 7569, "Cluster awaits takeover", "fulmar_cluster_awaits_takeover",
         "1 while a member is marked for a takeover, and has not joined the new history.",
         {.trouble = health::Kind::kAwaitsTakeover}},
+    {&MemberHealth::container, 7572, "Cluster container", "fulmar_cluster_container",
+        "The state of a member's Java container. It is `fine` on a member with other services.",
+        {.states = kContainerStateNames,
+            .trouble = health::Kind::kNoContainer,
+            .add_figures = add_container_state}},
 });
 
 /// Returns the type id of a field's counter. It does not compile for a field without a row.

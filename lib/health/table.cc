@@ -183,6 +183,11 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarSequencerDisabled",
         "{it} holds an order, but its sequencer is not enabled, so it serves no gateway and no application",
         "restart it with `enabled = true` in its [sequencer] table"},
+    {Kind::kNoContainer, "no_container", kCritical, kMember, "fulmar_troubles", "FulmarTroubleLasts",
+        "{its} Java container [[{?absent}has not started|{?doubled}was started twice|"
+        "{?hangs}has stopped reading the log|does not work]], so the member serves no clients",
+        "[[{?doubled}stop one of the two|{?hangs}see its output and its threads, and restart it with its member|"
+        "start a ClusteredServiceContainer with the member's `driver-dir` and `cluster-id`, or see its output]]"},
     {Kind::kIngressLost, "ingress_lost", kCritical, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} has lost the link or the address at which clients reach it, so it leads only if no other "
         "member can serve them",

@@ -43,6 +43,7 @@ enum class Kind : std::uint8_t {
     kMemberBehind,
     kMembersDiffer,
     kSequencerDisabled,
+    kNoContainer,
     kIngressLost,
     kClientsLost,
     kAnswersLost,

@@ -32,6 +32,7 @@ constexpr auto kStops = std::to_array<Stop>({
     {Kind::kNeedsRecovery},
     {Kind::kRemoved, Stops::kIf, "own"},
     {Kind::kMemberRefused, Stops::kIf, "stops"},
+    {Kind::kNoContainer, Stops::kIf, "stops"},
     {Kind::kNoQuorum},
     {Kind::kNoLeader},
     {Kind::kNoCommits},
@@ -122,6 +123,9 @@ bool explains(const Trouble& cause, const Trouble& other) {
         case kMemberRefused:
             return (is_same_subject && other.kind == kUnreachable) ||
                    (cause.figures.contains("stops") && is_one_of(other, {kNoQuorum, kNoLeader}));
+        case kNoContainer:
+            return (is_same_subject && is_one_of(other, {kCatchingUp, kMemberBehind})) ||
+                   (cause.figures.contains("stops") && is_one_of(other, {kNoQuorum, kNoLeader, kNoCommits}));
         case kNoQuorum: return needs_leader || is_one_of(other, {kNoLeader, kUnreachable});
         // Only a leader hears from applications and gateways.
         case kNoLeader: return needs_leader || row_of(other.kind).about == About::kApplication;

@@ -157,7 +157,7 @@ void Node::on(const VoteReply& reply, const Message& message, Instant now) {
 }
 
 void Node::on(const TimeoutNow& /*request*/, const Message& message, Instant now) {
-    if (message.term == state_.term && message.from == leader_ && may_campaign()) {
+    if (message.term == state_.term && message.from == leader_ && may_campaign() && !stands_aside_) {
         ask_for_votes(false, true, now);
     }
 }

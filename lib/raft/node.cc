@@ -50,7 +50,7 @@ void Node::tick(Instant now) {
             send_heartbeats();
         }
     } else if (now >= election_due_) {
-        if (may_campaign()) {
+        if (may_campaign() && !stands_aside_) {
             ask_for_votes(true, false, now);
         } else {
             restart_election_timer(now);

@@ -138,6 +138,8 @@ class Node {
         campaigns_last_ = is_last;
         take_place();
     }
+    /// While this is set, the member asks for no votes. It still votes and follows, and a leader goes on.
+    void stand_aside(bool stands_aside) { stands_aside_ = stands_aside; }
     /// `from`, as the leader of `term`, wants `successor` to campaign first when it falls silent. This only
     /// moves a timer.
     void on_successor(MemberId from, Term term, MemberId successor);
@@ -338,6 +340,7 @@ class Node {
     Instant election_due_{};
     bool is_leader_gone_ = false;  // it is late and unreachable
     bool campaigns_last_ = false;
+    bool stands_aside_ = false;
     MemberId successor_ = kNobody;  // as the leader has named it
     std::int64_t place_ = 0;        // so many followers campaign before this one
     Duration silence_timeout_{};    // with the leader's silence, at that place

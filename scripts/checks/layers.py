@@ -56,6 +56,8 @@ ALLOWED = {
     'health': {'cluster', 'layout', 'observe', 'raft', 'config', 'base', 'fulmar'},
     'cluster_member': {'archive', 'archive_streams', 'base', 'client', 'cluster', 'cluster_log', 'fulmar', 'layout',
                        'health', 'config', 'port', 'raft', 'wire'},
+    'cluster_bridge': {'archive', 'archive_server', 'base', 'client', 'cluster', 'cluster_member', 'config', 'fulmar', 'health',
+                       'layout', 'raft', 'wire'},
     'metrics': {'archive', 'archive_server', 'cluster_member', 'sequencer/client', 'sequencer/leader', 'observe', 'layout',
                 'config', 'health', 'base', 'fulmar'},
     'cluster_log': {'archive', 'base', 'cluster', 'fulmar', 'port', 'raft', 'wire'},

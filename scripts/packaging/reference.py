@@ -118,7 +118,7 @@ def alerts() -> str:
 def metrics() -> str:
     found: dict[str, str] = {}
     code = ''.join(source(str(path)) for path in sorted(METRIC_SOURCES, key=lambda path: path.name, reverse=True))
-    arrays = re.findall(r'(?:std::array|auto) (k\w+)(?: = std::to_array<std::string_view>\(\s*)?\{([^}]*)\}', code)
+    arrays = re.findall(r'(?:std::array|auto) (k\w+)(?: =\s+std::to_array<std::string_view>\(\s*)?\{([^}]*)\}', code)
     states = {name: re.findall(r'"(\w+)"', texts) for name, texts in arrays}
     # The array of a metric's states is named before the metric, or in the options after its help.
     row = (r'(?:one_of\(\s*[\w:]+,\s*(?:\w+::)?(k\w+),\s*)?"(fulmar_\w+)",\s*(?:\.help =\s*)?'

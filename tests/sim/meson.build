@@ -1,11 +1,11 @@
 sim_deps = [transport_dep, agent_dep, client_dep, archive_server_dep, archive_client_dep, sequencer_leader_dep, cluster_client_dep, sequencer_client_dep,
-    backup_dep, history_dep, memory_map_dep, heap_memory_map_dep, storage_memory_dep, storage_fault_dep, stand_in_dep]
+    cluster_bridge_dep, backup_dep, history_dep, memory_map_dep, heap_memory_map_dep, storage_memory_dep, storage_fault_dep, stand_in_dep]
 # The libraries that include lib/base/plant.h are compiled once more, with planted bugs and the simulator's assertions. All other code
 # is the shipped objects. A library is taken whole, because its shipped object is one unit in which the compiler has inlined the
 # unplanted functions. These libraries are linked whole, so a shipped copy beside one of them is an error of the linker.
 sim_planted = []
 planted_sources = []
-foreach name : ['agent', 'archive', 'archive_client', 'archive_server', 'archive_streams', 'cluster', 'cluster_log', 'cluster_member', 'raft',
+foreach name : ['agent', 'archive', 'archive_client', 'archive_server', 'archive_streams', 'cluster', 'cluster_bridge', 'cluster_log', 'cluster_member', 'raft',
         'secure', 'sequencer_application', 'sequencer_client', 'sequencer_layer', 'sequencer_order', 'term', 'transport']
     sources = get_variable(name + '_sources')
     planted_sources += sources
@@ -40,6 +40,11 @@ sim_history = static_library('sim_history',
     override_options: lightly_optimized)
 sim_pauses = static_library('sim_pauses', 'pauses/pauses_world.cc',
     include_directories: [lib_inc, root_inc],
+    dependencies: sim_deps,
+    override_options: lightly_optimized)
+sim_container = static_library('sim_container', 'container/container_world.cc',
+    include_directories: [lib_inc, root_inc],
+    link_with: container_stand_in,
     dependencies: sim_deps,
     override_options: lightly_optimized)
 sim_topics = static_library('sim_topics', 'topics/topic_world.cc',
@@ -80,7 +85,7 @@ endforeach
 simulate = executable('simulate', 'main.cc', 'plants.cc', 'profiles.cc', 'runner.cc', 'version.cc',
     cpp_args: '-DFULMAR_PLANT',
     link_whole: sim_planted,
-    link_with: [sim_history, sim_inboxes, sim_overload, sim_pauses, sim_topics, sim_profiles, sim_status, sim_site, sim_planted_site, embedded_lib],
+    link_with: [sim_container, sim_history, sim_inboxes, sim_overload, sim_pauses, sim_topics, sim_profiles, sim_status, sim_site, sim_planted_site, embedded_lib],
     dependencies: [sim_world_dep, cluster_services_dep, flags_dep, site_core_deps],
     override_options: lightly_optimized)
 test('sim planted objects', find_program('python3'),
@@ -95,6 +100,8 @@ test('sim raft', simulate, args: ['--profile', 'raft', '--seed', '1', '--count',
 test('sim log', simulate, args: ['--profile', 'log', '--seed', '1', '--count', '200'], suite: 'sim', timeout: 180)
 test('sim log_plants', simulate, args: ['--profile', 'log', '--check-plants'], suite: 'sim', timeout: 180)
 test('sim cluster', simulate, args: ['--profile', 'cluster', '--seed', '1', '--count', '50'], suite: 'sim', timeout: 300)
+test('sim container', simulate, args: ['--profile', 'container', '--seed', '1', '--count', '200'], suite: 'sim', timeout: 600)
+test('sim container_plants', simulate, args: ['--profile', 'container', '--check-plants'], suite: 'sim', timeout: 600)
 test('sim pauses', simulate, args: ['--profile', 'pauses', '--seed', '1', '--count', '16'], suite: 'sim', timeout: 300)
 test('sim pauses_plants', simulate, args: ['--profile', 'pauses', '--check-plants'], suite: 'sim', timeout: 300)
 test('sim raft_plants', simulate, args: ['--profile', 'raft', '--check-plants'], suite: 'sim', timeout: 300)
@@ -113,7 +120,7 @@ endforeach
 test('sim sealed_plants', simulate, args: ['--profile', 'transport-sealed', '--check-plants'], suite: 'sim', timeout: 300)
 # The same simulator without the planted libraries. It runs the shipped objects, so --plant has no effect on it.
 simulate_shipped = executable('simulate_shipped', objects: simulate.extract_all_objects(recursive: false),
-    link_with: [sim_history, sim_inboxes, sim_overload, sim_pauses, sim_topics, sim_profiles, sim_status, sim_site],
+    link_with: [sim_container, sim_history, sim_inboxes, sim_overload, sim_pauses, sim_topics, sim_profiles, sim_status, sim_site],
     dependencies: [sim_world_dep, cluster_services_dep, flags_dep, site_core_dep, quick_link_dep])
 foreach profile : ['transport', 'archive', 'raft', 'log', 'cluster', 'sequencer', 'history', 'together', 'bugs', 'site']
     test('sim shipped ' + profile, simulate_shipped, args: ['--profile', profile, '--seed', '1', '--count', '3'],

@@ -156,6 +156,16 @@ constexpr std::array kCluster{
         "durable counts what a sync is only asked for"},
 };
 constexpr std::size_t kClusterShared = 6;
+constexpr std::array kContainer{
+    PlantRow{Plant::kTimerForgotten, "timer-forgotten",
+        "a timer whose event was lost with the lead is not due again"},
+    PlantRow{Plant::kMessageForgotten, "message-forgotten",
+        "a service's message that was lost with the lead is not appended again"},
+    PlantRow{Plant::kMovedTimerStays, "moved-timer-stays",
+        "a timer that was moved before it fired outlives its event on a slow member"},
+    PlantRow{Plant::kReplayToldEarly, "replay-told-early",
+        "a replay is answered before its stream has the whole snapshot"},
+};
 constexpr std::array kPauses{
     PlantRow{Plant::kDesertedImageStays, "deserted-image-stays",
         "an image without subscribers keeps a new one away for a second"},
@@ -296,7 +306,8 @@ constexpr std::array kTenants{
 };
 static_assert(kTransport.size() + kSealed.size() + kArchive.size() + kRaft.size() + kCluster.size() -
                       kClusterShared + kLog.size() + kSequencer.size() + kTogether.size() - kTogetherShared +
-                      kBugs.size() + kPauses.size() + kInboxes.size() + kTenants.size() + kOverload.size() ==
+                      kBugs.size() + kPauses.size() + kContainer.size() + kInboxes.size() + kTenants.size() +
+                      kOverload.size() ==
                   static_cast<std::size_t>(Plant::kCount) - 1,
     "one row per plant");
 
@@ -345,6 +356,9 @@ std::span<const PlantRow> plants(std::string_view profile) {
     }
     if (profile == "cluster") {
         return kCluster;
+    }
+    if (profile == "container") {
+        return kContainer;
     }
     if (profile == "pauses") {
         return kPauses;

@@ -9,6 +9,7 @@
 #include "tests/sim/archive_world.h"
 #include "tests/sim/bugs/bugs_counts.h"
 #include "tests/sim/cluster_world.h"
+#include "tests/sim/container/container_world.h"
 #include "tests/sim/history/history_world.h"
 #include "tests/sim/inboxes/gateways_world.h"
 #include "tests/sim/inboxes/inbox_world.h"
@@ -170,6 +171,8 @@ constexpr std::array kProfiles{
     Profile{"cluster", "whole members and their clients: machines die, links part, disks fail",
         kClusterCountNames, run_plain<run_cluster>},
     sealed_profile<run_cluster, kClusterCountNames>("cluster-sealed"),
+    Profile{"container", "members whose service runs in a stand-in for Aeron's Java container",
+        kContainerCountNames, run_container_world},
     Profile{"sequencer", "a sequencer on such a cluster: gateways and an application's replicas come and go",
         kSequencerNames, run_plain<run_sequencer>},
     sealed_profile<run_sequencer, kSequencerNames>("sequencer-sealed"),

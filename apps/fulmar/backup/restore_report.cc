@@ -16,11 +16,15 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
+/// See MemberOptions::services.
+constexpr std::string_view kBeforeSettings = "; ";
+
 /// Members name the sequencer after their services, but it has a setting of its own.
 std::vector<std::string> configured_services(const backup::ClusterFacts& cluster) {
+    const std::string list = cluster.services.substr(0, cluster.services.find(kBeforeSettings));
     std::vector<std::string> names;
-    for (std::size_t at = 0; at < cluster.services.size(); at += names.back().size() + 2) {
-        names.push_back(cluster.services.substr(at, cluster.services.find(", ", at) - at));
+    for (std::size_t at = 0; at < list.size(); at += names.back().size() + 2) {
+        names.push_back(list.substr(at, list.find(", ", at) - at));
     }
     std::erase(names, "sequencer");
     return names;
@@ -33,8 +37,12 @@ std::string restored_settings(const backup::ClusterFacts& cluster) {
         name = fmt::format("\"{}\"", name);
     }
     const bool has_library = cluster.services.find(".so") != std::string::npos;
-    return fmt::format("log-term-length = {}, log-mtu = {}, services = [{}]{}{}", cluster.term_length,
+    const std::size_t settings_at = cluster.services.find(kBeforeSettings);
+    return fmt::format("log-term-length = {}, log-mtu = {}, services = [{}]{}{}{}", cluster.term_length,
         cluster.mtu, fmt::join(services, ", "), has_library ? " with each library's path and settings" : "",
+        settings_at == std::string::npos
+            ? ""
+            : ", " + cluster.services.substr(settings_at + kBeforeSettings.size()),
         cluster.is_sequencer ? ", sequencer.enabled = true" : "");
 }
 

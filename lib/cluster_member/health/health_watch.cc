@@ -25,6 +25,7 @@ constexpr std::size_t kLinkTroublesBytesMax = 1050;
 /// Clocks are set one after another, and members answer one after another. Some troubles count only after
 /// this time.
 constexpr Duration kTroubleSettles = seconds(1);
+constexpr Duration kJavaStarts = seconds(5);
 
 /// Returns after how long the member's output names a trouble. It leaves out what every election or restart
 /// brings, and what another part reports with its cause.
@@ -53,6 +54,7 @@ std::optional<Duration> warning_delay(const health::Trouble& trouble, const Memb
         case Kind::kClaimHigh:
         case Kind::kClaimNearLimit:
         case Kind::kClaimLost: return kTroubleSettles;
+        case Kind::kNoContainer: return own.container == ContainerState::kHangs ? Duration{} : kJavaStarts;
         case Kind::kClockWrong: return own.is_clock_wrong ? std::optional(kTroubleSettles) : std::nullopt;
         case Kind::kNoLeader:
             return own.is_new && (own.caller || !own.may_found) ? std::optional(Duration{}) : std::nullopt;
@@ -66,7 +68,7 @@ bool counts_as_error(health::Kind kind) {
     using enum health::Kind;
     return kind != kNoLeader && kind != kMayFoundAlone && kind != kLostDisk && kind != kRestarted &&
            kind != kIngressLost && kind != kNoCommits && kind != kAnswersLost && kind != kSessionsFull &&
-           kind != kFeedFull && kind != kZoneNotReady && kind != kZoneBehind;
+           kind != kFeedFull && kind != kZoneNotReady && kind != kZoneBehind && kind != kNoContainer;
 }
 
 std::uint8_t signs_for_peers(const MemberHealth& own) {
@@ -200,7 +202,8 @@ void HealthWatch::look_at_members(Instant now) {
                           .commit = node.commit(),
                           .applied = has_term ? parts_.state.position() : 0},
         now);
-    const bool is_sound = catching_up_.is_caught_up() && node.missing_until() == 0;
+    const bool is_sound = catching_up_.is_caught_up() && node.missing_until() == 0 &&
+                          health_.container == ContainerState::kFine;
     const MemberRole own_role = role_in(parts_.state.member_records(), parts_.options.id);
     health_.standing = standing_of({.id = parts_.options.id,
                                        .disk = node.disk(),

@@ -5,9 +5,9 @@
 #include "base/assert.h"
 #include "client/offer_again.h"
 #include "cluster_member/channels.h"
+#include "cluster_member/log_positions.h"
 #include "cluster_member/peers.h"
 #include "config/aliases.h"
-#include "wire/frame.h"
 
 namespace fulmar::sequencer {
 namespace {
@@ -17,15 +17,6 @@ constexpr int kFeedMessagesMax = 256;
 /// A refusal is reported once the wait after it is longer than this.
 constexpr Duration kReportRefusalAfter = milliseconds(100);
 constexpr Duration kTimeToCatchUp = milliseconds(200);
-
-/// The room that a message takes in the log, including its frame headers.
-std::int64_t length_in_log(std::int64_t length, std::int64_t mtu) {
-    const std::int64_t payload_max = mtu - wire::kDataHeaderLength;
-    const std::int64_t rest = length % payload_max;
-    const bool has_rest = rest > 0 || length == 0;
-    return length / payload_max * mtu +
-           (has_rest ? wire::align_frame(static_cast<std::int32_t>(rest) + wire::kDataHeaderLength) : 0);
-}
 
 /// The feed waits for no reader. Its end is not announced, because another member's feed goes on.
 std::string feed_channel(const cluster::MemberOptions& options, std::int64_t position) {
@@ -128,32 +119,15 @@ int FeedPublisher::poll(Instant now, std::int64_t commit, Image* source) {
 
 /// Returns false if the feed is back-pressured, or if its position no longer matches the log's.
 bool FeedPublisher::publish(std::span<const std::byte> message, std::int64_t end) {
-    if (!pad_until(end - length_in_log(std::ssize(message), options_.log_mtu))) {
+    const std::int64_t begin = end - cluster::length_in_log(std::ssize(message), options_.log_mtu);
+    if (!cluster::pad_until(*publication_, begin)) {
+        is_misaligned_ = publication_->position() > begin;
         return false;
     }
     const OfferResult result =
         client::offer_again([&] { return publication_->offer(message, leader_mark_); });
     is_misaligned_ = result.is_ok() && publication_->position() != end;
     return result.is_ok() && !is_misaligned_;
-}
-
-/// The log has padding at the ends of terms, and also wherever a leader's stream ended.
-bool FeedPublisher::pad_until(std::int64_t position) {
-    while (publication_->position() != position) {
-        const std::int64_t from = publication_->position();
-        const std::int64_t term_end = from - from % options_.log_term_length + options_.log_term_length;
-        const std::int64_t length =
-            std::min({position, term_end,
-                from + publication_->max_message_length() / wire::kFrameAlignment * wire::kFrameAlignment}) -
-            from;
-        is_misaligned_ = length < wire::kDataHeaderLength;
-        if (is_misaligned_ ||
-            !publication_->append_padding(static_cast<std::int32_t>(length) - wire::kDataHeaderLength)
-                 .is_ok()) {
-            return false;
-        }
-    }
-    return true;
 }
 
 /// Moves the spy to the feed's end. That lets the feed advance when it has no other receiver.

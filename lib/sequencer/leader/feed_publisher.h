@@ -55,7 +55,6 @@ class FeedPublisher {
     void poll_requests(Instant now);
     void retry_later(Instant now, const Error& why);
     [[nodiscard]] bool publish(std::span<const std::byte> message, std::int64_t end);
-    [[nodiscard]] bool pad_until(std::int64_t position);
     void advance_spy();
 
     const cluster::MemberOptions& options_;

@@ -15,6 +15,21 @@ TEST_CASE("raft node: a member that campaigns last asks after any other would, b
     CHECK(at.node.role() == Role::kPreCandidate);
 }
 
+TEST_CASE("raft node: a member that stands aside votes, but campaigns only afterwards") {
+    Alone at;
+    at.node.stand_aside(true);
+    at.hear(1, 1, Heartbeat{.round = 1});
+    at.hear(1, 1, TimeoutNow{});
+    at.keep(at.ready());
+    at.pass(milliseconds(500));
+    CHECK(at.node.role() == Role::kFollower);
+    at.hear(2, 2, VoteRequest{.is_pre = true});
+    CHECK(std::get<VoteReply>(of<VoteReply>(at.ready()).at(0).body).is_granted);
+    at.node.stand_aside(false);
+    at.pass(milliseconds(200));
+    CHECK(at.node.role() == Role::kPreCandidate);
+}
+
 TEST_CASE("raft node: a leader that is late and unreachable is replaced before the election timeout") {
     Alone at;
     at.hear(1, 1, Heartbeat{.round = 1});

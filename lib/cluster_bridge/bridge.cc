@@ -1,0 +1,436 @@
+// Leads a container through its start, its roles and its snapshots, and passes its answers to the clients.
+#include <algorithm>
+#include <stdexcept>
+
+#include "base/semantic_version.h"
+#include "cluster_bridge/container_watch.h"
+#include "cluster_bridge/log_copy.h"
+#include "cluster_bridge/owed_entries.h"
+#include "cluster_bridge/snapshot_archive.h"
+#include "cluster_member/client_sessions.h"
+#include "cluster_member/external_service.h"
+#include "cluster_member/snapshot_keeper.h"
+#include "fulmar/fragment_assembler.h"
+#include "fulmar/sbe/dispatch.h"
+
+namespace fulmar::bridge {
+namespace {
+
+using cluster::SessionMessageHeader;
+
+constexpr int kFragmentsInTurn = 1024;
+/// Java wakes nobody. The member looks for its answers after this time, and then at doubling intervals.
+constexpr Duration kFirstLook = microseconds(25);
+constexpr const char* kOtherService =
+    "this directory has the state of another service than aeron: start the member with that service, or give it an empty `dir`";
+
+std::string name_of(cluster::TimeUnit unit) {
+    return std::string("\"").append(cluster::kTimeUnitNames.at(static_cast<std::size_t>(unit))).append("\"");
+}
+
+/// A stream from the container, read by whole messages.
+class Inlet {
+  public:
+    explicit Inlet(std::function<void(Bytes)> handler) : assembler_({std::move(handler)}) {}
+
+    [[nodiscard]] Result<bool> open(Client& client, std::int32_t stream_id) {
+        return subscription_.await(client, kIpc, stream_id);
+    }
+    /// Returns less than kFragmentsInTurn only if it has read all that was there before the call.
+    int poll() {
+        int fragments = 0;
+        for (Image* image : subscription_->images()) {
+            for (std::int64_t before = -1; fragments < kFragmentsInTurn && image->position() != before;) {
+                before = image->position();
+                fragments += image->poll(assembler_, kFragmentsInTurn - fragments);
+            }
+        }
+        return fragments;
+    }
+
+  private:
+    struct Handler {
+        std::function<void(Bytes)> call;
+        void operator()(Bytes message, const Header& /*header*/) const { call(message); }
+    };
+
+    client::Requested<Subscription> subscription_;
+    FragmentAssembler<Handler> assembler_;
+};
+
+class Bridge final : public cluster::ExternalService {
+  public:
+    Bridge(const Options& options, const cluster::LayerPorts& member) : options_(options), member_(member) {}
+    ~Bridge() override { member_.client.cancel(answers_keeper_); }
+    Bridge(const Bridge&) = delete;
+    Bridge& operator=(const Bridge&) = delete;
+
+    bool offer(Bytes entry, std::int64_t end) override;
+    int poll(Instant now) override;
+    Result<int> do_chores(Instant now) override;
+    [[nodiscard]] Instant next_due(Instant now) const override;
+    [[nodiscard]] bool is_behind() const override { return has_refused_ || owed_.has_backlog(); }
+    [[nodiscard]] cluster::ContainerState state() const override { return container_.state(); }
+
+    void on_message(const ClusterMessage& /*message*/, ClusterServiceContext& /*context*/) override {}
+    void on_session_close(
+        const ClusterSession& session, SessionEnd /*why*/, ClusterServiceContext& /*context*/) override {
+        if (session.id != closed_last_) {
+            owed_.add_ended(session.id);  // A restore ends sessions without an event.
+        }
+    }
+    bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) override;
+    Status load_snapshot(Bytes record) override;
+
+  private:
+    enum class Stage : std::uint8_t {
+        kLoading,   // The member loads its snapshot, and the streams open.
+        kStarting,  // The container has yet to start.
+        kOpening,   // A new copy of the log opens.
+        kJoining,   // The container has yet to join it.
+        kCopying,
+        kRecording,  // The container has got a snapshot's event, and the member has not applied that.
+        kRecorded,
+        kStoring,  // The member has applied it, and may be writing its file.
+    };
+
+    [[nodiscard]] Result<bool> open_streams();
+    [[nodiscard]] Status advance();
+    void join(raft::Term led_term);
+    [[nodiscard]] bool may_copy(Bytes entry);
+    void on_request(Bytes request);
+    void on(const sbe::Decoder<ServiceAck>& ack, Bytes rest);
+    void on(const sbe::Decoder<SessionMessageHeader>& header, Bytes payload);
+    void on(const sbe::Decoder<ScheduleTimer>& timer, Bytes rest);
+    void on(const sbe::Decoder<CancelTimer>& timer, Bytes /*rest*/) {
+        owed_.cancel(timer.get<"correlationId">());
+    }
+    void on(const sbe::Decoder<CloseSession>& close, Bytes rest);
+    void on_answer(Bytes answer);
+    void report_malformed(std::int32_t stream_id) const;
+    void check(const Status& status) { status_ = status_ ? status : status_; }
+
+    [[nodiscard]] bool leads(raft::Term term) const {
+        return member_.consensus.role() == raft::Role::kLeader && member_.consensus.term() == term;
+    }
+    [[nodiscard]] bool appends() const {
+        return stage_ == Stage::kCopying && member_.leadership.is_ours && !member_.state.is_suspended();
+    }
+    [[nodiscard]] bool awaits_container() const {
+        return stage_ == Stage::kOpening || stage_ == Stage::kJoining || stage_ == Stage::kRecording ||
+               (stage_ == Stage::kCopying && handled_ < copy_.stream().position());
+    }
+
+    const Options options_;
+    const cluster::LayerPorts member_;
+    Stage stage_ = Stage::kLoading;
+    Status status_ = Done{};
+    Instant now_;
+
+    client::Requested<ExclusivePublication> orders_;
+    Inlet requests_{[this](Bytes request) { on_request(request); }};
+    Inlet answers_{[this](Bytes answer) { on_answer(answer); }};
+    Inlet archive_requests_{[this](Bytes request) {
+        if (!archive_.on_request(request, now_)) {
+            report_malformed(options_.archive_stream_id);
+        }
+    }};
+    std::int64_t answers_keeper_ = -1;
+
+    ContainerWatch container_{member_};
+    LogCopy copy_{options_, member_};
+    OwedEntries owed_;
+    SnapshotFrames frames_;
+    SnapshotArchive archive_{options_, member_.client, frames_};
+
+    bool is_own_log_ = false;  // A leader with a container has written to it.
+    bool has_refused_ = false;
+    raft::Term led_term_ = 0;  // 0 while the container follows
+    std::int64_t next_ack_ = 1;
+    std::int64_t handled_ = 0;  // All that the container has sent up to this position was read.
+    Instant awaited_since_;
+    cluster::SessionId closed_last_ = 0;
+    std::size_t blocks_stored_ = 0;
+    std::string snapshot_failure_;
+};
+
+// ---- stages
+
+Result<bool> Bridge::open_streams() {
+    Client& client = member_.client;
+    if (answers_keeper_ < 0) {
+        // The container shares this stream. Otherwise it would make a new one whenever it has had no session.
+        // Many services give up at back pressure, which a sparse stream has early.
+        const std::string channel =
+            "aeron:ipc?sparse=false|term-length=" + std::to_string(member_.options.log_term_length);
+        FULMAR_TRY(id, client.async_add_publication(channel, kAnswerStream));
+        answers_keeper_ = id;
+    }
+    // A second container never reads the orders, so their window has room for thousands.
+    FULMAR_TRY(has_orders, orders_.await(client, "aeron:ipc?term-length=1m", kOrderStream));
+    FULMAR_TRY(has_requests, requests_.open(client, kRequestStream));
+    FULMAR_TRY(has_answers, answers_.open(client, kAnswerStream));
+    FULMAR_TRY(has_archive, archive_requests_.open(client, options_.archive_stream_id));
+    return has_orders && has_requests && has_answers && has_archive;
+}
+
+Status Bridge::advance() {
+    if (stage_ == Stage::kLoading && !member_.snapshots.holds_state()) {
+        if (member_.state.position() > 0 && frames_.length() == 0) {
+            return fail(ErrorCode::kGeneric, kOtherService);
+        }
+        FULMAR_TRY(are_open, open_streams());
+        stage_ = are_open ? Stage::kStarting : stage_;
+    } else if (stage_ == Stage::kStarting) {
+        FULMAR_TRY(has_started, container_.await_start(*orders_));
+        if (has_started) {
+            frames_.clear();
+            join(0);
+        }
+    } else if (stage_ == Stage::kOpening &&
+               copy_.open(led_term_ != 0 ? kLeaderRole : kFollowerRole, *orders_, now_)) {
+        stage_ = Stage::kJoining;
+    } else if (stage_ == Stage::kCopying && led_term_ != 0 && !leads(led_term_)) {
+        join(0);
+    } else if (stage_ == Stage::kStoring && !member_.snapshots.holds_state()) {
+        frames_.clear();
+        stage_ = Stage::kCopying;
+    }
+    return Done{};
+}
+
+void Bridge::join(raft::Term led_term) {
+    copy_.close();
+    led_term_ = led_term;
+    stage_ = Stage::kOpening;
+}
+
+Result<int> Bridge::do_chores(Instant now) {
+    now_ = now;
+    const Stage before = stage_;
+    FULMAR_TRY_VOID(status_);
+    FULMAR_TRY_VOID(advance());
+    if (stage_ == Stage::kLoading) {
+        return 0;
+    }
+    if (stage_ != Stage::kStarting) {
+        FULMAR_TRY_VOID(container_.poll(*orders_, awaits_container() && !archive_.is_recording(), now));
+    }
+    return (stage_ != before ? 1 : 0) + archive_requests_.poll() + archive_.poll(now) + frames_.free_some();
+}
+
+int Bridge::poll(Instant now) {
+    if (stage_ == Stage::kLoading) {
+        return 0;
+    }
+    awaited_since_ = awaits_container() ? awaited_since_ : now;
+    const bool is_copying = stage_ == Stage::kCopying;
+    const std::int64_t position = container_.position();
+    const int fragments = answers_.poll() + requests_.poll();
+    if (fragments > 0) {
+        awaited_since_ = now;
+        container_.on_heard();
+    }
+    if (is_copying && fragments < kFragmentsInTurn && position > handled_) {
+        awaited_since_ = now;
+        handled_ = position;
+        owed_.on_handled(position);
+    }
+    return fragments + (appends() ? owed_.append_due(member_.appender) : 0);
+}
+
+Instant Bridge::next_due(Instant now) const {
+    const auto timer_ns = appends() ? owed_.next_deadline_ns() : std::nullopt;
+    const Instant timer = timer_ns ? member_.appender.when(*timer_ns, now) : Instant::never();
+    const bool is_urgent = awaits_container() && (led_term_ != 0 || has_refused_);
+    return is_urgent ? earlier(timer, now + std::max(now - awaited_since_, kFirstLook)) : timer;
+}
+
+// ---- the log
+
+bool Bridge::may_copy(Bytes entry) {
+    if (const auto event = sbe::Decoder<cluster::NewLeadershipTermEvent>::decode(entry)) {
+        is_own_log_ = is_own_log_ || event->get<"appVersion">().has_value();
+        const raft::Term term = event->get<"leadershipTermId">();
+        if (const raft::Term led = leads(term) ? term : 0; led != led_term_) {
+            join(led);
+            return false;
+        }
+    } else if (const auto close = sbe::Decoder<cluster::SessionCloseEvent>::decode(entry)) {
+        closed_last_ = close->get<"clusterSessionId">();
+        return answers_.poll() <
+               kFragmentsInTurn;  // A service may answer a client, and then close its session.
+    } else if (!is_own_log_ && sbe::Decoder<cluster::SessionOpenEvent>::decode(entry)) {
+        check(fail(ErrorCode::kGeneric, kOtherService));
+        return false;
+    }
+    return true;
+}
+
+/// The member applies a snapshot's event only when the container's part is here, so it never waits in a file.
+bool Bridge::offer(Bytes entry, std::int64_t end) {
+    const auto action = sbe::Decoder<cluster::ClusterActionRequest>::decode(entry);
+    const bool is_snapshot = action && action->get<"action">() == cluster::ClusterAction::kSnapshot;
+    has_refused_ = true;
+    if (stage_ == Stage::kRecorded && !member_.snapshots.is_writing()) {
+        stage_ = Stage::kStoring;
+        blocks_stored_ = 0;
+        has_refused_ = false;
+    } else if (stage_ == Stage::kCopying && may_copy(entry) && copy_.append(entry, end)) {
+        owed_.on_entry(entry, end);
+        has_refused_ = is_snapshot;
+        if (is_snapshot) {
+            archive_.expect_recording(end);
+            stage_ = Stage::kRecording;
+        }
+    }
+    return !has_refused_;
+}
+
+// ---- what the container sends
+
+void Bridge::report_malformed(std::int32_t stream_id) const {
+    report(member_, "dropped a malformed or unexpected message on IPC stream " + std::to_string(stream_id) +
+                        ": only one ClusteredServiceContainer of Aeron may write there");
+}
+
+void Bridge::on_request(Bytes request) {
+    const sbe::Error error = sbe::dispatch<Requests>(request, [&]<class M>(const sbe::Decoder<M>& message) {
+        // Before the first join, only a container from before an installed snapshot asks for anything.
+        if (std::is_same_v<M, ServiceAck> || next_ack_ > 1) {
+            on(message, request.subspan(message.encoded_length()));
+        }
+    });
+    if (error.fault != sbe::Fault::kNone) {
+        report_malformed(kRequestStream);
+    }
+}
+
+void Bridge::on(const sbe::Decoder<ServiceAck>& ack, Bytes /*rest*/) {
+    const std::int64_t position = ack.get<"logPosition">();
+    if (stage_ == Stage::kStarting) {
+        if (ack.get<"ackId">() == 0 && position == member_.state.position()) {
+            container_.on_started(ack);
+        }
+        return;
+    }
+    const bool is_awaited = stage_ == Stage::kJoining || stage_ == Stage::kRecording;
+    if (!is_awaited || ack.get<"ackId">() != next_ack_ || position != copy_.stream().position()) {
+        return report_malformed(kRequestStream);
+    }
+    ++next_ack_;
+    handled_ = position;
+    owed_.on_handled_all();
+    if (stage_ == Stage::kJoining) {
+        container_.on_joined(copy_.stream());
+        if (led_term_ != 0) {
+            owed_.lead(led_term_);
+        }
+        stage_ = Stage::kCopying;
+        return;
+    }
+    snapshot_failure_ = archive_.end_recording();
+    if (snapshot_failure_.empty() && ack.get<"relevantId">() < 0) {
+        snapshot_failure_ = "onTakeSnapshot of the Java service has failed: see the container's output";
+    }
+    stage_ = Stage::kRecorded;
+}
+
+void Bridge::on(const sbe::Decoder<SessionMessageHeader>& /*header*/, Bytes payload) {
+    const auto length =
+        std::ssize(payload) + static_cast<std::int64_t>(sbe::encoded_length<SessionMessageHeader>);
+    if (length > std::min(member_.options.log_term_length / 8, wire::kMessageLengthMax)) {
+        return report(member_,
+            "dropped a message of the Java service that is too long for the log: let it send "
+            "less than an eighth of log-term-length");
+    }
+    check(owed_.add_message(payload));
+}
+
+void Bridge::on(const sbe::Decoder<ScheduleTimer>& timer, Bytes /*rest*/) {
+    const std::int64_t unit_ns = seconds(1).ns / in_unit(member_.options.time_unit, seconds(1).ns);
+    const auto deadline = std::clamp<std::int64_t>(timer.get<"deadline">(), 0, INT64_MAX / unit_ns);
+    check(owed_.schedule(timer.get<"correlationId">(), deadline * unit_ns));
+}
+
+void Bridge::on(const sbe::Decoder<CloseSession>& close, Bytes /*rest*/) {
+    auto* const session = member_.sessions.find(close.get<"clusterSessionId">());
+    if (session != nullptr && !session->is_ending) {
+        member_.sessions.end(*session, cluster::CloseReason::kServiceAction);
+    }
+}
+
+void Bridge::on_answer(Bytes answer) {
+    const auto header = sbe::Decoder<SessionMessageHeader>::decode(answer);
+    if (!header) {
+        return report_malformed(kAnswerStream);
+    }
+    const auto fill = [&](sbe::Encoder<SessionMessageHeader>& to) {
+        to.set<"leadershipTermId">(member_.leadership.term)
+            .set<"clusterSessionId">(header->get<"clusterSessionId">())
+            .set<"timestamp">(header->get<"timestamp">());
+    };
+    if (member_.leadership.is_ours) {
+        member_.sessions.post<SessionMessageHeader>(
+            header->get<"clusterSessionId">(), fill, answer.subspan(header->encoded_length()));
+    }
+}
+
+// ---- the member's snapshots
+
+bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
+    if (!snapshot_failure_.empty()) {
+        frames_.clear();
+        throw std::runtime_error(
+            std::exchange(snapshot_failure_, {}));  // A service has no other way to fail.
+    }
+    if (blocks_stored_ < frames_.blocks().size()) {
+        if (blocks_stored_ == 0) {
+            writer.write(encoded<HeadRecord>([this](sbe::Encoder<HeadRecord>& to) {
+                to.set<"timeUnit">(static_cast<std::uint8_t>(member_.options.time_unit))
+                    .set<"mtu">(frames_.mtu());
+            }));
+        }
+        write_record(writer, encoded<FramesRecord>([](auto& /*to*/) {}), frames_.blocks()[blocks_stored_++]);
+        return false;
+    }
+    for (std::size_t written = 0; written <= bytes_wanted;) {
+        const std::size_t length = owed_.write_next(writer);
+        if (length == 0) {
+            return true;
+        }
+        written += length;
+    }
+    return false;
+}
+
+Status Bridge::load_snapshot(Bytes record) {
+    bool is_valid = false;
+    if (const auto head = sbe::Decoder<HeadRecord>::decode(record)) {
+        const auto unit = static_cast<cluster::TimeUnit>(head->get<"timeUnit">());
+        is_valid = is_own_log_ =
+            head->get<"timeUnit">() < cluster::kTimeUnitNames.size() && frames_.begin(head->get<"mtu">());
+        if (is_valid && unit != member_.options.time_unit) {
+            return fail(ErrorCode::kGeneric, "it needs time-unit = " + name_of(unit));
+        }
+    } else if (const auto block = sbe::Decoder<FramesRecord>::decode(record)) {
+        is_valid =
+            frames_.add(record.subspan(block->encoded_length())) && frames_.length() <= options_.snapshot_max;
+    } else {
+        is_valid = owed_.load(record);
+    }
+    return is_valid ? Status(Done{}) : fail(ErrorCode::kGeneric, "it is no record of the service aeron");
+}
+
+}  // namespace
+
+void install(cluster::MemberOptions& member, const Options& options) {
+    member.services = kServiceName;
+    member.services += "; time-unit = " + name_of(member.time_unit) + ", container.app-version = \"" +
+                       base::semantic_version_text(options.app_version) + "\"";
+    member.make_external = [options](const cluster::LayerPorts& ports) {
+        return std::make_unique<Bridge>(options, ports);
+    };
+}
+
+}  // namespace fulmar::bridge

@@ -1,0 +1,67 @@
+/// Lets one container start, and then follows it by the driver's counters: whether it lives, and how far it
+/// has read. Containers on one driver share their streams, so only the counters tell them apart.
+/// threads: the member's thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "client/pending_counter.h"
+#include "cluster_bridge/messages.h"
+#include "cluster_member/layer.h"
+#include "fulmar/sbe/decoder.h"
+#include "health/member_health.h"
+
+namespace fulmar::bridge {
+
+/// A subscriber of one stream.
+struct Reader {
+    std::int64_t client_id = -1;
+    std::int64_t registration_id = -1;
+    std::int32_t position_counter = kNullCounterId;
+};
+/// It reads all counters.
+[[nodiscard]] std::vector<Reader> readers_of(
+    const ExclusivePublication& stream, const CountersReader& counters);
+/// Returns a channel that subscribes to no other stream.
+[[nodiscard]] std::string channel_of(const ExclusivePublication& stream);
+/// Reports an error that the member outlives.
+void report(const cluster::LayerPorts& member, std::string line);
+
+class ContainerWatch {
+  public:
+    explicit ContainerWatch(const cluster::LayerPorts& member);
+
+    /// Tells containers where the member's state begins. Returns true once one has started, and no other is
+    /// there.
+    [[nodiscard]] Result<bool> await_start(const ExclusivePublication& orders);
+    void on_started(const sbe::Decoder<ServiceAck>& ack);
+    void on_joined(const ExclusivePublication& log);
+    /// The container has sent something.
+    void on_heard() { waited_ = {}; }
+
+    /// has_work: the container should be making progress.  errors: it has ended.
+    [[nodiscard]] Status poll(const ExclusivePublication& orders, bool has_work, Instant now);
+
+    /// The container has handled the log up to here, and has sent all that follows from it.
+    [[nodiscard]] std::int64_t position() const { return counters_.value(of_log_.position_counter); }
+    [[nodiscard]] cluster::ContainerState state() const { return state_; }
+
+  private:
+    void report_oddities(const ExclusivePublication& orders);
+
+    const cluster::LayerPorts& member_;
+    const CountersReader counters_;
+    cluster::ContainerState state_ = cluster::ContainerState::kAbsent;
+    client::PendingCounter recovery_;
+    std::vector<std::int64_t> started_;  // the ids of clients
+    Reader of_orders_;
+    Reader of_log_;
+    std::int64_t seen_position_ = 0;
+    std::int64_t seen_errors_ = 0;
+    Duration waited_{};
+    Instant looked_at_{};
+    Instant search_at_{};
+};
+
+}  // namespace fulmar::bridge

@@ -1,0 +1,55 @@
+/// What the bridge stores. A snapshot has the records in the order of their ids.
+#pragma once
+
+#include <array>
+#include <vector>
+
+#include "cluster_bridge/messages.h"
+#include "fulmar/sbe/decoder.h"
+#include "fulmar/sbe/encoder.h"
+#include "fulmar/snapshot_writer.h"
+
+namespace fulmar::bridge {
+
+struct RecordSchema : sbe::Schema<"fulmar.cluster.bridge", 7183, 1> {};
+
+/// timeUnit: a cluster::TimeUnit. mtu: of the stream on which the container wrote its part.
+struct HeadRecord : sbe::Message<RecordSchema, "Head", 1, sbe::Field<"timeUnit", 1, std::uint8_t>,
+                        sbe::Field<"mtu", 2, std::int32_t>> {};
+
+/// Whole frames of that stream follow.
+struct FramesRecord : sbe::Message<RecordSchema, "Frames", 2> {};
+
+/// nextTimer: the number of the next ScheduleTimer. loggedMessage: that of the last message in the log.
+struct NumbersRecord : sbe::Message<RecordSchema, "Numbers", 3, sbe::Field<"nextTimer", 1, std::int64_t>,
+                           sbe::Field<"loggedMessage", 2, std::int64_t>> {};
+
+/// It also follows the block of each TimerEvent in the log.  units: ns since 1970
+struct TimerRecord
+    : sbe::Message<RecordSchema, "Timer", 4, sbe::Field<"number", 1, std::int64_t>,
+          sbe::Field<"correlationId", 2, std::int64_t>, sbe::Field<"deadline", 3, std::int64_t>> {};
+
+/// A part of a service's message follows, which the log lacks. offset: of that part in its message.
+struct MessageRecord : sbe::Message<RecordSchema, "Message", 5, sbe::Field<"offset", 1, std::uint64_t>> {};
+
+/// A restore has ended this session, and the container has not been told.
+struct EndedRecord : sbe::Message<RecordSchema, "Ended", 6, sbe::Field<"clusterSessionId", 1, std::int64_t>> {
+};
+
+template <class M, class Fill>
+[[nodiscard]] std::array<std::byte, sbe::encoded_length<M>> encoded(Fill&& fill) {
+    std::array<std::byte, sbe::encoded_length<M>> bytes{};
+    sbe::Encoder<M> encoder(bytes);
+    fill(encoder);
+    return bytes;
+}
+
+/// Returns the record's length.
+inline std::size_t write_record(SnapshotWriter& writer, Bytes head, Bytes payload = {}) {
+    std::vector<std::byte> record(head.begin(), head.end());
+    record.insert(record.end(), payload.begin(), payload.end());
+    writer.write(record);
+    return record.size();
+}
+
+}  // namespace fulmar::bridge

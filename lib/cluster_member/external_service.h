@@ -1,0 +1,32 @@
+/// A member's only service, which runs in another process: its *container* (lib/decisions/0158). It sees each
+/// entry before the replicated state does, and answers later.
+/// threads: the member's thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+
+#include "fulmar/cluster_service.h"
+#include "fulmar/time.h"
+#include "health/member_health.h"
+
+namespace fulmar::cluster {
+
+class ExternalService : public ClusterService {
+  public:
+    /// Offers the next committed entry, which ends at `end`. After false, the same one is offered again.
+    [[nodiscard]] virtual bool offer(std::span<const std::byte> entry, std::int64_t end) = 0;
+
+    // These three are called like those of a Layer.
+    virtual int poll(Instant now) = 0;
+    [[nodiscard]] virtual Result<int> do_chores(Instant now) = 0;
+    [[nodiscard]] virtual Instant next_due(Instant now) const = 0;
+
+    /// Clients' messages wait in their streams while this holds.
+    [[nodiscard]] virtual bool is_behind() const = 0;
+    /// Unless this is kFine, the member does not campaign, and passes the lead on.
+    [[nodiscard]] virtual ContainerState state() const = 0;
+};
+
+}  // namespace fulmar::cluster

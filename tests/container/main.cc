@@ -1,0 +1,79 @@
+// The stand-in or its caller as a process, with the arguments and the output of
+// tests/interop/programs/Tally.java. usage: tally container DRIVER_DIR FOLDER BALLAST | tally caller
+// DRIVER_DIR ID=HOST:PORT,... The container obeys the files `hang`, `fail-start` and `fail-snapshot` in its
+// folder.
+#include <cstdio>
+#include <filesystem>
+#include <fmt/format.h>
+
+#include "fulmar/idle.h"
+#include "tests/container/caller.h"
+#include "tests/container/stand_in.h"
+
+using namespace fulmar;
+using namespace fulmar::container;
+
+namespace {
+
+/// Calls `step` until it returns a negative number, and prints the line of `look` whenever that has changed.
+void run(Client& client, auto step, auto look) {
+    BackoffIdle idle;
+    std::string said;
+    Instant look_at;
+    for (int work = 0; work >= 0 && !client.is_closed(); work = step()) {
+        idle.idle(work + client.poll());
+        if (client.now() >= look_at) {
+            look_at = client.now() + milliseconds(20);
+            if (const std::string line = look(); line != std::exchange(said, line)) {
+                std::puts(line.c_str());
+                std::fflush(stdout);
+            }
+        }
+    }
+}
+
+void run_container(Client& client, const std::filesystem::path& folder, std::size_t ballast) {
+    StandIn::Habits habits{.ballast = ballast, .fails_start = exists(folder / "fail-start")};
+    StandIn container(client, habits);
+    bool hangs = false;
+    run(
+        client, [&] { return container.has_ended() ? -1
+                             : hangs               ? 0
+                                                   : container.poll(); },
+        [&] {
+            hangs = exists(folder / "hang");
+            habits.fails_snapshot = exists(folder / "fail-snapshot");
+            const Tally& tally = container.tally();
+            return fmt::format(
+                R"({{"position":{},"hash":{},"requests":{},"messages":{},"timers":{},"sessions":{},"fault":"{}"}})",
+                tally.position, tally.hash, tally.requests, tally.messages, tally.timers.size(),
+                tally.sessions.size(), container.fault());
+        });
+}
+
+void run_caller(Client& client, const std::string& members) {
+    ClusterClientOptions options;
+    options.ingress_endpoints = members;
+    Caller caller(client, options, milliseconds(2));
+    run(
+        client, [&] { return caller.poll(client.now()); },
+        [&] { return fmt::format(R"({{"answered":{},"is_sound":{}}})", caller.answered, caller.is_sound); });
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+    const std::vector<std::string> words(argv + 1, argv + argc);
+    ClientOptions options;
+    options.dir = words.at(1);
+    options.own_thread = false;
+    const auto client = Client::connect(options);
+    if (!client) {
+        std::fprintf(stderr, "%s\n", client.error().message.c_str());
+    } else if (words.at(0) == "container") {
+        run_container(**client, words.at(2), std::stoul(words.at(3)));
+    } else {
+        run_caller(**client, words.at(2));
+    }
+    return 1;
+}

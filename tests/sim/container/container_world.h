@@ -1,0 +1,24 @@
+/// Members whose service runs in a container (tests/container). Machines and containers die, links are cut,
+/// containers are slow, and snapshots are taken and installed.
+///
+/// What must hold: the containers' hashes agree at each position. Each timer fires once, and each of the
+/// service's messages arrives once and in order. A hung container loses the lead.
+/// threads: one.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+#include "tests/sim/profiles.h"
+
+namespace fulmar::sim {
+
+inline constexpr auto kContainerCountNames =
+    std::to_array<std::string_view>({"answered", "closed_by_service", "member_killed", "all_killed",
+        "container_killed", "container_slow", "container_doubled", "container_hung", "cut", "transfer",
+        "lead_returned", "snapshot_loaded", "snapshot_failed", "snapshot_too_long", "snapshot_installed"});
+
+[[nodiscard]] RunResult run_container_world(std::uint64_t seed, bool verbose);
+
+}  // namespace fulmar::sim
