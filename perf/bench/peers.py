@@ -16,6 +16,7 @@ from rows import MIXED, Ratio, Row, perf
 
 IN_FLIGHT = 4096
 CLUSTER, SEQUENCER, AERON, NATS = 'our cluster', 'our sequencer', 'Aeron Cluster', 'NATS JetStream'
+CONTAINER = 'on our members'
 TOPIC, RECORDING = 'a topic', 'a plain recording'
 JETSTREAM_LOAD = 'perf/peers/jetstream_load'
 ADDRESSES = [f'127.{os.getpid() % 250 + 1}.78.{number + 1}' for number in range(3)]
@@ -79,17 +80,21 @@ def _arguments(programs: Programs, test: str, load: Load) -> list[str]:
             *(['--reads', 'inbox'] if test == 'sequencer' else [])]
 
 
+def _member(host: Host, disk: str, memory: str, number: int, load: Load, settings: dict[str, object]) -> list[str]:
+    # Aeron waits ten seconds for a leader, and NATS four.
+    config = config_text({
+        'id': number, 'dir': f'{disk}/{number}', 'driver-dir': f'{memory}/{number}',
+        'durability': 'quorum' if load.is_synced else 'memory', 'election-timeout': '1s', **settings,
+        'members': {other: f'{address}:20000' for other, address in enumerate(ADDRESSES)}})
+    return [host.program('apps/fulmar-node/fulmar-node'), '--config', _write(host, f'{disk}/{number}.toml', config)]
+
+
 def _ours(programs: Programs, test: str, load: Load) -> list[Figures]:
     host = programs.here
     with _place(host) as (disk, memory, start):
         for number in range(3):
-            # Aeron waits ten seconds for a leader, and NATS four.
-            config = config_text({
-                'id': number, 'dir': f'{disk}/{number}', 'driver-dir': f'{memory}/{number}',
-                'durability': 'quorum' if load.is_synced else 'memory', 'election-timeout': '1s', 'services': ['echo'],
-                'members': {other: f'{address}:20000' for other, address in enumerate(ADDRESSES)},
-                'sequencer': {'enabled': test == 'sequencer'}})
-            start([host.program('apps/fulmar-node/fulmar-node'), '--config', _write(host, f'{disk}/{number}.toml', config)])
+            start(_member(host, disk, memory, number, load,
+                          {'services': ['echo'], 'sequencer': {'enabled': test == 'sequencer'}}))
         figures = programs.run_series([host.program(PERF), *_arguments(programs, test, load), '--json'])
     return figures
 
@@ -98,7 +103,7 @@ def _load_words(programs: Programs, load: Load) -> list[str]:
     return [load.size, str(programs.seconds), str(IN_FLIGHT), *map(str, load.rates)]
 
 
-def _aeron(programs: Programs, jars: str, load: Load) -> list[Figures]:
+def _aeron(programs: Programs, jars: str, load: Load, side: str = AERON) -> list[Figures]:
     host = programs.here
     with _place(host) as (disk, memory, start):
         sources = [str(host.top / f'tests/interop/programs/{name}.java') for name in ('ClusterEchoNode', 'ClusterLoad')]
@@ -106,7 +111,10 @@ def _aeron(programs: Programs, jars: str, load: Load) -> list[Figures]:
         settings = {**AERON_SETTINGS, **dict.fromkeys(SYNC_LEVELS, '1' if load.is_synced else '0')}
         java = [*JAVA, *(f'-D{key}={value}' for key, value in settings.items()), '-cp', f'{jars}:{disk}']
         for number in range(3):
-            start([*java, f'-Daeron.dir={memory}/{number}', 'ClusterEchoNode', str(number), INGRESS, disk])
+            if side == CONTAINER:
+                start(_member(host, disk, memory, number, load, {'services': ['aeron']}))
+            words = [f'{disk}/container{number}'] if side == CONTAINER else [str(number), INGRESS, disk]
+            start([*java, f'-Daeron.dir={memory}/{number}', 'ClusterEchoNode', *words])
         figures = programs.run_series([*java, f'-Daeron.dir={memory}/client', 'ClusterLoad', INGRESS,
                                        *_load_words(programs, load)])
     return figures
@@ -132,6 +140,20 @@ def _has_nats(host: Host) -> bool:
     return False
 
 
+def _name(rate: int, load: Load) -> str:
+    name = f'{f"{rate:,}/s" if rate else "the highest rate"}, {"with" if load.is_synced else "without"} syncs'
+    return name + (f', {MIXED} B' if load.size == MIXED else '')
+
+
+def _service_rows(programs: Programs, jars: str, load: Load) -> list[Row]:
+    sides = {side: Series(programs.here, load.rates, functools.partial(_aeron, programs, jars, load, side))
+             for side in (CONTAINER, AERON)}
+    return [Row('java service', _name(rate, load), ' '.join(['ClusterLoad', *_load_words(programs, load)]), rate > 0,
+                {side: functools.partial(each.take, rate) for side, each in sides.items()}, is_quick=False,
+                ratios=[Ratio(f'ours to {AERON}', CONTAINER, AERON, 'p99' if rate else 'rate')], runs=3)
+            for rate in load.rates]
+
+
 def _rows(programs: Programs, jars: str | None, load: Load) -> list[Row]:
     def series(run: Callable[..., list[Figures]], *arguments: str) -> Series:
         return Series(programs.here, load.rates, functools.partial(run, programs, *arguments, load))
@@ -141,10 +163,9 @@ def _rows(programs: Programs, jars: str | None, load: Load) -> list[Row]:
     ours = {CLUSTER: series(_ours, 'cluster'), SEQUENCER: series(_ours, 'sequencer')}
 
     def row(rate: int) -> Row:
-        name = f'{f"{rate:,}/s" if rate else "the highest rate"}, {"with" if load.is_synced else "without"} syncs'
         sides = {side: functools.partial(each.take, rate) for side, each in {**ours, **peers}.items()}
         ratios = [Ratio(f'{own} to {peer}', own, peer, 'p99' if rate else 'rate') for peer in list(peers)[:1] for own in ours]
-        return Row('peers', name + (f', {MIXED} B' if load.size == MIXED else ''), perf(*_arguments(programs, 'cluster', load)),
+        return Row('peers', _name(rate, load), perf(*_arguments(programs, 'cluster', load)),
                    rate > 0, sides, is_quick=False, ratios=ratios, runs=3)
     return [row(rate) for rate in load.rates] if peers else []
 
@@ -185,4 +206,5 @@ def topic_rows(programs: Programs) -> list[Row]:
 
 def rows(programs: Programs, jars: str | None) -> list[Row]:
     """`jars` is the class path of stock Aeron and HdrHistogram. NATS is measured if it is installed."""
-    return [row for load in (Load(), Load(size=MIXED, rates=(0,)), Load(is_synced=True)) for row in _rows(programs, jars, load)]
+    found = [row for load in (Load(), Load(size=MIXED, rates=(0,)), Load(is_synced=True)) for row in _rows(programs, jars, load)]
+    return found + (_service_rows(programs, jars, Load(is_synced=True, size=MIXED, rates=(1_000, 0))) if jars else [])

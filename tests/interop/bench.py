@@ -15,7 +15,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 def parse_arguments():
     parser = argparse.ArgumentParser(description=sys.modules['__main__'].__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('--aeron', required=True, help='directory of the stock binaries')
+    parser.add_argument('--aeron', default='.', help='directory of the stock binaries')
     parser.add_argument('--build', default=os.path.join(HERE, '..', '..', 'build'), help='our build directory')
     parser.add_argument('--json', action='store_true', help='one JSON object per check, the result last')
     parser.add_argument('--java', default='', metavar='CLASSPATH',
@@ -42,6 +42,7 @@ def our_program(name, folder):
 
 os.environ['FULMARD'] = our_program('fulmard', 'apps/fulmard')
 os.environ['FULMAR'] = our_program('fulmar', 'apps/fulmar')
+os.environ['FULMAR_NODE'] = our_program('fulmar-node', 'apps/fulmar-node')
 os.environ['FULMAR_PERF'] = our_program('fulmar-perf', 'perf/e2e')
 from harness import Driver, Process, await_that, run, udp_port  # noqa: E402  it reads the environment
 

@@ -17,11 +17,19 @@ INGRESS = ','.join(f'{member}={endpoint}' for member, endpoint in ENDPOINTS.item
 class OurMember(Process):
     LEADS = 'leads in term'
 
-    def __init__(self, bench, member):
+    def __init__(self, bench, member, service='echo'):
         config = write_config(os.path.join(bench.scratch, f'member-{member}.toml'), {
-            'id': member, 'dir': f'{bench.scratch}/member-{member}', 'services': ['echo'],
+            'id': member, 'dir': f'{bench.scratch}/member-{member}', 'services': [service],
             'driver-dir': f'{bench.scratch}/driver-{member}', 'members': ENDPOINTS})
         super().__init__([our_program('fulmar-node', 'apps/fulmar-node'), '--config', config])
+
+
+class OurMemberWithContainer(OurMember):
+    def __init__(self, bench, member):
+        program = java_program(bench, 'ClusterEchoNode')
+        super().__init__(bench, member, 'aeron')
+        self.dir = f'{bench.scratch}/driver-{member}'
+        bench.started(Process(program(self, f'{bench.scratch}/container-{member}')))
 
 
 class StockMember(Process):
@@ -79,4 +87,5 @@ def check_cluster(bench, figures, kind):
 CHECKS = {
     'cluster: a stock client with stock members': lambda *args: check_cluster(*args, StockMember),
     'cluster: a stock client with our members': lambda *args: check_cluster(*args, OurMember),
+    'cluster: a stock client and container with our members': lambda *args: check_cluster(*args, OurMemberWithContainer),
 }

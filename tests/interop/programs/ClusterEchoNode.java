@@ -1,5 +1,6 @@
 // One member of a stock Aeron cluster, with its driver in aeron.dir and its archive, whose service echoes each message.
 // usage: ClusterEchoNode MEMBER ID=HOST:PORT,... DIR
+// With only DIR it is the service's container alone, beside one of our members.
 // Clients reach a member at its PORT, others at the four behind it. It prints `ready` and each change of its role, and
 // runs until it is ended.
 
@@ -94,6 +95,12 @@ public class ClusterEchoNode implements ClusteredService
 
     public static void main(final String[] args)
     {
+        if (args.length == 1)
+        {
+            ClusteredServiceContainer.launch(new ClusteredServiceContainer.Context()
+                .clusterDir(new File(args[0])).clusteredService(new ClusterEchoNode()));
+            return;
+        }
         final int member = Integer.parseInt(args[0]);
         final String own = args[1].split(",")[member];
         final File clusterDir = new File(args[2], "cluster-" + member);

@@ -1,0 +1,184 @@
+"""Members with services = ["aeron"], beside a stand-in for Aeron's Java container."""
+import os
+import pathlib
+import signal
+import tarfile
+import time
+
+from harness import SystemTest, await_that, limit, main, run
+from harness.cluster import NODE
+from harness.container_rig import ContainerCluster, said
+
+SAMPLE = pathlib.Path(__file__).parents[2] / 'golden/container.tar.xz'
+
+
+class ContainerTest(SystemTest):
+    def cluster(self, members=3, **options):
+        return self.enterContext(ContainerCluster(lambda *words: [os.environ['TALLY'], *words], members, **options))
+
+    def serving(self, members=3, **options):
+        cluster = self.cluster(members, **options)
+        cluster.start_pairs()
+        cluster.await_answers()
+        cluster.await_whole()
+        return cluster
+
+    def await_verdict(self, cluster, member, *words):
+        await_that(lambda: all(word in cluster.fulmar(member, 'status').stdout.partition('\n')[0] for word in words), str(words))
+
+    def await_error(self, member, text):
+        await_that(lambda: text in member.process.stderr, text, 20, member.process)
+
+
+class Life(ContainerTest):
+    def test_the_state_outlives_leaders_restarts_and_a_restore(self):
+        self.cluster(ballast=3 << 20).live_through(rounds=1)
+
+    def test_an_install_ends_the_container_and_the_member_awaits_the_next(self):
+        cluster = self.serving()
+        member = cluster.members[cluster.leader().id - 1]
+        cluster.leave_behind(member)
+        others = [each for each in cluster.members if each is not member]
+        cluster.kill_pairs(*others)
+        cluster.start_pairs(member)
+        self.await_verdict(cluster, member, 'neither a leader nor enough members')
+        cluster.start_pairs(*others)
+        self.assertEqual(cluster.containers[member].wait(), 1)
+        cluster.start_container(member)
+        cluster.settle()
+
+    def write_sample(self):
+        cluster = self.serving(1, ballast=20_000)
+        cluster.snapshot()
+        cluster.await_answers()
+        print(cluster.settle())
+        cluster.members[0].process.stop()
+        with tarfile.open(SAMPLE, 'x:xz') as sample:
+            sample.add(cluster.members[0].dir, '.')
+
+    def test_the_stored_sample_opens(self):
+        cluster = self.cluster(1)
+        with tarfile.open(SAMPLE) as sample:
+            sample.extractall(cluster.members[0].dir)
+        cluster.start_pairs()
+        await_that(lambda: cluster.settle()['requests'] == 194, 'all stored requests')
+        cluster.await_answers()
+
+
+class Outages(ContainerTest):
+    def check_outage(self, begin):
+        cluster = self.serving()
+        former = cluster.leader()
+        began = time.monotonic()
+        begin(cluster, former)
+        leader = cluster.leader(besides=former)
+        cluster.await_answers(1)
+        self.assertLess(time.monotonic() - began, limit(15))
+        self.await_verdict(cluster, leader, 'At risk', f'member {former.id}')
+        return cluster, former
+
+    def test_a_hung_container_loses_the_lead_and_catches_up(self):
+        cluster, former = self.check_outage(lambda cluster, leader: (cluster.folder(leader) / 'hang').touch())
+        self.await_verdict(cluster, cluster.leader(), 'Java container has stopped reading')
+        self.assert_refused(cluster.fulmar(cluster.leader(), 'cluster', 'transfer', former.id), 1, 'Java container')
+        (cluster.folder(former) / 'hang').unlink()
+        self.await_verdict(cluster, former, 'No problems')
+        cluster.settle()
+
+    def test_a_stopped_container_loses_the_lead(self):
+        self.check_outage(lambda cluster, leader: cluster.containers[leader].child.send_signal(signal.SIGSTOP))
+
+    def test_a_killed_container_ends_its_member(self):
+        cluster, former = self.check_outage(lambda cluster, leader: cluster.containers[leader].kill())
+        self.assertEqual(former.process.wait(), 1)
+        self.assertIn('the Java container has ended', former.process.stderr.splitlines()[-1])
+        cluster.start_pairs(former)
+        cluster.settle()
+
+
+class Mistakes(ContainerTest):
+    def test_a_member_without_a_container_votes_and_stores_but_does_not_lead(self):
+        cluster = self.cluster()
+        cluster.start_all()
+        first = cluster.members[2]
+        self.await_verdict(cluster, first, 'Stopped', 'Java container has not started')
+        (cluster.folder(first) / 'fail-start').touch()
+        cluster.start_container(first).wait()
+        self.await_error(first, 'has failed to start')
+        self.assertIsNone(cluster.leads_now())
+        (cluster.folder(first) / 'fail-start').unlink()
+        cluster.start_container(first)
+        cluster.await_answers()
+        self.await_verdict(cluster, first, 'At risk', "member 0's Java container has not started")
+
+    def test_a_second_container_and_malformed_messages_change_nothing(self):
+        cluster = self.serving(1)
+        member = cluster.members[0]
+        first, second = cluster.containers[member], cluster.start_container(member)
+        self.await_error(member, 'a second Java container')
+        for stream in (10, 105, 7183):
+            cluster.fulmar(member, 'pub', '--channel', 'aeron:ipc', '--stream', stream, '--message', 'no message of a container')
+            self.await_error(member, f'unexpected message on IPC stream {stream}:')
+        cluster.await_answers()
+        self.assertEqual(said(second)['position'], 0)
+        cluster.containers[member] = first
+        cluster.settle()
+
+    def test_commands_and_queries_are_refused(self):
+        cluster = self.serving(1)
+        for words in (('put', 'a', 'b'), ('get', 'a')):
+            refused = cluster.fulmar(cluster.members[0], 'cluster', *words, '--members', cluster.ingress())
+            self.assert_refused(refused, 1, 'neither commands nor queries')
+
+    def test_a_failed_snapshot_ends_nobody(self):
+        cluster = self.cluster(1)
+        member = cluster.members[0]
+        (cluster.folder(member) / 'fail-snapshot').touch()
+        cluster.start_pairs()
+        cluster.await_answers()
+        cluster.fulmar(member, 'cluster', 'snapshot')
+        self.await_verdict(cluster, member, 'At risk', 'onTakeSnapshot')
+        (cluster.folder(member) / 'fail-snapshot').unlink()
+        cluster.await_answers()
+        cluster.snapshot()
+
+    def test_another_time_unit_is_named(self):
+        cluster = self.serving()
+        odd = cluster.members[cluster.leader().id - 1]
+        cluster.kill_pairs(odd)
+        cluster.start(odd, **{'time-unit': 'us'})
+        self.await_error(cluster.leader(), 'time-unit = "us"')
+        odd.kill()
+        cluster.start_pairs(odd)
+        cluster.snapshot()
+        cluster.kill_pairs(odd)
+        cluster.begin_start(odd, **{'time-unit': 'us'})
+        self.assertEqual(odd.process.wait(), 1)
+        self.assertIn('it needs time-unit = "ms"', odd.process.stderr)
+
+    def test_a_directory_of_another_service_is_refused_and_stays_usable(self):
+        cluster = self.cluster(1)
+        member = cluster.members[0]
+        for has_snapshot in (False, True):
+            cluster.start(member, services=['echo'])
+            cluster.await_answers()
+            if has_snapshot:
+                cluster.snapshot()
+            member.process.stop()
+            cluster.caller.kill()
+            cluster.begin_start(member)
+            cluster.start_container(member)
+            self.assert_refused(member.process, 1, 'another service')
+            cluster.containers[member].kill()
+
+    def test_wrong_settings_are_refused(self):
+        start = [NODE, '--id', 0, '--dir', self.scratch, '--members', '0=127.0.0.1:20000', '--services=aeron', '--print-config']
+        self.assertRegex(run(start).stdout, r'time-unit += ms')
+        for words, reason in ((('--services', 'kv'), 'runs alone'), (('--sequencer.enabled', 'true'), 'runs alone'),
+                              (('--container.app-version', '1.256.0'), 'three numbers'),
+                              (('--container.archive-stream', 105), 'has another use')):
+            self.assert_refused(run([*start, *words]), 2, reason)
+
+
+if __name__ == '__main__':
+    main()
