@@ -1,7 +1,9 @@
 // fulmar cluster log: what a member's log says, read from its directory.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <fmt/std.h>
+#if FMT_VERSION >= 90000
+#include <fmt/std.h>  // Later versions format std::byte only here.
+#endif
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>

@@ -59,7 +59,7 @@ def compiler_for(platform: str) -> list[str]:
 
 
 def errors_of(compiler: list[str], entry: dict[str, str]) -> str:
-    flags = [word for word in shlex.split(entry['command'].replace('-include ', '-include'))
+    flags = [word for word in shlex.split(re.sub(r'(-include|-isystem) ', r'\1', entry['command']))
              if word.startswith(('-I', '-D', '-isystem', '-std=', '-include')) or
              (word.startswith('-m') and CROSS not in compiler)]
     done = subprocess.run([*compiler, '-fsyntax-only', '-w', *flags, entry['file']],

@@ -1,7 +1,9 @@
 #include "apps/fulmar/cluster/status_history.h"
 
 #include <fmt/format.h>
-#include <fmt/std.h>
+#if FMT_VERSION >= 90000
+#include <fmt/std.h>  // Later versions format std::byte only here.
+#endif
 #include <nlohmann/json.hpp>
 #include <string>
 
