@@ -28,7 +28,10 @@ bool take_first_pages(ResourceTask& task) {
 
 void make_file(port::MemoryMap& memory, ResourceTask& task) {
     const std::int64_t usable = memory.usable_space(task.path);
-    if (task.check_space && usable < task.length) {
+    // A sparse log with very long terms may never be filled, and waits for its pages if it is.
+    constexpr std::int64_t kSparseCheckedMax = std::int64_t{192} << 20;
+    const std::int64_t needed = task.first_pages ? std::min(task.length, kSparseCheckedMax) : task.length;
+    if (task.check_space && usable < needed) {
         task.error = Error{ErrorCode::kStorageSpace, "insufficient space for " + task.path};
         return;
     }
