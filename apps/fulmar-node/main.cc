@@ -27,6 +27,7 @@ constexpr int kExitFailed = 1;
 constexpr int kExitUsage = 2;
 constexpr Duration kLookInterval = milliseconds(10);
 constexpr const char* kNoLeader = "the member knows no leader";
+constexpr const char* kNoContainer = "the member's Java container does not work";
 constexpr const char* kApart =
     "the member differs from a quorum: `fulmar cluster status --dir DRIVER-DIR` says how";
 
@@ -89,7 +90,10 @@ void poll_until_signal(drivers::Node& node, int signal_fd, config::IdleStrategy 
                 tell(role);
                 told = role;
             }
-            why_not_ready = node.member().is_apart() ? kApart : told == Role() ? kNoLeader : "";
+            why_not_ready = node.member().health().container != cluster::ContainerState::kFine ? kNoContainer
+                            : node.member().is_apart()                                         ? kApart
+                            : told == Role()                                                   ? kNoLeader
+                                                                                               : "";
             if (drivers::is_signalled(signal_fd) || node.member().is_shutdown_asked()) {
                 return;
             }

@@ -111,6 +111,7 @@ enum class Plant : int {
     kTimerForgotten,    ///< a timer whose event was lost with the lead is not due again
     kMessageForgotten,  ///< a service's message that was lost so is not appended again
     kMovedTimerStays,   ///< a timer that was moved before it fired outlives its event on a slow member
+    kLateEventCancels,  ///< the event of a timer that was moved meanwhile cancels the new one on a follower
     kReplayToldEarly,   ///< a replay is answered before its stream has the whole snapshot
     // pauses
     kDesertedImageStays,  ///< an image without subscribers keeps a new one away for a second

@@ -7,9 +7,9 @@ void TimerTable::schedule(std::size_t service, std::int64_t id, std::int64_t dea
     add({.number = next_number_++, .service = service, .id = id, .deadline_ns = deadline_ns});
 }
 
-bool TimerTable::cancel(std::size_t service, std::int64_t id) {
+std::optional<TimerTable::Timer> TimerTable::remove(std::size_t service, std::int64_t id) {
     const auto found = numbers_.find({service, id});
-    return found != numbers_.end() && fire(found->second).has_value();
+    return found != numbers_.end() ? fire(found->second) : std::nullopt;
 }
 
 std::optional<TimerTable::Timer> TimerTable::fire(std::int64_t number) {
@@ -21,6 +21,7 @@ std::optional<TimerTable::Timer> TimerTable::fire(std::int64_t number) {
     timers_.erase(found);
     numbers_.erase({timer.service, timer.id});
     waiting_.erase({timer.deadline_ns, number});
+    taken_.erase({timer.deadline_ns, number});
     return timer;
 }
 
@@ -29,14 +30,8 @@ std::optional<std::int64_t> TimerTable::take_due(std::int64_t time_ns) {
         return std::nullopt;
     }
     const std::int64_t number = waiting_.begin()->second;
-    waiting_.erase(waiting_.begin());
+    taken_.insert(waiting_.extract(waiting_.begin()));
     return number;
-}
-
-void TimerTable::forget_taken() {
-    for (const auto& [number, timer] : timers_) {
-        waiting_.emplace(timer.deadline_ns, number);
-    }
 }
 
 const TimerTable::Timer* TimerTable::find_from(std::int64_t number) const {

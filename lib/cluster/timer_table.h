@@ -34,7 +34,8 @@ class TimerTable {
     /// Moves it if it is there.
     void schedule(std::size_t service, std::int64_t id, std::int64_t deadline_ns);
     /// False: it is not scheduled.
-    bool cancel(std::size_t service, std::int64_t id);
+    bool cancel(std::size_t service, std::int64_t id) { return remove(service, id).has_value(); }
+    std::optional<Timer> remove(std::size_t service, std::int64_t id);
     /// Removes the one that the log names. Nothing: it was cancelled or moved meanwhile.
     std::optional<Timer> fire(std::int64_t number);
 
@@ -45,7 +46,7 @@ class TimerTable {
         return waiting_.empty() ? std::nullopt : std::optional(waiting_.begin()->first);
     }
     /// Those taken and not fired are due again.
-    void forget_taken();
+    void forget_taken() { waiting_.merge(taken_); }
 
     [[nodiscard]] std::size_t size() const { return timers_.size(); }
     /// The next timer's.
@@ -68,6 +69,7 @@ class TimerTable {
     std::pmr::map<std::int64_t, Timer> timers_{&memory_};  // by number
     std::pmr::map<Name, std::int64_t> numbers_{&memory_};
     std::pmr::set<Order> waiting_{&memory_};  // to be taken
+    std::pmr::set<Order> taken_{&memory_};
 };
 
 }  // namespace fulmar::cluster

@@ -21,6 +21,9 @@ using cluster::SessionMessageHeader;
 constexpr int kFragmentsInTurn = 1024;
 /// Java wakes nobody. The member looks for its answers after this time, and then at doubling intervals.
 constexpr Duration kFirstLook = microseconds(25);
+constexpr Duration kHangsAfter = seconds(5);
+/// A service may prepare a snapshot for long, and a new leader's container connects all sessions one by one.
+constexpr Duration kLongStepHangsAfter = seconds(30);
 constexpr const char* kOtherService =
     "this directory has the state of another service than aeron: start the member with that service, or give it an empty `dir`";
 
@@ -61,7 +64,7 @@ class Inlet {
 class Bridge final : public cluster::ExternalService {
   public:
     Bridge(const Options& options, const cluster::LayerPorts& member) : options_(options), member_(member) {}
-    ~Bridge() override { member_.client.cancel(answers_keeper_); }
+    ~Bridge() override { member_.client.cancel(answers_request_); }
     Bridge(const Bridge&) = delete;
     Bridge& operator=(const Bridge&) = delete;
 
@@ -69,6 +72,9 @@ class Bridge final : public cluster::ExternalService {
     int poll(Instant now) override;
     Result<int> do_chores(Instant now) override;
     [[nodiscard]] Instant next_due(Instant now) const override;
+    [[nodiscard]] std::int32_t mark() const override {
+        return 1 + static_cast<int>(member_.options.time_unit);
+    }
     [[nodiscard]] bool is_behind() const override { return has_refused_ || owed_.has_backlog(); }
     [[nodiscard]] cluster::ContainerState state() const override { return container_.state(); }
 
@@ -97,6 +103,7 @@ class Bridge final : public cluster::ExternalService {
     [[nodiscard]] Result<bool> open_streams();
     [[nodiscard]] Status advance();
     void join(raft::Term led_term);
+    [[nodiscard]] Status adopt(std::int32_t unit);
     [[nodiscard]] bool may_copy(Bytes entry);
     void on_request(Bytes request);
     void on(const sbe::Decoder<ServiceAck>& ack, Bytes rest);
@@ -135,7 +142,8 @@ class Bridge final : public cluster::ExternalService {
             report_malformed(options_.archive_stream_id);
         }
     }};
-    std::int64_t answers_keeper_ = -1;
+    std::int64_t answers_request_ = -1;
+    std::unique_ptr<Publication> answers_stream_;
 
     ContainerWatch container_{member_};
     LogCopy copy_{options_, member_};
@@ -143,7 +151,8 @@ class Bridge final : public cluster::ExternalService {
     SnapshotFrames frames_;
     SnapshotArchive archive_{options_, member_.client, frames_};
 
-    bool is_own_log_ = false;  // A leader with a container has written to it.
+    bool is_own_log_ = false;  // A snapshot or the log's first session has shown that.
+    std::int32_t leaders_mark_ = 0;
     bool has_refused_ = false;
     raft::Term led_term_ = 0;  // 0 while the container follows
     std::int64_t next_ack_ = 1;
@@ -158,20 +167,23 @@ class Bridge final : public cluster::ExternalService {
 
 Result<bool> Bridge::open_streams() {
     Client& client = member_.client;
-    if (answers_keeper_ < 0) {
+    if (answers_request_ < 0) {
         // The container shares this stream. Otherwise it would make a new one whenever it has had no session.
         // Many services give up at back pressure, which a sparse stream has early.
         const std::string channel =
             "aeron:ipc?sparse=false|term-length=" + std::to_string(member_.options.log_term_length);
         FULMAR_TRY(id, client.async_add_publication(channel, kAnswerStream));
-        answers_keeper_ = id;
+        answers_request_ = id;
+    } else if (answers_stream_ == nullptr) {
+        FULMAR_TRY(stream, client.find_publication(answers_request_));
+        answers_stream_ = std::move(stream);
     }
     // A second container never reads the orders, so their window has room for thousands.
     FULMAR_TRY(has_orders, orders_.await(client, "aeron:ipc?term-length=1m", kOrderStream));
     FULMAR_TRY(has_requests, requests_.open(client, kRequestStream));
     FULMAR_TRY(has_answers, answers_.open(client, kAnswerStream));
     FULMAR_TRY(has_archive, archive_requests_.open(client, options_.archive_stream_id));
-    return has_orders && has_requests && has_answers && has_archive;
+    return has_orders && has_requests && has_answers && has_archive && answers_stream_ != nullptr;
 }
 
 Status Bridge::advance() {
@@ -213,10 +225,17 @@ Result<int> Bridge::do_chores(Instant now) {
     if (stage_ == Stage::kLoading) {
         return 0;
     }
-    if (stage_ != Stage::kStarting) {
-        FULMAR_TRY_VOID(container_.poll(*orders_, awaits_container() && !archive_.is_recording(), now));
+    const int archived = archive_requests_.poll() + archive_.poll(now);
+    if (archived > 0) {
+        container_.on_heard();
     }
-    return (stage_ != before ? 1 : 0) + archive_requests_.poll() + archive_.poll(now) + frames_.free_some();
+    if (stage_ != Stage::kStarting) {
+        const bool changes_role = stage_ == Stage::kCopying && handled_ == copy_.begin();
+        const Duration patience = changes_role || archive_.is_recording() ? kLongStepHangsAfter : kHangsAfter;
+        FULMAR_TRY_VOID(container_.poll(*orders_,
+            awaits_container() && stage_ != Stage::kOpening ? std::optional(patience) : std::nullopt, now));
+    }
+    return (stage_ != before ? 1 : 0) + archived + frames_.free_some();
 }
 
 int Bridge::poll(Instant now) {
@@ -248,9 +267,22 @@ Instant Bridge::next_due(Instant now) const {
 
 // ---- the log
 
+/// unit: the cluster::TimeUnit with which the directory was written.
+Status Bridge::adopt(std::int32_t unit) {
+    if (unit < 0 || unit >= std::ssize(cluster::kTimeUnitNames)) {
+        return fail(ErrorCode::kGeneric, kOtherService);
+    }
+    if (const auto stored = static_cast<cluster::TimeUnit>(unit); stored != member_.options.time_unit) {
+        return fail(ErrorCode::kGeneric,
+            "the service's stored times need time-unit = " + name_of(stored) + ": set it back");
+    }
+    is_own_log_ = true;
+    return Done{};
+}
+
 bool Bridge::may_copy(Bytes entry) {
     if (const auto event = sbe::Decoder<cluster::NewLeadershipTermEvent>::decode(entry)) {
-        is_own_log_ = is_own_log_ || event->get<"appVersion">().has_value();
+        leaders_mark_ = event->get<"appVersion">().value_or(0);
         const raft::Term term = event->get<"leadershipTermId">();
         if (const raft::Term led = leads(term) ? term : 0; led != led_term_) {
             join(led);
@@ -258,16 +290,17 @@ bool Bridge::may_copy(Bytes entry) {
         }
     } else if (const auto close = sbe::Decoder<cluster::SessionCloseEvent>::decode(entry)) {
         closed_last_ = close->get<"clusterSessionId">();
-        return answers_.poll() <
-               kFragmentsInTurn;  // A service may answer a client, and then close its session.
+        // A service may answer a client, and then close its session.
+        return answers_.poll() < kFragmentsInTurn;
     } else if (!is_own_log_ && sbe::Decoder<cluster::SessionOpenEvent>::decode(entry)) {
-        check(fail(ErrorCode::kGeneric, kOtherService));
-        return false;
+        check(adopt(leaders_mark_ - 1));
+        return is_own_log_;
     }
     return true;
 }
 
-/// The member applies a snapshot's event only when the container's part is here, so it never waits in a file.
+/// The member applies a snapshot's event only when the container's part is here. Writing the file thus never
+/// waits for Java.
 bool Bridge::offer(Bytes entry, std::int64_t end) {
     const auto action = sbe::Decoder<cluster::ClusterActionRequest>::decode(entry);
     const bool is_snapshot = action && action->get<"action">() == cluster::ClusterAction::kSnapshot;
@@ -370,9 +403,14 @@ void Bridge::on_answer(Bytes answer) {
             .set<"clusterSessionId">(header->get<"clusterSessionId">())
             .set<"timestamp">(header->get<"timestamp">());
     };
-    if (member_.leadership.is_ours) {
+    const auto* const session = member_.sessions.find(header->get<"clusterSessionId">());
+    if (member_.leadership.is_ours && session != nullptr && !session->egress->is_broken()) {
         member_.sessions.post<SessionMessageHeader>(
-            header->get<"clusterSessionId">(), fill, answer.subspan(header->encoded_length()));
+            session->id, fill, answer.subspan(header->encoded_length()));
+        if (session->egress->is_broken()) {
+            report(member_,
+                "ended a session for which over 16 MiB of answers waited: let the client ask for less at once, or read faster");
+        }
     }
 }
 
@@ -381,8 +419,8 @@ void Bridge::on_answer(Bytes answer) {
 bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
     if (!snapshot_failure_.empty()) {
         frames_.clear();
-        throw std::runtime_error(
-            std::exchange(snapshot_failure_, {}));  // A service has no other way to fail.
+        // A service has no other way to fail a snapshot.
+        throw std::runtime_error(std::exchange(snapshot_failure_, {}));
     }
     if (blocks_stored_ < frames_.blocks().size()) {
         if (blocks_stored_ == 0) {
@@ -407,12 +445,8 @@ bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
 Status Bridge::load_snapshot(Bytes record) {
     bool is_valid = false;
     if (const auto head = sbe::Decoder<HeadRecord>::decode(record)) {
-        const auto unit = static_cast<cluster::TimeUnit>(head->get<"timeUnit">());
-        is_valid = is_own_log_ =
-            head->get<"timeUnit">() < cluster::kTimeUnitNames.size() && frames_.begin(head->get<"mtu">());
-        if (is_valid && unit != member_.options.time_unit) {
-            return fail(ErrorCode::kGeneric, "it needs time-unit = " + name_of(unit));
-        }
+        FULMAR_TRY_VOID(adopt(head->get<"timeUnit">()));
+        is_valid = frames_.begin(head->get<"mtu">());
     } else if (const auto block = sbe::Decoder<FramesRecord>::decode(record)) {
         is_valid =
             frames_.add(record.subspan(block->encoded_length())) && frames_.length() <= options_.snapshot_max;

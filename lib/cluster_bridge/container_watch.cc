@@ -12,10 +12,11 @@ namespace {
 
 using cluster::ContainerState;
 
-constexpr Duration kHangsAfter = seconds(5);
 /// A longer time between two looks shows that the member itself was paused.
 constexpr Duration kContainerLookMax = milliseconds(500);
-constexpr Duration kOdditiesInterval = seconds(1);
+constexpr Duration kSearchInterval = seconds(1);
+/// Aeron's client tells its driver twice a second that it lives.
+constexpr Duration kContainerSilenceMax = seconds(2);
 
 // source: Aeron 1.53, AeronCounters and RecoveryState.
 constexpr std::int32_t kRecoveryCounter = 204;
@@ -78,6 +79,8 @@ Result<bool> ContainerWatch::await_start(const ExclusivePublication& orders) {
         return false;
     }
     of_orders_ = readers.front();
+    heartbeat_ =
+        counters_.find(layout::counter_type::kClientHeartbeat, of_orders_.client_id).value_or(kNullCounterId);
     recovery_ = {};
     return true;
 }
@@ -101,36 +104,45 @@ void ContainerWatch::on_joined(const ExclusivePublication& log) {
     of_log_ = own != readers.end() ? *own : Reader{};
 }
 
-Status ContainerWatch::poll(const ExclusivePublication& orders, bool has_work, Instant now) {
-    if (!counters_.is_allocated(of_orders_.position_counter) ||
+Status ContainerWatch::poll(
+    const ExclusivePublication& orders, std::optional<Duration> patience, Instant now) {
+    const bool is_silent = silent_ >= kContainerSilenceMax;
+    // A supervisor starts the next container before the driver gives a killed one up.
+    if ((is_silent && has_second_) || !counters_.is_allocated(of_orders_.position_counter) ||
         counters_.registration_id(of_orders_.position_counter) != of_orders_.registration_id) {
         return fail(ErrorCode::kGeneric,
-            "the Java container has ended, or was silent for the driver's client-liveness-timeout: see its output, "
+            "the Java container has ended, or was silent for too long: see its output, "
             "and start the member and the container again");
     }
     const Duration passed = std::min(now - std::exchange(looked_at_, now), kContainerLookMax);
     const std::int64_t before = std::exchange(seen_position_, position());
-    waited_ = has_work && seen_position_ == before ? waited_ + passed : Duration{};
-    state_ = waited_ >= kHangsAfter ? ContainerState::kHangs : ContainerState::kFine;
+    waited_ = patience && seen_position_ == before ? waited_ + passed : Duration{};
+    const std::int64_t last_heartbeat = std::exchange(seen_heartbeat_, counters_.value(heartbeat_));
+    silent_ = seen_heartbeat_ == last_heartbeat ? silent_ + passed : Duration{};
+    state_ = is_silent || (patience && waited_ >= *patience) ? ContainerState::kHangs : ContainerState::kFine;
     if (now >= search_at_) {
-        search_at_ = now + kOdditiesInterval;
-        report_oddities(orders);
+        search_at_ = now + kSearchInterval;
+        has_second_ = search(orders);
+    }
+    if (has_second_ && seen_heartbeat_ != last_heartbeat) {
+        report(member_,
+            "a second Java container is attached, and gets no log: stop it, or restart it with the member");
     }
     return Done{};
 }
 
-void ContainerWatch::report_oddities(const ExclusivePublication& orders) {
+bool ContainerWatch::search(const ExclusivePublication& orders) {
+    bool has_second = false;
     counters_.for_each([&](const auto& counter) {
         if (counter.type_id == layout::counter_type::kSubscriberPosition &&
             counter.reference_id == orders.registration_id() && counter.id != of_orders_.position_counter) {
-            report(member_,
-                "a second Java container is attached, and gets no log: stop it, or restart it with the member");
+            has_second = true;
         } else if (counter.type_id == kContainerErrorsCounter && counter.owner_id == of_orders_.client_id &&
                    std::exchange(seen_errors_, counter.value) < counter.value) {
-            report(member_,
-                "the Java container has caught an exception, and goes on: see its output or its errorHandler");
+            report(member_, "the Java container has caught an exception: see its output or its errorHandler");
         }
     });
+    return has_second;
 }
 
 }  // namespace fulmar::bridge

@@ -20,7 +20,7 @@ struct Reader {
     std::int64_t registration_id = -1;
     std::int32_t position_counter = kNullCounterId;
 };
-/// It reads all counters.
+/// This takes a pass over all counters.
 [[nodiscard]] std::vector<Reader> readers_of(
     const ExclusivePublication& stream, const CountersReader& counters);
 /// Returns a channel that subscribes to no other stream.
@@ -40,15 +40,18 @@ class ContainerWatch {
     /// The container has sent something.
     void on_heard() { waited_ = {}; }
 
-    /// has_work: the container should be making progress.  errors: it has ended.
-    [[nodiscard]] Status poll(const ExclusivePublication& orders, bool has_work, Instant now);
+    /// patience: for how long the container may make no progress. It is empty if no work waits.
+    /// errors: the container has ended.
+    [[nodiscard]] Status poll(
+        const ExclusivePublication& orders, std::optional<Duration> patience, Instant now);
 
     /// The container has handled the log up to here, and has sent all that follows from it.
     [[nodiscard]] std::int64_t position() const { return counters_.value(of_log_.position_counter); }
     [[nodiscard]] cluster::ContainerState state() const { return state_; }
 
   private:
-    void report_oddities(const ExclusivePublication& orders);
+    /// Reports the container's exceptions. Returns whether a second container is attached.
+    [[nodiscard]] bool search(const ExclusivePublication& orders);
 
     const cluster::LayerPorts& member_;
     const CountersReader counters_;
@@ -59,6 +62,10 @@ class ContainerWatch {
     Reader of_log_;
     std::int64_t seen_position_ = 0;
     std::int64_t seen_errors_ = 0;
+    std::int32_t heartbeat_ = kNullCounterId;
+    std::int64_t seen_heartbeat_ = 0;
+    Duration silent_{};
+    bool has_second_ = false;
     Duration waited_{};
     Instant looked_at_{};
     Instant search_at_{};

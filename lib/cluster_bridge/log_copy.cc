@@ -19,7 +19,7 @@ using cluster::ClusterTimeUnit;
 using cluster::NewLeadershipTermEvent;
 using cluster::SessionOpenEvent;
 
-/// Clients wait when the container is so far behind.  units: bytes
+/// Clients wait when the container is this far behind.  units: bytes
 constexpr std::int32_t kCopyWindow = 1 << 20;
 constexpr Duration kAskForCopyAgain = milliseconds(100);
 /// In the order of cluster::TimeUnit.

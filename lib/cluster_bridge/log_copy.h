@@ -26,6 +26,7 @@ class LogCopy {
     [[nodiscard]] bool append(Bytes entry, std::int64_t end);
 
     [[nodiscard]] const ExclusivePublication& stream() const { return *stream_; }
+    [[nodiscard]] std::int64_t begin() const { return begin_; }
 
   private:
     const Options& options_;

@@ -15,7 +15,7 @@ using Bytes = std::span<const std::byte>;
 inline constexpr const char* kIpc = "aeron:ipc";
 inline constexpr std::int32_t kOrderStream = 104;
 inline constexpr std::int32_t kRequestStream = 105;
-/// The container takes it for each client's response stream. Its snapshots have the number, so that stays.
+/// The container uses this as every client's response stream. Snapshots store it, so it must not change.
 inline constexpr std::int32_t kAnswerStream = 7183;
 
 inline constexpr std::int32_t kFollowerRole = 0;

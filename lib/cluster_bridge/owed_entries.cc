@@ -36,6 +36,7 @@ cluster::TimerTable::Timer timer_in(const sbe::Decoder<TimerRecord>& record) {
 
 Status OwedEntries::schedule(std::int64_t id, std::int64_t deadline_ns) {
     const Timer timer{timers_.next_number(), 0, id, deadline_ns};
+    cancel(id);
     timers_.schedule(0, id, deadline_ns);
     if (has_fired(timer)) {
         cancel(id);
@@ -45,6 +46,14 @@ Status OwedEntries::schedule(std::int64_t id, std::int64_t deadline_ns) {
             "the Java service has more than 16 million timers: let it cancel or combine them");
     }
     return Done{};
+}
+
+bool OwedEntries::cancel(std::int64_t id) {
+    const std::optional<Timer> timer = timers_.remove(0, id);
+    if (timer) {
+        withdrawn(timer->number) = *timer;
+    }
+    return timer.has_value();
 }
 
 /// Counting suffices unless the timer was moved. The leader's number finds that one too, but only if the
@@ -92,11 +101,13 @@ void OwedEntries::on_entry(Bytes entry, std::int64_t end) {
 void OwedEntries::on_timer(const sbe::Decoder<TimerEvent>& event, Bytes rest, std::int64_t end) {
     const auto record = sbe::Decoder<TimerRecord>::decode(rest);
     const Timer timer = record ? timer_in(*record) : Timer{.id = event.get<"correlationId">()};
-    if (event.get<"leadershipTermId">() == led_term_) {
-        (void)timers_.fire(timer.number);  // If the service has moved it meanwhile, it fires again.
+    // The service may have set the id again since the event was appended. That timer stays.
+    if (event.get<"leadershipTermId">() == led_term_ ||
+        (withdrawn(timer.number) == timer && !FULMAR_PLANTED(kLateEventCancels))) {
+        (void)timers_.fire(timer.number);
         return;
     }
-    if (!timers_.cancel(0, timer.id)) {
+    if (!cancel(timer.id)) {
         Unmatched& events = unmatched_[timer.id];
         events = {events.count + 1, end};
     }

@@ -23,7 +23,7 @@ class OwedEntries {
   public:
     // The container's requests.  errors: the service has passed a limit, so the member cannot go on.
     [[nodiscard]] Status schedule(std::int64_t id, std::int64_t deadline_ns);
-    void cancel(std::int64_t id) { timers_.cancel(0, id); }
+    bool cancel(std::int64_t id);
     [[nodiscard]] Status add_message(Bytes payload);
     void add_ended(cluster::SessionId session) { ended_.insert(session); }
 
@@ -41,7 +41,7 @@ class OwedEntries {
     [[nodiscard]] std::optional<std::int64_t> next_deadline_ns() const {
         return due_ ? std::nullopt : timers_.next_deadline_ns();
     }
-    /// So many messages wait that clients should not cause more.
+    /// Returns whether so many messages wait that clients should not cause more.
     [[nodiscard]] bool has_backlog() const;
 
     /// Writes the next record of a snapshot, and returns its length. It returns 0 after the last.
@@ -51,6 +51,8 @@ class OwedEntries {
 
   private:
     using Timer = cluster::TimerTable::Timer;
+    /// A timer that was moved or cancelled may have an event under way.
+    static constexpr std::size_t kWithdrawnKept = 16'384;
     /// A timer's event that the container may not have reached yet.
     struct Firing {
         std::int64_t end = 0;
@@ -61,7 +63,7 @@ class OwedEntries {
         std::int64_t count = 0;
         std::int64_t last_end = 0;
     };
-    /// How far they were appended, or written to a snapshot.
+    /// How far the entries were appended, or written to a snapshot.
     struct Cursor {
         std::int64_t timer = 0;
         std::size_t messages = 0;
@@ -69,6 +71,9 @@ class OwedEntries {
     };
 
     void on_timer(const sbe::Decoder<cluster::TimerEvent>& event, Bytes rest, std::int64_t end);
+    [[nodiscard]] Timer& withdrawn(std::int64_t number) {
+        return withdrawn_[static_cast<std::size_t>(number) % kWithdrawnKept];
+    }
     [[nodiscard]] bool has_fired(const Timer& timer);
     [[nodiscard]] bool append_timer(cluster::LogAppender& log);
 
@@ -79,6 +84,7 @@ class OwedEntries {
     std::pmr::unsynchronized_pool_resource memory_;
     cluster::TimerTable timers_;
     std::optional<std::int64_t> due_;  // the number of a timer whose event the log has not taken yet
+    std::vector<Timer> withdrawn_ = std::vector<Timer>(kWithdrawnKept);  // by number
     cluster::SlidingVector<Firing> firings_;
     std::pmr::map<std::int64_t, Timer> fired_{&memory_};          // by the leader's number
     std::pmr::map<std::int64_t, Unmatched> unmatched_{&memory_};  // by id

@@ -24,12 +24,12 @@ struct FramesRecord : sbe::Message<RecordSchema, "Frames", 2> {};
 struct NumbersRecord : sbe::Message<RecordSchema, "Numbers", 3, sbe::Field<"nextTimer", 1, std::int64_t>,
                            sbe::Field<"loggedMessage", 2, std::int64_t>> {};
 
-/// It also follows the block of each TimerEvent in the log.  units: ns since 1970
+/// A pending timer. The leader also appends one to each TimerEvent.  units: ns since 1970
 struct TimerRecord
     : sbe::Message<RecordSchema, "Timer", 4, sbe::Field<"number", 1, std::int64_t>,
           sbe::Field<"correlationId", 2, std::int64_t>, sbe::Field<"deadline", 3, std::int64_t>> {};
 
-/// A part of a service's message follows, which the log lacks. offset: of that part in its message.
+/// Precedes the part from `offset` on of a service's message that is not in the log yet.
 struct MessageRecord : sbe::Message<RecordSchema, "Message", 5, sbe::Field<"offset", 1, std::uint64_t>> {};
 
 /// A restore has ended this session, and the container has not been told.

@@ -23,6 +23,8 @@ class ExternalService : public ClusterService {
     [[nodiscard]] virtual Result<int> do_chores(Instant now) = 0;
     [[nodiscard]] virtual Instant next_due(Instant now) const = 0;
 
+    /// A leader's first event has this number, by which the service knows a log as its own. It is not 0.
+    [[nodiscard]] virtual std::int32_t mark() const = 0;
     /// Clients' messages wait in their streams while this holds.
     [[nodiscard]] virtual bool is_behind() const = 0;
     /// Unless this is kFine, the member does not campaign, and passes the lead on.

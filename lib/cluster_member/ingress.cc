@@ -127,7 +127,9 @@ ControlledAction Ingress::on_session_message(std::span<const std::byte> message)
     const SessionId id = header->get<"clusterSessionId">();
     const auto payload = message.subspan(header->encoded_length());
     ClientSessions::Session* session = sender(id, Right::kWrite);
-    if (session == nullptr || is_too_long(*session, payload)) {
+    // Aeron's header is shorter than a command's.
+    const bool fits = payload.size() + sbe::encoded_length<SessionMessageHeader> <= log_.message_max();
+    if (session == nullptr || (!fits && is_too_long(*session, payload))) {
         return refuse();
     }
     return may_append(*session) && log_.append_message(id, payload) ? take(*session)

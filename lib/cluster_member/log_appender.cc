@@ -71,7 +71,7 @@ std::int64_t LogAppender::position_behind(std::size_t length) const {
            wire::align_frame(wire::kDataHeaderLength + static_cast<std::int32_t>(length));
 }
 
-bool LogAppender::append_new_term(raft::MemberId leader, std::int64_t base, bool is_external) {
+bool LogAppender::append_new_term(raft::MemberId leader, std::int64_t base, std::int32_t mark) {
     constexpr std::size_t kLength = sbe::encoded_length<NewLeadershipTermEvent>;
     return takes() && is_taken(client::offer_again([&] {
         sbe::Encoder<NewLeadershipTermEvent> event(buffer_);
@@ -82,7 +82,7 @@ bool LogAppender::append_new_term(raft::MemberId leader, std::int64_t base, bool
             .set<"leaderMemberId">(leader)
             .set<"logSessionId">(log_session_id(term_))
             .set<"timeUnit">(ClusterTimeUnit::kNanos)
-            .set<"appVersion">(is_external ? 1 : 0);
+            .set<"appVersion">(mark);
         return publication_->offer(*event.finish());
     }));
 }

@@ -76,8 +76,8 @@ class LogAppender {
     [[nodiscard]] bool append_message(std::int64_t session_id, std::span<const std::byte> payload);
     [[nodiscard]] bool append_command(
         const sbe::Decoder<Command>& command, std::span<const std::byte> payload);
-    /// The first of a term, behind `base`. Its appVersion says whether the leader has an ExternalService.
-    [[nodiscard]] bool append_new_term(raft::MemberId leader, std::int64_t base, bool is_external = false);
+    /// The first of a term, behind `base`. Its appVersion is ExternalService::mark(), or 0.
+    [[nodiscard]] bool append_new_term(raft::MemberId leader, std::int64_t base, std::int32_t mark = 0);
     [[nodiscard]] bool append_membership(const raft::Membership& membership);
     [[nodiscard]] bool append_action(ClusterAction action);
     /// Begins a history here, without a cut.

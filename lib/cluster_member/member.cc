@@ -15,6 +15,8 @@ namespace {
 constexpr int kCompletionsMax = 256;
 /// Applied in one turn, so that a long log holds up no heartbeat.
 constexpr int kMessagesMax = 256;
+/// After this many requests for its vote, a member assumes that the others cannot win.
+constexpr int kFailedCampaigns = 6;
 
 /// A member reports so many distinct errors in kErrorsPeriod, and then no more, as they may fill a disk.
 constexpr std::size_t kDistinctErrorsMax = 1024;
@@ -216,9 +218,7 @@ int Member::do_chores() {
         return work;
     }
     if (external_ != nullptr && !snapshots_.error()) {
-        work += work_or_fail(external_->do_chores(now_));
-        health_.facts().container = external_->state();
-        node_.stand_aside(health().container != ContainerState::kFine);
+        work += attend_external();
     }
     comparison_.poll(now_);
     membership_.histories.poll(now_);
@@ -253,6 +253,16 @@ int Member::do_chores_after_messages() {
         layer_->update_counters(now_);
     }
     check_errors();
+    return work;
+}
+
+/// A member without a container may be the only one whose log can win. It then leads until another has that
+/// log.
+int Member::attend_external() {
+    const int work = work_or_fail(external_->do_chores(now_));
+    health_.facts().container = external_->state();
+    votes_asked_ = node_.hears_leader() || health().is_new ? 0 : votes_asked_;
+    node_.stand_aside(health().container != ContainerState::kFine && votes_asked_ < kFailedCampaigns);
     return work;
 }
 
@@ -485,8 +495,11 @@ void Member::on_consensus(const raft::Message& message) {
         streams_.follower().on_leader_end(message.term, heartbeat->log_end);
     }
     membership_.steps.on_heard(message.from, message.disk);
-    if (std::holds_alternative<raft::VoteRequest>(message.body) && membership_.founding.is_barred()) {
-        return;
+    if (std::holds_alternative<raft::VoteRequest>(message.body)) {
+        if (membership_.founding.is_barred()) {
+            return;
+        }
+        votes_asked_ = std::min(votes_asked_ + 1, kFailedCampaigns);
     }
     node_.step(message, now_);
     if (FULMAR_PLANTED(kLearnerCommits)) {

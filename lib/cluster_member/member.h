@@ -140,6 +140,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     int move_messages_with_chores();
     int do_chores();
     int do_chores_after_messages();
+    int attend_external();
     void watch_health();
     void watch_members();
     void watch_other_clusters();
@@ -272,6 +273,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     Succession succession_;
     std::unique_ptr<Layer> layer_;
     ExternalService* external_ = nullptr;  // state_ owns it
+    int votes_asked_ = 0;                  // by others, since this member has last heard a leader
 
     // Operators
     OperatorDesk desk_;

@@ -65,6 +65,9 @@ void Member::find_cause() {
     health::Troubles unseen;
     std::ranges::copy_if(troubles, std::back_inserter(unseen),
         [](const health::Trouble& each) { return each.figures.contains("at"); });
+    for (health::Trouble& each : unseen) {
+        each.figures.erase("stops");  // A leader reads this, and serves without this member.
+    }
     views_.tell_report(driver_watch_.certificate_expiry(), driver_watch_.ports(), unseen);
 
     MemberHealth& facts = health_.facts();

@@ -176,7 +176,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{?root}wait before you stop another member]]"},
     {Kind::kMemberBehind, "member_behind", kWarning, kMember, "fulmar_cluster_member_lag_seconds",
         "FulmarClusterMemberBehind", "{it} is behind the committed log by {size}",
-        "[[{?root}if that lasts, check its disk and the network]]"},
+        "[[{?root}if that lasts, check its disk, the network and how long its service takes]]"},
     {Kind::kMembersDiffer, "members_differ", kCritical, kCluster, "fulmar_cluster_differences",
         "FulmarClusterMembersDiffer", "members differ", "<cluster status> says how"},
     {Kind::kSequencerDisabled, "sequencer_disabled", kCritical, kMember, "fulmar_sequencer_disabled",
@@ -185,9 +185,9 @@ constexpr auto kTable = std::to_array<KindRow>({
         "restart it with `enabled = true` in its [sequencer] table"},
     {Kind::kNoContainer, "no_container", kCritical, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{its} Java container [[{?absent}has not started|{?doubled}was started twice|"
-        "{?hangs}has stopped reading the log|does not work]], so the member serves no clients",
-        "[[{?doubled}stop one of the two|{?hangs}see its output and its threads, and restart it with its member|"
-        "start a ClusteredServiceContainer with the member's `driver-dir` and `cluster-id`, or see its output]]"},
+        "{?hangs}has stopped reading the log, or has died|does not work]], so the member serves no clients",
+        "[[{?doubled}stop one of the two, or wait 10 s if one was killed|{?hangs}see its output and its threads, and restart it with its member|"
+        "start a ClusteredServiceContainer with the member's `driver-dir` and `cluster-id`; if one runs, see its output and restart it]]"},
     {Kind::kIngressLost, "ingress_lost", kCritical, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} has lost the link or the address at which clients reach it, so it leads only if no other "
         "member can serve them",

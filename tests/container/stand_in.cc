@@ -8,6 +8,7 @@ namespace {
 constexpr std::int32_t kCommitType = 203;
 constexpr std::int32_t kRecoveryType = 204;
 constexpr std::int64_t kHourMs = 3'600'000;
+constexpr std::int64_t kHeartbeat = -1;
 
 enum Template : std::uint16_t {
     kMessage = 1,
@@ -144,6 +145,12 @@ void StandIn::on_entry(View entry, std::int64_t position) {
         on_request(subject, entry.subspan(32));
     } else if (kind == kMessage) {
         expect(at(entry, 32) == ++tally_.messages, "a service's message is out of order");
+    } else if (kind == kTimer && subject == kHeartbeat) {
+        // An event comes early if the timer was moved while that was under way.
+        if (time >= tally_.heartbeat_at) {
+            tally_.heartbeat_at = 0;
+            set_heartbeat();
+        }
     } else if (kind == kTimer) {
         expect(tally_.timers.erase(subject) == 1, "a timer has fired twice, or was cancelled");
     } else if (kind == kOpened) {
@@ -159,10 +166,21 @@ void StandIn::on_entry(View entry, std::int64_t position) {
     }
 }
 
+void StandIn::set_heartbeat() {
+    if (!tally_.timers.empty()) {
+        tally_.heartbeat_at = time_ + 8;
+        send(requests_, to_member(kSchedule, kHeartbeat, tally_.heartbeat_at));
+    }
+}
+
 void StandIn::on_request(std::int64_t session, View payload) {
     expect(tally_.sessions.contains(session), "a request has no session");
     const std::int64_t number = ++tally_.requests;
     tally_.timers.insert(number);
+    // Only a heartbeat that is about to fire is moved, so that no request repairs a lost one.
+    if (tally_.heartbeat_at == 0 || (tally_.heartbeat_at == time_ + 1 && number % 2 == 0)) {
+        set_heartbeat();
+    }
     if (number % 3 == 0) {
         send(requests_, to_member(kSchedule, number, time_ + kHourMs));
     }

@@ -53,6 +53,7 @@ class StandIn {
     void start(View recovery_key);
     void join(View order);
     void on_entry(View entry, std::int64_t position);
+    void set_heartbeat();
     void on_request(std::int64_t session, View payload);
 
     // stand_in_snapshots.cc

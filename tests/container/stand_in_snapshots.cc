@@ -56,7 +56,8 @@ void StandIn::close_archive() {
 
 void StandIn::take_snapshot() {
     Message state;
-    put(state, tally_.position, tally_.hash, tally_.requests, tally_.messages, answer_stream_);
+    put(state, tally_.position, tally_.hash, tally_.requests, tally_.messages, tally_.heartbeat_at,
+        answer_stream_);
     for (const auto* ids : {&tally_.timers, &tally_.sessions}) {
         put(state, ids->size());
         std::ranges::for_each(*ids, [&state](std::int64_t id) { put(state, id); });
@@ -125,7 +126,7 @@ void StandIn::read_snapshot(Image& image) {
         return expect(false, "a snapshot is incomplete");
     }
     auto next = [&state, offset = std::size_t{0}]() mutable { return at(state, 8 * offset++); };
-    tally_ = {next(), static_cast<std::uint64_t>(next()), next(), next(), {}, {}};
+    tally_ = {next(), static_cast<std::uint64_t>(next()), next(), next(), next(), {}, {}};
     answer_stream_ = next();
     for (auto* ids : {&tally_.timers, &tally_.sessions}) {
         for (std::int64_t left = next(); left > 0; --left) {

@@ -92,9 +92,12 @@ class ContainerCluster(Cluster):
         """Kills a member, and has the others purge the log that it lacks. Returns a position beyond its own."""
         self.kill_pairs(member)
         end = self.leader().status()['log_end']
-        while any(other.status()['log_begin'] <= end for other in self.members if other is not member):
+
+        def is_purged():
             self.await_answers(300)
             self.snapshot()
+            return all(other.status()['log_begin'] > end for other in self.members if other is not member)
+        await_that(is_purged, 'a purge', 120)
         return end
 
     def install(self, member):

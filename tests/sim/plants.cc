@@ -163,6 +163,8 @@ constexpr std::array kContainer{
         "a service's message that was lost with the lead is not appended again"},
     PlantRow{Plant::kMovedTimerStays, "moved-timer-stays",
         "a timer that was moved before it fired outlives its event on a slow member"},
+    PlantRow{Plant::kLateEventCancels, "late-event-cancels",
+        "the event of a timer that was moved meanwhile cancels the new one on a follower"},
     PlantRow{Plant::kReplayToldEarly, "replay-told-early",
         "a replay is answered before its stream has the whole snapshot"},
 };

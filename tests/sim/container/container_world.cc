@@ -30,6 +30,7 @@ enum Event : std::uint8_t {
     kCut,
     kTransfer,
     kLeadReturned,
+    kLedWithoutContainer,
     kSnapshotLoaded,
     kSnapshotFailed,
     kSnapshotTooLong,
@@ -230,6 +231,9 @@ class Run {
         if (round == 0 && seed_ % 4 == 0) {
             return seed_ % 100 == 48 ? hang(*leader()) : return_lead(*leader());
         }
+        if (round == 0 && seed_ % 50 == 6) {
+            return need_longest_log(*leader());
+        }
         constexpr std::array kDrawn{kMemberKilled, kMemberKilled, kAllKilled, kContainerKilled,
             kContainerSlow, kContainerSlow, kContainerDoubled, kCut, kCut, kTransfer, kSnapshotFailed};
         const Event event =
@@ -271,13 +275,16 @@ class Run {
     }
 
     void fail_snapshot(bool is_too_long) {
+        const auto is_failing = [this] {
+            return leader() != nullptr && leader()->host->member()->health().is_snapshot_failing;
+        };
+        await("the end of an earlier failure", std::not_fn(is_failing));
         const container::StandIn::Habits usual = any().habits;
         for (Machine& each : machines_) {
             each.habits = {
                 .ballast = is_too_long ? std::size_t{kSnapshotMax} : 0, .fails_snapshot = !is_too_long};
         }
-        await("a snapshot's failure",
-            [this] { return leader() != nullptr && leader()->host->member()->health().is_snapshot_failing; });
+        await("a snapshot's failure", is_failing);
         std::ranges::for_each(machines_, [&usual](Machine& each) { each.habits = usual; });
     }
 
@@ -292,6 +299,26 @@ class Run {
         });
         await_answers();
         machine.hangs_until = {};
+    }
+
+    /// The leader dies, and only a member without a container has all its log.
+    void need_longest_log(Machine& first) {
+        const auto after = [&](int steps) -> Machine& {
+            return machines_[static_cast<std::size_t>((first.host->id() + steps) % 3)];
+        };
+        kill(after(1), {});
+        after(1).container->die(kPatience * 2);
+        await_answers();
+        kill(after(2), kPatience);
+        await_answers();
+        kill(first, kPatience * 2);
+        after(2).back_at = {};
+        if (await("an election", [this] { return leader() != nullptr; }) && leader() == &after(1)) {
+            count(kLedWithoutContainer);
+        }
+        await_answers();
+        first.back_at = {};
+        after(1).container->die({});
     }
 
     /// A leader loses what it has appended, and leads again before any other has served.

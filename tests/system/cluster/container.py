@@ -61,7 +61,7 @@ class Life(ContainerTest):
         with tarfile.open(SAMPLE) as sample:
             sample.extractall(cluster.members[0].dir)
         cluster.start_pairs()
-        await_that(lambda: cluster.settle()['requests'] == 194, 'all stored requests')
+        await_that(lambda: cluster.settle()['requests'] == 234, 'all stored requests')
         cluster.await_answers()
 
 
@@ -87,6 +87,15 @@ class Outages(ContainerTest):
 
     def test_a_stopped_container_loses_the_lead(self):
         self.check_outage(lambda cluster, leader: cluster.containers[leader].child.send_signal(signal.SIGSTOP))
+
+    def test_a_restarted_container_ends_an_idle_member_at_once(self):
+        cluster = self.serving(1, **{'driver-settings': ['client-liveness-timeout=100s', 'publication-unblock-timeout=200s']})
+        member = cluster.members[0]
+        cluster.settle()
+        cluster.containers[member].kill()
+        self.await_verdict(cluster, member, 'Stopped', 'Java container')
+        cluster.start_container(member)
+        self.assert_refused(member.process, 1, 'the Java container has ended')
 
     def test_a_killed_container_ends_its_member(self):
         cluster, former = self.check_outage(lambda cluster, leader: cluster.containers[leader].kill())
@@ -148,13 +157,15 @@ class Mistakes(ContainerTest):
         cluster.kill_pairs(odd)
         cluster.start(odd, **{'time-unit': 'us'})
         self.await_error(cluster.leader(), 'time-unit = "us"')
-        odd.kill()
+        with cluster.start_container(odd):
+            self.assertEqual(odd.process.wait(), 1)
+        self.assertIn('need time-unit = "ms"', odd.process.stderr)
         cluster.start_pairs(odd)
         cluster.snapshot()
         cluster.kill_pairs(odd)
         cluster.begin_start(odd, **{'time-unit': 'us'})
         self.assertEqual(odd.process.wait(), 1)
-        self.assertIn('it needs time-unit = "ms"', odd.process.stderr)
+        self.assertIn('need time-unit = "ms"', odd.process.stderr)
 
     def test_a_directory_of_another_service_is_refused_and_stays_usable(self):
         cluster = self.cluster(1)
@@ -170,6 +181,8 @@ class Mistakes(ContainerTest):
             cluster.start_container(member)
             self.assert_refused(member.process, 1, 'another service')
             cluster.containers[member].kill()
+        cluster.start(member, services=['echo'])
+        cluster.await_answers()
 
     def test_wrong_settings_are_refused(self):
         start = [NODE, '--id', 0, '--dir', self.scratch, '--members', '0=127.0.0.1:20000', '--services=aeron', '--print-config']
