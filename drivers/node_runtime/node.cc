@@ -42,6 +42,7 @@ namespace {
 /// Of an image that ended: longer than any disk should hold up what is on its way.
 constexpr Duration kImageLinger = seconds(10);
 constexpr Duration kCloseTimeout = seconds(5);
+constexpr int kLastTurnsMax = 1000;
 constexpr Duration kWatchInterval = milliseconds(10);
 constexpr const char* kNoKey = "members: no key, anybody on the network can impersonate a member";
 
@@ -123,7 +124,15 @@ class RunningNode final : public Node {
   public:
     explicit RunningNode(NodeOptions options) : options_(std::move(options)) {}
     /// What the member has under way ends before its memory goes.
-    ~RunningNode() override { storage_.reset(); }
+    ~RunningNode() override {
+        storage_.reset();
+        if (options_.has_container && log_client_ != nullptr) {
+            // A container ends in order only if it learns of the member's end before that of the driver.
+            member_.reset();
+            for (int turn = 0; turn < kLastTurnsMax && driver_->poll() > 0; ++turn) {
+            }
+        }
+    }
 
     Status start();
     Status check_options();

@@ -16,6 +16,9 @@ def check_service(bench, figures, ballast=0, is_sealed=False):
         return program(types.SimpleNamespace(dir=directory), role, *words)
     with ContainerCluster(command, ballast=ballast, **{'election-timeout': '1s'}) as cluster:
         figures['the state of all three'] = cluster.live_through(rounds=5)
+        member = cluster.members[0]
+        member.process.stop()
+        cluster.containers[member].wait(10)  # It takes 15 s if it only sees its driver end.
         if is_sealed:
             figures['sealed'] = SEALING.proof()
 

@@ -74,6 +74,11 @@ class SmallMemory(SystemTest):
         self.assertEqual(add_counter(), COUNTER_READY)
         self.assertEqual(driver.stop(), 0, driver.output())
 
+    def test_a_sparse_log_may_be_longer_than_the_free_space(self):
+        subprocess.run(['mount', '-o', 'remount,size=300m', self.scratch], check=True)
+        self.driver()
+        self.deliver('aeron:ipc?sparse=true|term-length=256m')
+
     def test_sparse_logs_wait_for_memory_and_end_nobody(self):
         """Whoever touched a page that the file system cannot give would end by SIGBUS: a client, or the driver."""
         driver = self.driver('--term-buffer-sparse-file', 'true', '--term-buffer-length', '4m',

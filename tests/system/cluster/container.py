@@ -92,7 +92,8 @@ class Outages(ContainerTest):
         cluster = self.serving(1, **{'driver-settings': ['client-liveness-timeout=100s', 'publication-unblock-timeout=200s']})
         member = cluster.members[0]
         cluster.settle()
-        cluster.containers[member].kill()
+        # The driver notices the death of our own clients at once. A killed JVM only falls silent.
+        cluster.containers[member].child.send_signal(signal.SIGSTOP)
         self.await_verdict(cluster, member, 'Stopped', 'Java container')
         cluster.start_container(member)
         self.assert_refused(member.process, 1, 'the Java container has ended')
