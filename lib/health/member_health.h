@@ -370,7 +370,7 @@ inline constexpr auto kHealthFacts = std::to_array<HealthFact>({
         "1 while a member is marked for a takeover, and has not joined the new history.",
         {.trouble = health::Kind::kAwaitsTakeover}},
     {&MemberHealth::container, 7572, "Cluster container", "fulmar_cluster_container",
-        "The state of a member's Java container. A member with other services has no value.",
+        "The state of a member's Java container. It is `fine` on a member with other services.",
         {.states = kContainerStateNames,
             .trouble = health::Kind::kNoContainer,
             .add_figures = add_container_state}},

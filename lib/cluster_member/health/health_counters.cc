@@ -145,12 +145,7 @@ void HealthCounters::set(const MemberHealth& health) {
     namespace type = counter_type;
     next_ = 0;
     for (const HealthFact& fact : kHealthFacts) {
-        auto& counter = next_counter();
-        const std::int64_t value = fact.get(health);
-        // A member that has never waited for a container has none.
-        if (fact.counter != counter_of(&MemberHealth::container) || value != 0 || counter.is_asked()) {
-            set_of_member(counter, options_.id, fact.counter, fact.label, value);
-        }
+        set_of_member(next_counter(), options_.id, fact.counter, fact.label, fact.get(health));
     }
     set_backups(health);
     set_peers(health);

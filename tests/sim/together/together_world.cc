@@ -22,6 +22,8 @@ TogetherWorld::TogetherWorld(std::uint64_t seed, bool verbose, SealedCounts* sea
               .sealed = sealed}) {
     for (Replica& replica : replicas_) {
         replica.home.build = {1, hands_over_ ? 1U : 2U};
+        // A wrong standby could be a hand-over's only voter. hand_over_beside_drifter() keeps a majority.
+        replica.home.sick_after = hands_over_ ? 0 : replica.home.sick_after;
     }
     if (aims_at_eager_beside_leader(seed)) {
         make_eager(*replicas_.front().process, replicas_.front().home.options);
