@@ -152,6 +152,18 @@ TEST_CASE("disputes: the leader names replicas and digests in one line, and so d
     CHECK(at.write(at.replicas[0], 2, {"held"}) == ControlledAction::kAbort);
 }
 
+TEST_CASE("disputes: a new leader names the digests of a replica that has left") {
+    Disputes at(2);
+    at.differ(at.replicas[1], 0x99);
+    at.disconnect(at.replicas[1].session);
+    at.run(milliseconds(5));
+    at.follow();
+    at.run(milliseconds(5));
+    at.lead(2);
+    at.run(milliseconds(5));
+    CHECK(at.said.back().find("differ: one that has left had 0000000000000099") != std::string::npos);
+}
+
 TEST_CASE("disputes: of two replicas the configuration decides") {
     SUBCASE("the application goes on") {
         Disputes at(2);

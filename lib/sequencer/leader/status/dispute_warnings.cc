@@ -17,6 +17,11 @@ std::string hex(std::uint64_t value) {
     return digits.data();
 }
 
+std::string describe_digests(const Witness& witness) {
+    return hex(witness.own_digest) + " at index " + std::to_string(witness.at_index) + ", and the order " +
+           hex(witness.logged_digest);
+}
+
 void add_to_list(std::string& list, const std::string& item, std::size_t number) {
     if (number <= kNamedMax) {
         list += (list.empty() ? "" : ", ") + item;
@@ -35,13 +40,13 @@ std::string describe_dispute(const SourceState& application, bool is_held) {
     for (const Writer& writer : application.writers) {
         const std::string name = "'" + writer.replica + "'";
         if (const Witness* witness = application.dispute.find(writer.session)) {
-            add_to_list(differing,
-                name + " has " + hex(witness->own_digest) + " at index " + std::to_string(witness->at_index) +
-                    ", and the order " + hex(witness->logged_digest),
-                ++against);
+            add_to_list(differing, name + " has " + describe_digests(*witness), ++against);
         } else {
             add_to_list(agreeing, name, ++others);
         }
+    }
+    if (const auto witnesses = application.dispute.witnesses(); against == 0 && !witnesses.empty()) {
+        differing = "one that has left had " + describe_digests(witnesses.back());
     }
     const std::string outcome =
         is_held ? words_for(health::Trouble{health::Kind::kHeld, application.name},
