@@ -8,6 +8,7 @@
 #include "drivers/driver_runtime/system_resolver.h"
 #include "drivers/packet_udp/interfaces.h"
 #include "drivers/secure_dir/secure_folder.h"
+#include "port/endpoint.h"
 #include "secure/format.h"
 #include "wire/frame.h"
 
@@ -72,6 +73,15 @@ Status check_address(
     return packets.fit(interfaces.mtu_of(*ip), "the interface " + interfaces.name_of(*ip), true);
 }
 
+/// Returns the endpoint with its host's address, or an empty text if that is unknown.
+std::string resolved_endpoint(const std::string& endpoint) {
+    if (port::parse_endpoint(endpoint)) {
+        return endpoint;
+    }
+    const auto ip = SystemResolver().resolve(std::string(client::host_of(endpoint)));
+    return ip ? port::to_string(port::Endpoint{*ip, 0}) : "";
+}
+
 }  // namespace
 
 Status check_links(const NodeOptions& options, const DriverSettings& driver, bool has_log) {
@@ -104,6 +114,23 @@ std::string unrouted_member(const NodeOptions& options, const DriverSettings& dr
         }
     }
     return "";
+}
+
+std::string loopback_warning(const cluster::MemberOptions& member) {
+    const cluster::MemberAddress* const own = member.find(member.id);
+    if (own == nullptr || client::is_loopback(own->consensus)) {
+        return "";
+    }
+    const std::string found = resolved_endpoint(own->consensus);
+    const auto is_elsewhere = [](const cluster::MemberAddress& other) {
+        return !client::is_loopback(resolved_endpoint(other.consensus));
+    };
+    if (!client::is_loopback(found) || std::ranges::none_of(member.members, is_elsewhere)) {
+        return "";
+    }
+    return "this member's name " + std::string(client::host_of(own->consensus)) +
+           " resolves to the loopback address " + std::string(client::host_of(found)) +
+           ", which members on other machines cannot reach: correct its line in /etc/hosts";
 }
 
 }  // namespace fulmar::drivers

@@ -15,4 +15,8 @@ namespace fulmar::drivers {
 /// Returns the address of a member that none of the driver's ports reaches, or an empty text.
 [[nodiscard]] std::string unrouted_member(const NodeOptions& options, const DriverSettings& driver);
 
+/// Debian's installer gives a host's own name the address 127.0.1.1. That is no error, since the other
+/// members may run on the same machine. Returns an empty text if there is nothing to warn of.
+[[nodiscard]] std::string loopback_warning(const cluster::MemberOptions& member);
+
 }  // namespace fulmar::drivers

@@ -1,17 +1,13 @@
 #include "drivers/node_runtime/node.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <filesystem>
-#include <set>
-#include <sys/random.h>
 #include <system_error>
 #include <utility>
 
 #include "archive/catalog.h"
 #include "archive/storage_hub.h"
 #include "archive_server/credentials.h"
-#include "client/hosts.h"
 #include "cluster/error_file.h"
 #include "cluster_log/ring_format.h"
 #include "config/advice_text.h"
@@ -21,7 +17,6 @@
 #include "drivers/client_runtime/polling_thread.h"
 #include "drivers/driver_runtime/idle.h"
 #include "drivers/driver_runtime/media_driver.h"
-#include "drivers/driver_runtime/system_resolver.h"
 #include "drivers/driver_runtime/unused_settings.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
@@ -34,7 +29,6 @@
 #include "fulmar/idle.h"
 #include "fulmar/waiter.h"
 #include "health/path_troubles.h"
-#include "port/endpoint.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -54,70 +48,6 @@ std::string_view to_string(raft::Durability durability) {
             return "memory: acknowledged when a quorum has received it; a power cut may lose it";
     }
     return "?";
-}
-
-/// By which members compare them: where an object lies and what its settings are may differ rightly.
-std::string names_of(const std::vector<std::string>& services) {
-    std::string names;
-    for (const std::string& service : services) {
-        const std::string path = service.substr(0, service.find('?'));
-        names += (names.empty() ? "" : ", ") + path.substr(path.rfind('/') + 1);
-    }
-    return names;
-}
-
-/// The order of the lines does not count.
-cluster::MemberOptions::LoginDigests digests_of(const std::vector<config::CredentialLine>& logins) {
-    const auto digest = [&logins](auto text_of) {
-        std::set<std::string> texts;
-        std::ranges::transform(logins, std::inserter(texts, texts.end()), text_of);
-        std::uint64_t sum = 0;
-        for (const std::string& text : texts) {
-            sum += base::load_le<std::uint64_t>(
-                cluster::MacKey(cluster::Secret{}).sign(std::as_bytes(std::span(text))).data(), 0);
-        }
-        constexpr int kHashBits = cluster::MemberOptions::LoginDigests::kHashBits;
-        return texts.size() << kHashBits | sum >> (64 - kHashBits);
-    };
-    return {digest([](const auto& line) { return line.principal; }),
-        digest([](const auto& line) { return line.principal + "\n" + line.shown + "\n" + line.answered; })};
-}
-
-Result<cluster::Secret> draw_secret() {
-    cluster::Secret secret;
-    if (::getrandom(secret.data(), secret.size(), 0) != static_cast<ssize_t>(secret.size())) {
-        return fail(
-            ErrorCode::kGeneric, "the system gives no randomness: " + std::generic_category().message(errno));
-    }
-    return secret;
-}
-
-/// Returns the endpoint with its host's address, or an empty text if that is unknown.
-std::string resolved_endpoint(const std::string& endpoint) {
-    if (port::parse_endpoint(endpoint)) {
-        return endpoint;
-    }
-    const auto ip = SystemResolver().resolve(std::string(client::host_of(endpoint)));
-    return ip ? port::to_string(port::Endpoint{*ip, 0}) : "";
-}
-
-/// Debian's installer gives a host's own name the address 127.0.1.1. That is no error, since the other
-/// members may run on the same machine. Returns an empty text if there is nothing to warn of.
-std::string loopback_warning(const cluster::MemberOptions& member) {
-    const cluster::MemberAddress* const own = member.find(member.id);
-    if (own == nullptr || client::is_loopback(own->consensus)) {
-        return "";
-    }
-    const std::string found = resolved_endpoint(own->consensus);
-    const auto is_elsewhere = [](const cluster::MemberAddress& other) {
-        return !client::is_loopback(resolved_endpoint(other.consensus));
-    };
-    if (!client::is_loopback(found) || std::ranges::none_of(member.members, is_elsewhere)) {
-        return "";
-    }
-    return "this member's name " + std::string(client::host_of(own->consensus)) +
-           " resolves to the loopback address " + std::string(client::host_of(found)) +
-           ", which members on other machines cannot reach: correct its line in /etc/hosts";
 }
 
 class RunningNode final : public Node {

@@ -1,6 +1,10 @@
 #include "drivers/node_runtime/secrets.h"
 
 #include <algorithm>
+#include <cerrno>
+#include <set>
+#include <sys/random.h>
+#include <system_error>
 #include <utility>
 
 #include "drivers/secret_file/secret_file.h"
@@ -58,6 +62,31 @@ Result<NodeReload> prepare_reload(NodeOptions options) {
     FULMAR_TRY_VOID(check_rereadable(options.key_file));
     FULMAR_TRY(secrets, read_with(options, read_logins_again));
     return NodeReload{std::move(options), std::move(secrets)};
+}
+
+cluster::MemberOptions::LoginDigests digests_of(const Logins& logins) {
+    const auto digest = [&logins](auto text_of) {
+        std::set<std::string> texts;
+        std::ranges::transform(logins, std::inserter(texts, texts.end()), text_of);
+        std::uint64_t sum = 0;
+        for (const std::string& text : texts) {
+            sum += base::load_le<std::uint64_t>(
+                cluster::MacKey(cluster::Secret{}).sign(std::as_bytes(std::span(text))).data(), 0);
+        }
+        constexpr int kHashBits = cluster::MemberOptions::LoginDigests::kHashBits;
+        return texts.size() << kHashBits | sum >> (64 - kHashBits);
+    };
+    return {digest([](const auto& line) { return line.principal; }),
+        digest([](const auto& line) { return line.principal + "\n" + line.shown + "\n" + line.answered; })};
+}
+
+Result<cluster::Secret> draw_secret() {
+    cluster::Secret secret;
+    if (::getrandom(secret.data(), secret.size(), 0) != static_cast<ssize_t>(secret.size())) {
+        return fail(
+            ErrorCode::kGeneric, "the system gives no randomness: " + std::generic_category().message(errno));
+    }
+    return secret;
 }
 
 }  // namespace fulmar::drivers

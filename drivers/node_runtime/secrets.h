@@ -1,4 +1,4 @@
-/// What a member reads from its key-file and its credentials-file.
+/// A member's secrets: its key-file, its credentials-file and its random numbers.
 /// threads: any; blocks on the files.
 #pragma once
 
@@ -23,5 +23,10 @@ struct NodeReload {
 };
 /// Reads the secrets again. It may take long, so the member's thread does not call it.
 [[nodiscard]] Result<NodeReload> prepare_reload(NodeOptions options);
+
+/// The order of the lines does not count.
+[[nodiscard]] cluster::MemberOptions::LoginDigests digests_of(const Logins& logins);
+
+[[nodiscard]] Result<cluster::Secret> draw_secret();
 
 }  // namespace fulmar::drivers

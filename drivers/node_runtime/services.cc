@@ -90,4 +90,13 @@ Status check_service(const std::string& name) {
     return Done{};
 }
 
+std::string names_of(const std::vector<std::string>& services) {
+    std::string names;
+    for (const std::string& service : services) {
+        const std::string path = service.substr(0, service.find('?'));
+        names += (names.empty() ? "" : ", ") + path.substr(path.rfind('/') + 1);
+    }
+    return names;
+}
+
 }  // namespace fulmar::drivers

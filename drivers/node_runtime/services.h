@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "fulmar/cluster_service.h"
 #include "fulmar/result.h"
@@ -16,5 +17,8 @@ namespace fulmar::drivers {
 
 /// Refuses an unknown name and a missing shared object. It runs no code of the object.
 [[nodiscard]] Status check_service(const std::string& name);
+
+/// Returns the text that members compare. An object's folder and its settings may differ between them.
+[[nodiscard]] std::string names_of(const std::vector<std::string>& services);
 
 }  // namespace fulmar::drivers
