@@ -26,6 +26,7 @@ namespace {
 using cluster::OperatorVerb;
 
 constexpr double kEffectPause_s = 0.005;
+constexpr double kSnapshotWait_s = 60;
 
 struct ClusterOptions {
     Common common;
@@ -33,6 +34,7 @@ struct ClusterOptions {
     std::int32_t member = -1;
     std::string address;
     std::string ingress;
+    bool awaits_snapshot = false;
 };
 
 /// Returns nothing if the member is not in the membership.
@@ -66,7 +68,8 @@ constexpr std::array kVerbs{
         [](const MemberStatus& status, std::int32_t member) { return status->get<"leaderId">() == member; },
         "member {0} leads now", "the leadership was offered to member {0}, which has not taken it: see {1}"},
     Verb{"snapshot", "take a snapshot, so that older log can be removed", OperatorVerb::kSnapshot, false,
-        nullptr, "", "the members are told to take a snapshot: {1} shows it when it is stored"},
+        nullptr, "member {0} has stored the snapshot",
+        "the members are told to take a snapshot: {1} shows it when it is stored"},
     Verb{"suspend", "stop accepting commands until resumed", OperatorVerb::kSuspend, false,
         [](const MemberStatus& status, std::int32_t) { return status->get<"isSuspended">() != 0; },
         "the cluster is suspended, and takes no commands until it is resumed",
@@ -108,6 +111,28 @@ constexpr std::array kVerbs{
         "the leader has begun to raise the level, which is not applied yet: see {1}"},
 };
 
+/// A member shows a failure until a snapshot succeeds. A leader's text for a follower's failure may repeat.
+Status await_snapshot(MemberLine& line, const MemberStatus& before, Instant end) {
+    const std::string earlier_failure = health_in(before).snapshot_failure;
+    for (;;) {
+        FULMAR_TRY(status, line.status());
+        if (status->get<"snapshotPosition">() > before->get<"commitPosition">()) {
+            return Done{};
+        }
+        const std::string failure = health_in(status).snapshot_failure;
+        if (!failure.empty() && failure != earlier_failure) {
+            return fail(ErrorCode::kGeneric, "no new snapshot is stored: " + base::printable(failure));
+        }
+        if (line.now() > end || !wait_seconds(kEffectPause_s * 10)) {
+            return fail(ErrorCode::kGeneric,
+                "no new snapshot is stored yet" +
+                    (failure.empty()
+                            ? ": see " + line.reach().advised("status") + ", or give a longer --timeout"
+                            : ", and the last one has failed: " + base::printable(failure)));
+        }
+    }
+}
+
 /// Returns whether the effect was seen.
 Result<bool> carry_out(MemberLine& line, const Verb& known, const MemberStatus& before, std::int32_t member,
     const ClusterOptions& options) {
@@ -124,6 +149,10 @@ Result<bool> carry_out(MemberLine& line, const Verb& known, const MemberStatus& 
     }
     const Instant end = line.now() + options.login.timeout();
     FULMAR_TRY_VOID(line.command({known.verb, member, options.address, options.ingress}));
+    if (options.awaits_snapshot) {
+        FULMAR_TRY_VOID(await_snapshot(line, before, end));
+        return true;
+    }
     // A member may never hear that it was removed.
     const bool is_own_removal = known.verb == OperatorVerb::kRemove && member == before->get<"memberId">();
     std::optional<std::int64_t> logged_until;
@@ -275,6 +304,11 @@ Run add_verb(CLI::App& cluster, const Verb& known) {
                 "where clients reach it, if its [ingress] names another host:port")
             ->check(check);
     }
+    if (known.verb == OperatorVerb::kSnapshot) {
+        verb->add_flag("--wait", options->awaits_snapshot,
+            fmt::format(
+                "wait until the member has stored it, for {} s unless --timeout is given", kSnapshotWait_s));
+    }
     std::string footer =
         "An admin may give the command from any machine if the members have `remote-commands = true`.";
     if (known.verb == OperatorVerb::kShutdown) {
@@ -285,7 +319,10 @@ Run add_verb(CLI::App& cluster, const Verb& known) {
             "\nOtherwise --dir is the `driver-dir` of any member. A follower passes the command on to its leader.";
     }
     verb->footer(footer);
-    return [options, &known] {
+    return [options, verb, &known] {
+        if (options->awaits_snapshot && verb->count("--timeout") == 0) {
+            options->login.timeout_s = kSnapshotWait_s;
+        }
         const Status done = run_verb(*options, known);
         return done ? kExitPass : report(std::string("cluster ") + known.name, done.error());
     };

@@ -72,8 +72,8 @@ class ContainerCluster(Cluster):
     def snapshot(self):
         leader = self.leader()
         before = leader.status()['commit']
-        taken = self.fulmar(leader, 'cluster', 'snapshot', '--timeout', 60)
-        assert taken.returncode == 0, taken.output()
+        taken = self.fulmar(leader, 'cluster', 'snapshot', '--wait')
+        assert taken.returncode == 0 and leader.status()['snapshot'] > before, taken.output()
         for member in self.members:
             await_that(lambda: not member.is_up() or member.status()['snapshot'] > before, 'the snapshot', 60)
 
