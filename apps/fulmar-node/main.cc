@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <malloc.h>
 #include <sys/prctl.h>
 
 #include "apps/daemon/supervisor.h"
@@ -11,6 +12,7 @@
 #include "apps/fulmar-node/reloader.h"
 #include "apps/watch/member_record.h"
 #include "apps/watch/service/service_pages.h"
+#include "cluster_bridge/snapshot_frames.h"
 #include "config/advice_text.h"
 #include "drivers/driver_runtime/privileges.h"
 #include "drivers/driver_runtime/signals.h"
@@ -114,6 +116,11 @@ int run(drivers::NodeOptions options, const watch::HttpOptions& http, const std:
     const std::string driver_dir = options.driver.dir;  // Only a configured one is there after a restart.
     // A pause is to be as short as it says.
     (void)::prctl(PR_SET_TIMERSLACK, 1000);
+    if (options.has_container) {
+        // Otherwise glibc raises this threshold, and keeps a snapshot's blocks after they are freed.
+        // NOLINTNEXTLINE(concurrency-mt-unsafe): it is unsafe only before the first allocation
+        (void)::mallopt(M_MMAP_THRESHOLD, bridge::SnapshotFrames::kBlockMax);
+    }
     drivers::hold_addresses();
     auto node = drivers::Node::start(std::move(options));
     if (!node) {

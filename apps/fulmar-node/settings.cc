@@ -394,7 +394,7 @@ void add_sequencer(SettingTable& table, NodeOptions& o) {
 
 void add_container(SettingTable& table, NodeOptions& o) {
     table.add({"container.app-version"}, o.container.app_version, AppVersion{},
-        "The appVersion that the service aeron gets with each new leader. Must be the same on all members");
+        "The appVersion that the service aeron gets with each new leader. Its first number must be the same on all members");
     table.add({"container.archive-stream"}, o.container.archive_stream_id, Count{},
         "The IPC stream on which the Java container asks for its archive, whose part the member plays");
 }

@@ -2,15 +2,14 @@
 #include <algorithm>
 #include <stdexcept>
 
-#include "base/semantic_version.h"
 #include "cluster_bridge/container_watch.h"
+#include "cluster_bridge/inlet.h"
 #include "cluster_bridge/log_copy.h"
 #include "cluster_bridge/owed_entries.h"
 #include "cluster_bridge/snapshot_archive.h"
 #include "cluster_member/client_sessions.h"
 #include "cluster_member/external_service.h"
 #include "cluster_member/snapshot_keeper.h"
-#include "fulmar/fragment_assembler.h"
 #include "fulmar/sbe/dispatch.h"
 
 namespace fulmar::bridge {
@@ -18,7 +17,6 @@ namespace {
 
 using cluster::SessionMessageHeader;
 
-constexpr int kFragmentsInTurn = 1024;
 /// Java wakes nobody. The member looks for its answers after this time, and then at doubling intervals.
 constexpr Duration kFirstLook = microseconds(25);
 constexpr Duration kHangsAfter = seconds(5);
@@ -30,36 +28,6 @@ constexpr const char* kOtherService =
 std::string name_of(cluster::TimeUnit unit) {
     return std::string("\"").append(cluster::kTimeUnitNames.at(static_cast<std::size_t>(unit))).append("\"");
 }
-
-/// A stream from the container, read by whole messages.
-class Inlet {
-  public:
-    explicit Inlet(std::function<void(Bytes)> handler) : assembler_({std::move(handler)}) {}
-
-    [[nodiscard]] Result<bool> open(Client& client, std::int32_t stream_id) {
-        return subscription_.await(client, kIpc, stream_id);
-    }
-    /// Returns less than kFragmentsInTurn only if it has read all that was there before the call.
-    int poll() {
-        int fragments = 0;
-        for (Image* image : subscription_->images()) {
-            for (std::int64_t before = -1; fragments < kFragmentsInTurn && image->position() != before;) {
-                before = image->position();
-                fragments += image->poll(assembler_, kFragmentsInTurn - fragments);
-            }
-        }
-        return fragments;
-    }
-
-  private:
-    struct Handler {
-        std::function<void(Bytes)> call;
-        void operator()(Bytes message, const Header& /*header*/) const { call(message); }
-    };
-
-    client::Requested<Subscription> subscription_;
-    FragmentAssembler<Handler> assembler_;
-};
 
 class Bridge final : public cluster::ExternalService {
   public:
@@ -113,7 +81,7 @@ class Bridge final : public cluster::ExternalService {
         owed_.cancel(timer.get<"correlationId">());
     }
     void on(const sbe::Decoder<CloseSession>& close, Bytes rest);
-    void on_answer(Bytes answer);
+    [[nodiscard]] bool take_answer(Bytes answer);
     void report_malformed(std::int32_t stream_id) const;
     void check(const Status& status) { status_ = status_ ? status : status_; }
 
@@ -135,12 +103,16 @@ class Bridge final : public cluster::ExternalService {
     Instant now_;
 
     client::Requested<ExclusivePublication> orders_;
-    Inlet requests_{[this](Bytes request) { on_request(request); }};
-    Inlet answers_{[this](Bytes answer) { on_answer(answer); }};
+    Inlet requests_{[this](Bytes request) {
+        on_request(request);
+        return true;
+    }};
+    Inlet answers_{[this](Bytes answer) { return take_answer(answer); }};
     Inlet archive_requests_{[this](Bytes request) {
         if (!archive_.on_request(request, now_)) {
             report_malformed(options_.archive_stream_id);
         }
+        return true;
     }};
     std::int64_t answers_request_ = -1;
     std::unique_ptr<Publication> answers_stream_;
@@ -242,6 +214,7 @@ int Bridge::poll(Instant now) {
     if (stage_ == Stage::kLoading) {
         return 0;
     }
+    now_ = now;
     awaited_since_ = awaits_container() ? awaited_since_ : now;
     const bool is_copying = stage_ == Stage::kCopying;
     const std::int64_t position = container_.position();
@@ -250,7 +223,7 @@ int Bridge::poll(Instant now) {
         awaited_since_ = now;
         container_.on_heard();
     }
-    if (is_copying && fragments < kFragmentsInTurn && position > handled_) {
+    if (is_copying && answers_.is_read() && requests_.is_read() && position > handled_) {
         awaited_since_ = now;
         handled_ = position;
         owed_.on_handled(position);
@@ -291,7 +264,8 @@ bool Bridge::may_copy(Bytes entry) {
     } else if (const auto close = sbe::Decoder<cluster::SessionCloseEvent>::decode(entry)) {
         closed_last_ = close->get<"clusterSessionId">();
         // A service may answer a client, and then close its session.
-        return answers_.poll() < kFragmentsInTurn;
+        answers_.poll();
+        return answers_.is_read();
     } else if (!is_own_log_ && sbe::Decoder<cluster::SessionOpenEvent>::decode(entry)) {
         check(adopt(leaders_mark_ - 1));
         return is_own_log_;
@@ -393,10 +367,11 @@ void Bridge::on(const sbe::Decoder<CloseSession>& close, Bytes /*rest*/) {
     }
 }
 
-void Bridge::on_answer(Bytes answer) {
+bool Bridge::take_answer(Bytes answer) {
     const auto header = sbe::Decoder<SessionMessageHeader>::decode(answer);
     if (!header) {
-        return report_malformed(kAnswerStream);
+        report_malformed(kAnswerStream);
+        return true;
     }
     const auto fill = [&](sbe::Encoder<SessionMessageHeader>& to) {
         to.set<"leadershipTermId">(member_.leadership.term)
@@ -405,6 +380,9 @@ void Bridge::on_answer(Bytes answer) {
     };
     const auto* const session = member_.sessions.find(header->get<"clusterSessionId">());
     if (member_.leadership.is_ours && session != nullptr && !session->egress->is_broken()) {
+        if (session->egress->is_in_burst(now_)) {
+            return false;
+        }
         member_.sessions.post<SessionMessageHeader>(
             session->id, fill, answer.subspan(header->encoded_length()));
         if (session->egress->is_broken()) {
@@ -412,6 +390,7 @@ void Bridge::on_answer(Bytes answer) {
                 "ended a session for which over 16 MiB of answers waited: let the client ask for less at once, or read faster");
         }
     }
+    return true;
 }
 
 // ---- the member's snapshots
@@ -460,8 +439,11 @@ Status Bridge::load_snapshot(Bytes record) {
 
 void install(cluster::MemberOptions& member, const Options& options) {
     member.services = kServiceName;
-    member.services += "; time-unit = " + name_of(member.time_unit) + ", container.app-version = \"" +
-                       base::semantic_version_text(options.app_version) + "\"";
+    member.services += "; time-unit = " + name_of(member.time_unit);
+    // The container checks only the first number, so the others may change on one member at a time.
+    if (const std::int32_t major = options.app_version >> 16; major != 0) {
+        member.services += ", container.app-version = \"" + std::to_string(major) + ".0.0\"";
+    }
     member.make_external = [options](const cluster::LayerPorts& ports) {
         return std::make_unique<Bridge>(options, ports);
     };

@@ -100,8 +100,8 @@ void ClientConnects::take_queued(Instant now) {
         if (pending_.size() >= kPendingMax) {
             return;
         }
-        next.egress = std::make_unique<Egress>(
-            client_, session_way(options_, next.response_channel).channel, next.response_stream_id);
+        next.egress =
+            streams_.open(session_way(options_, next.response_channel).channel, next.response_stream_id);
         pending_.push_back(std::move(queued_.front()));
     }
 }

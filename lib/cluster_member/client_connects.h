@@ -20,7 +20,7 @@
 
 #include "cluster/client_messages.h"
 #include "cluster/session_table.h"
-#include "cluster_member/egress.h"
+#include "cluster_member/egress_streams.h"
 #include "cluster_member/log_appender.h"
 #include "cluster_member/options.h"
 #include "fulmar/link_peer.h"
@@ -41,8 +41,8 @@ class ClientConnects {
     static constexpr std::size_t kPendingMax = 256;
     static constexpr std::size_t kQueuedMax = 4096;
 
-    ClientConnects(const MemberOptions& options, Client& client, LogAppender& log)
-        : options_(options), client_(client), log_(log) {}
+    ClientConnects(const MemberOptions& options, EgressStreams& streams, LogAppender& log)
+        : options_(options), streams_(streams), log_(log) {}
 
     void on_request(const sbe::Decoder<SessionConnectRequest>& request, const LinkPeer* peer, Instant now);
     void on_challenge_response(
@@ -100,7 +100,7 @@ class ClientConnects {
     [[nodiscard]] bool open(Pending& pending);
 
     const MemberOptions& options_;
-    Client& client_;
+    EgressStreams& streams_;
     LogAppender& log_;
     std::vector<std::unique_ptr<Pending>> pending_;
     std::deque<std::unique_ptr<Pending>> queued_;

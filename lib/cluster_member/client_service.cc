@@ -13,8 +13,9 @@ ClientService::ClientService(const Parts& parts)
       state_(parts.state),
       appender_(parts.appender),
       health_(parts.health),
-      connects_(options_, parts.client, appender_),
-      sessions_(options_, parts.client, appender_),
+      streams_(options_, parts.client),
+      connects_(options_, streams_, appender_),
+      sessions_(options_, streams_, appender_),
       ingress_(options_, parts.client, connects_, sessions_, appender_, reads_) {
     connects_.set_tenant_check([this](const std::string& tenant, std::size_t opening) {
         return check_tenant_session(

@@ -90,6 +90,7 @@ class ClientService {
     LogAppender& appender_;
     HealthWatch& health_;
     Leadership leadership_;
+    EgressStreams streams_;
     ClientConnects connects_;
     ClientSessions sessions_;
     PendingReads reads_;

@@ -71,8 +71,7 @@ std::unique_ptr<Egress> ClientSessions::stream_to(const SessionTable::Opening& o
             return std::move(spare.mapped());
         }
     }
-    return std::make_unique<Egress>(
-        client_, session_way(options_, opening.response_channel).channel, opening.response_stream_id);
+    return streams_.open(session_way(options_, opening.response_channel).channel, opening.response_stream_id);
 }
 
 void ClientSessions::open_spare_streams(const SessionTable& open) {
@@ -113,7 +112,7 @@ void ClientSessions::open_stream(SessionId id) {
     }
     const auto unopened = unopened_.extract(id);
     if (Session* session = unopened ? find(id) : nullptr) {
-        session->egress->open(client_, unopened.mapped().channel, unopened.mapped().stream_id);
+        streams_.open(*session->egress, unopened.mapped().channel, unopened.mapped().stream_id);
         opening_.push_back(id);
         make_due(*session);
     }

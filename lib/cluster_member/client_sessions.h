@@ -22,7 +22,7 @@
 #include "cluster/state_machine.h"
 #include "cluster_member/busy_images.h"
 #include "cluster_member/client_connects.h"
-#include "cluster_member/egress.h"
+#include "cluster_member/egress_streams.h"
 #include "cluster_member/log_appender.h"
 #include "cluster_member/options.h"
 #include "cluster_member/peers.h"
@@ -59,8 +59,8 @@ class ClientSessions {
         Duration length;
     };
 
-    ClientSessions(const MemberOptions& options, Client& client, LogAppender& log)
-        : options_(options), client_(client), log_(log) {}
+    ClientSessions(const MemberOptions& options, EgressStreams& streams, LogAppender& log)
+        : options_(options), streams_(streams), log_(log) {}
 
     /// They have the clients' messages.
     void set_images(BusyImages& images) { images_ = &images; }
@@ -192,7 +192,7 @@ class ClientSessions {
     void check(Session& session, Instant now);
 
     const MemberOptions& options_;
-    Client& client_;
+    EgressStreams& streams_;
     LogAppender& log_;
     std::string endpoints_;  // of the members, as they were when this one began to lead
     std::function<std::vector<std::byte>()> make_notice_;

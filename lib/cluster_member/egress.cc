@@ -11,15 +11,22 @@
 
 namespace fulmar::cluster {
 
-void Egress::open(Client& client, const std::string& channel, std::int32_t stream_id) {
-    is_broken_ = !publication_.ask(client, channel, stream_id) || is_broken_;
+void Egress::open(
+    Client& client, const std::string& channel, std::int32_t stream_id, std::shared_ptr<Stream> shared) {
+    client_ = &client;
+    stream_ = shared != nullptr ? std::move(shared) : std::make_shared<Stream>();
+    publication_ = stream_->get();
+    is_broken_ = (!stream_->is_asked() && !stream_->ask(client, channel, stream_id)) || is_broken_;
 }
 
 int Egress::poll() {
-    is_broken_ = !publication_.look() || is_broken_;
+    if (publication_ == nullptr && stream_ != nullptr) {
+        is_broken_ = !stream_->look() || !stream_->is_asked() || is_broken_;
+        publication_ = stream_->get();
+    }
     int work = 0;
-    while (!waiting_.empty() && offer(waiting_.front(), {})) {
-        waiting_bytes_ -= waiting_.front().size();
+    while (!waiting_.empty() && offer(waiting_.front().message, {})) {
+        waiting_bytes_ -= waiting_.front().message.size();
         waiting_.pop_front();
         ++work;
     }
@@ -31,7 +38,8 @@ void Egress::post(std::span<const std::byte> head, std::span<const std::byte> pa
     if (is_broken_ || (waiting_.empty() && offer(head, payload))) {
         return;
     }
-    std::vector<std::byte>& message = waiting_.emplace_back();
+    waiting_.push_back({client_ != nullptr ? client_->now() : Instant{}});
+    std::vector<std::byte>& message = waiting_.back().message;
     message.reserve(head.size() + payload.size());
     message.insert(message.end(), head.begin(), head.end());
     message.insert(message.end(), payload.begin(), payload.end());

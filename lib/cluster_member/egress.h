@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <span>
 #include <string>
 #include <vector>
@@ -26,14 +27,20 @@ class Egress {
     /// up.
     static constexpr std::size_t kHeldMax = 16 * 1024 * 1024;
 
+    using Stream = client::Requested<ExclusivePublication>;
+
     /// It keeps what is posted until open() was called and the stream is connected.
     Egress() = default;
     Egress(Client& client, const std::string& channel, std::int32_t stream_id) {
         open(client, channel, stream_id);
     }
-    void open(Client& client, const std::string& channel, std::int32_t stream_id);
+    /// shared: others may write to this stream too, and may have asked for it already.
+    void open(Client& client, const std::string& channel, std::int32_t stream_id,
+        std::shared_ptr<Stream> shared = nullptr);
     /// The driver has not answered open() yet.
-    [[nodiscard]] bool is_opening() const { return publication_ == nullptr && publication_.is_asked(); }
+    [[nodiscard]] bool is_opening() const {
+        return publication_ == nullptr && stream_ != nullptr && stream_->is_asked();
+    }
 
     int poll();
     /// Somebody listens.
@@ -46,6 +53,11 @@ class Egress {
     [[nodiscard]] const std::string& trouble() const { return trouble_; }
     [[nodiscard]] bool is_clear() const { return waiting_.empty(); }
     [[nodiscard]] bool has_room() const { return waiting_bytes_ <= kWaitingMax; }
+    /// Half of kHeldMax waits, and all of it is new. A writer that pauses meanwhile loses no client that
+    /// takes so much in kBurstAgeMax, and is not held up by a slower one for longer than that.
+    [[nodiscard]] bool is_in_burst(Instant now) const {
+        return waiting_bytes_ > kHeldMax / 2 && now < waiting_.front().since + kBurstAgeMax;
+    }
 
     /// Encodes M with `fill(encoder)`; the application's bytes may follow it.
     template <class M, class Fill>
@@ -71,6 +83,12 @@ class Egress {
   private:
     /// With all endpoints of a cluster in it.
     static constexpr std::size_t kHeadMax = 4096;
+    static constexpr Duration kBurstAgeMax = seconds(1);
+
+    struct Waiting {
+        Instant since;
+        std::vector<std::byte> message{};
+    };
 
     /// Whether it is off our hands.
     [[nodiscard]] bool offer(std::span<const std::byte> head, std::span<const std::byte> payload);
@@ -81,8 +99,10 @@ class Egress {
     [[nodiscard]] bool offer_failure(std::span<const std::byte> head, std::size_t length);
     [[nodiscard]] std::string explain_length(std::size_t length, std::size_t header) const;
 
-    client::Requested<ExclusivePublication> publication_;
-    std::deque<std::vector<std::byte>> waiting_;
+    const Client* client_ = nullptr;
+    std::shared_ptr<Stream> stream_;
+    ExclusivePublication* publication_ = nullptr;  // that of stream_, once it is there
+    std::deque<Waiting> waiting_;
     std::size_t waiting_bytes_ = 0;
     bool is_broken_ = false;
     std::string trouble_;

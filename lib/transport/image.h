@@ -84,7 +84,7 @@ class LossObserver {
 
 class Image {
   public:
-    static constexpr std::size_t kSubscribersMax = 64;
+    static constexpr std::size_t kSubscribersMax = 256;
     static constexpr std::size_t kNaksPerPass = 16;
     static constexpr Duration kBusyAfterData = microseconds(500);
     static constexpr Duration kReadersLook = microseconds(5);

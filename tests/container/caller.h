@@ -22,6 +22,10 @@ class Caller {
                 return;
             }
             const std::int64_t number = at(answer.bytes, 0);
+            if (number == 0) {
+                ++of_burst;
+                return;
+            }
             is_sound = is_sound && std::exchange(answered_last_, number) < number &&
                        answer.bytes.size() == length_of(number);
             ++answered;
@@ -47,6 +51,7 @@ class Caller {
     bool is_sound = true;  ///< The answers were in order, and had their lengths.
     std::int64_t answered = 0;
     std::int64_t farewells = 0;
+    int of_burst = 0;
 
   private:
     static std::size_t length_of(std::int64_t number) {

@@ -195,7 +195,11 @@ void StandIn::on_request(std::int64_t session, View payload) {
         if (answers_.request < 0) {
             open(answers_, "aeron:ipc", static_cast<std::int32_t>(answer_stream_));
         }
-        send(answers_, with_bytes(to_member(kMessage, std::int64_t{0}, session, time_), payload));
+        const Message header = to_member(kMessage, std::int64_t{0}, session, time_);
+        for (; burst_sent_ < habits_.burst; ++burst_sent_) {
+            send(answers_, with_bytes(header, Message(4000)));
+        }
+        send(answers_, with_bytes(header, payload));
     }
     if (payload.empty()) {
         send(requests_, to_member(kCloseSession, session));

@@ -21,6 +21,7 @@ class StandIn {
         std::size_t ballast = 0;  ///< the further bytes in each snapshot
         bool fails_start = false;
         bool fails_snapshot = false;
+        int burst = 0;  ///< It sends so many further answers of 4 kB with the number 0, once.
     };
 
     StandIn(Client& client, const Habits& habits);
@@ -81,6 +82,7 @@ class StandIn {
     std::int64_t time_ = 0;
     std::int64_t answer_stream_ = 0;
     bool leads_ = false;
+    int burst_sent_ = 0;
 
     Outlet archive_;
     client::Requested<Subscription> archive_answers_;

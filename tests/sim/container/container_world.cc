@@ -1,6 +1,7 @@
 #include "tests/sim/container/container_world.h"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <memory>
 #include <string>
@@ -8,6 +9,7 @@
 
 #include "base/units.h"
 #include "cluster_bridge/options.h"
+#include "layout/stream_counters.h"
 #include "tests/container/caller.h"
 #include "tests/container/stand_in.h"
 #include "tests/sim/cluster_host.h"
@@ -34,7 +36,9 @@ enum Event : std::uint8_t {
     kSnapshotLoaded,
     kSnapshotFailed,
     kSnapshotTooLong,
-    kSnapshotInstalled
+    kSnapshotInstalled,
+    kBurst,
+    kEgressShared
 };
 
 constexpr Scheduler::Pace kPace{microseconds(10), microseconds(500)};
@@ -69,6 +73,26 @@ struct CallerLife final : SimProcess::Life {
     [[nodiscard]] std::string end() const override { return ""; }
 
     container::Caller caller;
+};
+
+/// Each of its callers comes when the one before has its answer.
+struct ManyCallersLife final : SimProcess::Life {
+    ManyCallersLife(Client& own, ClusterClientOptions shared) : client(own), options(std::move(shared)) {}
+    int poll(Instant now) override {
+        if (callers.empty() || callers.back().answered > 0) {
+            callers.emplace_back(client, options, kPatience);
+        }
+        int work = 0;
+        for (container::Caller& caller : callers) {
+            work += caller.poll(now);
+        }
+        return work;
+    }
+    [[nodiscard]] std::string end() const override { return ""; }
+
+    Client& client;
+    const ClusterClientOptions options;
+    std::deque<container::Caller> callers;
 };
 
 class Run {
@@ -143,14 +167,13 @@ class Run {
         member.snapshot_interval = draws_.between(20, 80) * 1024;
         member.time_unit = cluster::TimeUnit::kMilliseconds;
         bridge::install(member, {.snapshot_max = kSnapshotMax});
-        ClusterClientOptions calls;
-        calls.egress_channel = "aeron:udp?endpoint=" + address(members_, 0);
-        calls.term_length = 64 * 1024;
-        calls.message_timeout = milliseconds(300);
+        calls_.egress_channel = "aeron:udp?endpoint=" + address(members_, 0);
+        calls_.term_length = 64 * 1024;
+        calls_.message_timeout = milliseconds(300);
         for (int i = 0; i < members_; ++i) {
             member.members.push_back(
                 {i, address(i, 9001), address(i, 9002), address(i, 9003), address(i, 9004), ""});
-            calls.ingress_endpoints += (i == 0 ? "" : ",") + std::to_string(i) + "=" + address(i, 9001);
+            calls_.ingress_endpoints += (i == 0 ? "" : ",") + std::to_string(i) + "=" + address(i, 9001);
         }
         const auto ballast =
             static_cast<std::size_t>(seed_ % 20 == 3 ? kSnapshotMax * 3 / 4 : draws_.between(0, 20'000));
@@ -170,7 +193,7 @@ class Run {
             ++member.id;
         }
         caller_ = std::make_unique<SimProcess>(*nodes_.back(), time_, "caller",
-            [calls](Client& client) { return std::make_unique<CallerLife>(client, calls); });
+            [this](Client& client) { return std::make_unique<CallerLife>(client, calls_); });
         scheduler_.add(*caller_, kPace);
     }
 
@@ -234,6 +257,12 @@ class Run {
         if (round == 0 && seed_ % 50 == 6) {
             return need_longest_log(*leader());
         }
+        if (round == 0 && seed_ % 100 == 22) {
+            return answer_in_burst(*leader());
+        }
+        if (round == 0 && seed_ % 100 == 19) {
+            return share_egress();
+        }
         constexpr std::array kDrawn{kMemberKilled, kMemberKilled, kAllKilled, kContainerKilled,
             kContainerSlow, kContainerSlow, kContainerDoubled, kCut, kCut, kTransfer, kSnapshotFailed};
         const Event event =
@@ -256,6 +285,34 @@ class Run {
                 return;
             default: return fail_snapshot(event == kSnapshotTooLong);
         }
+    }
+
+    void answer_in_burst(Machine& machine) {
+        count(kBurst);
+        machine.habits.burst = 10'000;
+        await("the burst's last answer", [&] { return caller().of_burst == machine.habits.burst; });
+        machine.habits.burst = 0;
+    }
+
+    void share_egress() {
+        count(kEgressShared);
+        constexpr int kCallers = 70;
+        ClusterClientOptions shared = calls_;
+        shared.egress_channel = "aeron:udp?endpoint=" + address(members_, 9500);
+        many_callers_ = std::make_unique<SimProcess>(*nodes_.back(), time_, "callers",
+            [shared](Client& client) { return std::make_unique<ManyCallersLife>(client, shared); });
+        scheduler_.add(*many_callers_, kPace);
+        const auto life = [this] { return static_cast<ManyCallersLife*>(many_callers_->life()); };
+        await("an answer to each caller",
+            [&] { return life() != nullptr && life()->callers.size() > kCallers; });
+        int positions = 0;
+        life()->client.counters().for_each([&positions](const auto& counter) {
+            positions += counter.type_id == layout::counter_type::kSubscriberPosition ? 1 : 0;
+        });
+        if (positions > kCallers * 5) {
+            verdict_.fail("the callers of one channel have " + std::to_string(positions) + " positions");
+        }
+        many_callers_->die(kPatience * 10);
     }
 
     /// The second one comes during the first one's start, or later. It dies, and the first one goes on.
@@ -383,7 +440,9 @@ class Run {
     Scheduler scheduler_;
     std::vector<std::unique_ptr<Node>> nodes_;  // The caller has the last one.
     std::vector<Machine> machines_;
+    ClusterClientOptions calls_;
     std::unique_ptr<SimProcess> caller_;
+    std::unique_ptr<SimProcess> many_callers_;
     std::map<std::int64_t, std::uint64_t> hashes_;  // by position
     RunResult result_;
 };

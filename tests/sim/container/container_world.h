@@ -14,10 +14,10 @@
 
 namespace fulmar::sim {
 
-inline constexpr auto kContainerCountNames = std::to_array<std::string_view>(
-    {"answered", "closed_by_service", "member_killed", "all_killed", "container_killed", "container_slow",
-        "container_doubled", "container_hung", "cut", "transfer", "lead_returned", "led_without_container",
-        "snapshot_loaded", "snapshot_failed", "snapshot_too_long", "snapshot_installed"});
+inline constexpr auto kContainerCountNames = std::to_array<std::string_view>({"answered", "closed_by_service",
+    "member_killed", "all_killed", "container_killed", "container_slow", "container_doubled",
+    "container_hung", "cut", "transfer", "lead_returned", "led_without_container", "snapshot_loaded",
+    "snapshot_failed", "snapshot_too_long", "snapshot_installed", "burst", "egress_shared"});
 
 [[nodiscard]] RunResult run_container_world(std::uint64_t seed, bool verbose);
 

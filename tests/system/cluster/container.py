@@ -5,9 +5,10 @@ import signal
 import tarfile
 import time
 
-from harness import SystemTest, await_that, limit, main, run
+from harness import SystemTest, await_that, limit, main, run, udp_port
 from harness.cluster import NODE
 from harness.container_rig import ContainerCluster, said
+from harness.metrics import read
 
 SAMPLE = pathlib.Path(__file__).parents[2] / 'golden/container.tar.xz'
 
@@ -46,6 +47,27 @@ class Life(ContainerTest):
         self.assertEqual(cluster.containers[member].wait(), 1)
         cluster.start_container(member)
         cluster.settle()
+
+    def test_a_minor_version_changes_on_one_member_at_a_time(self):
+        cluster = self.serving()
+        member = cluster.members[cluster.leader().id - 1]
+        for version, verdict in (('1.0.0', 'differ'), ('0.2.0', 'No problems')):
+            cluster.kill_pairs(member)
+            cluster.start_pairs(member, **{'container.app-version': version})
+            self.await_verdict(cluster, member, verdict)
+
+    def test_the_memory_of_a_snapshot_is_returned(self):
+        cluster = self.serving(1, ballast=64 << 20)
+        status = pathlib.Path(f'/proc/{cluster.members[0].process.child.pid}/status')
+        if b'__asan_init' in pathlib.Path(NODE).read_bytes():
+            self.skipTest('the sanitizer keeps freed memory')
+
+        def kilobytes():
+            return int(status.read_text().partition('RssAnon:')[2].split()[0])
+        before = kilobytes()
+        for _ in range(2):
+            cluster.snapshot()
+        await_that(lambda: kilobytes() < before + 20_000, 'the freed memory')
 
     def write_sample(self):
         cluster = self.serving(1, ballast=20_000)
@@ -121,6 +143,16 @@ class Mistakes(ContainerTest):
         cluster.await_answers()
         self.await_verdict(cluster, first, 'At risk', "member 0's Java container has not started")
 
+    def test_a_follower_is_ready_only_with_its_container(self):
+        cluster = self.serving()
+        member, page = cluster.members[cluster.leader().id - 1], f'127.0.0.1:{udp_port()}'
+        cluster.kill_pairs(member)
+        cluster.start(member, http=page)
+        await_that(lambda: read(f'http://{page}/statusz')[1].startswith('At risk'), 'the leader')
+        self.assertEqual(read(f'http://{page}/readyz')[0], 503)
+        cluster.start_container(member)
+        await_that(lambda: read(f'http://{page}/readyz')[0] == 200, 'readiness')
+
     def test_a_second_container_and_malformed_messages_change_nothing(self):
         cluster = self.serving(1)
         member = cluster.members[0]
@@ -146,7 +178,8 @@ class Mistakes(ContainerTest):
         (cluster.folder(member) / 'fail-snapshot').touch()
         cluster.start_pairs()
         cluster.await_answers()
-        cluster.fulmar(member, 'cluster', 'snapshot')
+        for _ in range(2):
+            self.assert_refused(cluster.fulmar(member, 'cluster', 'snapshot', '--wait'), 1, 'is stored:', 'onTakeSnapshot')
         self.await_verdict(cluster, member, 'At risk', 'onTakeSnapshot')
         (cluster.folder(member) / 'fail-snapshot').unlink()
         cluster.await_answers()

@@ -128,6 +128,32 @@ TEST_CASE("client sessions: a reply that is too long fails its request and keeps
     CHECK(at.end_of(session).starts_with("TOO_LONG: an answer of 8388609 bytes"));
 }
 
+TEST_CASE("client sessions: only a backlog of the last second is a burst") {
+    SessionScene at;
+    Egress unread(at.client(), "aeron:ipc", 1);
+    unread.post(Bytes(Egress::kHeldMax / 2), {});
+    CHECK_FALSE(unread.is_in_burst(at.now()));
+    at.freeze(milliseconds(900));
+    unread.post(Bytes(1), {});
+    CHECK(unread.is_in_burst(at.now()));
+    at.freeze(milliseconds(100));
+    CHECK_FALSE(unread.is_in_burst(at.now()));
+}
+
+TEST_CASE("client sessions: a stock client's message may be as long as the log's") {
+    SessionScene at;
+    const SessionId session = at.connect();
+    const auto like_log = at.client().add_exclusive_publication("aeron:ipc", 1).value();
+    Bytes longest = encode<SessionMessageHeader>([session](sbe::Encoder<SessionMessageHeader>& header) {
+        header.set<"leadershipTermId">(1).set<"clusterSessionId">(session);
+    });
+    longest.resize(static_cast<std::size_t>(like_log->max_message_length()));
+    at.offer(session, longest);
+    at.run(milliseconds(100));
+    CHECK(at.is_open(session));
+    CHECK(std::ranges::count(at.log, longest.size(), &Bytes::size) == 1);
+}
+
 TEST_CASE("client sessions: a leader has lost its clients when the last ones time out") {
     SessionScene at(with_short_timeouts());
     CHECK_FALSE(at.sessions().has_lost_clients());

@@ -215,13 +215,14 @@ class SessionScene {
     std::unique_ptr<ExclusivePublication> log_out_;
     std::unique_ptr<Subscription> log_in_;
     LogAppender appender_;
-    ClientSessions sessions_{options, *client_, appender_};
+    EgressStreams streams_{options, *client_};
+    ClientSessions sessions_{options, streams_, appender_};
     Leadership leadership_;
     SessionId next_session_ = 1;
     std::map<SessionId, Egress> egress_;
     std::map<SessionId, std::unique_ptr<ExclusivePublication>> ingress_streams_;
     Bytes last_;
-    ClientConnects connects_{options, *client_, appender_};
+    ClientConnects connects_{options, streams_, appender_};
     PendingReads reads_;
     Ingress ingress_{options, *client_, connects_, sessions_, appender_, reads_};
 };
