@@ -5,6 +5,7 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -26,6 +27,7 @@ namespace {
 using cluster::OperatorVerb;
 
 constexpr double kEffectPause_s = 0.005;
+constexpr double kSnapshotPause_s = 0.05;
 constexpr double kSnapshotWait_s = 60;
 
 struct ClusterOptions {
@@ -111,26 +113,33 @@ constexpr std::array kVerbs{
         "the leader has begun to raise the level, which is not applied yet: see {1}"},
 };
 
-/// A member shows a failure until a snapshot succeeds. A leader's text for a follower's failure may repeat.
+/// Returns why the last snapshots of the member and its followers have failed. A service's failure has the
+/// position.
+std::set<std::string> snapshot_failures(const MemberStatus& status) {
+    std::set<std::string> reasons;
+    for (health::Trouble& each : troubles_in(status)) {
+        if (each.kind == health::Kind::kSnapshotFailing && each.figures.contains("at")) {
+            reasons.insert(base::printable(each.figures["reason"]));
+        }
+    }
+    return reasons;
+}
+
 Status await_snapshot(MemberLine& line, const MemberStatus& before, Instant end) {
-    const std::string earlier_failure = health_in(before).snapshot_failure;
-    for (;;) {
+    const std::set<std::string> earlier_failures = snapshot_failures(before);
+    do {
         FULMAR_TRY(status, line.status());
         if (status->get<"snapshotPosition">() > before->get<"commitPosition">()) {
             return Done{};
         }
-        const std::string failure = health_in(status).snapshot_failure;
-        if (!failure.empty() && failure != earlier_failure) {
-            return fail(ErrorCode::kGeneric, "no new snapshot is stored: " + base::printable(failure));
+        for (const std::string& failure : snapshot_failures(status)) {
+            if (!earlier_failures.contains(failure)) {
+                return fail(ErrorCode::kGeneric, "at least one member could not take it: " + failure);
+            }
         }
-        if (line.now() > end || !wait_seconds(kEffectPause_s * 10)) {
-            return fail(ErrorCode::kGeneric,
-                "no new snapshot is stored yet" +
-                    (failure.empty()
-                            ? ": see " + line.reach().advised("status") + ", or give a longer --timeout"
-                            : ", and the last one has failed: " + base::printable(failure)));
-        }
-    }
+    } while (line.now() < end && wait_seconds(kSnapshotPause_s));
+    return fail(ErrorCode::kGeneric, "no new snapshot is stored yet: see " + line.reach().advised("status") +
+                                         ", or give a longer --timeout");
 }
 
 /// Returns whether the effect was seen.

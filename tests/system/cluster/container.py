@@ -57,10 +57,10 @@ class Life(ContainerTest):
             self.await_verdict(cluster, member, verdict)
 
     def test_the_memory_of_a_snapshot_is_returned(self):
-        cluster = self.serving(1, ballast=64 << 20)
-        status = pathlib.Path(f'/proc/{cluster.members[0].process.child.pid}/status')
         if b'__asan_init' in pathlib.Path(NODE).read_bytes():
             self.skipTest('the sanitizer keeps freed memory')
+        cluster = self.serving(1, ballast=64 << 20)
+        status = pathlib.Path(f'/proc/{cluster.members[0].process.child.pid}/status')
 
         def kilobytes():
             return int(status.read_text().partition('RssAnon:')[2].split()[0])
@@ -173,15 +173,19 @@ class Mistakes(ContainerTest):
             self.assert_refused(refused, 1, 'neither commands nor queries')
 
     def test_a_failed_snapshot_ends_nobody(self):
-        cluster = self.cluster(1)
-        member = cluster.members[0]
-        (cluster.folder(member) / 'fail-snapshot').touch()
+        cluster = self.cluster()
+        orders = [cluster.folder(member) / 'fail-snapshot' for member in cluster.members]
+        for order in orders:
+            order.touch()
         cluster.start_pairs()
         cluster.await_answers()
+        cluster.await_whole()
+        member = cluster.leader()
         for _ in range(2):
-            self.assert_refused(cluster.fulmar(member, 'cluster', 'snapshot', '--wait'), 1, 'is stored:', 'onTakeSnapshot')
+            self.assert_refused(cluster.fulmar(member, 'cluster', 'snapshot', '--wait'), 1, 'could not take it', 'onTakeSnapshot')
         self.await_verdict(cluster, member, 'At risk', 'onTakeSnapshot')
-        (cluster.folder(member) / 'fail-snapshot').unlink()
+        for order in orders:
+            order.unlink()
         cluster.await_answers()
         cluster.snapshot()
 
