@@ -118,7 +118,7 @@ int run(drivers::NodeOptions options, const watch::HttpOptions& http, const std:
     (void)::prctl(PR_SET_TIMERSLACK, 1000);
     if (options.has_container) {
         // Otherwise glibc raises this threshold, and keeps a snapshot's blocks after they are freed.
-        // NOLINTNEXTLINE(concurrency-mt-unsafe): it is unsafe only before the first allocation
+        // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread runs yet.
         (void)::mallopt(M_MMAP_THRESHOLD, bridge::SnapshotFrames::kBlockMax);
     }
     drivers::hold_addresses();

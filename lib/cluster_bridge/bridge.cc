@@ -22,6 +22,8 @@ constexpr Duration kFirstLook = microseconds(25);
 constexpr Duration kHangsAfter = seconds(5);
 /// A service may prepare a snapshot for long, and a new leader's container connects all sessions one by one.
 constexpr Duration kLongStepHangsAfter = seconds(30);
+constexpr const char* kSlowClient =
+    "16 MiB of answers waited for the client: let it ask for less at once, or read faster";
 constexpr const char* kOtherService =
     "this directory has the state of another service than aeron: start the member with that service, or give it an empty `dir`";
 
@@ -265,7 +267,7 @@ bool Bridge::may_copy(Bytes entry) {
         closed_last_ = close->get<"clusterSessionId">();
         // A service may answer a client, and then close its session.
         answers_.poll();
-        return answers_.is_read();
+        return answers_.is_read() || close->get<"closeReason">() != cluster::CloseReason::kServiceAction;
     } else if (!is_own_log_ && sbe::Decoder<cluster::SessionOpenEvent>::decode(entry)) {
         check(adopt(leaders_mark_ - 1));
         return is_own_log_;
@@ -378,17 +380,20 @@ bool Bridge::take_answer(Bytes answer) {
             .set<"clusterSessionId">(header->get<"clusterSessionId">())
             .set<"timestamp">(header->get<"timestamp">());
     };
-    const auto* const session = member_.sessions.find(header->get<"clusterSessionId">());
-    if (member_.leadership.is_ours && session != nullptr && !session->egress->is_broken()) {
-        if (session->egress->is_in_burst(now_)) {
-            return false;
-        }
+    auto* const session = member_.sessions.find(header->get<"clusterSessionId">());
+    // A session that the service has closed has no detail, and still gets its last answers.
+    if (!member_.leadership.is_ours || session == nullptr || !session->detail.empty()) {
+        return true;
+    }
+    if (session->egress->is_in_burst(answer.size(), now_)) {
+        return false;
+    }
+    if (session->egress->can_keep(answer.size())) {
         member_.sessions.post<SessionMessageHeader>(
             session->id, fill, answer.subspan(header->encoded_length()));
-        if (session->egress->is_broken()) {
-            report(member_,
-                "ended a session for which over 16 MiB of answers waited: let the client ask for less at once, or read faster");
-        }
+    } else {
+        member_.sessions.end(*session, cluster::CloseReason::kServiceAction, kSlowClient);
+        report(member_, std::string("ended a session, because ") + kSlowClient);
     }
     return true;
 }

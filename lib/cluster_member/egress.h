@@ -53,10 +53,15 @@ class Egress {
     [[nodiscard]] const std::string& trouble() const { return trouble_; }
     [[nodiscard]] bool is_clear() const { return waiting_.empty(); }
     [[nodiscard]] bool has_room() const { return waiting_bytes_ <= kWaitingMax; }
-    /// Half of kHeldMax waits, and all of it is new. A writer that pauses meanwhile loses no client that
-    /// takes so much in kBurstAgeMax, and is not held up by a slower one for longer than that.
-    [[nodiscard]] bool is_in_burst(Instant now) const {
-        return waiting_bytes_ > kHeldMax / 2 && now < waiting_.front().since + kBurstAgeMax;
+    /// With `length` more bytes, half of kHeldMax would wait, and all of it is new. A writer that pauses
+    /// meanwhile loses no client that takes so much in kBurstAgeMax.
+    [[nodiscard]] bool is_in_burst(std::size_t length, Instant now) const {
+        return !is_clear() && waiting_bytes_ + length > kHeldMax / 2 &&
+               now < waiting_.front().since + kBurstAgeMax;
+    }
+    /// It can keep `length` more bytes, and the event that closes the session.
+    [[nodiscard]] bool can_keep(std::size_t length) const {
+        return is_clear() || waiting_bytes_ + length + kHeadMax <= kHeldMax;
     }
 
     /// Encodes M with `fill(encoder)`; the application's bytes may follow it.

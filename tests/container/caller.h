@@ -16,6 +16,9 @@ class Caller {
   public:
     Caller(Client& client, ClusterClientOptions options, Duration interval)
         : client_(client), options_(std::move(options)), interval_(interval) {
+        options_.on_error = [this](const ClusterError& error) {
+            was_too_slow = was_too_slow || error.message.find("read faster") != std::string::npos;
+        };
         options_.on_message = [this](const ClusterEgress& answer) {
             if (answer.bytes.empty()) {
                 ++farewells;
@@ -33,6 +36,10 @@ class Caller {
     }
 
     int poll(Instant now) {
+        if (now < poll_at_) {
+            return 0;
+        }
+        poll_at_ = now + pause;
         if (session_ == nullptr || !session_->is_open()) {
             connect();
             return 0;
@@ -52,6 +59,8 @@ class Caller {
     std::int64_t answered = 0;
     std::int64_t farewells = 0;
     int of_burst = 0;
+    Duration pause;  ///< between two polls
+    bool was_too_slow = false;
 
   private:
     static std::size_t length_of(std::int64_t number) {
@@ -76,6 +85,7 @@ class Caller {
     std::unique_ptr<AsyncClusterConnect> connecting_;
     std::unique_ptr<ClusterClient> session_;
     Instant send_at_;
+    Instant poll_at_;
     std::int64_t sent_ = 0;
     std::int64_t answered_last_ = 0;
 };

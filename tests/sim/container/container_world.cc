@@ -291,6 +291,11 @@ class Run {
         count(kBurst);
         machine.habits.burst = 10'000;
         await("the burst's last answer", [&] { return caller().of_burst == machine.habits.burst; });
+        caller().pause = milliseconds(50);
+        machine.habits.burst *= 2;
+        run_for(milliseconds(2500));
+        caller().pause = {};
+        await("telling a slow caller of its end", [this] { return caller().was_too_slow; });
         machine.habits.burst = 0;
     }
 
@@ -303,8 +308,10 @@ class Run {
             [shared](Client& client) { return std::make_unique<ManyCallersLife>(client, shared); });
         scheduler_.add(*many_callers_, kPace);
         const auto life = [this] { return static_cast<ManyCallersLife*>(many_callers_->life()); };
-        await("an answer to each caller",
-            [&] { return life() != nullptr && life()->callers.size() > kCallers; });
+        if (!await("an answer to each caller",
+                [&] { return life() != nullptr && life()->callers.size() > kCallers; })) {
+            return;
+        }
         int positions = 0;
         life()->client.counters().for_each([&positions](const auto& counter) {
             positions += counter.type_id == layout::counter_type::kSubscriberPosition ? 1 : 0;

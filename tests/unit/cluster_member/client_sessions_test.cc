@@ -132,12 +132,12 @@ TEST_CASE("client sessions: only a backlog of the last second is a burst") {
     SessionScene at;
     Egress unread(at.client(), "aeron:ipc", 1);
     unread.post(Bytes(Egress::kHeldMax / 2), {});
-    CHECK_FALSE(unread.is_in_burst(at.now()));
+    CHECK_FALSE(unread.is_in_burst(0, at.now()));
     at.freeze(milliseconds(900));
     unread.post(Bytes(1), {});
-    CHECK(unread.is_in_burst(at.now()));
+    CHECK(unread.is_in_burst(0, at.now()));
     at.freeze(milliseconds(100));
-    CHECK_FALSE(unread.is_in_burst(at.now()));
+    CHECK_FALSE(unread.is_in_burst(0, at.now()));
 }
 
 TEST_CASE("client sessions: a stock client's message may be as long as the log's") {
