@@ -286,7 +286,7 @@ void Image::on_heartbeat(Instant now, const PacketOrigin& origin, std::int64_t p
     // While we lack what the window has room for, only data shows that such a sender still serves us.
     if (!is_ahead || gaps_.contiguous() + options_.mtu > window_end()) {
         heard(now, origin);
-    } else {
+    } else if (!is_behind_padding) {
         on_beyond_window(now, origin, position);
     }
     const std::int64_t hwm = gaps_.hwm();

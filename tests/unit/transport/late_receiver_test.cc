@@ -188,3 +188,22 @@ TEST_CASE(
     }
     CHECK(pair.image->state() != transport::Image::State::kActive);
 }
+
+TEST_CASE("image: a sender that waits behind padding has not left it behind, although repairs are lost") {
+    StreamPair pair;
+    wire::DataHeader header;
+    header.flags = wire::flag::kUnfragmented;
+    header.type = wire::FrameType::kData;
+    header.session_id = StreamPair::kSession;
+    header.stream_id = StreamPair::kStream;
+    header.term_id = base::wrapping_add(pair.image->options().initial_term_id, 1);
+    Datagram heartbeat{std::vector<std::byte>(wire::kDataHeaderLength)};
+    wire::write_data_header(heartbeat.bytes.data(), header);
+    for (const Instant end = pair.now + pair.image->options().liveness_timeout / 2; pair.now < end;) {
+        pair.to_image(heartbeat);
+        pair.now = pair.now + milliseconds(100);
+        pair.image->on_timer(pair.now);
+    }
+    CHECK(pair.image->counters().receiver_hwm.get_acquire() == kTerm);
+    CHECK(pair.image->state() == transport::Image::State::kActive);
+}
