@@ -189,8 +189,8 @@ foreach row : pinned_seeds
         args: ['--profile', row[0], '--search', '--seed', row[2], '--stride', row[3], '--count', search_bounds[row[0]], '--expect', row[4]])
 endforeach
 # These seeds once failed, and may not reach their scenes now. They must still pass.
-foreach profile, seeds : {'transport': ['7700461', '1976823211', '2559304852'], 'archive': ['1976817674'], 'sequencer': ['953', '173'],
-    'sequencer-sealed': ['118'], 'together': ['261', '490'], 'bugs': ['77']}
+foreach profile, seeds : {'transport': ['123', '446', '7700461', '1976823211', '2559304852'], 'archive': ['1976817674'],
+    'sequencer': ['953', '173'], 'sequencer-sealed': ['118'], 'together': ['104', '261', '340', '490'], 'bugs': ['77']}
     foreach seed : seeds
         test('sim @0@ seed @1@'.format(profile, seed), simulate, args: ['--profile', profile, '--seed', seed], suite: 'sim')
     endforeach

@@ -44,6 +44,10 @@ bool FormerMembers::on_message(const Direction& way, std::span<const std::byte> 
 }
 
 bool FormerMembers::hears(raft::MemberId member, const raft::DiskId& disk) {
+    // Every message counts, since the OwnDisk of a new session may have been lost.
+    if (std::exchange(disks_[member], disk) != disk) [[unlikely]] {
+        refused_by_.erase(member);
+    }
     if (!raft::is_given_up(node_.membership(), disk)) [[likely]] {
         if (!refused_.empty()) {
             refused_.erase(member);
@@ -64,9 +68,6 @@ bool FormerMembers::hears(raft::MemberId member, const raft::DiskId& disk) {
 }
 
 void FormerMembers::on(raft::MemberId from, const sbe::Decoder<OwnDisk>& own) {
-    if (std::exchange(disks_[from], disk_in(own)) != disk_in(own)) {
-        refused_by_.erase(from);
-    }
     (void)hears(from, disk_in(own));
 }
 

@@ -35,7 +35,7 @@ class FormerMembers {
     /// Returns whether to accept messages from a member, judged by the last disk that it has named.
     [[nodiscard]] bool hears(raft::MemberId member) const { return !refused_.contains(member); }
 
-    /// Returns the disk that a member named when its last session began. The release d41944b names none.
+    /// Returns the disk that a member has named last.
     [[nodiscard]] std::optional<raft::DiskId> disk_of(raft::MemberId member) const {
         const auto found = disks_.find(member);
         return found == disks_.end() ? std::nullopt : std::optional(found->second);
