@@ -254,6 +254,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{?several}, and one {fault}|, which alone {fault}]]",
         "[[{?beside}deal with that one|{?untried}{?memory}start it with more memory and run <sequencer continue {subject}>|"
         "{?untried}let it try again with <sequencer continue {subject}>|"
+        "{?promote}first let a standby write with <sequencer promote {subject}>|"
         "let it begin after that event with <sequencer snapshot {subject} {other}>|"
         "{?replica}replace it with a corrected build|<sequencer status> says what helps]]"},
     {Kind::kHangs, "hangs", kCritical, kApplication, "fulmar_troubles", "FulmarTroubleLasts",

@@ -42,6 +42,9 @@ class FaultJudge {
     static bool is_parked(const ReplicaHeartbeat* replica) {
         return replica->build.parked || (replica->build.can_retry && !replica->build.fault.is_survived());
     }
+    static bool serves(const ReplicaHeartbeat* replica) {
+        return replica->is_live && replica->role == ReplicaRole::kWriter;
+    }
     static bool is_untried(const Fault& fault) {
         return (fault.failure == Failure::kDies || fault.failure == Failure::kExhausts) && !fault.was_retried;
     }
@@ -80,9 +83,6 @@ class FaultJudge {
     }
 
     void stop(const std::string& why) {
-        const auto serves = [](const ReplicaHeartbeat* each) {
-            return each->is_live && each->role == ReplicaRole::kWriter;
-        };
         if (facts_.of.unheard.empty() && std::ranges::none_of(sound_, serves)) {
             verdict_.stop = why;
         }
@@ -135,9 +135,13 @@ class FaultJudge {
                 .with("version", replica.version);
         } else if (beyond != nullptr) {
             const bool can_jump = fault.is_in_entry() && !replica.from_start && !beyond->from_start;
+            // A standby's snapshot waits until somebody has written its outputs.
+            const bool needs_writer =
+                beyond->role == ReplicaRole::kStandby && std::ranges::none_of(sound_, serves);
             add(health::Kind::kReplicaParked, fault)
                 .with("replica", replica.replica)
                 .when("untried", !fault.was_retried)
+                .when("promote", needs_writer)
                 .with("other", can_jump ? beyond->replica : "");
             if (beyond->role != ReplicaRole::kWriter && beyond->is_live) {
                 stop_for(fault);
