@@ -29,6 +29,7 @@ class ChainEngine final : public Application {
         : oldest_(versions.oldest), version_(versions.newest), noise_(noise), risk_(std::move(risk)) {}
 
     [[nodiscard]] const State& state() const { return state_; }
+    [[nodiscard]] std::uint64_t last_weight() const { return last_weight_; }
     void drift() { state_.drift = noise_; }
     [[nodiscard]] std::int64_t hashes() const { return hashes_; }
     void set_hash_interval(std::optional<std::uint64_t> interval) { hash_interval_ = interval; }
@@ -94,7 +95,7 @@ class ChainEngine final : public Application {
 
   private:
     void take(const Sequenced& input, Turn& turn, bool is_skipped) {
-        const std::uint64_t weight = Tally::weight(input);
+        const std::uint64_t weight = last_weight_ = Tally::weight(input);
         Tally& tally = state_.tally;
         tally.first = tally.first == 0 ? input.index : tally.first;
         tally.last = input.index;
@@ -111,6 +112,7 @@ class ChainEngine final : public Application {
     const std::uint64_t noise_;
     const Risk risk_;
     State state_;
+    std::uint64_t last_weight_ = 0;
     std::optional<std::uint64_t> hash_interval_;
     mutable std::int64_t hashes_ = 0;
 };

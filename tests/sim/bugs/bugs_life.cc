@@ -131,7 +131,8 @@ int FaultyLife::poll(Instant now) {
     const int work = stopped_by_ ? 0 : poll_core(now);
     if (core_.services().ahead_of) {
         world_.counts.add(BugCount::kReadAhead);  // The log may yet lose what this state has.
-    } else if (std::exchange(judged_link_, link()) != link()) {
+    } else if (std::exchange(judged_link_, link()) != link() &&
+               !world_.oracle.is_cut_off(engine_.state().tally.last, engine_.last_weight(), started_)) {
         world_.oracle.on_state(
             {home_.options.replica, std::string(HistoryOracle::kRequired), engine_.state().tally});
     }

@@ -63,6 +63,7 @@ class FaultyLife final : public SimProcess::Life {
     const Surroundings world_;
     const std::uint32_t process_;
     const int build_;
+    const HistoryOracle::Moment started_ = world_.oracle.now();
     /// The watch's clock runs so many times faster, because idle seconds are most of a world's cost.
     const std::int64_t haste_;
     ChainEngine engine_;

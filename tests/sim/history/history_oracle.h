@@ -120,8 +120,11 @@ class HistoryOracle {
     /// Whether a reader that began before the last cut has taken this message from the log that was cut off.
     /// It may still have such messages in its buffers.
     [[nodiscard]] bool is_cut_off(const Sequenced& message, const Moment& began) const {
-        const auto found = cut_off_.find(message.index);
-        return began.cuts < cuts_ && found != cut_off_.end() && found->second == Tally::weight(message);
+        return is_cut_off(message.index, Tally::weight(message), began);
+    }
+    [[nodiscard]] bool is_cut_off(std::uint64_t index, std::uint64_t weight, const Moment& began) const {
+        const auto found = cut_off_.find(index);
+        return began.cuts < cuts_ && found != cut_off_.end() && found->second == weight;
     }
     void on_state(Told told) { told_.push_back(std::move(told)); }
     void on_live(const std::string& who, Moment started, std::uint64_t index);
