@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""One member gets a long log. Finding an index or a time in it makes the member read at most 4 MB, also after a restart.
+"""One member gets a long log. Finding an index or a time in it makes the member read at most 5 MB, also after a restart.
 The bytes are those that the kernel has counted for the member's process, so they include what it reads ahead."""
 import contextlib
 import ctypes
@@ -17,7 +17,9 @@ from harness.network import Loopback
 from harness.sealing import SEALING
 
 PEER = os.environ.get('PLACE_PEER', 'build/tests/lab/place_peer')
-READ_MAX = 4_000_000
+# In MiB: 0.5 of the checkpoint's block, 0.5 from the checkpoint on, 2 of the reader's grown window, 0.5 of the sender's, and
+# 1 of read-ahead.
+READ_MAX = 5_000_000
 LENGTHS = (40, 1000, 20_000)  # of the gateways' messages
 
 
