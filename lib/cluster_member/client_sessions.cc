@@ -245,7 +245,7 @@ void ClientSessions::close(SessionId id, CloseReason why) {
             const std::string& detail = found->second.detail;
             event.template data<"detail">(detail.empty() ? to_text(why) : std::string_view(detail));
         });
-        leaving_.push_back(std::move(found->second.egress));
+        leaving_.push_back({std::move(found->second.egress), next_check_ + options_.session_timeout});
     }
     sessions_.erase(found);
 }
@@ -354,11 +354,12 @@ void ClientSessions::check(Instant now) {
             checked_.pop_back();
         }
     }
-    for (const auto& egress : leaving_) {
-        (void)egress->poll();
+    for (const Leaving& each : leaving_) {
+        (void)each.egress->poll();
     }
-    std::erase_if(leaving_, [](const auto& egress) {
-        return egress->is_clear() || egress->is_broken() || !egress->is_connected();
+    std::erase_if(leaving_, [now](const Leaving& each) {
+        const Egress& egress = *each.egress;
+        return egress.is_clear() || egress.is_broken() || !egress.is_connected() || now > each.deadline;
     });
 }
 

@@ -170,6 +170,10 @@ class ClientSessions {
         std::string channel;
         std::int32_t stream_id = 0;
     };
+    struct Leaving {
+        std::unique_ptr<Egress> egress;
+        Instant deadline;
+    };
 
     void open_next_streams();
     /// Makes a way to the client if `egress` is null.
@@ -201,8 +205,8 @@ class ClientSessions {
     std::unordered_map<SessionId, std::unique_ptr<Egress>> spare_;
     std::map<SessionId, Unopened> unopened_;  ///< the sessions whose streams wait their turn
     std::vector<SessionId> opening_;          ///< those whose streams the driver is making
-    /// Of sessions that have closed: until what was said is on its way.
-    std::vector<std::unique_ptr<Egress>> leaving_;
+    /// A closed session's stream stays until its last messages are sent, for at most a session timeout.
+    std::vector<Leaving> leaving_;
     /// Only these sessions have something to send or to log, so a round looks at no others. Here and in
     /// checked_, the id of a closed session stays until its turn comes.
     std::vector<SessionId> due_;

@@ -128,6 +128,38 @@ TEST_CASE("client sessions: a reply that is too long fails its request and keeps
     CHECK(at.end_of(session).starts_with("TOO_LONG: an answer of 8388609 bytes"));
 }
 
+TEST_CASE("client sessions: the answers of a closed session wait for one more session timeout") {
+    SessionScene at(with_short_timeouts());
+    const std::string channel = "aeron:ipc?term-length=64k";
+    const auto unread = at.client().add_subscription(channel, 1).value();
+    at.sessions().open(
+        {.opening = {.id = 1, .response_stream_id = 1, .response_channel = channel}}, nullptr, at.now());
+    at.run(milliseconds(20));
+    for (int i = 0; i < 100; ++i) {
+        at.sessions().post<SessionMessageHeader>(
+            1, [](auto&) {}, Bytes(1000));
+    }
+    at.disconnect(1);
+    const auto hears_the_end_after = [&](Duration pause) {
+        at.run(pause);
+        bool has_heard = false;
+        const auto hear = [&has_heard](std::span<const std::byte> message, const Header&) {
+            has_heard = sbe::Decoder<SessionEvent>::decode(message).has_value();
+        };
+        for (int i = 0; i < 100; ++i) {
+            unread->poll(hear, 100);
+            at.run(milliseconds(2));
+        }
+        return has_heard;
+    };
+    SUBCASE("the client reads in time") {
+        CHECK(hears_the_end_after(milliseconds(200)));
+    }
+    SUBCASE("it reads too late") {
+        CHECK_FALSE(hears_the_end_after(milliseconds(500)));
+    }
+}
+
 TEST_CASE("client sessions: only a backlog of the last second is a burst") {
     SessionScene at;
     Egress unread(at.client(), "aeron:ipc", 1);
