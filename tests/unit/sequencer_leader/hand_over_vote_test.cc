@@ -92,6 +92,35 @@ TEST_CASE("hand-over vote: only replicas of this build vote, if they are live or
     }
 }
 
+TEST_CASE("hand-over vote: standbys do not vote alone while a writer catches up") {
+    Voting at("abc");
+    at.application.versions.push_back({.version = 1});
+    for (ReplicaHeartbeat& each : at.said) {
+        each.build.is_told = true;
+    }
+    at.said[2].role = at.said[1].role = ReplicaRole::kWriter;
+    at.said[2].build.versions = {2, 2};
+    at.facts.waiting.push_back(&at.said[2]);
+    at.facts.running.pop_back();
+    at.said[1].is_live = false;
+    const Result<ChangeKind> early = choose_way(at.facts, 2);
+    REQUIRE_FALSE(early.has_value());
+    CHECK(early.error().message.starts_with("the writer 'b' of "));
+    SUBCASE("it has caught up") {
+        at.said[1].is_live = true;
+    }
+    SUBCASE("it has diverged") {
+        at.said[1].diverged_at = 3;
+    }
+    SUBCASE("it has stopped") {
+        at.facts.running.pop_back();
+    }
+    SUBCASE("another writer is live") {
+        at.said[0].role = ReplicaRole::kWriter;
+    }
+    CHECK(choose_way(at.facts, 2).has_value());
+}
+
 TEST_CASE("hand-over vote: a silent voter is awaited as long again as the first one has needed") {
     Voting at("ab");
     HandOverVote vote = at.begin();

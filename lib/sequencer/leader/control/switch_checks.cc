@@ -58,6 +58,24 @@ bool can_restart(const SwitchFacts& facts) {
            (start && start->suits(active));
 }
 
+/// Returns a writer of the active version that is catching up, unless another one is live. Without it the
+/// standbys would vote alone, and their state may differ from the one that the log's outputs came from.
+const ReplicaHeartbeat* awaited_writer(const SwitchFacts& facts) {
+    const ReplicaHeartbeat* awaited = nullptr;
+    for (const ReplicaHeartbeat* each : facts.running) {
+        if (each->role != ReplicaRole::kWriter || each->version != facts.application.active_version()) {
+            continue;
+        }
+        if (is_serving(*each)) {
+            return nullptr;
+        }
+        if (each->build.votes && each->diverged_at == 0 && !each->build.parked && !each->build.fault) {
+            awaited = each;
+        }
+    }
+    return awaited;
+}
+
 }  // namespace
 
 Status check_repairable(const SwitchFacts& facts) {
@@ -123,6 +141,11 @@ Result<ChangeKind> choose_way(
     if (!any([&](const ReplicaHeartbeat* each) { return serves(each) && !each->from_start; })) {
         return not_yet("no replica of " + name +
                        " can send the snapshot for a hand-over: start one without --from-start");
+    }
+    if (const ReplicaHeartbeat* writer = parked ? nullptr : awaited_writer(facts)) {
+        return not_yet(
+            "the writer " + quote(writer->replica) + " of " + name +
+            " is not live, so it cannot vote on the state to hand over: let it catch up, or stop it");
     }
     return ChangeKind::kBegun;
 }
