@@ -9,7 +9,7 @@ test('scenario feed',
     suite: 'scenario', protocol: 'exitcode', timeout: 120)
 sequencer_scenarios = executable('sequencer_scenario_test', 'eager_test.cc', 'operator_test.cc', 'requester_test.cc', 'wrong_state_test.cc',
     'latency_test.cc', 'standby_test.cc', 'inbox_counts_test.cc', 'inbox_delivery_test.cc', 'inbox_faults_test.cc', 'inbox_names_test.cc',
-    'sending_test.cc',
+    'locator_test.cc', 'sending_test.cc',
     link_with: sim_profiles, dependencies: [sim_world_dep, operator_client_dep, cluster_services_dep, unit_dep])
 test('scenario sequencer', sequencer_scenarios, args: '--source-file-exclude=*/inbox_*_test.cc',
     suite: 'scenario', protocol: 'exitcode', timeout: 120)

@@ -122,7 +122,10 @@ void PlaceHandler::on(const sbe::Decoder<Locate>& request) {
 
 std::optional<PlaceIndex::Hit> PlaceHandler::find(LocateBy by, std::int64_t value, bool needs_details) {
     const Place applied{parts_.member.state.position(), parts_.applied.index(), parts_.applied.time_ns()};
-    if (!parts_.has_caught_up && is_beyond(applied, by, value)) {
+    // The others may have purged the log after this member's newest place. A reader's index or time may lie
+    // in the future, but its position is from the log.
+    const bool may_lag = !parts_.has_caught_up || by == LocateBy::kPosition;
+    if (applied.position == 0 || (may_lag && is_beyond(applied, by, value))) {
         refuse_for_lag();
         return std::nullopt;
     }
