@@ -215,6 +215,8 @@ void HealthWatch::look_at_members(Instant now) {
         health_.standing = Standing::kRemoved;
     }
 
+    // An old membership lists the disks of its time, so a peer that has caught up knows better.
+    const bool is_behind = !leads && health_.has_leader && !catching_up_.is_caught_up();
     std::size_t sound_peers = 0;
     std::size_t silent_peers = 0;
     for (PeerHealth& peer : health_.peers) {
@@ -223,9 +225,11 @@ void HealthWatch::look_at_members(Instant now) {
                                   .value_or(PeerVitals::Told{lags ? Standing::kCatchingUp : Standing::kVoter})
                                   .standing;
         peer.answers = vitals_.answers(peer.id, now);
+        const bool knows_better =
+            is_behind && (told == Standing::kVoter || told == Standing::kPermanentLearner);
         peer.standing =
-            standing_of({peer.id, peer.answers, parts_.former.disk_of(peer.id), told,
-                            role_in(parts_.state.member_records(), peer.id) == MemberRole::kLearner},
+            standing_of({peer.id, peer.answers, knows_better ? std::nullopt : parts_.former.disk_of(peer.id),
+                            told, role_in(parts_.state.member_records(), peer.id) == MemberRole::kLearner},
                 membership);
         peer.clock_difference = vitals_.clocks().difference(peer.id, now);
         sound_peers += peer.answers && told == Standing::kVoter ? 1 : 0;
