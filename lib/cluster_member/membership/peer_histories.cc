@@ -136,7 +136,15 @@ const History& PeerHistories::own_history() const {
 
 std::vector<std::byte> PeerHistories::notice(
     bool has_leader, bool is_superseded, bool is_kept, Instant now) const {
-    const Lineage lineage = own();
+    Lineage lineage = own();
+    // A member that has not reached its leader's last branch would seem to be a second cluster.
+    if (const raft::MemberId leader = parts_.node.leader(); has_leader && hears(leader)) {
+        const Report* report = report_of(leader);
+        if (report != nullptr && lineage.history.id().is_set() &&
+            report->lineage.history.shared_until(lineage.history.id())) {
+            lineage = report->lineage;
+        }
+    }
     const std::span<const Branch> all = lineage.history.branches;
     if (all.empty() && lineage.used_until > 0) {
         return {};

@@ -268,6 +268,35 @@ TEST_CASE("two clusters: a restored copy takes no clients while its original ser
     });
 }
 
+TEST_CASE("two clusters: a member that catches up with a restored cluster is not taken for its original") {
+    SplitScene scene(3);
+    const auto session = scene.open(scene.list({0, 1, 2})).value();
+    const std::array<std::byte, 4000> command{};
+    scene.await([&] {
+        session->poll(scene.now());
+        (void)session->send(command);
+        return scene.member(0).state().position() > 1'000'000;
+    });
+    const HistoryId original = scene.member(0).state().history().id();
+    scene.branch_off(BranchCause::kRestored);
+    scene.cut_power(1);
+    scene.cut_power(2);
+    scene.empty_disk(1);
+    scene.start(1);
+    scene.quick_member = 0;
+    scene.sync_time = milliseconds(100);
+    scene.hold_writes_during_syncs(1);
+    scene.await([&] {
+        (void)scene.member(0).replace(1);
+        return scene.member(1).state().history().id() == original && scene.member(1).health().has_leader;
+    });
+    scene.sync_time = seconds(3);
+    auto visitor = scene.visitor();
+    const auto greeted = scene.greet(visitor, cluster_client::VisitTarget::member(1));
+    CHECK_MESSAGE(greeted.is_ok(), greeted.text);
+    CHECK(scene.member(1).state().history().id() == original);
+}
+
 TEST_CASE("two clusters: after a recovery from the last member, the first one founds none") {
     SplitScene scene(1);
     scene.lose_first_disk();
