@@ -355,11 +355,14 @@ void ClientSessions::check(Instant now) {
         }
     }
     for (const Leaving& each : leaving_) {
+        if (now > each.deadline) {
+            each.egress->keep_only_last();
+        }
         (void)each.egress->poll();
     }
-    std::erase_if(leaving_, [now](const Leaving& each) {
+    std::erase_if(leaving_, [](const Leaving& each) {
         const Egress& egress = *each.egress;
-        return egress.is_clear() || egress.is_broken() || !egress.is_connected() || now > each.deadline;
+        return egress.is_clear() || egress.is_broken() || !egress.is_connected();
     });
 }
 

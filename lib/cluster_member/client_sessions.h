@@ -172,7 +172,7 @@ class ClientSessions {
     };
     struct Leaving {
         std::unique_ptr<Egress> egress;
-        Instant deadline;
+        Instant deadline;  ///< of the answers before the closing event
     };
 
     void open_next_streams();
@@ -205,7 +205,7 @@ class ClientSessions {
     std::unordered_map<SessionId, std::unique_ptr<Egress>> spare_;
     std::map<SessionId, Unopened> unopened_;  ///< the sessions whose streams wait their turn
     std::vector<SessionId> opening_;          ///< those whose streams the driver is making
-    /// A closed session's stream stays until its last messages are sent, for at most a session timeout.
+    /// A closed session's stream stays until the closing event is sent.
     std::vector<Leaving> leaving_;
     /// Only these sessions have something to send or to log, so a round looks at no others. Here and in
     /// checked_, the id of a closed session stays until its turn comes.

@@ -19,6 +19,12 @@ void Egress::open(
     is_broken_ = (!stream_->is_asked() && !stream_->ask(client, channel, stream_id)) || is_broken_;
 }
 
+void Egress::keep_only_last() {
+    for (; waiting_.size() > 1; waiting_.pop_front()) {
+        waiting_bytes_ -= waiting_.front().message.size();
+    }
+}
+
 int Egress::poll() {
     if (publication_ == nullptr && stream_ != nullptr) {
         is_broken_ = !stream_->look() || !stream_->is_asked() || is_broken_;

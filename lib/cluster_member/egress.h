@@ -76,6 +76,9 @@ class Egress {
     }
     void post(std::span<const std::byte> head, std::span<const std::byte> payload);
 
+    /// Drops the waiting messages, except for the newest one.
+    void keep_only_last();
+
     /// Like post(), but returns false instead of keeping a message that cannot be sent now.
     [[nodiscard]] bool try_post(std::span<const std::byte> head, std::span<const std::byte> payload) {
         return waiting_.empty() && offer(head, payload);

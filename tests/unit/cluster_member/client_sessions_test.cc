@@ -140,23 +140,26 @@ TEST_CASE("client sessions: the answers of a closed session wait for one more se
             1, [](auto&) {}, Bytes(1000));
     }
     at.disconnect(1);
-    const auto hears_the_end_after = [&](Duration pause) {
+    const auto answers_after = [&](Duration pause) {
         at.run(pause);
-        bool has_heard = false;
-        const auto hear = [&has_heard](std::span<const std::byte> message, const Header&) {
-            has_heard = sbe::Decoder<SessionEvent>::decode(message).has_value();
+        int answers = 0;
+        bool is_told = false;
+        const auto hear = [&](std::span<const std::byte> message, const Header&) {
+            answers += sbe::Decoder<SessionMessageHeader>::decode(message) ? 1 : 0;
+            is_told = sbe::Decoder<SessionEvent>::decode(message).has_value();
         };
         for (int i = 0; i < 100; ++i) {
             unread->poll(hear, 100);
             at.run(milliseconds(2));
         }
-        return has_heard;
+        CHECK(is_told);
+        return answers;
     };
     SUBCASE("the client reads in time") {
-        CHECK(hears_the_end_after(milliseconds(200)));
+        CHECK(answers_after(milliseconds(200)) == 100);
     }
     SUBCASE("it reads too late") {
-        CHECK_FALSE(hears_the_end_after(milliseconds(500)));
+        CHECK(answers_after(milliseconds(500)) < 100);
     }
 }
 
