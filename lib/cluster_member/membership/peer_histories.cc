@@ -138,12 +138,15 @@ std::vector<std::byte> PeerHistories::notice(
     bool has_leader, bool is_superseded, bool is_kept, Instant now) const {
     Lineage lineage = own();
     // A member that has not reached its leader's last branch would seem to be a second cluster.
-    if (const raft::MemberId leader = parts_.node.leader(); has_leader && hears(leader)) {
-        const Report* report = report_of(leader);
-        if (report != nullptr && lineage.history.id().is_set() &&
-            report->lineage.history.shared_until(lineage.history.id())) {
-            lineage = report->lineage;
-        }
+    const HistoryId id = lineage.history.id();
+    const raft::MemberId leader = parts_.node.leader();
+    const Report* leaders = has_leader && hears(leader) ? report_of(leader) : nullptr;
+    if (leaders == nullptr) {
+        has_leader = has_leader && !is_term_after_cut(parts_.state.term(), parts_.node.term());
+    } else if (const History& newer = leaders->lineage.history;
+               id.is_set() && newer.id() != id && newer.shared_until(id)) {
+        lineage = leaders->lineage;
+        is_superseded = is_kept = false;
     }
     const std::span<const Branch> all = lineage.history.branches;
     if (all.empty() && lineage.used_until > 0) {
