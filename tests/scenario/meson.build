@@ -4,7 +4,8 @@ test('scenario',
         dependencies: [sim_world_dep, unit_dep]),
     suite: 'scenario', protocol: 'exitcode', timeout: 120)
 test('scenario feed',
-    executable('feed_scenario_test', 'end_check_test.cc', 'feed_test.cc', 'visit_test.cc', 'visit_transfer_test.cc',
+    executable('feed_scenario_test', 'end_check_test.cc', 'feed_test.cc', 'locator_leader_test.cc', 'visit_test.cc',
+        'visit_transfer_test.cc',
         dependencies: [sim_world_dep, sequencer_client_dep, sequencer_leader_dep, storage_memory_dep, unit_dep]),
     suite: 'scenario', protocol: 'exitcode', timeout: 120)
 sequencer_scenarios = executable('sequencer_scenario_test', 'eager_test.cc', 'operator_test.cc', 'requester_test.cc', 'wrong_state_test.cc',

@@ -8,6 +8,9 @@
 namespace fulmar::sequencer {
 namespace {
 
+/// A member that waits for its `replace` says kAgain for ever, and so hides that the others say kGone.
+constexpr Duration kLocateAtLeaderAfter = seconds(3);
+
 SourceState source_in(const sbe::Decoder<FoundSource>& found) {
     SourceState source = source_of(found);
     source.is_halted = found.get<"isHalted">() != 0;
@@ -21,7 +24,11 @@ SourceState source_in(const sbe::Decoder<FoundSource>& found) {
 }  // namespace
 
 bool Locator::poll(Instant now) {
+    if (question_.is_open() && member_ < 0 && !asks_leader_ && now >= leader_due_) {
+        turn_to_leader();
+    }
     if (!is_done_ && !question_.is_open()) {
+        leader_due_ = now + kLocateAtLeaderAfter;
         ask();
     }
     if (const auto result = question_.poll(now)) {
@@ -41,17 +48,23 @@ void Locator::ask() {
     };
     using cluster_client::VisitTarget;
     const std::int32_t member = is_first ? wanted_.member : member_;
-    question_.ask(member < 0 ? VisitTarget::any() : VisitTarget::member(member),
+    const VisitTarget unnamed = asks_leader_ ? VisitTarget::leader() : VisitTarget::any();
+    question_.ask(member < 0 ? unnamed : VisitTarget::member(member),
         cluster::encode_visit<Locate>(fill, sbe::encoded_length<Locate>));
 }
 
 void Locator::on_result(const cluster_client::VisitResult& result) {
+    const bool is_leaders = std::exchange(asks_leader_, false);
     if (result.is_ok()) {
         if (const Status taken = take_page(result); !taken) {
             error_.emplace(EndReason::kOther, "member " + std::to_string(result.member) +
                                                   " has sent a malformed place: " + taken.error().message);
             is_done_ = true;
+        } else if (!has_asked_leader_ && ends_before_target()) {
+            turn_to_leader();
         }
+    } else if (is_leaders && result.fault != cluster::VisitFault::kGone) {
+        return;  // The next request goes to any member again.
     } else if ((member_ >= 0 || wanted_.member >= 0) && result.fault != cluster::VisitFault::kRefused) {
         start_over();  // The member has died or purged the place since the first page.
     } else if (Question::is_unsupported(result)) {
@@ -97,6 +110,18 @@ Status Locator::take_page(const cluster_client::VisitResult& result) {
         return fail(ErrorCode::kGeneric, "its table of sources ends too early");
     }
     return Done{};
+}
+
+bool Locator::ends_before_target() const {
+    return (wanted_.by == LocateBy::kIndex && std::cmp_greater(wanted_.value, located_.end.index + 1)) ||
+           (wanted_.by == LocateBy::kTime && wanted_.value > located_.end.time_ns);
+}
+
+void Locator::turn_to_leader() {
+    question_.cancel();
+    start_over();
+    is_done_ = false;
+    asks_leader_ = has_asked_leader_ = true;
 }
 
 void Locator::start_over() {

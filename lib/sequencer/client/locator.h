@@ -3,6 +3,8 @@
 /// not want.
 ///
 /// The locator repeats its request until a member can answer. The caller decides when to give up.
+/// A member may be far behind without knowing it. So the leader is asked if an answer ends before the target,
+/// or if none comes.
 /// threads: single-threaded.
 /// errors: error() is permanent: EndReason::kLogPurged, kAuthenticationRejected, kInvalidOptions or kOther.
 #pragma once
@@ -62,12 +64,17 @@ class Locator {
     void ask();
     void on_result(const cluster_client::VisitResult& result);
     [[nodiscard]] Status take_page(const cluster_client::VisitResult& result);
+    [[nodiscard]] bool ends_before_target() const;
+    void turn_to_leader();
     void start_over();
 
     Question question_;
     Wanted wanted_;
     Located located_;
     std::int32_t member_ = -1;  ///< the member that sent the first page of sources, and is asked for the rest
+    Instant leader_due_ = Instant::never();
+    bool asks_leader_ = false;
+    bool has_asked_leader_ = false;
     bool is_done_ = false;
     std::optional<Ending> error_;
 };
