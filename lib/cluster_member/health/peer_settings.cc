@@ -7,6 +7,7 @@
 #include "cluster/member_record.h"
 #include "cluster/settings_schema.h"
 #include "health/zone_health.h"
+#include "layout/link_counters.h"
 
 namespace fulmar::cluster {
 namespace {
