@@ -354,11 +354,12 @@ void ClientSessions::check(Instant now) {
             checked_.pop_back();
         }
     }
-    for (const Leaving& each : leaving_) {
-        if (now > each.deadline) {
+    for (Leaving& each : leaving_) {
+        if (each.egress->poll() > 0) {
+            each.deadline = now + options_.session_timeout;
+        } else if (now > each.deadline) {
             each.egress->keep_only_last();
         }
-        (void)each.egress->poll();
     }
     std::erase_if(leaving_, [](const Leaving& each) {
         const Egress& egress = *each.egress;

@@ -140,7 +140,7 @@ TEST_CASE("client sessions: the answers of a closed session wait for one more se
             1, [](auto&) {}, Bytes(1000));
     }
     at.disconnect(1);
-    const auto answers_after = [&](Duration pause) {
+    const auto answers_after = [&](Duration pause, Duration interval = milliseconds(2)) {
         at.run(pause);
         int answers = 0;
         bool is_told = false;
@@ -150,13 +150,16 @@ TEST_CASE("client sessions: the answers of a closed session wait for one more se
         };
         for (int i = 0; i < 100; ++i) {
             unread->poll(hear, 100);
-            at.run(milliseconds(2));
+            at.run(is_told ? Duration{} : interval);
         }
         CHECK(is_told);
         return answers;
     };
     SUBCASE("the client reads in time") {
         CHECK(answers_after(milliseconds(200)) == 100);
+    }
+    SUBCASE("it reads slowly, for longer than the timeout") {
+        CHECK(answers_after(milliseconds(300), milliseconds(150)) == 100);
     }
     SUBCASE("it reads too late") {
         CHECK(answers_after(milliseconds(500)) < 100);
