@@ -92,7 +92,7 @@ TEST_CASE("hand-over vote: only replicas of this build vote, if they are live or
     }
 }
 
-TEST_CASE("hand-over vote: standbys do not vote alone while a writer catches up") {
+TEST_CASE("hand-over vote: a writer that catches up is awaited, and causes no refusal") {
     Voting at("abc");
     at.application.versions.push_back({.version = 1});
     for (ReplicaHeartbeat& each : at.said) {
@@ -103,9 +103,8 @@ TEST_CASE("hand-over vote: standbys do not vote alone while a writer catches up"
     at.facts.waiting.push_back(&at.said[2]);
     at.facts.running.pop_back();
     at.said[1].is_live = false;
-    const Result<ChangeKind> early = choose_way(at.facts, 2);
-    REQUIRE_FALSE(early.has_value());
-    CHECK(early.error().message.starts_with("the writer 'b' of "));
+    CHECK(awaited_writer(at.facts) == &at.said[1]);
+    CHECK(choose_way(at.facts, 2).has_value());
     SUBCASE("it has caught up") {
         at.said[1].is_live = true;
     }
@@ -118,6 +117,7 @@ TEST_CASE("hand-over vote: standbys do not vote alone while a writer catches up"
     SUBCASE("another writer is live") {
         at.said[0].role = ReplicaRole::kWriter;
     }
+    CHECK(awaited_writer(at.facts) == nullptr);
     CHECK(choose_way(at.facts, 2).has_value());
 }
 

@@ -58,8 +58,8 @@ bool can_restart(const SwitchFacts& facts) {
            (start && start->suits(active));
 }
 
-/// Returns a writer of the active version that is catching up, unless another one is live. Without it the
-/// standbys would vote alone, and their state may differ from the one that the log's outputs came from.
+}  // namespace
+
 const ReplicaHeartbeat* awaited_writer(const SwitchFacts& facts) {
     const ReplicaHeartbeat* awaited = nullptr;
     for (const ReplicaHeartbeat* each : facts.running) {
@@ -75,8 +75,6 @@ const ReplicaHeartbeat* awaited_writer(const SwitchFacts& facts) {
     }
     return awaited;
 }
-
-}  // namespace
 
 Status check_repairable(const SwitchFacts& facts) {
     if (facts.level < cluster::Level::kRepair) {
@@ -141,11 +139,6 @@ Result<ChangeKind> choose_way(
     if (!any([&](const ReplicaHeartbeat* each) { return serves(each) && !each->from_start; })) {
         return not_yet("no replica of " + name +
                        " can send the snapshot for a hand-over: start one without --from-start");
-    }
-    if (const ReplicaHeartbeat* writer = parked ? nullptr : awaited_writer(facts)) {
-        return not_yet(
-            "the writer " + quote(writer->replica) + " of " + name +
-            " is not live, so it cannot vote on the state to hand over: let it catch up, or stop it");
     }
     return ChangeKind::kBegun;
 }

@@ -38,6 +38,9 @@ struct ThrowFacts {
 };
 
 [[nodiscard]] bool is_serving(const ReplicaHeartbeat& replica);
+/// Returns a writer of the active version that is catching up, unless another one is live. Without it the
+/// standbys would vote alone, and their state may differ from the one that the log's outputs came from.
+[[nodiscard]] const ReplicaHeartbeat* awaited_writer(const SwitchFacts& facts);
 /// Checks what every switch and every skip needs.
 [[nodiscard]] Status check_changeable(const SwitchFacts& facts);
 /// Checks that the cluster and all replicas know the rules of Level::kRepair.

@@ -98,7 +98,9 @@ std::optional<Status> SwitchHandler::advance_switch(const ClaimedApplication& ap
     HandOverVote vote(facts, replicas_, *way, now_);
     if (way->kind == ChangeKind::kBegun) {
         const std::string silent = vote.needed_but_silent();
-        if ((!silent.empty() || !std::ranges::all_of(facts.running, is_heard)) &&
+        const bool awaits_writer =
+            !way->is_parked && now_ < command.given + kReplicasTimeout && awaited_writer(facts) != nullptr;
+        if ((awaits_writer || !silent.empty() || !std::ranges::all_of(facts.running, is_heard)) &&
             now_ < command.given + (command.deadline - command.given) / 2) {
             return std::nullopt;
         }
