@@ -236,8 +236,10 @@ Result<bool> Deployed::measure() {
     } else {
         say("the application is live: now start this command with --role gateway on the gateway's machine");
         ping.serve();
-        is_well = !ping.error() || ping.end_reason() == EndReason::kRetired;
-        to_retire_.resize(ping.end_reason() == EndReason::kRetired ? 0 : 1);
+        // A retirement begins with a halt, and the application may end before it reads the rest.
+        const bool is_retired = ping.end_reason() == EndReason::kRetired;
+        is_well = !ping.error() || is_retired || ping.end_reason() == EndReason::kHalted;
+        to_retire_.resize(is_retired ? 0 : 1);
     }
     if (ping.end_reason() == EndReason::kFenced) {
         to_retire_.clear();

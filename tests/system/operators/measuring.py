@@ -21,6 +21,12 @@ class Measuring(SystemTest):
     def assert_gone(self, site):
         await_that(lambda: not site.names() & {'fulmar-perf', 'fulmar-perf-gateway'}, 'the names of the measurement are retired')
 
+    def live_application(self, site):
+        application = self.start(site.command('--role', 'application', '--admin', site.folder, cluster=site.gateways_file))
+        await_that(lambda: 'is live' in application.stderr and any(each.get('live') for each in site.status()['applications']),
+                   'it is live', 60, application)
+        return application
+
     def test_it_says_what_admits_it_and_leaves_a_page(self):
         site = self.site()
         refused = run(site.command(*QUICK))
@@ -84,10 +90,15 @@ class Measuring(SystemTest):
         gateway = site.command('--role', 'gateway', '--rates', 200, '--admin', site.folder, *QUICK, cluster=site.gateways_file)
         early = run(gateway)
         self.assertEqual((early.returncode, '--role application' in early.stderr), (2, True), early.output())
-        application = self.start(site.command('--role', 'application', cluster=site.gateways_file))
-        await_that(lambda: any(each.get('live') for each in site.status()['applications']), 'it is live', 60, application)
+        application = self.live_application(site)
         done = run(gateway, 90)
         self.assertEqual((done.returncode, application.wait(60)), (0, 0), done.output() + application.output())
+        self.assert_gone(site)
+
+        # A retirement begins with a halt, and the application may end before it reads the rest.
+        application = self.live_application(site)
+        site.tool('sequencer', 'halt', 'fulmar-perf', '--cluster', site.folder)
+        self.assertEqual(application.wait(60), 0, application.output())
         self.assert_gone(site)
 
 
