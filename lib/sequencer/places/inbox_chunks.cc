@@ -7,6 +7,7 @@
 #include "base/plant.h"
 #include "cluster/state_machine.h"
 #include "cluster_log/log_reader.h"
+#include "cluster_member/options.h"
 #include "sequencer/order/place_schema.h"
 
 namespace fulmar::sequencer {
