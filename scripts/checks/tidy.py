@@ -2,7 +2,8 @@
 """Runs clang-tidy on new lines of C and C++, tests included: new since the commit in scripts/checks/tidy_base.
 
 usage: tidy.py [--all] [BUILD_DIRECTORY]       a configured one; default: build
-With --all it reads the whole product instead, without its tests.
+It also compiles each changed source alone, because a unity build hides missing includes, and users build without one.
+With --all it reads the whole product instead, without its tests, and compiles nothing alone.
 It remembers each clean file in ~/.cache/fulmar/tidy, and reads only compilations that have other files.
 A machine without that cache reads all that is new. So set tidy_base to a commit that has passed, whenever a feature is done.
 exit status: 0 nothing found, 1 findings, 77 a tool or the commit is missing
@@ -15,6 +16,7 @@ import json
 import os
 import pathlib
 import re
+import shlex
 import subprocess
 import sys
 
@@ -84,6 +86,18 @@ def read(build: pathlib.Path, unit: str, changed: Changes) -> tuple[str, set[str
     return result.stdout, set(changed) - named
 
 
+def errors_alone(build: pathlib.Path, unit: str, files: set[str]) -> dict[str, str]:
+    """Returns the compiler's errors for each of these files that compiles only as a part of its unit."""
+    commands = json.loads((build / 'compile_commands.json').read_text(encoding='utf-8'))
+    command = next(command for command in commands if command['file'] == unit)
+    words = shlex.split(command['command'])
+    # The first source of a unit has none before it.
+    results = {source: subprocess.run([*words[:words.index('-MD')], '-fsyntax-only', '-fdiagnostics-color=never', ROOT / source],
+                                      cwd=build, capture_output=True, text=True, check=False)
+               for source in sources_of(command)[1:] if source in files}
+    return {source: result.stderr for source, result in results.items() if result.returncode != 0}
+
+
 def whole_product() -> Changes:
     files = git('ls-files', 'lib', 'drivers', 'pmd_glue', 'apps').splitlines()
     return {file: [(1, 1_000_000)] for file in files if file.endswith(('.c', '.cc', '.h'))}
@@ -104,6 +118,10 @@ def tidy(build: pathlib.Path, reads_all: bool) -> int:
     def has_findings(number: int, unit: str) -> bool:
         lines = {file: unread[file] for file in sorted(chosen[unit])}
         findings, clean = read(build, unit, lines)
+        if not reads_all:
+            for source, errors in errors_alone(build, unit, clean).items():
+                findings += f'{errors}{source} does not compile alone: include what it uses\n'
+                clean.remove(source)
         for file, mark in marks_of(lines).items():
             # A file may have been edited meanwhile.
             if file in clean and mark == marks[file]:
