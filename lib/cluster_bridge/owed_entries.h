@@ -13,6 +13,7 @@
 #include <set>
 
 #include "cluster/reply_queue.h"
+#include "cluster/session_table.h"
 #include "cluster/timer_table.h"
 #include "cluster_bridge/records.h"
 #include "cluster_member/log_appender.h"

@@ -11,6 +11,7 @@
 #include <tuple>
 #include <unistd.h>
 
+#include "apps/fulmar/cluster/member_troubles.h"
 #include "apps/fulmar/cluster/move_view.h"
 #include "apps/fulmar/cluster/zone_hosts.h"
 #include "apps/fulmar/cluster_option.h"
@@ -23,6 +24,7 @@
 #include "cluster_client/endpoints.h"
 #include "config/text.h"
 #include "drivers/flags/number_flags.h"
+#include "drivers/memory_map/system_clock.h"
 
 namespace fulmar::cli {
 namespace {

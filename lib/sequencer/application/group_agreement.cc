@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/plant.h"
 #include "sequencer/application/comparison.h"
 
 namespace fulmar::sequencer {

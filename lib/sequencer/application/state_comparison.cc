@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/digest.h"
+#include "base/plant.h"
 
 namespace fulmar::sequencer {
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <span>
 
 #include "apps/fulmar/site/deploy/restart_gates.h"
 #include "apps/fulmar/site/plant.h"

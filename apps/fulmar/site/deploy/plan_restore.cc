@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <span>
 
 #include "apps/fulmar/site/deploy/plan.h"
 #include "apps/fulmar/site/plant.h"
