@@ -85,6 +85,7 @@ class SimNet {
     void hold(int from, int to, Instant until);
     /// All packets to that host share this link.
     void set_bottleneck(int host, const Bottleneck& link) { inlets_[static_cast<std::size_t>(host)] = link; }
+    void count(Count what) { ++counts_[what]; }
     /// The machine is off the network until then.
     void switch_off(int host, Instant until);
     /// Nothing is cut, slow or held any more; what was held comes now, in the order it was sent.

@@ -253,6 +253,9 @@ void Sealing::on_offered(int host, const port::TxPacket& packet) {
     if (host >= machines_) {
         return;
     }
+    if (packet.zeros > 0) {  // The network sees them only sealed.
+        net_.count(Count::filled);
+    }
     if (options_.frames != nullptr) {
         options_.frames->on_sent(host, source, packet.destination, frame);
     }
