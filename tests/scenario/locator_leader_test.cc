@@ -8,13 +8,13 @@ TEST_CASE("locator: the leader decides about an index that a follower has not re
     using cluster::VisitFault;
     VisitStage stage(2);
     stage.set_leader(1);
-    const auto let_end_at = [&](int member, std::uint64_t index) {
+    const auto let_end_at = [&](std::size_t member, std::uint64_t index) {
         stage.member(member).on_visit = [index](cluster::Visit& visit) {
             visit.answer(cluster::encode_visit<sequencer::Found>(
                 [&](sbe::Encoder<sequencer::Found>& found) { found.set<"endIndex">(index); }));
         };
     };
-    const auto let_refuse = [&](int member, VisitFault fault) {
+    const auto let_refuse = [&](std::size_t member, VisitFault fault) {
         stage.member(member).on_visit = [fault](cluster::Visit& visit) { visit.refuse(fault, "no"); };
     };
     VisitingProcess process(stage);

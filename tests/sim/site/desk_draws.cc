@@ -57,7 +57,7 @@ void Desk::draw_rotation() {
 }
 
 void Desk::draw_certificates() {
-    const int kind = folder.has(kAuthorityFolder) ? run_->up_to(3) : 0;
+    const auto kind = static_cast<std::size_t>(folder.has(kAuthorityFolder) ? run_->up_to(3) : 0);
     change(fmt::format("secure {}", Words{"round", "renew", "renew --token", "rotate-authority"}.at(kind)),
         [&](Site& site) -> Status {
             Keyring ring = site.keyring();

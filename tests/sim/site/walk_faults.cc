@@ -31,7 +31,7 @@ void Walk::damage(Computer& computer) {
         return;
     }
     const std::string path = run_.one_of(files);
-    const int how = run_.up_to(3);
+    const auto how = static_cast<std::size_t>(run_.up_to(3));
     run_.count("file_damaged");
     run_.note(fmt::format(
         "! {} on {} is {}", path, computer.name, Words{"gone", "empty", "changed", "open"}.at(how)));
@@ -68,7 +68,8 @@ void Walk::draw_fault() {
     if (cluster_.computers.empty()) {
         return;
     }
-    Computer& computer = cluster_.computers.at(run_.up_to(static_cast<int>(cluster_.computers.size()) - 1));
+    const int drawn = run_.up_to(static_cast<int>(cluster_.computers.size()) - 1);
+    Computer& computer = cluster_.computers.at(static_cast<std::size_t>(drawn));
     auto& units = computer.systemd.units();
     switch (run_.up_to(11)) {
         case 0:

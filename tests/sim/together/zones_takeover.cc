@@ -5,6 +5,7 @@
 
 #include "cluster/name_changes.h"
 #include "tests/sim/aim.h"
+#include "tests/sim/sealed/sealing.h"
 #include "tests/sim/together/zones_world.h"
 
 namespace fulmar::sim {

@@ -6,6 +6,7 @@
 
 #include "cluster/member_record.h"
 #include "operator_client/zone_move.h"
+#include "tests/sim/sealed/sealing.h"
 
 namespace fulmar::sim {
 

@@ -1,4 +1,6 @@
 // When a follower commits by itself, and what its leader owes for that.
+#include <algorithm>
+
 #include "alone.h"
 
 using namespace fulmar;
