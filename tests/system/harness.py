@@ -76,7 +76,10 @@ class CrashReports:
         for name in sorted(os.listdir(self.dir)):
             path = os.path.join(self.dir, name)
             with open(path, errors='replace') as report:
-                texts.append(f'{name}:\n{report.read()}')
+                lines = report.readlines()
+            # The leak check says only this if a test kills a process that was already ending.
+            if not all('Unable to get registers from thread' in line for line in lines):
+                texts.append(f'{name}:\n{"".join(lines)}')
             os.unlink(path)
         return '\n'.join(texts)
 

@@ -5,13 +5,15 @@ import os
 import pathlib
 import shlex
 import signal
+import unittest
 
-from harness import FULMAR, await_that, main, run
+from harness import FULMAR, SLOW, await_that, main, run
 from harness.book_rig import BOOK, BookTest
 
 PAIR = os.environ.get('PAIR', 'build/tests/system/own_bugs/pair')
 RESTART = 75
 NAMES = (f'host-{number}' for number in itertools.count())  # A replica's default name changes with each start.
+exhausts_memory = unittest.skipIf(SLOW > 1, 'a sanitizer ends a process that has no memory')
 
 
 class Parking(BookTest):
@@ -77,6 +79,7 @@ class Parking(BookTest):
         self.assertEqual(self.begin(next(NAMES), '--build', 'same', bug='exhausts').wait(), 1)
         return odd, self.park('exhausts', '--build', 'same')
 
+    @exhausts_memory
     def test_after_two_ends_for_lack_of_memory_more_memory_helps(self):
         odd, parked = self.exhaust_twice()
         parked.stop()
@@ -84,6 +87,7 @@ class Parking(BookTest):
         self.paste('throws', 'runs out of memory', ': start its replicas with more memory and run')
         self.assertIn('rejected', self.desk.answer(odd))
 
+    @exhausts_memory
     def test_after_two_ends_for_lack_of_memory_a_skip_is_the_second_remedy(self):
         odd, _ = self.exhaust_twice()
         text = self.told('throws', 'continue book', 'the request may be innocent')['text']
@@ -92,6 +96,7 @@ class Parking(BookTest):
         self.assertEqual((self.desk.answer(odd), self.desk.ask(0)), ('skipped', 'position 5'))
         self.assertNotIn('throws', self.troubles())
 
+    @exhausts_memory
     def test_a_load_that_lacks_memory_costs_no_snapshot(self):
         first = self.serve('')
         self.do('snapshot', 'book')
