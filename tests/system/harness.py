@@ -78,7 +78,7 @@ class CrashReports:
             with open(path, errors='replace') as report:
                 lines = report.readlines()
             # The leak check says only this if a test kills a process that was already ending.
-            if not all('Unable to get registers from thread' in line for line in lines):
+            if not lines or any('Unable to get registers from thread' not in line for line in lines):
                 texts.append(f'{name}:\n{"".join(lines)}')
             os.unlink(path)
         return '\n'.join(texts)
