@@ -135,7 +135,9 @@ class Replicas(SystemTest):
         self.assertNotIn('began with', replica.stdout)
         self.command('sequencer', 'retire', 'tally', '--give-up')
         self.assertEqual((replica.wait(), standby.wait()), (3, 4))
-        self.assertIn('has retired it', replica.stderr)
+        self.assertIn('has retired it', standby.stderr)
+        # A retirement begins with a halt, and the writer may end before it reads the rest.
+        self.assertRegex(replica.stderr, 'has (retired|halted) it')
         replica = self.replica('--snapshots', self.folder)
         self.assertIn('before the application was retired', replica.stderr)
         self.assertEqual(self.send(), 1)
