@@ -8,7 +8,8 @@ namespace fulmar::cluster_client::test {
 
 class ScriptedVisits {
   public:
-    /// Returns the answer to a request that fits into one frame.
+    /// Returns the answer to a request that fits into one frame. An empty answer stands for
+    /// VisitFault::kGone.
     using Script = std::function<std::vector<std::byte>(const Heard& request)>;
 
     explicit ScriptedVisits(Script script) : script_(std::move(script)) {
@@ -50,6 +51,7 @@ class ScriptedVisits {
         const std::vector<std::byte> bytes = script_({member, {request.begin(), request.end()}});
         const auto fill = [&](sbe::Encoder<VisitAnswer>& to) {
             to.set<"visitorId">(visit.get<"visitorId">()).set<"requestId">(visit.get<"requestId">());
+            to.set<"fault">(static_cast<std::uint8_t>(bytes.empty() ? VisitFault::kGone : VisitFault::kNone));
             to.data<"leader">("");
             to.data<"bytes">(bytes);
         };

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "cluster/end_schema.h"
 #include "sequencer/application/host_snapshot.h"
 #include "sequencer/order/transfer_schema.h"
 #include "tests/sim/snapshot_shelf.h"
@@ -12,9 +13,10 @@ namespace fulmar::sequencer {
 namespace {
 
 /// The download of a snapshot, of which the first `damaged` members that are asked have a damaged copy.
+/// All members lack the file until a quorum has answered `lacking_rounds` times.
 struct DownloadScene final : Application {
-    explicit DownloadScene(std::size_t damaged)
-        : members([this, damaged](const auto& request) { return answer(request, damaged); }) {
+    explicit DownloadScene(std::size_t damaged, int lacking_rounds = 0)
+        : members([=, this](const auto& request) { return answer(request, damaged, lacking_rounds); }) {
         ApplicationHost host;
         Replica& replica = host.add("engine", 1, *this);
         REQUIRE(host.apply(test::OrderLog().open("gate"), 64));
@@ -37,7 +39,15 @@ struct DownloadScene final : Application {
     Status load_snapshot(std::span<const std::byte>, std::uint32_t) override { return Done{}; }
     [[nodiscard]] std::uint64_t state_hash() const override { return 1; }
 
-    std::vector<std::byte> answer(const cluster_client::test::Heard& request, std::size_t damaged) {
+    std::vector<std::byte> answer(
+        const cluster_client::test::Heard& request, std::size_t damaged, int lacking_rounds) {
+        if (sbe::Decoder<cluster::ConfirmEnd>::decode(request.bytes)) {
+            ++quorums;
+            return cluster::encode_visit<cluster::EndConfirmed>([](auto&) {});
+        }
+        if (quorums < lacking_rounds) {
+            return {};
+        }
         CHECK(request.as<SnapshotRead>().get<"application">() == 7);
         asked.insert(request.member);
         std::vector<std::byte> copy = bytes;
@@ -50,6 +60,7 @@ struct DownloadScene final : Application {
 
     std::vector<std::byte> bytes;
     std::set<std::size_t> asked;
+    int quorums = 0;
     cluster_client::test::ScriptedVisits members;
     sim::SnapshotShelf::Files files;
     sim::SnapshotShelf shelf{files};
@@ -71,6 +82,16 @@ TEST_CASE("snapshot download: it gives up when every copy is damaged") {
     const DownloadScene at(3);
     CHECK(at.download->outcome() == SnapshotDownload::Outcome::kUnusable);
     CHECK(at.asked.size() == 3);
+    CHECK(at.quorums == 0);
+}
+
+TEST_CASE("snapshot download: a file counts as gone only after a quorum has answered") {
+    const DownloadScene returned(0, 1);
+    CHECK(returned.download->outcome() == SnapshotDownload::Outcome::kChecked);
+
+    const DownloadScene lost(0, 2);
+    CHECK(lost.download->outcome() == SnapshotDownload::Outcome::kUnusable);
+    CHECK(lost.quorums == 1);
 }
 
 }  // namespace fulmar::sequencer

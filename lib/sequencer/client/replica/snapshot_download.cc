@@ -15,6 +15,15 @@ SnapshotDownload::SnapshotDownload(
       untried_(visitor.member_ids()) {}
 
 int SnapshotDownload::poll(Instant now) {
+    if (quorum_) {
+        if (!quorum_->poll(now)) {
+            return 0;
+        }
+        quorum_.reset();
+        is_last_round_ = true;
+        untried_ = visitor_.member_ids();
+        target_ = cluster_client::VisitTarget::any();
+    }
     if (outcome_ == Outcome::kOpen && !chunks_ && now >= begin_at_) {
         begin();
     }
@@ -84,6 +93,7 @@ void SnapshotDownload::finish() {
         return;
     }
     verdict_ = "the copy of member " + std::to_string(member_) + " is damaged: " + damage_;
+    ++damaged_copies_;
     std::erase(untried_, member_);
     try_next_member();
 }
@@ -118,13 +128,15 @@ void SnapshotDownload::try_next_member() {
     check_ = {};
     checksum_ = {};
     damage_.clear();
-    if (untried_.empty()) {
+    if (!untried_.empty()) {
+        target_ = cluster_client::VisitTarget::member(untried_.back());
+        untried_.pop_back();
+    } else if (!is_last_round_ && damaged_copies_ < visitor_.member_ids().size()) {
+        quorum_.emplace(visitor_);
+    } else {
         error_.emplace(EndReason::kSnapshotUnusable, verdict_);
         outcome_ = Outcome::kUnusable;
-        return;
     }
-    target_ = cluster_client::VisitTarget::member(untried_.back());
-    untried_.pop_back();
 }
 
 }  // namespace fulmar::sequencer

@@ -1,6 +1,7 @@
 /// Downloads a kept snapshot from the members into a file, and verifies all of it. If one member fails, the
 /// download continues with another. It tries every member before it reports the snapshot as damaged or gone.
-/// There is no timeout if no member answers.
+/// Those that hold the file may be away, so it first waits for a quorum and tries them all once more.
+/// There is no timeout if no member or no quorum answers.
 /// threads: the visitor's thread.
 /// errors: outcome() says how the download has ended, and error() says why it has failed.
 #pragma once
@@ -14,6 +15,7 @@
 #include "cluster_client/visit_download.h"
 #include "sequencer/application/ending.h"
 #include "sequencer/application/snapshot_reader.h"
+#include "sequencer/client/end_check.h"
 #include "sequencer/client/replica/snapshot_store.h"
 #include "sequencer/order/kept_snapshot.h"
 
@@ -35,7 +37,10 @@ class SnapshotDownload {
 
     /// Makes the download give up after one failed copy. Use this while the leader is still receiving the
     /// snapshot, and so has the only copy.
-    void try_once() { untried_.clear(); }
+    void try_once() {
+        untried_.clear();
+        is_last_round_ = true;
+    }
     /// Advances the download, and polls the visitor. Returns the work done.
     int poll(Instant now);
 
@@ -47,8 +52,8 @@ class SnapshotDownload {
     /// The member that has sent the last bytes.
     [[nodiscard]] std::int32_t member() const { return member_; }
     [[nodiscard]] std::uint64_t received() const { return checksum_.length(); }
-    /// Why the last request has failed. It is empty if none has failed.
-    [[nodiscard]] const std::string& trouble() const { return trouble_; }
+    /// Why the download waits. It is empty if no request has failed.
+    [[nodiscard]] std::string trouble() const { return quorum_ ? quorum_->why_waiting() : trouble_; }
 
   private:
     static constexpr Duration kPause = milliseconds(100);
@@ -66,6 +71,9 @@ class SnapshotDownload {
     const std::string name_;
     cluster_client::VisitTarget target_ = cluster_client::VisitTarget::any();
     std::vector<std::int32_t> untried_;
+    std::size_t damaged_copies_ = 0;
+    bool is_last_round_ = false;
+    std::optional<EndCheck> quorum_;  // The last round begins when this is answered.
     std::optional<cluster_client::ChunkDownload> chunks_;
     Instant begin_at_{};
     std::shared_ptr<SnapshotFile> file_;
