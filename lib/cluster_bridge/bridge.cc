@@ -22,8 +22,6 @@ constexpr Duration kFirstLook = microseconds(25);
 constexpr Duration kHangsAfter = seconds(5);
 /// A service may prepare a snapshot for long, and a new leader's container connects all sessions one by one.
 constexpr Duration kLongStepHangsAfter = seconds(30);
-constexpr const char* kSlowClient =
-    "16 MiB of answers waited for the client: let it ask for less at once, or read faster";
 constexpr const char* kOtherService =
     "this directory has the state of another service than aeron: start the member with that service, or give it an empty `dir`";
 
@@ -380,7 +378,7 @@ bool Bridge::take_answer(Bytes answer) {
             .set<"clusterSessionId">(header->get<"clusterSessionId">())
             .set<"timestamp">(header->get<"timestamp">());
     };
-    auto* const session = member_.sessions.find(header->get<"clusterSessionId">());
+    const auto* const session = member_.sessions.find(header->get<"clusterSessionId">());
     // A session that the service has closed has no detail, and still gets its last answers.
     if (!member_.leadership.is_ours || session == nullptr || !session->detail.empty()) {
         return true;
@@ -388,13 +386,7 @@ bool Bridge::take_answer(Bytes answer) {
     if (session->egress->is_in_burst(answer.size(), now_)) {
         return false;
     }
-    if (session->egress->can_keep(answer.size())) {
-        member_.sessions.post<SessionMessageHeader>(
-            session->id, fill, answer.subspan(header->encoded_length()));
-    } else {
-        member_.sessions.end(*session, cluster::CloseReason::kServiceAction, kSlowClient);
-        report(member_, std::string("ended a session, because ") + kSlowClient);
-    }
+    member_.sessions.post<SessionMessageHeader>(session->id, fill, answer.subspan(header->encoded_length()));
     return true;
 }
 

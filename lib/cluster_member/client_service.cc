@@ -57,7 +57,8 @@ int ClientService::poll(Instant now, bool is_behind) {
 /// A timer that the log has not taken waits for room in it, and that wakes the member.
 Instant ClientService::next_due(Instant now) const {
     const auto timer_ns = leadership_.is_ours && !due_timer_ ? state_.next_timer_ns() : std::nullopt;
-    return earlier(ingress_.next_due(now), timer_ns ? appender_.when(*timer_ns, now) : Instant::never());
+    return earlier(earlier(ingress_.next_due(now), sessions_.next_due(now)),
+        timer_ns ? appender_.when(*timer_ns, now) : Instant::never());
 }
 
 bool ClientService::on_visit(Visit& visit) {

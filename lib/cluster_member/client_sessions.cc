@@ -27,6 +27,11 @@ constexpr std::size_t kSpareStreamsMax = 64;
 constexpr std::size_t kOpeningStreamsMax = 64;
 /// So many more may skip their turn. All clients may ask at once, and each one repeats its question.
 constexpr std::size_t kHurriedStreamsMax = 64;
+/// All closed sessions with stalled streams may keep so many bytes. Time alone is no reason to drop them,
+/// because a slow reader's window moves only in large steps.
+constexpr std::size_t kStalledBytesMax = 4 * Egress::kHeldMax;
+constexpr std::string_view kSlowClient =
+    "16 MiB of answers waited for the client: let it ask for less at once, or read faster";
 
 std::string_view to_text(CloseReason why) {
     switch (why) {
@@ -234,8 +239,14 @@ void ClientSessions::close(SessionId id, CloseReason why) {
     parted_at_ = why == CloseReason::kClientAction ? next_check_ : parted_at_;
     has_last_timed_out_ = why == CloseReason::kTimeout && found->second.heard + kCheckInterval >= parted_at_;
     Egress& egress = *found->second.egress;
+    if (egress.has_overflowed() && why == CloseReason::kServiceAction) {
+        found->second.detail = kSlowClient;
+        if (options_.on_error) {
+            options_.on_error({ErrorCode::kGeneric, "ended a session, because " + found->second.detail});
+        }
+    }
     if (why != CloseReason::kClientAction && egress.is_connected()) {
-        egress.post<SessionEvent>([&](auto& event) {
+        egress.post_last<SessionEvent>([&](auto& event) {
             event.template set<"clusterSessionId">(id)
                 .template set<"correlationId">(-1)
                 .template set<"leadershipTermId">(term_)
@@ -263,7 +274,6 @@ void ClientSessions::tell_leader(SessionId id, Session& session) {
 }
 
 bool ClientSessions::attend(SessionId id, Session& session) {
-    (void)session.egress->poll();
     if (!session.is_told && session.egress->is_connected()) {
         tell_leader(id, session);
     }
@@ -354,11 +364,19 @@ void ClientSessions::check(Instant now) {
             checked_.pop_back();
         }
     }
+    serve_leaving(now);
+}
+
+void ClientSessions::serve_leaving(Instant now) {
+    std::size_t stalled_bytes = 0;
     for (Leaving& each : leaving_) {
         if (each.egress->poll() > 0) {
             each.deadline = now + options_.session_timeout;
         } else if (now > each.deadline) {
-            each.egress->keep_only_last();
+            if (stalled_bytes + each.egress->waiting_bytes() > kStalledBytesMax) {
+                each.egress->keep_only_last();
+            }
+            stalled_bytes += each.egress->waiting_bytes();
         }
     }
     std::erase_if(leaving_, [](const Leaving& each) {
@@ -378,15 +396,17 @@ int ClientSessions::poll(Instant now) {
     if (due_.empty()) {
         return 0;
     }
-    std::erase_if(due_, [this](SessionId id) {
+    bool is_busy = false;
+    std::erase_if(due_, [&](SessionId id) {
         Session* session = find(id);
         if (session == nullptr) {
             return true;
         }
+        is_busy = session->egress->poll() > 0 || is_busy || !session->egress->is_late(now);
         session->is_due = !attend(id, *session);
         return !session->is_due;
     });
-    return 1;
+    return is_busy ? 1 : 0;
 }
 
 }  // namespace fulmar::cluster

@@ -148,6 +148,10 @@ class ClientSessions {
     }
 
     int poll(Instant now);
+    /// Nothing wakes the member when a slow client makes room in its stream.
+    [[nodiscard]] Instant next_due(Instant now) const {
+        return due_.empty() ? Instant::never() : now + milliseconds(1);
+    }
     [[nodiscard]] std::size_t size() const { return sessions_.size(); }
     /// Returns the clients that have missed a keep-alive.
     [[nodiscard]] std::vector<Silence> silences(Instant now) const;
@@ -172,7 +176,7 @@ class ClientSessions {
     };
     struct Leaving {
         std::unique_ptr<Egress> egress;
-        Instant deadline;  ///< of the answers before the closing event
+        Instant deadline;  ///< Without progress, the stream counts as stalled after this.
     };
 
     void open_next_streams();
@@ -191,6 +195,7 @@ class ClientSessions {
     /// Returns whether nothing is left to do for it.
     [[nodiscard]] bool attend(SessionId id, Session& session);
     void check(Instant now);
+    void serve_leaving(Instant now);
     /// This member has read nothing for so long, which does not count as its clients' silence.
     void discount_pause(Duration pause, Instant now);
     void check(Session& session, Instant now);

@@ -44,17 +44,16 @@ void Egress::post(std::span<const std::byte> head, std::span<const std::byte> pa
     if (is_broken_ || (waiting_.empty() && offer(head, payload))) {
         return;
     }
+    if (waiting_bytes_ + head.size() + payload.size() > kHeldMax && !is_closing_) {
+        is_broken_ = has_overflowed_ = true;
+        return;
+    }
     waiting_.push_back({client_ != nullptr ? client_->now() : Instant{}});
     std::vector<std::byte>& message = waiting_.back().message;
     message.reserve(head.size() + payload.size());
     message.insert(message.end(), head.begin(), head.end());
     message.insert(message.end(), payload.begin(), payload.end());
     waiting_bytes_ += message.size();
-    if (waiting_bytes_ > kHeldMax) {
-        waiting_.clear();
-        waiting_bytes_ = 0;
-        is_broken_ = true;
-    }
 }
 
 bool Egress::offer(std::span<const std::byte> head, std::span<const std::byte> payload) {

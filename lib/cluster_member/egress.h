@@ -23,8 +23,8 @@ class Egress {
   public:
     /// With more than this waiting it takes no requests.  units: bytes
     static constexpr std::size_t kWaitingMax = 256 * 1024;
-    /// Services may send to a client that does not read, and has not asked. With more than this it is given
-    /// up.
+    /// Services may send to a client that does not read, and has not asked. A message that would exceed this
+    /// breaks the egress. The earlier ones are still sent.
     static constexpr std::size_t kHeldMax = 16 * 1024 * 1024;
 
     using Stream = client::Requested<ExclusivePublication>;
@@ -49,19 +49,21 @@ class Egress {
     }
     /// It will never be there, or takes no more: the client has to come again.
     [[nodiscard]] bool is_broken() const { return is_broken_; }
+    [[nodiscard]] bool has_overflowed() const { return has_overflowed_; }
     /// Why the client cannot be served any more, though it listens; empty: it can.
     [[nodiscard]] const std::string& trouble() const { return trouble_; }
     [[nodiscard]] bool is_clear() const { return waiting_.empty(); }
     [[nodiscard]] bool has_room() const { return waiting_bytes_ <= kWaitingMax; }
+    [[nodiscard]] std::size_t waiting_bytes() const { return waiting_bytes_; }
+    /// The next message has waited so long that polling without a pause gains nothing.
+    [[nodiscard]] bool is_late(Instant now) const {
+        return publication_ != nullptr && !is_clear() && now > waiting_.front().since + kLateAfter;
+    }
     /// With `length` more bytes, half of kHeldMax would wait, and all of it is new. A writer that pauses
     /// meanwhile loses no client that takes so much in kBurstAgeMax.
     [[nodiscard]] bool is_in_burst(std::size_t length, Instant now) const {
-        return !is_clear() && waiting_bytes_ + length > kHeldMax / 2 &&
+        return !is_broken_ && !is_clear() && waiting_bytes_ + length > kHeldMax / 2 &&
                now < waiting_.front().since + kBurstAgeMax;
-    }
-    /// It can keep `length` more bytes, and the event that closes the session.
-    [[nodiscard]] bool can_keep(std::size_t length) const {
-        return is_clear() || waiting_bytes_ + length + kHeadMax <= kHeldMax;
     }
 
     /// Encodes M with `fill(encoder)`; the application's bytes may follow it.
@@ -76,6 +78,13 @@ class Egress {
     }
     void post(std::span<const std::byte> head, std::span<const std::byte> payload);
 
+    /// Like post(), for the event that closes the session. It is sent even after an overflow.
+    template <class M, class Fill>
+    void post_last(Fill&& fill) {
+        is_broken_ = false;
+        is_closing_ = true;
+        post<M>(fill);
+    }
     /// Drops the waiting messages, except for the newest one.
     void keep_only_last();
 
@@ -92,6 +101,7 @@ class Egress {
     /// With all endpoints of a cluster in it.
     static constexpr std::size_t kHeadMax = 4096;
     static constexpr Duration kBurstAgeMax = seconds(1);
+    static constexpr Duration kLateAfter = milliseconds(100);
 
     struct Waiting {
         Instant since;
@@ -113,6 +123,8 @@ class Egress {
     std::deque<Waiting> waiting_;
     std::size_t waiting_bytes_ = 0;
     bool is_broken_ = false;
+    bool has_overflowed_ = false;
+    bool is_closing_ = false;
     std::string trouble_;
 };
 

@@ -1,4 +1,5 @@
 // A leader times out the sessions that are silent, and no others.
+#include <deque>
 #include <set>
 
 #include "tests/unit/cluster_member/session_scene.h"
@@ -17,6 +18,51 @@ Bytes first_command(SessionId session) {
         command.template set<"clusterSessionId">(session).template set<"sequence">(1);
     });
 }
+
+/// A client that is sent numbered answers, and reads none of them before read_to_end().
+class IdleReader {
+  public:
+    static constexpr std::size_t kAnswerLength = 100'000;
+
+    IdleReader(SessionScene& at, int id, int answers)
+        : at_(at), stream_(at.client().add_subscription(kChannel, id).value()) {
+        at.sessions().open({.opening = {.id = id, .response_stream_id = id, .response_channel = kChannel}},
+            nullptr, at.now());
+        at.run(milliseconds(20));
+        const Bytes payload(kAnswerLength);
+        for (int i = 0; i < answers; ++i) {
+            at.sessions().post<SessionMessageHeader>(
+                id, [i](auto& header) { header.template set<"timestamp">(i); }, payload);
+        }
+    }
+
+    /// Returns how many answers precede the closing event.
+    int read_to_end() {
+        int answers = 0;
+        const auto hear = [&](std::span<const std::byte> message, const Header&) {
+            if (const auto answer = sbe::Decoder<SessionMessageHeader>::decode(message)) {
+                CHECK(answer->get<"timestamp">() == answers++);
+            } else if (const auto event = sbe::Decoder<SessionEvent>::decode(message);
+                       event && event->get<"code">() == EventCode::kClosed) {
+                reason = event->data<"detail">();
+            }
+        };
+        for (int polls = 0; reason.empty(); ++polls) {
+            REQUIRE(polls < 1000);
+            stream_->poll(hear, 1000);
+            at_.run(milliseconds(2));
+        }
+        return answers;
+    }
+
+    std::string reason;
+
+  private:
+    static constexpr const char* kChannel = "aeron:ipc?term-length=1m";
+
+    SessionScene& at_;
+    std::unique_ptr<Subscription> stream_;
+};
 
 }  // namespace
 
@@ -128,42 +174,42 @@ TEST_CASE("client sessions: a reply that is too long fails its request and keeps
     CHECK(at.end_of(session).starts_with("TOO_LONG: an answer of 8388609 bytes"));
 }
 
-TEST_CASE("client sessions: the answers of a closed session wait for one more session timeout") {
+TEST_CASE("client sessions: closed sessions keep their answers until too many have stalled") {
     SessionScene at(with_short_timeouts());
-    const std::string channel = "aeron:ipc?term-length=64k";
-    const auto unread = at.client().add_subscription(channel, 1).value();
-    at.sessions().open(
-        {.opening = {.id = 1, .response_stream_id = 1, .response_channel = channel}}, nullptr, at.now());
+    std::deque<IdleReader> readers;
+    for (int id = 1; id <= 5; ++id) {
+        readers.emplace_back(at, id, 150);
+        at.disconnect(id);
+    }
+    SUBCASE("the last one reads in time") {
+        CHECK(readers.back().read_to_end() == 150);
+    }
+    SUBCASE("all read late") {
+        at.run(milliseconds(500));
+        CHECK(readers.back().read_to_end() < 150);
+        CHECK(readers.front().read_to_end() == 150);
+    }
+}
+
+TEST_CASE("client sessions: a client with too many answers gets those that fit, and the reason") {
+    SessionScene at;
+    IdleReader reader(at, 1, 200);
     at.run(milliseconds(20));
-    for (int i = 0; i < 100; ++i) {
-        at.sessions().post<SessionMessageHeader>(
-            1, [](auto&) {}, Bytes(1000));
-    }
-    at.disconnect(1);
-    const auto answers_after = [&](Duration pause, Duration interval = milliseconds(2)) {
-        at.run(pause);
-        int answers = 0;
-        bool is_told = false;
-        const auto hear = [&](std::span<const std::byte> message, const Header&) {
-            answers += sbe::Decoder<SessionMessageHeader>::decode(message) ? 1 : 0;
-            is_told = sbe::Decoder<SessionEvent>::decode(message).has_value();
-        };
-        for (int i = 0; i < 100; ++i) {
-            unread->poll(hear, 100);
-            at.run(is_told ? Duration{} : interval);
-        }
-        CHECK(is_told);
-        return answers;
-    };
-    SUBCASE("the client reads in time") {
-        CHECK(answers_after(milliseconds(200)) == 100);
-    }
-    SUBCASE("it reads slowly, for longer than the timeout") {
-        CHECK(answers_after(milliseconds(300), milliseconds(150)) == 100);
-    }
-    SUBCASE("it reads too late") {
-        CHECK(answers_after(milliseconds(500)) < 100);
-    }
+    REQUIRE_FALSE(at.is_open(1));
+    at.sessions().close(1, CloseReason::kServiceAction);
+    const int answers = reader.read_to_end();
+    CHECK(answers >= Egress::kHeldMax / IdleReader::kAnswerLength);
+    CHECK(answers < 200);
+    CHECK(reader.reason.starts_with("16 MiB of answers waited"));
+}
+
+TEST_CASE("client sessions: the leader may sleep while a client does not read") {
+    SessionScene at;
+    const IdleReader reader(at, 1, 20);
+    CHECK(at.sessions().poll(at.now()) > 0);
+    at.run(milliseconds(200));
+    CHECK(at.sessions().poll(at.now()) == 0);
+    CHECK(at.sessions().next_due(at.now()) <= at.now() + milliseconds(1));
 }
 
 TEST_CASE("client sessions: only a backlog of the last second is a burst") {
