@@ -19,6 +19,7 @@
 //     clock    It answers "odd" with the wall clock.
 //     drifts   At "odd" it adds its process id to a field that only "state" shows.
 //     unswitchable  It throws at "odd", and in on_version for version 2.
+//     slow     It prints "handling" for each request, and takes 100 ms.
 //     twice    It answers "odd" twice.
 //     chatty   It publishes its answer to "odd", and answers other applications.
 //
@@ -28,12 +29,14 @@
 #include <charconv>
 #include <chrono>
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <fcntl.h>
 #include <stdexcept>
 #include <string>
 #include <sys/resource.h>
+#include <thread>
 #include <unistd.h>
 #include <vector>
 
@@ -87,6 +90,11 @@ class Book final : public Application {
             return;
         }
         fail_at("-always");
+        if (bug_ == "slow") {
+            (void)std::puts("handling");
+            (void)std::fflush(stdout);
+            std::this_thread::sleep_for(std::chrono::milliseconds(100));
+        }
         const std::string_view request = as_text(message.bytes);
         if (request == "odd") {
             reject(turn);

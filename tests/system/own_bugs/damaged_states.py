@@ -51,6 +51,16 @@ class DamagedStates(BookTest):
         self.assert_refused(self.tool('snapshot', 'book', 's'), 1, 'other answers')
         self.assertEqual(self.kept(), [])
 
+    def test_a_drifted_standby_does_not_hand_over_while_the_writer_catches_up(self):
+        writer, = self.serve()
+        self.live('s', '--standby', bug='drifts')
+        self.waiting('new', version=2)
+        for request in [1] * 50 + ['odd']:
+            self.desk.ask(request)
+        writer.finish()
+        self.begin('a', bug='slow').await_line('handling')
+        self.assert_refused(self.tool('switch', 'book', '--to', 2, '--json', '--timeout', 60), 1, 'no state has a majority')
+
     def test_a_drifted_snapshot_raises_the_alarm_and_goes_under_the_next_leader(self):
         self.serve('ab', members=3, bug='drifts')
         self.do('snapshot', 'book', 'b')

@@ -115,8 +115,11 @@ Result<ChangeKind> choose_way(
         return each->version == from && (parked ? each->build.parked == parked : is_serving(*each));
     };
     if (!any(serves)) {
+        const ReplicaHeartbeat* writer = parked ? nullptr : awaited_writer(facts);
         return not_yet("no replica of " + name + " is live as version " + std::to_string(from) +
-                       ", which is active: start one, and let it catch up");
+                       ", which is active: " +
+                       (writer != nullptr ? "switch again when " + quote(writer->replica) + " has caught up"
+                                          : "start one, and let it catch up"));
     }
     const auto unable = std::ranges::find_if(facts.running,
         [&](const ReplicaHeartbeat* each) { return each->version == from && !each->build.versions.has(to); });

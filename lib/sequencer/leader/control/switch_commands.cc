@@ -98,8 +98,7 @@ std::optional<Status> SwitchHandler::advance_switch(const ClaimedApplication& ap
     HandOverVote vote(facts, replicas_, *way, now_);
     if (way->kind == ChangeKind::kBegun) {
         const std::string silent = vote.needed_but_silent();
-        const bool awaits_writer =
-            !way->is_parked && now_ < command.given + kReplicasTimeout && awaited_writer(facts) != nullptr;
+        const bool awaits_writer = !way->is_parked && awaited_writer(facts) != nullptr;
         if ((awaits_writer || !silent.empty() || !std::ranges::all_of(facts.running, is_heard)) &&
             now_ < command.given + (command.deadline - command.given) / 2) {
             return std::nullopt;
