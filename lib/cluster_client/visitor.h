@@ -47,10 +47,14 @@ struct VisitTarget {
 
     Kind kind = Kind::kAny;
     std::int32_t member_id = -1;
-    bool backs_off = false;  ///< Each repeat waits longer, by a random time, since many may ask at once.
+    bool backs_off = false;     ///< Each repeat waits longer, by a random time, since many may ask at once.
+    bool avoids_stale = false;  ///< See current().
 
     /// Prefers the member that has last answered such a request.
     [[nodiscard]] static VisitTarget any() { return {}; }
+    /// Like any(). A member that knows no leader may be far behind, so its answer counts only if no other
+    /// member gives one.
+    [[nodiscard]] static VisitTarget current() { return {.avoids_stale = true}; }
     /// The member's handler must refuse with kNotLeader where it does not lead.
     [[nodiscard]] static VisitTarget leader() { return {Kind::kLeader}; }
     [[nodiscard]] static VisitTarget member(std::int32_t id) { return {Kind::kMember, id}; }

@@ -178,7 +178,14 @@ void Visitor::Core::on_answer(
         return;
     }
     if (fault == VisitFault::kNone) {
-        request.result = {fault, {}, member, {bytes.begin(), bytes.end()}};
+        VisitResult answered{fault, {}, member, {bytes.begin(), bytes.end()}};
+        if (request.target.avoids_stale && answer.get<"leaderId">() < 0) {
+            if (!request.stale) {
+                request.stale = std::move(answered);
+            }
+            return is_current ? leave_link(request, {}) : void();
+        }
+        request.result = std::move(answered);
         preferred_ = request.target.kind == VisitTarget::Kind::kAny ? link : preferred_;
         return;
     }

@@ -334,7 +334,9 @@ void Visitor::Core::end_round(Request& request) {
             is_connecting = is_connecting || links_[index]->is_connecting(now_);
         }
     }
-    if (request.needs_round) {
+    if (request.stale) {
+        request.result = is_connecting ? std::nullopt : request.stale;
+    } else if (request.needs_round) {
         request.needs_round = false;
         request.tried.reset();
         request.earlier_fault = std::exchange(request.fault, {});

@@ -65,6 +65,7 @@ class Visitor::Core {
         bool needs_round = false;  ///< A member of this round may answer later.
         VisitResult fault{};       ///< of this round
         VisitResult earlier_fault{};
+        std::optional<VisitResult> stale{};  ///< the first answer of a member that knows no leader
 
         std::optional<std::size_t> link{};  ///< whom it is with
         Instant with_link_since{};

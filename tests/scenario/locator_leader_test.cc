@@ -45,4 +45,21 @@ TEST_CASE("locator: the leader decides about an index that a follower has not re
     }
 }
 
+TEST_CASE("locator: a member that knows no leader counts only if no other one answers") {
+    for (const int informed : {0, 1, 2, -1}) {
+        VisitStage stage(3);
+        for (int member = 0; member < 3; ++member) {
+            stage.member(member).leader = member == informed ? member : raft::kNobody;
+            stage.member(member).on_visit = [end = member == informed ? 90U : 10U](cluster::Visit& visit) {
+                visit.answer(cluster::encode_visit<sequencer::Found>(
+                    [end](sbe::Encoder<sequencer::Found>& found) { found.set<"endIndex">(end); }));
+            };
+        }
+        VisitingProcess process(stage);
+        sequencer::Locator locator(*process.visitor, {.by = sequencer::LocateBy::kOldest});
+        REQUIRE(stage.run_until([&] { return locator.poll(process.client->now()); }, seconds(1)));
+        CHECK(locator.result().end.index == (informed < 0 ? 10 : 90));
+    }
+}
+
 }  // namespace fulmar::scenario

@@ -48,7 +48,7 @@ void Locator::ask() {
     };
     using cluster_client::VisitTarget;
     const std::int32_t member = is_first ? wanted_.member : member_;
-    const VisitTarget unnamed = asks_leader_ ? VisitTarget::leader() : VisitTarget::any();
+    const VisitTarget unnamed = asks_leader_ ? VisitTarget::leader() : VisitTarget::current();
     question_.ask(member < 0 ? unnamed : VisitTarget::member(member),
         cluster::encode_visit<Locate>(fill, sbe::encoded_length<Locate>));
 }
