@@ -239,7 +239,7 @@ void ClientSessions::close(SessionId id, CloseReason why) {
     parted_at_ = why == CloseReason::kClientAction ? next_check_ : parted_at_;
     has_last_timed_out_ = why == CloseReason::kTimeout && found->second.heard + kCheckInterval >= parted_at_;
     Egress& egress = *found->second.egress;
-    if (egress.has_overflowed() && why == CloseReason::kServiceAction) {
+    if (egress.has_overflowed() && why == CloseReason::kServiceAction && found->second.detail.empty()) {
         found->second.detail = kSlowClient;
         if (options_.on_error) {
             options_.on_error({ErrorCode::kGeneric, "ended a session, because " + found->second.detail});
@@ -256,7 +256,7 @@ void ClientSessions::close(SessionId id, CloseReason why) {
             const std::string& detail = found->second.detail;
             event.template data<"detail">(detail.empty() ? to_text(why) : std::string_view(detail));
         });
-        leaving_.push_back({std::move(found->second.egress), next_check_ + options_.session_timeout});
+        leaving_.push_front({std::move(found->second.egress), next_check_ + options_.session_timeout});
     }
     sessions_.erase(found);
 }

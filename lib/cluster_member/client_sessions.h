@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -82,6 +83,7 @@ class ClientSessions {
         sessions_.clear();
         unopened_.clear();
         opening_.clear();
+        leaving_.clear();
         due_.clear();
         checked_.clear();
         unchecked_ = 0;
@@ -210,8 +212,8 @@ class ClientSessions {
     std::unordered_map<SessionId, std::unique_ptr<Egress>> spare_;
     std::map<SessionId, Unopened> unopened_;  ///< the sessions whose streams wait their turn
     std::vector<SessionId> opening_;          ///< those whose streams the driver is making
-    /// A closed session's stream stays until the closing event is sent.
-    std::vector<Leaving> leaving_;
+    /// A closed session's stream stays until the closing event is sent. The newest comes first.
+    std::list<Leaving> leaving_;
     /// Only these sessions have something to send or to log, so a round looks at no others. Here and in
     /// checked_, the id of a closed session stays until its turn comes.
     std::vector<SessionId> due_;

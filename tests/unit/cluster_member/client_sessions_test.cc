@@ -181,13 +181,13 @@ TEST_CASE("client sessions: closed sessions keep their answers until too many ha
         readers.emplace_back(at, id, 150);
         at.disconnect(id);
     }
-    SUBCASE("the last one reads in time") {
-        CHECK(readers.back().read_to_end() == 150);
+    SUBCASE("the oldest one reads in time") {
+        CHECK(readers.front().read_to_end() == 150);
     }
     SUBCASE("all read late") {
         at.run(milliseconds(500));
-        CHECK(readers.back().read_to_end() < 150);
-        CHECK(readers.front().read_to_end() == 150);
+        CHECK(readers.front().read_to_end() < 150);
+        CHECK(readers.back().read_to_end() == 150);
     }
 }
 
