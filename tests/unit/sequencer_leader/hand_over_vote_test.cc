@@ -105,7 +105,7 @@ TEST_CASE("hand-over vote: a writer that catches up is awaited, and causes no re
     at.said[1].is_live = false;
     CHECK(awaited_writer(at.facts) == &at.said[1]);
     CHECK(choose_way(at.facts, 2).has_value());
-    SUBCASE("it has caught up") {
+    SUBCASE("nobody is live until it has caught up") {
         at.said[0].is_live = at.said[2].is_live = false;
         CHECK(choose_way(at.facts, 2).error().message.ends_with("switch again when 'b' has caught up"));
         at.said[1].is_live = true;

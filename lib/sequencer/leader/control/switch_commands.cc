@@ -87,20 +87,24 @@ std::optional<Status> SwitchHandler::advance_switch(const ClaimedApplication& ap
     if (!way) {
         return refuse(command, way.error());
     }
+    const SwitchFacts facts = facts_of(application);
+    const bool may_wait = now_ < command.given + (command.deadline - command.given) / 2;
+    // The long wait belongs to the plan, so that it does not shorten the hand-over's own timeout.
+    if (way->kind == ChangeKind::kBegun && !way->is_parked && awaited_writer(facts) != nullptr && may_wait &&
+        (is_plan || now_ < command.given + kReplicasTimeout)) {
+        return std::nullopt;
+    }
     if (is_plan) {
         return planned(way->kind == ChangeKind::kInPlace ? SwitchWay::kInPlace
                        : way->kind == ChangeKind::kBegun ? SwitchWay::kByHandOver
                                                          : SwitchWay::kByUndoing);
     }
     // Gateways would wait for the vote of a replica that has just died.
-    const SwitchFacts facts = facts_of(application);
     const auto is_heard = [&](const ReplicaHeartbeat* each) { return is_heard_since(*each, command.given); };
     HandOverVote vote(facts, replicas_, *way, now_);
     if (way->kind == ChangeKind::kBegun) {
         const std::string silent = vote.needed_but_silent();
-        const bool awaits_writer = !way->is_parked && awaited_writer(facts) != nullptr;
-        if ((awaits_writer || !silent.empty() || !std::ranges::all_of(facts.running, is_heard)) &&
-            now_ < command.given + (command.deadline - command.given) / 2) {
+        if ((!silent.empty() || !std::ranges::all_of(facts.running, is_heard)) && may_wait) {
             return std::nullopt;
         }
         if (!silent.empty()) {
