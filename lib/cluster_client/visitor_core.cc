@@ -16,6 +16,8 @@ constexpr Duration kRepeatAfterSilence = milliseconds(200);
 constexpr Duration kRepeatAtLatest = seconds(1);
 /// Another member is asked after this silence. A late answer of the first one still counts.
 constexpr Duration kMoveOnAfter = milliseconds(500);
+/// A member that waits for its `replace` says kAgain for ever.
+constexpr Duration kTakeStaleAfter = seconds(2);
 /// A request that backs off waits up to this much longer than those three say.
 constexpr Duration kPatienceMax = seconds(2);
 constexpr Duration kCloseWhenIdleFor = seconds(3);
@@ -334,7 +336,9 @@ void Visitor::Core::end_round(Request& request) {
             is_connecting = is_connecting || links_[index]->is_connecting(now_);
         }
     }
-    if (request.stale) {
+    const bool awaits_better =
+        request.fault.fault == VisitFault::kAgain && now_ < request.asked_at.value_or(now_) + kTakeStaleAfter;
+    if (request.stale && !awaits_better) {
         request.result = is_connecting ? std::nullopt : request.stale;
     } else if (request.needs_round) {
         request.needs_round = false;

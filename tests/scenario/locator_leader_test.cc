@@ -50,7 +50,12 @@ TEST_CASE("locator: a member that knows no leader counts only if no other one an
         VisitStage stage(3);
         for (int member = 0; member < 3; ++member) {
             stage.member(member).leader = member == informed ? member : raft::kNobody;
-            stage.member(member).on_visit = [end = member == informed ? 90U : 10U](cluster::Visit& visit) {
+            stage.member(member).on_visit = [end = member == informed ? 90U : 10U,
+                                                refusals = member == informed ? 3 : 0](
+                                                cluster::Visit& visit) mutable {
+                if (refusals-- > 0) {
+                    return visit.refuse(cluster::VisitFault::kAgain, "it reads its log");
+                }
                 visit.answer(cluster::encode_visit<sequencer::Found>(
                     [end](sbe::Encoder<sequencer::Found>& found) { found.set<"endIndex">(end); }));
             };

@@ -22,7 +22,7 @@ class Question {
     Question(const Question&) = delete;
     Question& operator=(const Question&) = delete;
 
-    /// Sends a request, and cancels any open one. Only a request to VisitTarget::any() is repeated.
+    /// Sends a request, and cancels any open one. Only a request to any member is repeated.
     void ask(cluster_client::VisitTarget target, std::vector<std::byte> request) {
         cancel();
         target_ = target;

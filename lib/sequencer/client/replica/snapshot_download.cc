@@ -16,7 +16,7 @@ SnapshotDownload::SnapshotDownload(
 
 int SnapshotDownload::poll(Instant now) {
     if (quorum_) {
-        if (!quorum_->poll(now)) {
+        if (!quorum_->poll(now) && !visitor_.error()) {
             return 0;
         }
         quorum_.reset();
