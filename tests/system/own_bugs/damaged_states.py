@@ -55,8 +55,7 @@ class DamagedStates(BookTest):
         writer, = self.serve()
         self.live('s', '--standby', bug='drifts')
         self.waiting('new', version=2)
-        for request in [1] * 50 + ['odd']:
-            self.desk.ask(request)
+        self.desk.ask(*[1] * 70, 'odd')  # The slow writer is silent throughout this batch.
         writer.finish()
         self.begin('a', bug='slow').await_line('handling')
         self.assert_refused(self.tool('switch', 'book', '--to', 2, '--json', '--timeout', 60), 1, 'no state has a majority')

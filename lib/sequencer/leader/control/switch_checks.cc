@@ -61,8 +61,12 @@ bool can_restart(const SwitchFacts& facts) {
 }  // namespace
 
 const ReplicaHeartbeat* awaited_writer(const SwitchFacts& facts) {
+    // A replica sends no heartbeat while it replays a long batch.
+    std::vector<const ReplicaHeartbeat*> replicas = facts.silent;
+    std::erase_if(replicas, [](const ReplicaHeartbeat* each) { return each->is_live; });
+    replicas.insert(replicas.end(), facts.running.begin(), facts.running.end());
     const ReplicaHeartbeat* awaited = nullptr;
-    for (const ReplicaHeartbeat* each : facts.running) {
+    for (const ReplicaHeartbeat* each : replicas) {
         if (each->role != ReplicaRole::kWriter || each->version != facts.application.active_version()) {
             continue;
         }

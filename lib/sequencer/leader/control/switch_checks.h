@@ -22,6 +22,7 @@ struct SwitchFacts {
     const SourceState* source = nullptr;             ///< null if it has never had a writer
     std::vector<const ReplicaHeartbeat*> running{};  ///< the present replicas that have a state, or get one
     std::vector<const ReplicaHeartbeat*> waiting{};  ///< those that stay empty until a hand-over
+    std::vector<const ReplicaHeartbeat*> silent{};   ///< those that have lately fallen silent, dead or busy
     std::string unheard{};  ///< a writer that reports but sends no heartbeat, if there is one
     std::int64_t log_begin = 0;
     cluster::Level level = cluster::kNewestLevel;

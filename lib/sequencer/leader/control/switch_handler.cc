@@ -162,9 +162,13 @@ SwitchFacts SwitchHandler::facts_of(const ClaimedApplication& application) const
         const bool has_left = ((said.build.threw_at != 0 || said.build.fault) && !said.build.can_retry) ||
                               (said.is_live && said.role == ReplicaRole::kWriter &&
                                   std::ranges::count(writers, said.replica, &Writer::replica) == 0);
-        if (replica.is_present(now_) && !has_left &&
-            replicas_.find(application.id, said.replica) == &replica) {
+        if (has_left || replicas_.find(application.id, said.replica) != &replica) {
+            continue;
+        }
+        if (replica.is_present(now_)) {
             (waits ? facts.waiting : facts.running).push_back(&said);
+        } else if (!waits) {
+            facts.silent.push_back(&said);
         }
     }
     for (const Writer& writer : writers) {
