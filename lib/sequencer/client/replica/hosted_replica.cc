@@ -146,7 +146,7 @@ std::string HostedReplica::describe_wait() const {
                             : heartbeats_                ? heartbeats_->why_waiting()
                                                          : "";
     if (start_ && heartbeats_ && !why.empty()) {
-        return "the leader has answered, but '" + replica_.group() + "' has no state yet: " + why;
+        return "'" + replica_.group() + "' is registered, but has no state yet: " + why;
     }
     return shared_.describe_missing("answer") + (why.empty() ? "" : "; " + why);
 }

@@ -116,6 +116,7 @@ void SnapshotDownload::on_failure(const cluster_client::VisitResult& failure, In
         outcome_ = Outcome::kFailed;
     } else if (is_transient && target_.kind == cluster_client::VisitTarget::Kind::kAny) {
         begin_at_ = now + kPause;  // All members have the same bytes, so any of them can continue.
+        is_last_round_ = false;
     } else {
         verdict_ = verdict_.empty() ? failure.text : verdict_;
         std::erase(untried_, failure.member);
@@ -131,7 +132,7 @@ void SnapshotDownload::try_next_member() {
     if (!untried_.empty()) {
         target_ = cluster_client::VisitTarget::member(untried_.back());
         untried_.pop_back();
-    } else if (!is_last_round_ && damaged_copies_ < visitor_.member_ids().size()) {
+    } else if (!tries_once_ && !is_last_round_ && damaged_copies_ < visitor_.member_ids().size()) {
         quorum_.emplace(visitor_);
     } else {
         error_.emplace(EndReason::kSnapshotUnusable, verdict_);

@@ -39,7 +39,7 @@ class SnapshotDownload {
     /// snapshot, and so has the only copy.
     void try_once() {
         untried_.clear();
-        is_last_round_ = true;
+        tries_once_ = true;
     }
     /// Advances the download, and polls the visitor. Returns the work done.
     int poll(Instant now);
@@ -72,7 +72,8 @@ class SnapshotDownload {
     cluster_client::VisitTarget target_ = cluster_client::VisitTarget::any();
     std::vector<std::int32_t> untried_;
     std::size_t damaged_copies_ = 0;
-    bool is_last_round_ = false;
+    bool tries_once_ = false;
+    bool is_last_round_ = false;      // A quorum has answered, and no outage has come since.
     std::optional<EndCheck> quorum_;  // The last round begins when this is answered.
     std::optional<cluster_client::ChunkDownload> chunks_;
     Instant begin_at_{};
