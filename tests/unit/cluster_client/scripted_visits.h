@@ -8,8 +8,7 @@ namespace fulmar::cluster_client::test {
 
 class ScriptedVisits {
   public:
-    /// Returns the answer to a request that fits into one frame. An empty answer stands for
-    /// VisitFault::kGone.
+    /// Returns the answer to a request that fits into one frame. An empty answer stands for `refusal`.
     using Script = std::function<std::vector<std::byte>(const Heard& request)>;
 
     explicit ScriptedVisits(Script script) : script_(std::move(script)) {
@@ -31,15 +30,19 @@ class ScriptedVisits {
 
     /// Lets time pass until `poll` returns true.
     void run_until(const std::function<bool(Instant now)>& poll) {
-        REQUIRE(stage_.run_until([&] {
-            for (std::size_t member = 0; member < kMembers && answers_->is_connected(); ++member) {
-                requests_[member]->poll(
-                    [&](std::span<const std::byte> bytes, const Header&) { answer(member, bytes); }, 1);
-            }
-            visitor_.poll(stage_.now());
-            return poll(stage_.now());
-        }));
+        REQUIRE(stage_.run_until(
+            [&] {
+                for (std::size_t member = 0; member < kMembers && answers_->is_connected(); ++member) {
+                    requests_[member]->poll(
+                        [&](std::span<const std::byte> bytes, const Header&) { answer(member, bytes); }, 1);
+                }
+                visitor_.poll(stage_.now());
+                return poll(stage_.now());
+            },
+            seconds(10)));
     }
+
+    VisitFault refusal = VisitFault::kGone;
 
   private:
     static constexpr const char* kVisitorChannel = "aeron:udp?endpoint=10.77.0.1:9100";
@@ -51,7 +54,7 @@ class ScriptedVisits {
         const std::vector<std::byte> bytes = script_({member, {request.begin(), request.end()}});
         const auto fill = [&](sbe::Encoder<VisitAnswer>& to) {
             to.set<"visitorId">(visit.get<"visitorId">()).set<"requestId">(visit.get<"requestId">());
-            to.set<"fault">(static_cast<std::uint8_t>(bytes.empty() ? VisitFault::kGone : VisitFault::kNone));
+            to.set<"fault">(static_cast<std::uint8_t>(bytes.empty() ? refusal : VisitFault::kNone));
             to.data<"leader">("");
             to.data<"bytes">(bytes);
         };

@@ -13,9 +13,10 @@ namespace fulmar::sequencer {
 namespace {
 
 /// The download of a snapshot, of which the first `damaged` members that are asked have a damaged copy.
-/// All members lack the file until a quorum has answered `lacking_rounds` times.
+/// All members lack the file until a quorum has answered `lacking_rounds` times. After the first time they
+/// serve nothing for `outage`.
 struct DownloadScene final : Application {
-    explicit DownloadScene(std::size_t damaged, int lacking_rounds = 0)
+    explicit DownloadScene(std::size_t damaged, int lacking_rounds = 0, Duration outage = {})
         : members([=, this](const auto& request) { return answer(request, damaged, lacking_rounds); }) {
         ApplicationHost host;
         Replica& replica = host.add("engine", 1, *this);
@@ -25,7 +26,11 @@ struct DownloadScene final : Application {
         }
         download =
             std::make_unique<SnapshotDownload>(members.visitor(), shelf, snapshot.described(), "engine");
-        members.run_until([this](Instant now) {
+        Instant back_at;
+        members.run_until([&](Instant now) {
+            back_at = quorums == 0 ? now + outage : back_at;
+            members.refusal =
+                quorums > 0 && now < back_at ? cluster::VisitFault::kAgain : cluster::VisitFault::kGone;
             download->poll(now);
             return download->outcome() != SnapshotDownload::Outcome::kOpen;
         });
@@ -92,6 +97,9 @@ TEST_CASE("snapshot download: a file counts as gone only after a quorum has answ
     const DownloadScene lost(0, 2);
     CHECK(lost.download->outcome() == SnapshotDownload::Outcome::kUnusable);
     CHECK(lost.quorums == 1);
+
+    const DownloadScene interrupted(0, 2, seconds(6));
+    CHECK(interrupted.download->outcome() == SnapshotDownload::Outcome::kChecked);
 }
 
 }  // namespace fulmar::sequencer
