@@ -385,16 +385,13 @@ void ClientSessions::serve_leaving(Instant now) {
     });
 }
 
-int ClientSessions::poll(Instant now) {
+int ClientSessions::work(Instant now) {
     FULMAR_SIM_ASSERT(term_ == log_.term(), "clients are told the term in which the leader appends");
     if (now >= next_check_) {
         check(now);
     }
     if (!unopened_.empty()) [[unlikely]] {
         open_next_streams();
-    }
-    if (due_.empty()) {
-        return 0;
     }
     bool is_busy = false;
     std::erase_if(due_, [&](SessionId id) {

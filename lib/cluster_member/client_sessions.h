@@ -149,7 +149,7 @@ class ClientSessions {
         }
     }
 
-    int poll(Instant now);
+    int poll(Instant now) { return now < next_check_ && due_.empty() && unopened_.empty() ? 0 : work(now); }
     /// Nothing wakes the member when a slow client makes room in its stream.
     [[nodiscard]] Instant next_due(Instant now) const {
         return due_.empty() ? Instant::never() : now + milliseconds(1);
@@ -181,6 +181,7 @@ class ClientSessions {
         Instant deadline;  ///< Without progress, the stream counts as stalled after this.
     };
 
+    int work(Instant now);
     void open_next_streams();
     /// Makes a way to the client if `egress` is null.
     Session& add(const SessionTable::Opening& opening, std::unique_ptr<Egress> egress, Instant now);
