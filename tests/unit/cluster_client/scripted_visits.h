@@ -39,7 +39,7 @@ class ScriptedVisits {
                 visitor_.poll(stage_.now());
                 return poll(stage_.now());
             },
-            seconds(10)));
+            seconds(20)));
     }
 
     VisitFault refusal = VisitFault::kGone;

@@ -14,7 +14,7 @@ namespace {
 
 /// The download of a snapshot, of which the first `damaged` members that are asked have a damaged copy.
 /// All members lack the file until a quorum has answered `lacking_rounds` times. After the first time they
-/// serve nothing for `outage`.
+/// serve nothing for `outage`, except for member 0 if it has the file.
 struct DownloadScene final : Application {
     explicit DownloadScene(std::size_t damaged, int lacking_rounds = 0, Duration outage = {})
         : members([=, this](const auto& request) { return answer(request, damaged, lacking_rounds); }) {
@@ -29,8 +29,9 @@ struct DownloadScene final : Application {
         Instant back_at;
         members.run_until([&](Instant now) {
             back_at = quorums == 0 ? now + outage : back_at;
+            is_out = now < back_at;
             members.refusal =
-                quorums > 0 && now < back_at ? cluster::VisitFault::kAgain : cluster::VisitFault::kGone;
+                quorums > 0 && is_out ? cluster::VisitFault::kAgain : cluster::VisitFault::kGone;
             download->poll(now);
             return download->outcome() != SnapshotDownload::Outcome::kOpen;
         });
@@ -50,7 +51,7 @@ struct DownloadScene final : Application {
             ++quorums;
             return cluster::encode_visit<cluster::EndConfirmed>([](auto&) {});
         }
-        if (quorums < lacking_rounds) {
+        if (quorums < lacking_rounds || (is_out && request.member != 0)) {
             return {};
         }
         CHECK(request.as<SnapshotRead>().get<"application">() == 7);
@@ -66,6 +67,7 @@ struct DownloadScene final : Application {
     std::vector<std::byte> bytes;
     std::set<std::size_t> asked;
     int quorums = 0;
+    bool is_out = false;
     cluster_client::test::ScriptedVisits members;
     sim::SnapshotShelf::Files files;
     sim::SnapshotShelf shelf{files};
@@ -88,6 +90,12 @@ TEST_CASE("snapshot download: it gives up when every copy is damaged") {
     CHECK(at.download->outcome() == SnapshotDownload::Outcome::kUnusable);
     CHECK(at.asked.size() == 3);
     CHECK(at.quorums == 0);
+}
+
+TEST_CASE("snapshot download: it waits while only the member with a damaged copy answers") {
+    const DownloadScene at(1, 0, seconds(11));
+    CHECK(at.download->outcome() == SnapshotDownload::Outcome::kChecked);
+    CHECK(at.quorums == 2);
 }
 
 TEST_CASE("snapshot download: a file counts as gone only after a quorum has answered") {

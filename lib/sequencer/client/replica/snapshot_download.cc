@@ -21,6 +21,7 @@ int SnapshotDownload::poll(Instant now) {
         }
         quorum_.reset();
         is_last_round_ = true;
+        unreached_ = 0;
         untried_ = visitor_.member_ids();
         target_ = cluster_client::VisitTarget::any();
     }
@@ -93,7 +94,7 @@ void SnapshotDownload::finish() {
         return;
     }
     verdict_ = "the copy of member " + std::to_string(member_) + " is damaged: " + damage_;
-    ++damaged_copies_;
+    damaged_members_.insert(member_);
     std::erase(untried_, member_);
     try_next_member();
 }
@@ -118,6 +119,9 @@ void SnapshotDownload::on_failure(const cluster_client::VisitResult& failure, In
         begin_at_ = now + kPause;  // All members have the same bytes, so any of them can continue.
         is_last_round_ = false;
     } else {
+        if (is_transient && ++unreached_ > visitor_.member_ids().size() / 2) {
+            is_last_round_ = false;
+        }
         verdict_ = verdict_.empty() ? failure.text : verdict_;
         std::erase(untried_, failure.member);
         try_next_member();
@@ -132,7 +136,7 @@ void SnapshotDownload::try_next_member() {
     if (!untried_.empty()) {
         target_ = cluster_client::VisitTarget::member(untried_.back());
         untried_.pop_back();
-    } else if (!tries_once_ && !is_last_round_ && damaged_copies_ < visitor_.member_ids().size()) {
+    } else if (!tries_once_ && !is_last_round_ && damaged_members_.size() < visitor_.member_ids().size()) {
         quorum_.emplace(visitor_);
     } else {
         error_.emplace(EndReason::kSnapshotUnusable, verdict_);

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -71,7 +72,8 @@ class SnapshotDownload {
     const std::string name_;
     cluster_client::VisitTarget target_ = cluster_client::VisitTarget::any();
     std::vector<std::int32_t> untried_;
-    std::size_t damaged_copies_ = 0;
+    std::set<std::int32_t> damaged_members_;
+    std::size_t unreached_ = 0;  // named members in this round; a majority of them is an outage
     bool tries_once_ = false;
     bool is_last_round_ = false;      // A quorum has answered, and no outage has come since.
     std::optional<EndCheck> quorum_;  // The last round begins when this is answered.
