@@ -113,8 +113,14 @@ TEST_CASE("hand-over vote: a writer that catches up is awaited, and causes no re
     SUBCASE("it has diverged") {
         at.said[1].diverged_at = 3;
     }
-    SUBCASE("it has stopped") {
+    SUBCASE("it is silent, and then forgotten") {
         at.facts.running.pop_back();
+        at.facts.silent.push_back(&at.said[1]);
+        CHECK(awaited_writer(at.facts) == &at.said[1]);
+        at.said[0].is_live = false;
+        CHECK(choose_way(at.facts, 2).error().message.ends_with("start one, and let it catch up"));
+        at.said[0].is_live = true;
+        at.facts.silent.clear();
     }
     SUBCASE("another writer is live") {
         at.said[0].role = ReplicaRole::kWriter;

@@ -120,10 +120,11 @@ Result<ChangeKind> choose_way(
     };
     if (!any(serves)) {
         const ReplicaHeartbeat* writer = parked ? nullptr : awaited_writer(facts);
+        const bool is_running = std::ranges::count(facts.running, writer) > 0;  // A silent one may have died.
         return not_yet("no replica of " + name + " is live as version " + std::to_string(from) +
                        ", which is active: " +
-                       (writer != nullptr ? "switch again when " + quote(writer->replica) + " has caught up"
-                                          : "start one, and let it catch up"));
+                       (is_running ? "switch again when " + quote(writer->replica) + " has caught up"
+                                   : "start one, and let it catch up"));
     }
     const auto unable = std::ranges::find_if(facts.running,
         [&](const ReplicaHeartbeat* each) { return each->version == from && !each->build.versions.has(to); });
