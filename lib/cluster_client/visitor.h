@@ -53,7 +53,7 @@ struct VisitTarget {
     /// Prefers the member that has last answered such a request.
     [[nodiscard]] static VisitTarget any() { return {}; }
     /// Like any(). A member that knows no leader may be far behind, so its answer counts only if no other
-    /// member gives one.
+    /// member gives one. One that says kAgain is awaited for 2 s.
     [[nodiscard]] static VisitTarget current() { return {.avoids_stale = true}; }
     /// The member's handler must refuse with kNotLeader where it does not lead.
     [[nodiscard]] static VisitTarget leader() { return {Kind::kLeader}; }
