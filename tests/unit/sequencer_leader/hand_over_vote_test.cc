@@ -117,7 +117,7 @@ TEST_CASE("hand-over vote: a writer that catches up is awaited, and causes no re
         at.facts.running.pop_back();
         at.facts.silent.push_back(&at.said[1]);
         CHECK(awaited_writer(at.facts) == &at.said[1]);
-        at.said[0].is_live = false;
+        at.said[0].is_live = at.said[2].is_live = false;
         CHECK(choose_way(at.facts, 2).error().message.ends_with("start one, and let it catch up"));
         at.said[0].is_live = true;
         at.facts.silent.clear();
