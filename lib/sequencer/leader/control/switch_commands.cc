@@ -110,7 +110,7 @@ std::optional<Status> SwitchHandler::advance_switch(const ClaimedApplication& ap
         if (!silent.empty()) {
             return fail(ErrorCode::kGeneric,
                 "the hand-over cannot find the majority's state without " + silent +
-                    ": switch again when they answer, or when their sessions have ended");
+                    ": switch again when they answer, or when their sessions have ended after `session-timeout`");
         }
     }
     if (log(application, *way)) {
