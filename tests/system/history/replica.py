@@ -42,6 +42,17 @@ class Replicas(SystemTest):
     def replica(self, *args, size=1):
         return self.live('replica', 'tally', size, '--replica', 'a', *args)
 
+    def unregistered_observer(self):
+        """It has no claim, so a purge that is still due may end it. It is then started again."""
+        for _ in range(3):
+            process = self.peer('observe', '--names', 'x', '--registers', 0)
+            await_that(lambda: 'live' in process.stdout or process.child.poll() is not None, 'the observer is live or ends', 30)
+            if 'live' in process.stdout:
+                return process
+            self.assertEqual(process.wait(), 1, process.output())
+            self.assertIn('no member has the log from position', process.stderr)
+        self.fail('the log is purged again and again')
+
     def send(self, count=1, length=8):
         """Returns how many messages the application has had."""
         sender = self.peer('send', '--count', count, '--length', length)
@@ -92,7 +103,7 @@ class Replicas(SystemTest):
         self.send(3)
         observer = self.live('observe', '--names', 'late,oldest')
         self.assertRegex(observer.stdout, r'^late 3 .*\noldest [1-9]\d+ an empty state')
-        self.assertIn('the log before it is purged', self.live('observe', '--names', 'x', '--registers', 0).stderr)
+        self.assertIn('the log before it is purged', self.unregistered_observer().stderr)
 
     def test_a_damaged_or_withdrawn_snapshot_gives_way_to_the_one_before(self):
         self.member()
