@@ -199,7 +199,8 @@ int main(int argc, char** argv) {
         ->positive();
     sequencer->add_flag("--flood", cluster_options.has_flood,
         "instead: how long messages of one gateway take, sent at the first of --rates [5000], while another "
-        "one sends as fast as it can, and while the application is slow");
+        "one sends as fast as it can, and while the application is slow; each phase takes --duration, "
+        "and at least 1 s");
     sequencer
         ->add_time("--limit", cluster_options.limit_us,
             "then find the highest rate whose p99.9 stays under this time, such as 100us",

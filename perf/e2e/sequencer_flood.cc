@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <string>
 #include <string_view>
 
 #include "base/histogram.h"
@@ -24,7 +25,8 @@ constexpr double kDefaultRate = 5'000;
 /// holds; and it hands over so many before the others' turn.
 constexpr std::uint64_t kFloodOpen = 65'536;
 constexpr int kFloodAtOnce = 256;
-/// The phases alternate, since a shared machine is not equally fast all the time.
+/// The phases alternate, since a shared machine is not equally fast all the time. Each gets at least one
+/// turn, because a full queue alone holds an answer for up to twice `queue-time`.
 constexpr double kTurnSeconds = 1;
 /// With nothing coming back for this long the rest counts as lost.
 constexpr Duration kFloodSilenceMax = seconds(10);
@@ -35,7 +37,9 @@ struct Phase {
     bool is_slow = false;
     base::Histogram rtt{};
     base::Histogram sequenced{};  ///< until the gateway reads its message in the order
-    std::int64_t flood_answers = 0;
+    // While the gateways send.
+    std::uint64_t modest_answers = 0;
+    std::uint64_t flood_answers = 0;
     std::int64_t length_ns = 0;
 };
 
@@ -71,17 +75,18 @@ class FloodRun {
 
     Status open();
     Status measure();
-    [[nodiscard]] bool is_well() const;
+    /// Returns why the run has failed, or nothing.
+    [[nodiscard]] std::string fault() const;
     void print(const ClusterStage& stage) const;
 
   private:
     /// All but the application.
     void poll_others();
     void poll();
-    void hear(FloodSender& sender, const Sequenced& message, Phase* phase);
-    void send();
+    void hear(FloodSender& sender, const Sequenced& message);
+    void send(Instant now);
     Status run(Phase& phase, Duration length);
-    Status finish();
+    Status await_answers(const FloodSender& sender);
 
     const Options& options_;
     Node& node_;
@@ -98,6 +103,7 @@ class FloodRun {
     double cost_ns_ = 0;  ///< of a message to the slow application
     // Of the phase that runs.
     Phase* phase_ = nullptr;
+    bool is_sending_ = false;
     Pacing pacing_{0, {}};
 };
 
@@ -130,7 +136,7 @@ Status FloodRun::open() {
     return Done{};
 }
 
-void FloodRun::hear(FloodSender& sender, const Sequenced& message, Phase* phase) {
+void FloodRun::hear(FloodSender& sender, const Sequenced& message) {
     if (message.is_refused) {
         ++sender.refused;
         return;
@@ -145,18 +151,12 @@ void FloodRun::hear(FloodSender& sender, const Sequenced& message, Phase* phase)
     } else if (!sender.reader.read(message.bytes, header)) {
         return;
     }
-    if (phase == nullptr) {
-        return;
-    }
-    if (&sender == &flood_) {
-        phase->flood_answers += is_own ? 0 : 1;
-    } else {
-        (is_own ? phase->sequenced : phase->rtt).record(watch_.read().ns - header.sent_ns);
+    if (&sender == &modest_ && phase_ != nullptr) {
+        (is_own ? phase_->sequenced : phase_->rtt).record(watch_.read().ns - header.sent_ns);
     }
 }
 
-void FloodRun::send() {
-    const Instant now = watch_.read();
+void FloodRun::send(Instant now) {
     while (pacing_.due(now) && modest_.send(pacing_.intended(now), options_.size_min)) {
         pacing_.sent();
     }
@@ -169,13 +169,13 @@ void FloodRun::send() {
 
 void FloodRun::poll_others() {
     node_.poll();
-    if (phase_ != nullptr) {
-        send();
+    if (const Instant now = watch_.read(); is_sending_) {
+        send(now);
     }
     for (FloodSender* sender : {&modest_, &flood_}) {
         if (sender->gateway != nullptr) {
             (void)sender->gateway->poll(
-                node_.now(), [this, sender](const Sequenced& message) { hear(*sender, message, phase_); });
+                node_.now(), [this, sender](const Sequenced& message) { hear(*sender, message); });
         }
     }
 }
@@ -188,12 +188,10 @@ void FloodRun::poll() {
     }
 }
 
-/// Until everything is answered.
-Status FloodRun::finish() {
+Status FloodRun::await_answers(const FloodSender& sender) {
     Instant moved = Node::clock_now();
     std::uint64_t answered = 0;
-    while (modest_.answered() + modest_.refused < modest_.sent ||
-           flood_.answered() + flood_.refused < flood_.sent) {
+    while (sender.answered() + sender.refused < sender.sent) {
         poll();
         const std::uint64_t now_answered = modest_.answered() + flood_.answered();
         moved = now_answered != answered ? node_.now() : moved;
@@ -215,19 +213,28 @@ Status FloodRun::run(Phase& phase, Duration length) {
     application_.set_cost(phase.is_slow ? cost_ns_ : 0);
     application_.rest();
     pacing_ = Pacing(rate_, start);
+    const std::uint64_t modest_before = modest_.answered();
+    const std::uint64_t flood_before = flood_.answered();
     phase_ = &phase;
+    is_sending_ = true;
     while (watch_.now() - start < length && !stop_requested()) {
         poll();
     }
+    send(watch_.now());  // The last poll may have outlasted some messages' time.
+    is_sending_ = false;
     phase.length_ns += (watch_.now() - start).ns;
+    phase.modest_answers += modest_.answered() - modest_before;
+    phase.flood_answers += flood_.answered() - flood_before;
+    // The messages that are still open belong to the phase, and they may be its slowest.
+    const Status answered = await_answers(modest_);
     phase_ = nullptr;
     application_.set_cost(0);
-    return finish();
+    return answered ? await_answers(flood_) : answered;
 }
 
 Status FloodRun::measure() {
-    const double seconds_each = options_.duration_s > 0 ? options_.duration_s : 3;
-    const int turns = std::max(1, static_cast<int>(std::lround(seconds_each / kTurnSeconds)));
+    const double seconds_each = options_.duration_s > 0 ? std::max(options_.duration_s, kTurnSeconds) : 3;
+    const int turns = static_cast<int>(std::lround(seconds_each / kTurnSeconds));
     const Duration length = nanoseconds(static_cast<std::int64_t>(seconds_each / turns * 1e9));
     Phase warm_up{"", true, false};
     FULMAR_TRY_VOID(run(warm_up, length));
@@ -237,7 +244,7 @@ Status FloodRun::measure() {
                 // So it can do half of what it did in the flood.
                 const Phase& flooded = phases_[1];
                 cost_ns_ = 2 * static_cast<double>(flooded.length_ns) /
-                           static_cast<double>(std::max<std::int64_t>(flooded.flood_answers, 1));
+                           static_cast<double>(std::max<std::uint64_t>(flooded.flood_answers, 1));
             }
             FULMAR_TRY_VOID(run(phase, length));
         }
@@ -245,18 +252,30 @@ Status FloodRun::measure() {
     return Done{};
 }
 
-bool FloodRun::is_well() const {
-    // Who waits behind the whole flood is answered after it.
-    const bool came_in_time = std::ranges::all_of(phases_, [this](const Phase& phase) {
+std::string FloodRun::fault() const {
+    if (!modest_.reader.counts().clean() || !flood_.reader.counts().clean()) {
+        return "answers were lost, doubled, changed or out of order; report this with the members' logs";
+    }
+    if (const std::uint64_t refused = modest_.refused + flood_.refused; refused > 0) {
+        return fmt::format(
+            "the leader refused {} messages; see whether an application is away, or a gateway has a limit",
+            refused);
+    }
+    for (const Phase& phase : phases_) {
+        // Who waits behind the whole flood is answered after it.
         const double due = rate_ * static_cast<double>(phase.length_ns) / 1e9;
-        return static_cast<double>(phase.rtt.total()) > due / 2;
-    });
-    return came_in_time && modest_.reader.counts().clean() && flood_.reader.counts().clean() &&
-           modest_.refused == 0 && flood_.refused == 0;
+        if (static_cast<double>(phase.modest_answers) <= due / 2) {
+            return fmt::format(
+                "only {} of {:.0f} messages were answered during the phase '{}', and over half must be; "
+                "lower --rates, or the members' `queue-time`",
+                phase.modest_answers, due, phase.name);
+        }
+    }
+    return "";
 }
 
 void FloodRun::print(const ClusterStage& stage) const {
-    nlohmann::ordered_json figures{{"test", "sequencer flood"}, {"pass", is_well()},
+    nlohmann::ordered_json figures{{"test", "sequencer flood"}, {"pass", fault().empty()},
         {"device", node_.device()}, {"size", options_.size_min}, {"rate", rate_},
         {"durability", stage.cluster.durability}, {"logs", stage.cluster.logs},
         {"refused", modest_.refused + flood_.refused}, {"slow_ns_per_message", std::round(cost_ns_)}};
@@ -292,7 +311,11 @@ Result<bool> measure_flood(ClusterStage& stage, const SequencerOptions& sequence
     FULMAR_TRY_VOID(run.open());
     FULMAR_TRY_VOID(run.measure());
     run.print(stage);
-    return run.is_well();
+    const std::string fault = run.fault();
+    if (!fault.empty()) {
+        fmt::print(stderr, "fulmar-perf: {}\n", fault);
+    }
+    return fault.empty();
 }
 
 }  // namespace fulmar::perf

@@ -10,11 +10,15 @@ MEMIF = '--members', '3', '--memif', '--hugepages', 'off', '--duration', '0.1'
 
 def measure(*words: str) -> list[Any]:
     command = [sys.argv[1], 'sequencer', '--durability', 'memory', '--json', *words]
-    return [json.loads(line) for line in subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout.splitlines()]
+    done = subprocess.run(command, stdout=subprocess.PIPE, text=True)
+    assert done.returncode == 0, f'{command} ended with {done.returncode}: {done.stdout}'
+    return [json.loads(line) for line in done.stdout.splitlines()]
 
 
 # It also fails when a gateway's messages wait behind another one's flood.
-measure('--members', '1', '--flood', '--duration', '0.3')
+[flood] = measure('--members', '1', '--flood', '--duration', '0.3')
+# Each phase lasts a second, and its last answers count although they come after it.
+assert all(phase['messages'] >= flood['rate'] for phase in flood['phases']), flood
 paths = {each['reads']: each['path'] for each in measure(*MEMIF, '--trace', '--reads', 'inbox,feed')}
 assert {reads: path['hops'] for reads, path in paths.items()} == {'inbox': 7, 'feed': 6}, paths
 assert all(path['worked_out_ns'] > 0 for path in paths.values()), paths
