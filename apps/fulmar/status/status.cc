@@ -171,7 +171,8 @@ Run add_status(CLI::App& app) {
     verb->add_flag("--check", flags->checks, "end with status 1 if the service is stopped");
     verb->add_flag(
         "--wait", flags->waits, "wait until the check passes, without end unless --timeout is given");
-    verb->add_flag("--whole", flags->wants_whole, "also check that every member is there and has caught up");
+    verb->add_flag("--whole", flags->wants_whole,
+        "also check that every member is there and has caught up; with --wait, the check must pass for 2 s");
     verb->add_option("--live", flags->live, "also check that an application has so many live replicas")
         ->option_text("NAME=N")
         ->allow_extra_args(false)
