@@ -187,7 +187,8 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{its} Java container [[{?absent}has not started|{?doubled}was started twice|"
         "{?hangs}has stopped reading the log, or has died|does not work]], so the member serves no clients",
         "[[{?doubled}stop one of the two, or wait 10 s if one was killed|{?hangs}see its output and its threads, and restart it with its member|"
-        "start a ClusteredServiceContainer with the member's `driver-dir` and `cluster-id`; if one runs, see its output and restart it]]"},
+        "start a ClusteredServiceContainer with the member's `driver-dir` and `cluster-id`; "
+        "if one runs, see its output, and restart it unless it is still starting]]"},
     {Kind::kIngressLost, "ingress_lost", kCritical, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} has lost the link or the address at which clients reach it, so it leads only if no other "
         "member can serve them",
