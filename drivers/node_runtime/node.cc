@@ -1,8 +1,10 @@
 #include "drivers/node_runtime/node.h"
 
 #include <algorithm>
+#include <chrono>
 #include <filesystem>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 #include "archive/catalog.h"
@@ -36,7 +38,8 @@ namespace {
 /// Of an image that ended: longer than any disk should hold up what is on its way.
 constexpr Duration kImageLinger = seconds(10);
 constexpr Duration kCloseTimeout = seconds(5);
-constexpr int kLastTurnsMax = 1000;
+/// Aeron's Java client sleeps 16 ms between polls, and may check the driver before it reads its notices.
+constexpr Duration kContainerNoticeTime = milliseconds(100);
 constexpr Duration kWatchInterval = milliseconds(10);
 constexpr const char* kNoKey = "members: no key, anybody on the network can impersonate a member";
 
@@ -59,7 +62,10 @@ class RunningNode final : public Node {
         if (options_.has_container && log_client_ != nullptr) {
             // A container ends in order only if it learns of the member's end before that of the driver.
             member_.reset();
-            for (int turn = 0; turn < kLastTurnsMax && driver_->poll() > 0; ++turn) {
+            for (const Instant end = clock_.now() + kContainerNoticeTime; clock_.now() < end;) {
+                if (driver_->poll() == 0) {
+                    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+                }
             }
         }
     }
