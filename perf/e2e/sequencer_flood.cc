@@ -262,7 +262,7 @@ std::string FloodRun::fault() const {
             refused);
     }
     for (const Phase& phase : phases_) {
-        // Who waits behind the whole flood is answered after it.
+        // A gateway that gets no turn during the flood gets its answers only after the phase.
         const double due = rate_ * static_cast<double>(phase.length_ns) / 1e9;
         if (static_cast<double>(phase.modest_answers) <= due / 2) {
             return fmt::format(
