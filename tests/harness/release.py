@@ -10,7 +10,7 @@ CLUSTER = {'fulmar-node': 'apps/fulmar-node/fulmar-node', 'fulmar': 'apps/fulmar
 EXCHANGE = {name: f'apps/examples/exchange/{name}' for name in ('exchange_engine', 'exchange_load')}
 # By the commit of each release, the default first.
 TARGETS = {'579fdcf': {**CLUSTER, **EXCHANGE}, 'd41944b': CLUSTER, 'f94f2fc1': {**CLUSTER, **EXCHANGE},
-           '725b6284': {**CLUSTER, **EXCHANGE}, '4d1ab0a0': {**CLUSTER, **EXCHANGE}}
+           '725b6284': {**CLUSTER, **EXCHANGE}, '4d1ab0a0': {**CLUSTER, **EXCHANGE}, '93c2c880': {**CLUSTER, **EXCHANGE}}
 
 
 def _run(*command, cwd):
