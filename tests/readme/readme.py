@@ -12,9 +12,8 @@ from pages import BUILD, GUIDE, INSTALL, ROOT, STREAM_GUIDE, TRAP, PageTest, all
 # The pages leave the election timeout at its default, which is too short beside other tests.
 PROGRAMS = f'PATH={BUILD}/bin:$PATH\nexport FULMAR_NODE_ELECTION_TIMEOUT=1s\n'
 NOT_COMMANDS = {'c', 'cpp', 'ini', 'java', 'json', 'mermaid', 'python', 'text', 'toml'}
-# The test `demo` runs the first, and the second runs this test. The README repeats commands of the guide.
-RUN_ELSEWHERE = {'scripts/demo', 'scripts/test --all',
-                 *commands(''.join(block for page in (*STREAM_GUIDE, GUIDE[0]) for block in blocks(page)))}
+# The README's two commands. The test `demo` runs the first as its first act, and CI runs the second.
+RUN_ELSEWHERE = {'scripts/demo stream', 'scripts/test'}
 QUICK_BUILDS = f'{INSTALL}export CXXFLAGS=-O0 FULMAR_NODE_ELECTION_TIMEOUT=1s\n'
 # Its commands record how earlier releases wrote the samples, which must never be written again.
 RECORDS = {'tests/golden/README.md'}
@@ -83,6 +82,17 @@ class Text(unittest.TestCase):
             self.assertTrue(target.exists(), f'{page}: {link}')
             self.assertTrue(not anchor or anchor in anchors(target), f'{page}: {link}')
 
+    def test_the_readme_quotes_its_example(self):
+        """The block is the whole file without its first comment. Checkout.test_installing builds and runs that file."""
+        self.assertEqual(blocks('README.md', 'cpp'), [re.sub(r'\A(//.*\n)+', '', text_of('apps/examples/hello.cc'))])
+
+    def test_three_pages_have_the_same_layers(self):
+        readme, concepts = (re.findall(r'^ (\S.*?)  ', blocks(page, 'text')[0], re.M)
+                            for page in ('README.md', 'apps/manual/guide/concepts.md'))
+        self.assertEqual(len(readme), 6)
+        self.assertEqual(concepts, readme)
+        self.assertEqual(re.findall('<b>(.*?)</b>', blocks('lib/README.md', 'mermaid')[0]), readme)
+
     def test_the_index_has_every_page(self):
         pages = {f'{page.parent.name}/{page.name}' for page in (ROOT / 'apps/manual').glob('*/*.md')}
         self.assertEqual(pages - set(links('apps/manual/README.md')), set())
@@ -115,7 +125,7 @@ class Checkout(PageTest):
 
     def test_installing(self):
         self.link_checkout()
-        self.run_page('README.md', {})
+        self.run_page('README.md', {'hello\n': 1})
 
     def test_contributing(self):
         self.link_checkout()
