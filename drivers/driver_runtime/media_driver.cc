@@ -35,6 +35,7 @@
 #include "drivers/workers/worker_threads.h"
 #include "fulmar/client.h"
 #include "net/fault_spec.h"
+#include "port/inherited_sign.h"
 
 extern char** environ;
 
@@ -142,8 +143,9 @@ class RunningDriver final : public MediaDriver {
     std::unique_ptr<SealedLinks> sealed_;  // none: all packets are plain
     OpenPorts ports_;
     std::unique_ptr<agent::DriverCore> core_;
-    std::unique_ptr<agent::DriverCore> lender_;  // the core after close(), while it must stay
-    Hardware::Scope telemetry_;                  // none: no port is a device
+    std::unique_ptr<agent::DriverCore> lender_;        // the core after close(), while it must stay
+    Hardware::Scope telemetry_;                        // none: no port is a device
+    std::unique_ptr<port::LifeSigns> inherited_sign_;  // A forked child may take an inline driver over.
     ThreadingPlan plan_;
     std::vector<std::unique_ptr<AgentRunner>> runners_;  // those of the plan first
     std::string dir_;
@@ -243,6 +245,10 @@ Status RunningDriver::start(DriverSettings settings) {
     describe({plan_.description + ports_.queues});
     inline_ = plan_.mode == ThreadingMode::kInvoker;
     if (inline_) {
+        inherited_sign_ = memory_.life_signs(dir_ + "/" + std::string(layout::kCncFileName));
+        if (inherited_sign_ != nullptr) {
+            (void)inherited_sign_->show(layout::kDriversLifeSign | port::kInheritedSign);
+        }
         return has_resource_thread_ ? start_resource_thread() : Status(Done{});
     }
     return start_threads();
@@ -381,6 +387,7 @@ void RunningDriver::close() {
     if (names_ != nullptr) {
         names_->stop();
     }
+    inherited_sign_.reset();
     plan_.claims.release();
     plan_.core.reset();
     telemetry_.reset();

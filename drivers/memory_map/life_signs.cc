@@ -7,6 +7,7 @@
 
 #include "drivers/files/descriptor.h"
 #include "drivers/memory_map/file_memory_map.h"
+#include "port/inherited_sign.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -22,23 +23,41 @@ class FileLifeSigns final : public port::LifeSigns {
     FileLifeSigns(std::string path, const struct stat& file)
         : path_(std::move(path)), device_(file.st_dev), inode_(file.st_ino) {}
     ~FileLifeSigns() override {
-        if (mapping_ != MAP_FAILED && ::getpid() == process_) {
-            (void)::munmap(mapping_, length_);
+        if (own_ != MAP_FAILED && ::getpid() == process_) {
+            (void)::munmap(own_, length_);
+        }
+        if (inherited_ != MAP_FAILED) {
+            (void)::munmap(inherited_, length_);
         }
     }
     FileLifeSigns(const FileLifeSigns&) = delete;
     FileLifeSigns& operator=(const FileLifeSigns&) = delete;
 
     bool show(std::int64_t number) override {
-        struct flock lock = byte_of(F_RDLCK, number);
-        if (const Descriptor fd = open(); ::fcntl(fd.get(), F_OFD_SETLK, &lock) == 0) {
-            mapping_ = ::mmap(nullptr, length_, PROT_NONE, MAP_SHARED, fd.get(), 0);
-            (void)::madvise(mapping_, length_, MADV_DONTFORK);  // A child is no sign of its parent's life.
-        }
-        return is_shown(number).value_or(false);
+        const std::int64_t own = number & ~port::kInheritedSign;
+        own_ = hold(own);
+        (void)::madvise(own_, length_, MADV_DONTFORK);  // A child is no sign of its parent's life.
+        inherited_ = number != own ? hold(number) : MAP_FAILED;
+        return is_held(own).value_or(false);
     }
 
     [[nodiscard]] std::optional<bool> is_shown(std::int64_t number) const override {
+        const std::optional<bool> own = is_held(number);
+        // A child that has the inherited lock may be a daemon or only a helper.
+        return own == false && is_held(number | port::kInheritedSign) != false ? std::nullopt : own;
+    }
+
+  private:
+    /// Returns the mapping that keeps the lock, or MAP_FAILED.
+    [[nodiscard]] void* hold(std::int64_t number) const {
+        struct flock lock = byte_of(F_RDLCK, number);
+        const Descriptor fd = open();
+        return ::fcntl(fd.get(), F_OFD_SETLK, &lock) == 0
+                   ? ::mmap(nullptr, length_, PROT_NONE, MAP_SHARED, fd.get(), 0)
+                   : MAP_FAILED;
+    }
+
+    [[nodiscard]] std::optional<bool> is_held(std::int64_t number) const {
         struct flock lock = byte_of(F_WRLCK, number);
         if (::fcntl(open().get(), F_OFD_GETLK, &lock) != 0) {
             return std::nullopt;
@@ -46,7 +65,6 @@ class FileLifeSigns final : public port::LifeSigns {
         return lock.l_type != F_UNLCK;
     }
 
-  private:
     /// Returns no descriptor if another file has taken the name.
     [[nodiscard]] Descriptor open() const {
         Descriptor fd(::open(path_.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
@@ -60,7 +78,8 @@ class FileLifeSigns final : public port::LifeSigns {
     const ino_t inode_;
     const std::size_t length_ = static_cast<std::size_t>(FileMemoryMap::page_size(path_));
     const pid_t process_ = ::getpid();
-    void* mapping_ = MAP_FAILED;
+    void* own_ = MAP_FAILED;
+    void* inherited_ = MAP_FAILED;
 };
 
 }  // namespace

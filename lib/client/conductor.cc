@@ -6,6 +6,7 @@
 
 #include "client/conductor_scopes.h"
 #include "client/waiter_core.h"
+#include "port/inherited_sign.h"
 
 namespace fulmar::client {
 
@@ -62,7 +63,7 @@ Conductor::Conductor(ClientOptions options, ClientPorts ports, DriverLink link)
       last_poll_(ports.clock->now()),
       next_keepalive_(last_poll_ + options_.keepalive_interval),
       next_timer_(next_keepalive_) {
-    link_.show_life(client_id_);
+    link_.show_life(options_.own_thread ? client_id_ : client_id_ | port::kInheritedSign);
     if (options_.lane != nullptr) {
         options_.lane->attach_client();
     }

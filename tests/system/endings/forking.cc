@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <string>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -56,9 +57,9 @@ void until(Condition condition) {
 }
 
 void try_streams(const std::string& kind, const std::string& dir) {
-    const bool is_inline = kind == "inline" || kind == "daemon";
+    const bool is_inline = kind == "inline" || kind == "daemon" || kind == "orphan-inline";
     std::unique_ptr<MediaDriver> driver;
-    if (kind != "client") {
+    if (!kind.ends_with("client")) {
         using enum MediaDriverOptions::Threading;
         driver = MediaDriver::start({.threading = is_inline ? kInline : kShared,
                                         .dir = dir,
@@ -66,8 +67,8 @@ void try_streams(const std::string& kind, const std::string& dir) {
                      .value();
     }
     ClientOptions options{.dir = dir};
+    options.own_thread = kind == "client" || kind == "embedded";
     if (is_inline) {
-        options.own_thread = false;
         options.has_inline_driver = true;
         options.on_wait = [&] { driver->poll(); };
     }
@@ -87,6 +88,17 @@ void try_streams(const std::string& kind, const std::string& dir) {
         until([&] { return subscription->poll([](std::span<const std::byte>, const Header&) {}, 1) == 1; });
     };
     pass_message();
+    if (kind.starts_with("orphan")) {
+        const pid_t parent = ::getpid();
+        if (::fork() == 0) {
+            ::alarm(kSecondsMax);
+            until([&] { return ::getppid() != parent; });
+            ::usleep(1'200'000);  // Both heartbeats are overdue after this pause.
+            client->poll();
+            pass_message();
+        }
+        ::_exit(0);
+    }
     if (kind == "daemon") {
         in_child([&] {
             pass_message();
@@ -182,6 +194,11 @@ int main(int argc, char** argv) {
         try_cluster(*connect(), argv[argc - 1]);
     } else if (kind == "sequencer") {
         try_sequencer(*connect(), argv[argc - 1]);
+    } else if (kind.starts_with("orphan")) {
+        require(::prctl(PR_SET_CHILD_SUBREAPER, 1) == 0, "this process adopts orphans");
+        in_child([&] { try_streams(kind, argv[2]); });
+        int status = -1;
+        require(::wait(&status) > 0 && status == 0, "the daemon ends with status 0");
     } else {
         try_streams(kind, argv[2]);
     }

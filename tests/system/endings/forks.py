@@ -1,9 +1,10 @@
 """A forked child that destroys what it has inherited leaves its parent's objects working."""
 import os
 
-from harness import main, run
+from harness import await_that, main, run
 from harness.archive_rig import ArchiveTest
 from harness.cluster import Cluster
+from harness.driver_files import Cnc
 from harness.network import Loopback
 
 
@@ -30,6 +31,14 @@ class Forks(ArchiveTest):
 
     def test_a_child_that_polls_takes_over(self):
         self.check('daemon', self.dir)
+
+    def test_a_daemon_outlasts_a_pause_and_its_death_is_noticed(self):
+        driver = self.driver('--client-liveness-timeout', '1000s', '--publication-unblock-timeout', '2000s')
+        self.check('orphan-client', driver.dir)
+        await_that(lambda: all(label != 'kept' for *_, label in Cnc(driver.dir).counters()), 'the driver drops the client')
+
+    def test_a_daemon_with_an_inline_driver_outlasts_a_pause(self):
+        self.check('orphan-inline', self.dir)
 
     def test_client_of_an_archive(self):
         self.archive()
