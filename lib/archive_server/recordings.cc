@@ -269,17 +269,24 @@ void Recordings::stop(Active& active) {
     }
 }
 
+bool Recordings::must_wait(const Arrival& arrival) const {
+    const Subscriber& subscriber = *arrival.subscriber;
+    const std::int64_t id = subscriber.extends;
+    const auto goes_first = [&](const Arrival& other) {
+        return other.image->correlation_id() == arrival.image->correlation_id() &&
+               yields(subscriber, *other.subscriber);
+    };
+    return subscriber.subscription == nullptr ||
+           (id >= 0 &&
+               (is_ending(id) || context_.obstacle(id, RecordingUse::kExtend) == Obstacle::kPassing)) ||
+           (subscriber.owner != nullptr && std::ranges::any_of(arrivals_, goes_first));
+}
+
 int Recordings::poll() {
     // A subscription's answer goes before what comes of its images.
     int work = recorder_.commands.flush() + poll_subscribers();
     const auto next_arrival = [this] {
-        return std::find_if(arrivals_.begin(), arrivals_.end(), [this](const Arrival& arrival) {
-            const std::int64_t id = arrival.subscriber->extends;
-            const bool must_wait =
-                id >= 0 &&
-                (is_ending(id) || context_.obstacle(id, RecordingUse::kExtend) == Obstacle::kPassing);
-            return arrival.subscriber->subscription != nullptr && !must_wait;
-        });
+        return std::ranges::find_if(arrivals_, [this](const Arrival& each) { return !must_wait(each); });
     };
     for (auto next = next_arrival(); next != arrivals_.end(); next = next_arrival()) {
         const Arrival arrival = *next;

@@ -174,6 +174,11 @@ class Recordings {
     [[nodiscard]] bool await_subscription(Subscriber& subscriber);
     void answer_stop(const Subscriber& subscriber);
     [[nodiscard]] static int let_pass(Subscriber& subscriber);
+    /// Returns whether `resumed` is a detached recording that leaves its images to a client's `other`.
+    [[nodiscard]] static bool yields(const Subscriber& resumed, const Subscriber& other);
+    [[nodiscard]] bool must_wait(const Arrival& arrival) const;
+    /// A detached recording decides again about an image that it has left to a client.
+    void return_image(const Active& ended);
     void on_image(const Arrival& arrival);
     /// Returns false for a stream of another peer than the subscriber's sender.
     [[nodiscard]] bool admit(const Subscriber& subscriber, const Image& image);

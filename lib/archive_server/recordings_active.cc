@@ -33,6 +33,33 @@ bool Recordings::admit(const Subscriber& subscriber, const Image& image) {
     return false;
 }
 
+bool Recordings::yields(const Subscriber& resumed, const Subscriber& other) {
+    const auto is_archives = [](const Subscriber& each) { return each.owner != nullptr && each.is_quiet; };
+    return is_archives(resumed) && !is_archives(other) && !resumed.is_stopping &&
+           (other.sender.empty() || other.sender == resumed.sender) && resumed.owner->why_kept().empty();
+}
+
+void Recordings::return_image(const Active& ended) {
+    if (ended.image == nullptr) {
+        return;
+    }
+    const auto look_again = [this](Subscriber& subscriber, Image* image) {
+        std::erase(subscriber.let_pass, image);
+        arrivals_.push_back({&subscriber, image});
+    };
+    // Only a recording that yields is stopped without its subscriber.
+    if (ended.is_stopping && !ended.subscriber->is_stopping) {
+        look_again(*ended.subscriber, ended.image);
+    }
+    for (Subscriber& other : subscribers_) {
+        const auto left = std::ranges::find(other.let_pass, ended.image_id, &Image::correlation_id);
+        if (left != other.let_pass.end() && yields(other, *ended.subscriber) &&
+            !(*left)->is_end_of_stream()) {
+            look_again(other, *left);
+        }
+    }
+}
+
 void Recordings::on_image(const Arrival& arrival) {
     Subscriber& subscriber = *arrival.subscriber;
     Image& image = *arrival.image;
@@ -41,13 +68,23 @@ void Recordings::on_image(const Arrival& arrival) {
     active->image = &image;
     active->image_id = image.correlation_id();
     active->is_extension = subscriber.extends >= 0;
-    if (!admit(subscriber, image)) {
+    const auto takes_it = [&](const auto& other) {
+        return other.second->image_id == active->image_id && yields(subscriber, *other.second->subscriber);
+    };
+    if (!admit(subscriber, image) ||
+        (subscriber.owner != nullptr && std::ranges::any_of(active_, takes_it))) {
         subscriber.let_pass.push_back(&image);
         return;
     }
     if (!(active->is_extension ? begin_extension(subscriber, image, *active)
                                : begin_new(subscriber, image, *active))) {
         return let_pass(subscriber, image);
+    }
+    for (auto& [id, other] : active_) {
+        if (other->image_id == active->image_id && !other->is_stopping &&
+            yields(*other->subscriber, subscriber)) {
+            stop(*other);
+        }
     }
     const Catalog& catalog = context_.catalog.catalog();
     const Recording recording = catalog.at(catalog.find(active->id));
@@ -388,6 +425,7 @@ void Recordings::end(Active& active) {
         note_end_of_stream(active);
         subscriber.owner->on_end(active.id, signal.position >= active.end_of_stream);
     }
+    return_image(active);
     --subscriber.active;
     if (subscriber.auto_stop && !subscriber.is_stopping) {
         stop(subscriber);

@@ -234,12 +234,55 @@ class Topics(ArchiveTest):
         self.archive()
         self.refused('stop', '--channel', 'aeron:ipc', '--stream', '1001', words=['no recording found'])
 
+    def resume_a_detached_recording(self):
+        """Recording 0 has the numbers 1 to 3. Returns its description from the next archive."""
+        archive = self.archive()
+        self.verb('record', 'aeron:ipc', '1001', '--detach')
+        self.publish(1001, 1, 3)
+        await_that(lambda: self.lines('list') and self.verb('replay', '0').stdout == numbers(1, 3), 'the recording')
+        archive.stop()
+        self.archive()
+        return self.lines('list', '0')[0]
+
+    def start_writer(self, channel):
+        return self.start([FULMAR, 'pub', '--dir', self.dir, '--channel', channel, '--stream', '1001'], stdin=subprocess.PIPE)
+
+    def await_recordings(self, *texts):
+        def recorded():
+            return [self.verb('replay', str(each['recording_id'])).stdout for each in self.lines('list')]
+        await_that(lambda: ''.join(found := recorded()).endswith(texts[-1]) and len(found) >= len(texts), 'the last message')
+        self.assertEqual([text for text in recorded() if text], list(texts))
+
+    def test_a_resumed_recording_leaves_an_extension_its_stream(self):
+        old = self.resume_a_detached_recording()
+        channel, term = f'aeron:ipc?session-id={old["session_id"]}', old['initial_term_id']
+        self.verb('record', channel, '1001', '--extend', '0', '--detach')
+        self.start_writer(f'{channel}|term-length=256k|init-term-id={term}|term-id={term}|term-offset={old["stop_position"]}'
+                          ).send(numbers(4, 6))
+        await_that(lambda: self.verb('replay', '0').stdout == numbers(1, 6), 'the extension')
+        self.publish(1001, 7, 9)
+        self.await_recordings(numbers(1, 6), numbers(7, 9))
+
+    def test_a_resumed_recording_pauses_while_a_client_records_its_stream(self):
+        self.resume_a_detached_recording()
+        channel = 'aeron:ipc?session-id=77'
+        writer = self.start_writer(channel)
+        writer.send('4\n')
+        self.await_recordings(numbers(1, 3), '4\n')
+        self.verb('record', channel, '1001', '--detach')
+        await_that(lambda: self.lines('list', '1')[0]['stop_position'] > 0, 'the resumed recording ends')
+        writer.send('5\n')
+        self.await_recordings(numbers(1, 3), '4\n', '5\n')
+        self.verb('stop', '--channel', channel, '--stream', '1001')
+        await_that(lambda: len(self.lines('list')) == 4, 'the archive records the stream again')
+        writer.send('6\n')
+        self.await_recordings(numbers(1, 3), '4\n', '5\n', '6\n')
+
     def test_a_detached_recording_lets_its_stream_pass_a_full_disk(self):
         disk = small_disk(self)
         self.archive(disk, None, '--low-storage-space-threshold', '1m')
         self.verb('record', 'aeron:ipc', '1001', '--detach')
-        writer = self.start([FULMAR, 'pub', '--dir', self.dir, '--channel', 'aeron:ipc', '--stream', '1001'],
-                            stdin=subprocess.PIPE)
+        writer = self.start_writer('aeron:ipc')
 
         def newest():
             writer.send('last\n')
