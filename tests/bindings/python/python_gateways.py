@@ -11,6 +11,7 @@ import sys
 import threading
 import time
 from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, as_completed, wait as wait_for_futures
+from unittest import mock
 
 import fulmar
 from harness import await_that, main, udp_port
@@ -276,7 +277,31 @@ class Gateways(MemberTest):
         gateway.receive()
         self.assertEqual(gateway.call(b'echo again').data, b'again')
 
-    def test_a_call_leaves_a_long_backlog_in_the_cluster(self):
+    def test_a_call_behind_a_long_backlog_keeps_it_in_a_file(self):
+        gateway, large = self.open(receives=True), [b'mute %02d' % number + b'x' * 100_000 for number in range(20)]
+        gateway._session._backlog = 128  # 512 KiB in memory
+        for data in large:
+            gateway.send(data).result(30)
+        self.assertEqual(gateway.call(b'echo late').data, b'late')
+        self.assertEqual(sum(isinstance(each, fulmar.Message) for each in gateway._session.received), 6)
+        gateway.close()
+        for data in large:
+            message = gateway.receive(30)
+            self.assertEqual((message.data, message.is_own), (data, True))
+            self.assertIsNotNone(message.bookmark)
+        self.assertIsNone(gateway._session._overflow(), 'the file ends with its last message')
+
+    def test_an_awaited_call_passes_a_long_backlog(self):
+        async def test(gateway):
+            gateway._session._backlog = 8
+            self.teller.call(b'publish 50000')
+            self.assertEqual((await gateway.call(b'echo late')).data, b'late')
+            self.assertEqual([int((await gateway.receive(30)).data) for _ in range(50000)], list(range(50000)))
+
+        self.run_async(test, receives=True)
+
+    def test_without_a_file_the_backlog_stays_in_the_cluster(self):
+        self.enterContext(mock.patch('tempfile.tempdir', '/no/such/folder'))
         gateway = self.open(receives=True)
         gateway._session._backlog = 8
         self.teller.call(b'publish 50000')

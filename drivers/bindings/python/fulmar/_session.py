@@ -3,12 +3,16 @@
 Nothing here takes a lock. Each step on shared data is one operation under the interpreter's lock, so a signal handler, a
 KeyboardInterrupt or a fork() can come between any two.
 """
+import array
 import collections
 import contextlib
+import itertools
 import os
+import pickle
 import queue
 import select
 import sys
+import tempfile
 import threading
 import weakref
 from collections.abc import Callable
@@ -29,8 +33,10 @@ PATIENCE = 10.0
 SHORT_PATIENCE = 0.5
 #: So many backlogs may wait for receive() while messages are open.
 _FLOOD = 64
-#: With the bytes of so many backlogs, open messages end without their answers, which lie behind even more.
-_FLOOD_OF_BYTES = 4
+#: Behind the bytes of so many backlogs, further messages wait in temporary files.
+_BACKLOGS_IN_MEMORY = 4
+#: A temporary file takes messages up to this size, so that its space is freed while later ones are still unread.
+_FILE_BYTES = 64 << 20
 #: A backlog is also full with so many bytes for each message that it may have.
 _BYTES_PER_MESSAGE = 1024
 
@@ -54,6 +60,30 @@ class Future(Protocol):
 Submit = Callable[[int, Bytes, float | None, dict[int, Future], Future], bool]
 
 
+class _Overflow:
+    """A temporary file of messages. Session.received has it once in the place of each, and it ends with the last."""
+
+    def __init__(self) -> None:
+        with tempfile.TemporaryFile() as file:
+            self._descriptor = os.dup(file.fileno())
+        weakref.finalize(self, os.close, self._descriptor).atexit = False
+        self.offsets = array.array('Q', [0])
+        self._taken = itertools.count()
+
+    def add(self, message: Message) -> None:
+        record, end = pickle.dumps(message), self.offsets[-1]
+        while record:
+            written = os.pwrite(self._descriptor, record, end)
+            record, end = record[written:], end + written
+        self.offsets.append(end)
+
+    def take(self) -> Message:
+        number = next(self._taken)
+        start, end = self.offsets[number:number + 2]
+        message: Message = pickle.loads(os.pread(self._descriptor, end - start, start))
+        return message
+
+
 class Session(Connection):
     """One thread at a time calls pump(): the session's own, that of an event loop, or the one that closes it."""
 
@@ -71,7 +101,9 @@ class Session(Connection):
         for descriptor in self._bell, self._ringer:
             weakref.finalize(self, os.close, descriptor).atexit = False
         self.receives = receives
-        self.received: collections.deque[Message] = collections.deque()
+        self.received: collections.deque[Message | _Overflow] = collections.deque()
+        self._overflow: Callable[[], _Overflow | None] = lambda: None  # a weak reference to the newest
+        self._overflow_failure = ''  # why the last message could not go there
         # The lengths of the received messages, and their sum. Only pump() drops those that receive() has taken.
         self._lengths: collections.deque[int] = collections.deque()
         self._bytes = 0
@@ -105,10 +137,14 @@ class Session(Connection):
         while len(self._lengths) > count:
             self._bytes -= self._lengths.popleft()
         self._pause_count = self._limit(self._backlog, count)
-        is_full = self._bytes >= _FLOOD_OF_BYTES * self._backlog * _BYTES_PER_MESSAGE
-        self._flood_count = count if is_full else _FLOOD * self._backlog
-        if is_full and self.futures and not self._undelivered:
-            self._fail_open(f'{self._bytes >> 20} MiB are waiting before the answer in this {self.what}: call receive()')
+        self._flood_count = self._limit(_FLOOD * self._backlog, count)
+        if self._overflow_failure and self._is_memory_full():
+            self._flood_count = count
+            if self.futures and not self._undelivered:
+                self._fail_open(f'{self._bytes >> 20} MiB are waiting before the answer in this {self.what}, and a temporary '
+                                f'file takes no more ({self._overflow_failure}): call receive(), or make room in TMPDIR')
+        else:
+            self._overflow_failure = ''
         self.is_paused = len(self.received) >= self._pause_count and not self.futures and not self._undelivered
         self.is_flooded = len(self.received) >= self._flood_count
         if self.is_paused:
@@ -131,10 +167,26 @@ class Session(Connection):
         """Lowers a limit of messages to the present count if these have too many bytes."""
         return min(count, messages_max) if self._bytes >= messages_max * _BYTES_PER_MESSAGE else messages_max
 
-    def _keep(self, message: Message) -> None:
+    def _is_memory_full(self) -> bool:
+        return self._bytes >= _BACKLOGS_IN_MEMORY * self._backlog * _BYTES_PER_MESSAGE
+
+    def _keep(self, message: Message, may_store: bool = True) -> None:
+        kept = self._store(message) if may_store and self._is_memory_full() else message
         self._lengths.append(length := len(message.data))
         self._bytes += length
-        self.received.append(message)
+        self.received.append(kept)
+
+    def _store(self, message: Message) -> Message | _Overflow:
+        """Returns the file that has the message, or the message if no file can take it."""
+        try:
+            overflow = self._overflow()
+            if overflow is None or overflow.offsets[-1] >= _FILE_BYTES:
+                self._overflow = weakref.ref(overflow := _Overflow())
+            overflow.add(message)
+            return overflow
+        except OSError as error:
+            self._overflow_failure = str(error)
+            return message
 
     def _deliver(self) -> None:
         take, undelivered, due_callbacks = self.futures.pop, self._undelivered, self.due_callbacks
@@ -175,7 +227,7 @@ class Session(Connection):
         """Gives receive() an answer whose call was cancelled after it had come."""
         if self.receives:
             answer._has_bookmark = False  # It is out of its place.
-            self._keep(answer)
+            self._keep(answer, may_store=False)  # Only pump() writes to the file.
             self._notify()
 
     def _fail(self, number: int, error: Exception) -> None:
@@ -288,11 +340,12 @@ class Session(Connection):
         if not self.receives:
             raise ValueError(f'this {self.what} receives only answers: open it with receives=True')
         try:
-            return self.received.popleft()
+            kept = self.received.popleft()
         except IndexError:
             if self.is_over() and not self.received:
                 raise self.end_error() from None
             return None
+        return kept.take() if isinstance(kept, _Overflow) else kept
 
     def must_resume(self) -> bool:
         return self.is_paused and not self.is_due and len(self.received) <= self._pause_count // 2
