@@ -63,7 +63,6 @@ class Machine:
         self.is_applying = options.apply or options.undo
         self.shown: list[str] = []
         self.warned: set[str] = set()
-        self.left_undone = ''  # It makes the script fail after its steps.
         self.memory = f'/run/fulmar/{self.name}.json'
         self.before: dict[str, Any] = json.loads(self.read(self.memory) or '{"files": {}, "commands": []}')
 
@@ -136,8 +135,6 @@ class Machine:
             print('nothing to do')
         elif not self.is_applying:
             print('\nNothing was changed. --apply takes these steps.')
-        if self.left_undone:
-            (self.refuse if self.is_applying else self.warn)(self.left_undone)
 
     def _take(self, step: Step) -> None:
         try:

@@ -295,9 +295,15 @@ class Cpus(MachineTest):
         self.assertEqual([self.read(f'/proc/irq/{irq}/smp_affinity_list') for irq in (24, 25)], ['0-7', '2'])
         self.assertEqual([*pathlib.Path(self.root).glob('etc/**/fulmar*')], [])
 
-    def test_keeps_them_by_grubby_and_fails_without_a_tool(self):
+    def test_warns_without_a_boot_tool(self):
         os.unlink(f'{self.root}/usr/sbin/update-grub')
-        self.assert_refused(['2', '--keep', '--apply'], 'update-grub or grubby', 'isolcpus=managed_irq,domain,2 ')
+        done = self.call('2', '--keep', '--apply')
+        self.assertEqual(done.returncode, 0, done)
+        self.assertRegex(done.stderr, r'\A.*warning: .*update-grub nor grubby: add "isolcpus=managed_irq,domain,2 .*\n\Z')
+        self.assertIn('cpu2/cpufreq/scaling_governor', self.read('/etc/tmpfiles.d/fulmar-cpus.conf'))
+
+    def test_keeps_them_by_grubby(self):
+        os.unlink(f'{self.root}/usr/sbin/update-grub')
         self.write('/usr/sbin/grubby', '')
         self.write('/answers/grubby --info=DEFAULT', 'args="ro nohz_full=7"')
         self.assertIn("--update-kernel=ALL '--args=isolcpus=managed_irq,domain,2 ", self.take('2', '--keep', '--apply'))
