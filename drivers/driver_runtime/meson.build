@@ -11,7 +11,7 @@ driver_version_lib = static_library('fulmar_driver_version', driver_version,
         '-DFULMAR_VERSION_NUMBER=' + driver_version_number.to_string()],
     include_directories: [lib_inc, root_inc],
     build_by_default: not is_part)
-driver_runtime_deps = [agent_dep, settings_dep, port_dep, memory_map_dep, packet_udp_dep, packet_fault_dep,
+driver_runtime_deps = [agent_dep, bare_settings_dep, port_dep, memory_map_dep, packet_udp_dep, packet_fault_dep,
     placement_dep, secure_dir_dep, bare_client_dep, workers_dep, threads_dep]
 driver_runtime_lib = static_library('fulmar_driver_runtime',
     'agent_runner.cc', 'bypass_port.cc', 'driver_setting_table.cc', 'driver_settings.cc', 'inline_directory.cc', 'loss_interceptors.cc', 'media_driver.cc', 'name_service.cc',
@@ -28,12 +28,12 @@ no_hardware_lib = static_library('fulmar_no_hardware', 'no_hardware.cc',
 # See drivers/client_runtime/linked_driver.h.
 links_driver = '-Wl,--undefined=fulmar_linked_driver'
 socket_driver_dep = declare_dependency(link_with: [driver_runtime_lib, no_hardware_lib], link_args: links_driver,
-    dependencies: [driver_runtime_deps, client_runtime_dep])
+    dependencies: [driver_runtime_deps, client_runtime_dep, settings_dep])
 if with_dpdk
     dpdk_hardware_lib = static_library('fulmar_dpdk_hardware', 'dpdk_hardware.cc', 'driver_telemetry.cc',
         dependencies: [driver_runtime_deps, pmd_glue_dep, packet_dpdk_dep],
         build_by_default: not is_part)
     bare_driver_dep = declare_dependency(link_with: [driver_runtime_lib, dpdk_hardware_lib], include_directories: [lib_inc, root_inc],
         dependencies: [driver_runtime_deps, pmd_glue_dep])
-    driver_runtime_dep = declare_dependency(link_args: links_driver, dependencies: [bare_driver_dep, client_runtime_dep])
+    driver_runtime_dep = declare_dependency(link_args: links_driver, dependencies: [bare_driver_dep, client_runtime_dep, settings_dep])
 endif

@@ -17,8 +17,10 @@ toml_keys_dep = declare_dependency(link_with: toml_keys_lib, dependencies: confi
 if with_drivers
     settings_lib = static_library('fulmar_settings', 'property_lines.cc', 'settings_loader.cc',
         include_directories: lib_inc,
-        dependencies: toml_keys_dep,
+        dependencies: config_dep,
         override_options: lightly_optimized,
         build_by_default: not is_part)
-    settings_dep = declare_dependency(link_with: settings_lib, dependencies: toml_keys_dep)
+    # A program that reads no file of settings need not wait for the parser to compile.
+    bare_settings_dep = declare_dependency(link_with: settings_lib, dependencies: config_dep)
+    settings_dep = declare_dependency(dependencies: [bare_settings_dep, toml_keys_dep])
 endif

@@ -168,13 +168,14 @@ Status SettingsLoader::note_unused(std::string_view name, std::string_view value
     return Done{};
 }
 
-Status SettingsLoader::apply_toml(std::string_view text, std::string_view file, std::string_view section) {
+Status SettingsLoader::apply_keys(decltype(read_toml_keys)& read_keys, std::string_view text,
+    std::string_view file, std::string_view section) {
     const auto decoded = base::marked_to_utf8(text);
     if (!decoded) {
         return refuse("file " + std::string(file) + " " + decoded.error().message);
     }
     warn_if_empty(*decoded, file);
-    FULMAR_TRY(keys, read_toml_keys(*decoded, file, section));
+    FULMAR_TRY(keys, read_keys(*decoded, file, section));
     for (const TomlKey& key : keys) {
         const std::string where = "file " + std::string(file) + ":" + std::to_string(key.line);
         if (key.kind == TomlKey::Kind::kValue) {

@@ -50,7 +50,10 @@ class SettingsLoader {
     /// Keys are our names (`mtu-length = "8k"`) or properties (`aeron.mtu.length = 8192`). With `section`,
     /// only that table is read and the rest of the file belongs to somebody else.
     /// errors, of all: kGeneric, one line naming source, key, value and limit.
-    Status apply_toml(std::string_view text, std::string_view file, std::string_view section = {});
+    /// It is inline, so that only a program that reads such a file links the TOML parser.
+    Status apply_toml(std::string_view text, std::string_view file, std::string_view section = {}) {
+        return apply_keys(read_toml_keys, text, file, section);
+    }
     /// Java properties, as Aeron's launchers take them.
     Status apply_properties(std::string_view text, std::string_view file);
     /// A null-terminated array of NAME=value, such as environ.
@@ -94,6 +97,8 @@ class SettingsLoader {
     [[nodiscard]] const SettingRow* find_own_variable(std::string_view name) const;
     /// Takes `PREFIX_MEMBERS_0=value` as the entry 0 of the map `members`. False: the name is no such entry.
     bool give_map_variable(std::string_view name, std::string_view value, const std::string& where);
+    Status apply_keys(decltype(read_toml_keys)& read_keys, std::string_view text, std::string_view file,
+        std::string_view section);
     void warn_if_empty(std::string_view text, std::string_view file);
     void note_empty(const TomlKey& key, const std::string& where);
     Status store(const Given& given, const Given* before);

@@ -1,17 +1,16 @@
 #include "perf/e2e/echo.h"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include "base/histogram.h"
 #include "base/prng.h"
 #include "fulmar/fragment_assembler.h"
 #include "perf/e2e/channels.h"
+#include "perf/e2e/figures.h"
 #include "perf/e2e/idle_streams.h"
 #include "perf/e2e/node.h"
 #include "perf/e2e/pacing.h"
 #include "perf/e2e/port_counters.h"
-#include "perf/e2e/report.h"
 
 namespace fulmar::perf {
 
@@ -63,10 +62,10 @@ class Ping {
         figures.counts.bytes -= before.bytes;
         figures.pass = figures.counts.clean() && figures.counts.messages > 0;
         figures.rtt = &rtt_;
-        nlohmann::ordered_json extra = driver_figures(node_.client().counters());
-        extra["in_flight"] = options_.in_flight;
-        extra["idle_streams"] = options_.idle_streams;
-        return report(figures, options_, extra);
+        Details extra = driver_figures(node_.client().counters());
+        extra.insert(
+            extra.end(), {{"in_flight", options_.in_flight}, {"idle_streams", options_.idle_streams}});
+        return report_link(figures, options_, extra);
     }
 
   private:
@@ -232,7 +231,7 @@ int run_pong(const Options& options, Node& node) {
     figures.device = node.device();
     figures.counts.messages = echoed;
     figures.elapsed_s = static_cast<double>((Node::clock_now() - start).ns) / 1e9;
-    return report(figures, options, {{"role", "pong"}});
+    return report_link(figures, options, {{"role", "pong"}});
 }
 
 }  // namespace

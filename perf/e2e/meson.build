@@ -13,14 +13,19 @@ perf_version = vcs_tag(input: 'version.cc.in', output: 'perf_version.cc',
 perf_version_lib = static_library('perf_version', perf_version,
     cpp_args: ['-DFULMAR_DPDK_VERSION="' + dpdk_dep.version() + '"'],
     include_directories: [lib_inc, root_inc])
-perf_core_deps = [bare_driver_dep, flags_dep, fmt_dep, json_dep]
-perf_core_lib = static_library('perf_core',
-    'arguments.cc', 'body.cc', 'channels.cc', 'echo.cc', 'hdr_log.cc', 'node.cc', 'port_counters.cc', 'report.cc', 'stream.cc',
+# All that the first act of the demo compiles of this folder.
+perf_link_lib = static_library('perf_link',
+    'body.cc', 'channels.cc', 'echo.cc', 'figures.cc', 'node.cc', 'port_counters.cc', 'stream.cc',
+    dependencies: [bare_driver_dep, fmt_dep, xxhash_dep])
+perf_link_dep = declare_dependency(link_with: perf_link_lib, dependencies: [bare_driver_dep, fmt_dep])
+link_probe_exe = executable('link_probe', 'link_probe.cc', dependencies: perf_link_dep, override_options: lightly_optimized)
+perf_core_deps = [perf_link_dep, flags_dep, json_dep]
+perf_core_lib = static_library('perf_core', 'arguments.cc', 'hdr_log.cc', 'report.cc',
     cpp_args: ['-DFULMAR_DPDK_VERSION="' + dpdk_dep.version() + '"'],
     link_with: perf_version_lib,
-    dependencies: [perf_core_deps, xxhash_dep, zlib_dep])
+    dependencies: [perf_core_deps, zlib_dep],
+    override_options: lightly_optimized)
 perf_core_dep = declare_dependency(link_with: perf_core_lib, dependencies: perf_core_deps)
-executable('link_probe', 'link_probe.cc', dependencies: perf_core_dep)
 fulmar_perf_exe = executable('fulmar-perf',
     'archive.cc', 'cluster.cc', 'crowd.cc', 'deployed.cc', 'deployed_page.cc', 'inside_members.cc', 'ipc.cc', 'operator_tool.cc',
     'path_trace.cc', 'plain_writer.cc', 'raw.cc', 'round_trips.cc',

@@ -1,6 +1,5 @@
 #include "perf/e2e/port_counters.h"
 
-#include <nlohmann/json.hpp>
 #include <string_view>
 
 #include "layout/counters.h"
@@ -8,7 +7,7 @@
 
 namespace fulmar::perf {
 
-nlohmann::ordered_json driver_figures(const CountersReader& counters) {
+Details driver_figures(const CountersReader& counters) {
     const auto system = [&counters](layout::SystemCounter id) {
         return counters.value(static_cast<std::int32_t>(id));
     };
@@ -30,8 +29,8 @@ nlohmann::ordered_json driver_figures(const CountersReader& counters) {
         {"retransmits", system(layout::SystemCounter::kRetransmitsSent)},
         {"status_messages_received", system(layout::SystemCounter::kStatusMessagesReceived)},
         {"flow_control_limits", system(layout::SystemCounter::kSenderFlowControlLimits)},
-        {"short_sends", system(layout::SystemCounter::kShortSends)},
-        {"pmd", {{"rx", pmd_rx}, {"tx", pmd_tx}}}, {"faults", {{"rx", faults_rx}, {"tx", faults_tx}}}};
+        {"short_sends", system(layout::SystemCounter::kShortSends)}, {"pmd/rx", pmd_rx}, {"pmd/tx", pmd_tx},
+        {"faults/rx", faults_rx}, {"faults/tx", faults_tx}};
 }
 
 }  // namespace fulmar::perf

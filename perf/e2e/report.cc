@@ -130,9 +130,13 @@ int report(const Figures& figures, const Options& options, const Json& extra) {
     return figures.pass ? 0 : 1;
 }
 
-int cannot_run(const Error& error) {
-    fmt::print(stderr, "fulmar-perf: {}\n", error.message);
-    return 2;
+int report_link(const Figures& figures, const Options& options, const Details& details) {
+    Json extra;
+    for (const Detail& detail : details) {
+        Json& place = extra[Json::json_pointer("/" + std::string(detail.key))];
+        std::visit([&place](auto value) { place = value; }, detail.value);
+    }
+    return report(figures, options, extra);
 }
 
 }  // namespace fulmar::perf

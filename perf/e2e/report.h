@@ -5,22 +5,10 @@
 #include <string>
 
 #include "base/histogram.h"
-#include "fulmar/result.h"
-#include "perf/e2e/body.h"
+#include "perf/e2e/figures.h"
 #include "perf/e2e/options.h"
 
 namespace fulmar::perf {
-
-struct Figures {
-    std::string test;
-    std::string device;
-    double elapsed_s = 0;
-    double start_epoch_s = 0;
-    BodyCounts counts;
-    bool pass = true;
-    const base::Histogram* rtt = nullptr;  ///< null when nothing was timed
-    const char* latency = "rtt_ns";        ///< JSON key of the histogram
-};
 
 /// Such as `12.3 us`.
 [[nodiscard]] std::string time_text(std::int64_t ns);
@@ -32,8 +20,5 @@ struct Figures {
 /// Prints the JSON line, or the human lines with a percentile plot; writes the .hdr file when asked.
 /// Returns the exit status: 0 pass, 1 not.
 int report(const Figures& figures, const Options& options, const nlohmann::ordered_json& extra);
-
-/// Says why there are no figures; returns the exit status.
-int cannot_run(const Error& error);
 
 }  // namespace fulmar::perf

@@ -3,18 +3,17 @@
 #include <algorithm>
 #include <cstring>
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 #include <vector>
 
 #include "base/histogram.h"
 #include "base/prng.h"
 #include "fulmar/fragment_assembler.h"
 #include "perf/e2e/channels.h"
+#include "perf/e2e/figures.h"
 #include "perf/e2e/node.h"
 #include "perf/e2e/pacing.h"
 #include "perf/e2e/peer_timeout.h"
 #include "perf/e2e/port_counters.h"
-#include "perf/e2e/report.h"
 #include "wire/frame.h"
 
 namespace fulmar::perf {
@@ -61,10 +60,11 @@ class Publisher {
         figures.counts.messages = static_cast<std::int64_t>(sequence_);
         figures.counts.bytes = bytes_;
         figures.pass = ended && sequence_ > 0;
-        nlohmann::ordered_json extra = driver_figures(node_.client().counters());
-        extra.update({{"role", "pub"}, {"elapsed_s", elapsed}, {"back_pressured", back_pressured_},
-            {"end_heard", ended}, {"batch", options_.batch}});
-        return report(figures, options_, extra);
+        Details extra = driver_figures(node_.client().counters());
+        extra.insert(
+            extra.end(), {{"role", "pub"}, {"elapsed_s", elapsed}, {"back_pressured", back_pressured_},
+                             {"end_heard", ended}, {"batch", options_.batch}});
+        return report_link(figures, options_, extra);
     }
 
   private:
@@ -228,7 +228,7 @@ class Subscriber {
         if (options_.messages > 0 && !ended_) {
             reader_.finish(static_cast<std::uint64_t>(options_.messages));
         }
-        nlohmann::ordered_json extra = driver_figures(node_.client().counters());
+        Details extra = driver_figures(node_.client().counters());
         farewell();
 
         Figures figures;
@@ -240,8 +240,8 @@ class Subscriber {
         figures.pass = figures.counts.clean() && figures.counts.messages > 0;
         figures.rtt = timed_ ? &latency_ : nullptr;
         figures.latency = "one_way_ns";
-        extra.update({{"role", "sub"}, {"elapsed_s", figures.elapsed_s}});
-        return report(figures, options_, extra);
+        extra.insert(extra.end(), {{"role", "sub"}, {"elapsed_s", figures.elapsed_s}});
+        return report_link(figures, options_, extra);
     }
 
   private:
