@@ -1,5 +1,5 @@
 project('fulmar', 'cpp', 'c',
-    version: '0.4.0',
+    version: '0.5.0',
     license: 'Apache-2.0',
     meson_version: '>=1.0.0',
     default_options: [
@@ -36,7 +36,7 @@ if get_option('fuzz')
     add_project_link_arguments('-fsanitize=address,undefined', language: 'cpp')
 endif
 
-# For command lines, tools and the scaffolding of tests, which take longer to optimize than to run.
+# For command lines, tools, start-up code and the scaffolding of tests, which take longer to optimize than to run.
 lightly_optimized = get_option('optimization') in ['2', '3'] ? ['optimization=1'] : []
 
 bin_dir = meson.project_build_root() / 'bin'

@@ -3,13 +3,15 @@ server_files_deps = [credentials_dep, client_runtime_dep, driver_runtime_dep, st
     storage_fault_dep, memory_map_dep, secret_file_dep, threads_dep]
 server_files_lib = static_library('fulmar_server_files', 'directory_lock.cc', 'directory_watch.cc', 'logins.cc',
     include_directories: [lib_inc, root_inc],
-    dependencies: server_files_deps)
+    dependencies: server_files_deps,
+    override_options: lightly_optimized)
 server_files_dep = declare_dependency(link_with: server_files_lib, include_directories: [lib_inc, root_inc],
     dependencies: server_files_deps)
 # An archive on this machine: files, threads and a driver around lib/archive_server.
 archive_runtime_deps = [archive_server_dep, server_files_dep]
 archive_runtime_lib = static_library('fulmar_archive_runtime', 'archive.cc', 'mark_link.cc',
     include_directories: [lib_inc, root_inc],
-    dependencies: archive_runtime_deps)
+    dependencies: archive_runtime_deps,
+    override_options: lightly_optimized)
 archive_runtime_dep = declare_dependency(link_with: archive_runtime_lib, include_directories: [lib_inc, root_inc],
     dependencies: archive_runtime_deps)

@@ -9,5 +9,6 @@ restore_sources = files(
     'restore_tail.cc')
 backup_lib = static_library('fulmar_backup', backup_sources, restore_sources,
     include_directories: lib_inc,
-    dependencies: [backup_deps, json_dep])
+    dependencies: [backup_deps, json_dep],
+    override_options: lightly_optimized)
 backup_dep = declare_dependency(link_with: backup_lib, include_directories: lib_inc, dependencies: backup_deps)

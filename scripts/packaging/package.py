@@ -27,7 +27,6 @@ from staging import install_into, output_of
 from tarball import cipher_library, write_tarball
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-BUILD = ROOT / 'build'
 DAEMONS = ['fulmard', 'fulmar-archive', 'fulmar-node']
 PROGRAMS = ['fulmar', *DAEMONS, 'fulmar-perf']
 DESCRIPTIONS = {
@@ -42,7 +41,7 @@ DESCRIPTIONS = {
 SECTIONS = {'fulmar': 'net', 'libfulmar-c1': 'libs', 'python3-fulmar': 'python', 'libfulmar-java': 'java',
             'fulmar-dbgsym': 'debug'}
 WITH_C_LIBRARY = ('libfulmar-c1', 'python3-fulmar', 'libfulmar-java')
-C_LICENSES = BUILD / 'drivers/bindings/c/LICENSES'
+C_LICENSES = 'drivers/bindings/c/LICENSES'
 # DPDK loads these when it starts, so that no program is linked to them.
 DRIVERS_OF_DPDK = 'librte-meta-bus, librte-meta-mempool, librte-meta-net'
 
@@ -72,10 +71,10 @@ def package_of(file: pathlib.Path) -> str:
     return 'libfulmar-driver-dev' if file.name in ('libfulmar_driver.a', 'fulmar-driver.pc') else 'libfulmar-dev'
 
 
-def stage(out: pathlib.Path) -> None:
+def stage(build: pathlib.Path, out: pathlib.Path) -> None:
     """Puts what `meson install` leaves into a folder for each package."""
     installed = out / 'all'
-    install_into(BUILD, installed)
+    install_into(build, installed)
     for file in sorted(path for path in installed.rglob('*') if path.is_file()):
         # Later steps add the other languages, in Debian's way.
         if file.is_relative_to(installed / 'share') or file.relative_to(installed).parts[1].startswith('python'):
@@ -88,9 +87,9 @@ def stage(out: pathlib.Path) -> None:
     shutil.rmtree(installed)
 
 
-def binding(pattern: str) -> pathlib.Path:
+def binding(build: pathlib.Path, pattern: str) -> pathlib.Path:
     """Returns the file of a binding's target."""
-    files = [pathlib.Path(file) for target in json.loads(output_of('meson', 'introspect', '--targets', BUILD))
+    files = [pathlib.Path(file) for target in json.loads(output_of('meson', 'introspect', '--targets', build))
              for file in target['filename'] if pathlib.Path(file).match(f'drivers/bindings/{pattern}')]
     if not files:
         sys.exit(f'scripts/package: the build has no {pattern}, because its tools are missing; run scripts/setup --bindings')
@@ -176,12 +175,12 @@ def shared_libraries(programs: list[pathlib.Path]) -> str:
         return output_of('dpkg-shlibdeps', '-O', *programs, cwd=folder).strip().partition('=')[2]
 
 
-def write_package(out: pathlib.Path, name: str, needs: str, to: pathlib.Path, number: str) -> pathlib.Path:
+def write_package(build: pathlib.Path, out: pathlib.Path, name: str, needs: str, to: pathlib.Path, number: str) -> pathlib.Path:
     folder = out / name
     (folder / 'DEBIAN').mkdir(exist_ok=True)
     documents = folder / 'usr/share/doc' / name
     documents.mkdir(parents=True)
-    shutil.copy(C_LICENSES if name in WITH_C_LIBRARY else ROOT / 'LICENSE', documents / 'copyright')
+    shutil.copy(build / C_LICENSES if name in WITH_C_LIBRARY else ROOT / 'LICENSE', documents / 'copyright')
     fields = {
         'Package': name, 'Version': number, 'Architecture': output_of('dpkg', '--print-architecture').strip(),
         'Maintainer': output_of('git', '-C', ROOT, 'log', '-1', '--format=%an <%ae>').strip(),
@@ -199,11 +198,11 @@ def write_package(out: pathlib.Path, name: str, needs: str, to: pathlib.Path, nu
     return file
 
 
-def write_debian_packages(wheel: pathlib.Path, jar: pathlib.Path, to: pathlib.Path, number: str) -> None:
+def write_debian_packages(build: pathlib.Path, wheel: pathlib.Path, jar: pathlib.Path, to: pathlib.Path, number: str) -> None:
     with tempfile.TemporaryDirectory(prefix='fulmar-package-') as folder:
         out = pathlib.Path(folder)
         out.chmod(0o755)
-        stage(out)
+        stage(build, out)
         add_texts(out)
         add_services(out)
         add_python(out / 'python3-fulmar', wheel)
@@ -224,29 +223,30 @@ def write_debian_packages(wheel: pathlib.Path, jar: pathlib.Path, to: pathlib.Pa
                 'libfulmar-dev': f'libfulmar-c1 {own}, libpugixml-dev, libssl-dev',
                 'libfulmar-driver-dev': f'libfulmar-dev {own}, libdpdk-dev, libhwloc-dev, libnuma-dev, libfmt-dev',
                 'fulmar-dbgsym': f'fulmar {own} | libfulmar-c1 {own}'}.items():
-            print(os.path.relpath(write_package(out, name, depends, to, number)), flush=True)
+            print(os.path.relpath(write_package(build, out, name, depends, to, number)), flush=True)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog='scripts/package', description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument('--out', default='packages', metavar='DIR', help='where to put them [packages]')
-    parser.add_argument('--no-build', action='store_true', help='take the programs that are in build/')
+    parser.add_argument('--no-build', action='store_true', help='take the programs that are in build/, which have no line tables')
     parser.add_argument('--no-debian', action='store_true', help='make only the tarball, the wheel and the jar')
     arguments = parser.parse_args()
+    build = ROOT / ('build' if arguments.no_build else 'build-debug')
     if not arguments.no_build:
         subprocess.run([ROOT / 'scripts/setup', '--bindings'], check=True)
-        subprocess.run([ROOT / 'scripts/build', '--', 'build.ninja'], check=True)
-    wheel, jar = binding('python/*.whl'), binding('java/fulmar.jar')
+        subprocess.run([ROOT / 'scripts/build', 'debug', '--', 'build.ninja'], check=True)
+    wheel, jar = binding(build, 'python/*.whl'), binding(build, 'java/fulmar.jar')
     if not arguments.no_build:
-        targets = [os.path.relpath(file.resolve(), BUILD.resolve()) for file in (wheel, jar, jar.with_stem('fulmar-sources'))]
-        subprocess.run([ROOT / 'scripts/build', '--installed', '--', *targets], check=True)
+        targets = [os.path.relpath(file.resolve(), build.resolve()) for file in (wheel, jar, jar.with_stem('fulmar-sources'))]
+        subprocess.run([ROOT / 'scripts/build', 'debug', '--installed', '--', *targets], check=True)
     to = pathlib.Path(arguments.out).resolve()
     to.mkdir(parents=True, exist_ok=True)
     number = version()
     if not arguments.no_debian:
-        write_debian_packages(wheel, jar, to, number)
-    print(os.path.relpath(write_tarball(BUILD, f'fulmar_{number}_{os.uname().machine}', to)))
+        write_debian_packages(build, wheel, jar, to, number)
+    print(os.path.relpath(write_tarball(build, f'fulmar_{number}_{os.uname().machine}', to)))
     for file in (wheel, jar, jar.with_suffix('.pom'), jar.with_stem('fulmar-sources')):
         print(os.path.relpath(shutil.copy(file, to)))
 
