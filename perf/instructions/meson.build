@@ -24,7 +24,7 @@ if get_option('b_sanitize') == 'none'
         suite: 'perf', timeout: 300)
 endif
 # An echo over memif through the public interface, against fixed limits.
-if cxx.has_header('valgrind/callgrind.h') and get_option('b_sanitize') == 'none'
+if find_program('valgrind', required: false).found() and cxx.has_header('valgrind/callgrind.h') and get_option('b_sanitize') == 'none'
     echo_calls_exe = executable('echo_calls', 'echo_calls.cc', dependencies: [driver_runtime_dep, dpdk_dep])
     test('instructions echo', find_program('python3'), args: [files('echo.py'), echo_calls_exe], suite: 'perf', timeout: 300)
     foreach cipher : has_ipsec_mb ? ['auto', 'openssl'] : ['openssl']

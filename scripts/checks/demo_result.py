@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Puts the demo's result files together, judges them, and prints them for people or programs.
 
-usage: demo_result.py WORK_DIRECTORY JSON(0|1) MESSAGES [link|cluster|exchange]
+usage: demo_result.py WORK_DIRECTORY JSON(0|1) MESSAGES ACTS(1|3) [link|cluster|exchange]
 With an act, it prints that act's result for people. Without one, it prints the verdict on all.
 """
 import json
@@ -17,6 +17,16 @@ def load(path: pathlib.Path) -> dict:
         return {}
 
 
+def load_probe(path: pathlib.Path) -> dict:
+    """Reads the lines of link_probe. The key `pmd/rx` becomes `rx` in `pmd`."""
+    figures: dict = {}
+    for line in path.read_text().splitlines():
+        key, _, text = line.partition(' ')
+        group, _, name = key.rpartition('/')
+        (figures.setdefault(group, {}) if group else figures)[name] = text if key in ('device', 'role') else json.loads(text)
+    return figures
+
+
 def text_of(ns: float) -> str:
     return f'{ns / 1e3:.1f} us' if ns < 10e6 else f'{ns / 1e6:.1f} ms'
 
@@ -30,15 +40,16 @@ def plot(rtt: dict) -> None:
 
 
 def judge_link(work: pathlib.Path, messages: int) -> tuple[dict, list[str]]:
-    pub, sub, ping = (load(work / f'{name}.json') for name in ('pub', 'sub', 'ping'))
+    pub, sub, ping = (load_probe(work / name) for name in ('pub', 'sub', 'ping'))
     devices = dict(line.split() for line in (work / 'devices').read_text().splitlines())
 
     result = {'test': 'demo', 'pass': False}
     for key in ('lost', 'duplicated', 'out_of_order', 'corrupted'):
         result[key] = sub.get(key, -1) + ping.get(key, 0)
     result['messages'] = sub.get('messages', 0)
-    result['bytes'] = round(sub.get('bytes_per_s', 0))
-    result['rate_msgs_per_s'] = sub.get('rate_msgs_per_s', 0)
+    seconds = max(sub.get('elapsed_s', 0), 1e-9)
+    result['bytes'] = round(sub.get('bytes', 0) / seconds)
+    result['rate_msgs_per_s'] = round(result['messages'] / seconds, 0)
     result['naks'] = sub.get('naks_sent', 0)
     result['retransmits'] = pub.get('retransmits', 0)
     # Faults are drawn where a packet enters or leaves a port; each end draws for what it sends and receives.
@@ -56,7 +67,7 @@ def judge_link(work: pathlib.Path, messages: int) -> tuple[dict, list[str]]:
     result['rtt_ns'] = ping.get('rtt_ns', {})
 
     # Bodies alone need this many full packets; fewer on the device means something else carried them.
-    needed = sub.get('bytes_per_s', 0) * sub.get('elapsed_s', 0) / 1408
+    needed = sub.get('bytes', 0) / 1408
     carried = min(v for port in (ports['pub'],) for k, v in port.items() if k in ('pmd_tx', 'device_tx'))
     received = min(v for port in (ports['sub'],) for k, v in port.items() if k in ('pmd_rx', 'device_rx'))
     reasons = []
@@ -89,15 +100,17 @@ def print_link(result: dict) -> None:
 
 def main() -> int:
     work, as_json, messages = pathlib.Path(sys.argv[1]), sys.argv[2] == '1', int(sys.argv[3])
-    act = sys.argv[4] if len(sys.argv) > 4 else None
+    is_whole = sys.argv[4] != '1'
+    act = sys.argv[5] if len(sys.argv) > 5 else None
     failover, exchange = load(work / 'failover.json'), load(work / 'exchange.json')
     result, link_failures = judge_link(work, messages)
     failures = {'link': link_failures}
-    for name, outcome in (('cluster', failover), ('exchange', exchange)):
+    for name, outcome in (('cluster', failover), ('exchange', exchange)) if is_whole else ():
         failures[name] = [] if outcome.get('pass') else [f"the {name}: {outcome.get('why', 'no result')}"]
     reasons = failures[act] if act else sum(failures.values(), [])
-    result['failover_ms'] = (failover.get('failover_ms') or {}).get('max')
-    result['exchange'] = {key: exchange.get(key) for key in ('orders', 'lost', 'duplicated', 'diverged', 'failover_ms')}
+    if is_whole:
+        result['failover_ms'] = (failover.get('failover_ms') or {}).get('max')
+        result['exchange'] = {key: exchange.get(key) for key in ('orders', 'lost', 'duplicated', 'diverged', 'failover_ms')}
     result['pass'] = not reasons
     if reasons:
         result['reasons'] = reasons
