@@ -20,7 +20,7 @@ using Role = port::PacketPort::Role;
 
 namespace {
 
-constexpr auto kServerIp = port::IpAddress::v4(10, 77, 0, 2);
+constexpr auto kQueuesServerIp = port::IpAddress::v4(10, 77, 0, 2);
 
 enum class Queues : std::uint8_t {
     kOne,           ///< for both roles
@@ -116,7 +116,7 @@ TEST_CASE("dpdk queues: whatever queues two ends have, datagrams come to the bin
         const Ends ends(server_has, client_has);
         std::atomic<std::uint64_t> strays{0};
         test::EchoServer echo(*ends.server);
-        test::EchoClient client(*ends.client, kServerIp, 700);
+        test::EchoClient client(*ends.client, kQueuesServerIp, 700);
         const Repeating answers([&echo] { echo.poll(test::monotonic_now()); });
         std::vector<std::unique_ptr<Repeating>> others;
         if (server_has != Queues::kOne) {
@@ -142,7 +142,7 @@ TEST_CASE("dpdk queues: with a queue pair each, nothing but what neighbours say 
     const Ends ends(Queues::kPairEach, Queues::kPairEach);
     std::atomic<std::uint64_t> strays{0};
     test::EchoServer echo(*ends.server);
-    test::EchoClient client(*ends.client, kServerIp, 64);
+    test::EchoClient client(*ends.client, kQueuesServerIp, 64);
     const Repeating answers([&echo] { echo.poll(test::monotonic_now()); });
     const Repeating server_other(nothing_for(ends.server->queue(Role::kSender), strays));
     const Repeating client_other(nothing_for(ends.client->queue(Role::kReceiver), strays));
@@ -211,7 +211,7 @@ TEST_CASE("dpdk queues: a stream and its answers lose nothing on the way between
                 const auto count = std::min({room, std::uint64_t{32}, kMessages - next});
                 for (std::uint64_t i = 0; i < count; ++i) {
                     base::store_le(bytes[i].data(), 0, next + i);
-                    packets[i] = {bytes[i].data(), 8, from->get(), {kServerIp, 7000}};
+                    packets[i] = {bytes[i].data(), 8, from->get(), {kQueuesServerIp, 7000}};
                 }
                 next += sender.send(now, std::span(packets).first(count));
                 std::array<port::RxPacket, port::kBurstMax> answers;

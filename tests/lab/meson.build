@@ -19,10 +19,9 @@ demo_probe_exe = executable('demo_probe', 'demo_probe.cc',
     dependencies: [order_events_dep, operator_client_dep, sequencer_client_dep, client_runtime_dep, output_dep, flags_dep, fmt_dep],
     override_options: lightly_optimized)
 bare_chain_exe = executable('bare_chain', 'bare_chain.cc', dependencies: [base_dep, flags_dep, json_dep], override_options: lightly_optimized)
-restore_peer = executable('restore_peer', 'restore_peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
-state_peer = executable('state_peer', 'state_peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
-place_peer = executable('place_peer', 'place_peer.cc', dependencies: [example_deps, sequencer_runtime_dep, sequencer_client_dep],
-    build_by_default: false)
+restore_peer = executable('restore_peer', link_args: main_is.format('restore_peer'), kwargs: peer)
+state_peer = executable('state_peer', link_args: main_is.format('state_peer'), kwargs: peer)
+place_peer = executable('place_peer', link_args: main_is.format('place_peer'), kwargs: peer)
 party_peer = executable('party_peer', 'party_peer.cc', dependencies: [example_deps, sequencer_runtime_dep, driver_runtime_dep],
     build_by_default: false)
 gateway_crowd = executable('gateway_crowd', 'gateway_crowd.cc', dependencies: sequencer_runtime_dep, build_by_default: false)
@@ -45,6 +44,11 @@ foreach name, more : {'failover': ['--rounds', '3'], 'powercut': ['--rounds', '3
         depends: [fulmar_exe, fulmar_node_exe, fulmar_perf_exe, cluster_load_exe],
         timeout: 300, kwargs: name in ['misfits', 'powercut', 'removal'] ? alone : side_by_side)
 endforeach
+# The same without the tool, which scripts/test does not build.
+probe_env = cluster_env
+probe_env.set('FULMAR', demo_probe_exe.full_path())
+test('system cluster failover quickly', isolated, args: [files('cluster_failover.py'), '--json', '--local', '--faults', 'kill', '--rounds', '2'],
+    env: probe_env, depends: [demo_probe_exe, fulmar_node_exe, cluster_load_exe], timeout: 300, kwargs: side_by_side)
 test('system cluster pauses', isolated, args: files('cluster_pauses.py'), env: cluster_env,
     depends: [fulmar_exe, fulmar_node_exe, cluster_load_exe], suite: 'system', timeout: 300, is_parallel: false)
 # What members say of each other where they differ.

@@ -16,6 +16,8 @@
 #include "sequencer/client/feed_reader.h"
 #include "sequencer/client/locator.h"
 
+namespace place_peer {
+
 using namespace fulmar;
 using namespace fulmar::examples;
 
@@ -216,7 +218,7 @@ int find_place(int argc, char** argv) {
 
 }  // namespace
 
-int main(int argc, char** argv) {
+extern "C" int place_peer_main(int argc, char** argv) {
     const std::string_view role = argc > 1 ? argv[1] : "";
     if (role == "gateway" || role == "find") {
         return (role == "find" ? find_place : run_gateway)(argc - 1, argv + 1);
@@ -224,3 +226,5 @@ int main(int argc, char** argv) {
     drivers::print_error_line("usage: place_peer gateway|find --help");
     return 2;
 }
+
+}  // namespace place_peer

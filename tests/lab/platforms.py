@@ -13,7 +13,7 @@ from debian import CACHE, ENVIRONMENT, ROOT, Debian, command
 from platforms_networks import play_networks
 
 PARTS = ('el9', 'debian', 'card', 'networks')
-# The README's two examples. A user's machine has no variable but the path.
+# The guide's two examples. A user's machine has no variable but the path.
 BUILD = 'fulmar new feed --stream; fulmar new bank; make -j2 -C feed CXX=g++-11; make -j2 -C bank CXX=g++-11'
 STREAM = """
 feed/subscriber --fulmar-port %s >/tmp/quotes &

@@ -17,6 +17,8 @@
 #include "fulmar/idle.h"
 #include "fulmar/sequencer.h"
 
+namespace restore_peer {
+
 using namespace fulmar;
 using namespace fulmar::examples;
 
@@ -129,7 +131,7 @@ int send_file(int argc, char** argv) {
 
 }  // namespace
 
-int main(int argc, char** argv) {
+extern "C" int restore_peer_main(int argc, char** argv) {
     const std::string_view role = argc > 1 ? argv[1] : "";
     if (role == "send") {
         return send_file(argc - 1, argv + 1);
@@ -145,3 +147,5 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "usage: restore_peer send --help | record FILE --help\n");
     return 2;
 }
+
+}  // namespace restore_peer

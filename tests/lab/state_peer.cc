@@ -20,6 +20,8 @@
 #include "drivers/output/output.h"
 #include "fulmar/sequencer.h"
 
+namespace state_peer {
+
 using namespace fulmar;
 using namespace fulmar::examples;
 
@@ -160,7 +162,7 @@ int send_messages(int argc, char** argv) {
 
 }  // namespace
 
-int main(int argc, char** argv) {
+extern "C" int state_peer_main(int argc, char** argv) {
     const std::string_view role = argc > 1 ? argv[1] : "";
     if (role == "replica" && argc > 3) {
         const bool is_stub = std::string_view(argv[3]) == "stub";
@@ -174,3 +176,5 @@ int main(int argc, char** argv) {
         "usage: state_peer replica NAME MEGABYTES|stub FLAGS, or state_peer observe|send --help");
     return 2;
 }
+
+}  // namespace state_peer

@@ -30,40 +30,18 @@ sim_profiles = static_library('sim_profiles',
     'inbox_ledger.cc', 'sim_process.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: sim_deps)
-sim_history = static_library('sim_history',
+# The simulated operator reads the status with the tool's own code.
+sim_worlds = static_library('sim_worlds',
     'history/history_lives.cc', 'history/history_oracle.cc', 'history/history_world.cc', 'history/history_world_events.cc',
     'together/together_backup.cc', 'together/together_members.cc', 'together/together_world.cc',
     'together/zones_line.cc', 'together/zones_takeover.cc', 'together/zones_world.cc',
     'bugs/bugs.cc', 'bugs/bugs_drift.cc', 'bugs/bugs_life.cc', 'bugs/bugs_model.cc', 'bugs/bugs_operator.cc', 'bugs/bugs_world.cc',
-    include_directories: [lib_inc, root_inc],
-    dependencies: sim_deps,
-    override_options: lightly_optimized)
-sim_pauses = static_library('sim_pauses', 'pauses/pauses_world.cc',
-    include_directories: [lib_inc, root_inc],
-    dependencies: sim_deps,
-    override_options: lightly_optimized)
-sim_container = static_library('sim_container', 'container/container_world.cc',
-    include_directories: [lib_inc, root_inc],
-    link_with: container_stand_in,
-    dependencies: sim_deps,
-    override_options: lightly_optimized)
-sim_topics = static_library('sim_topics', 'topics/topic_world.cc',
-    include_directories: [lib_inc, root_inc],
-    dependencies: sim_deps,
-    override_options: lightly_optimized)
-sim_inboxes = static_library('sim_inboxes',
+    'pauses/pauses_world.cc', 'container/container_world.cc', 'topics/topic_world.cc',
     'inboxes/gateways_world.cc', 'inboxes/inbox_lives.cc', 'inboxes/inbox_stage.cc', 'inboxes/inbox_world.cc',
-    include_directories: [lib_inc, root_inc],
-    dependencies: sim_deps,
-    override_options: lightly_optimized)
-sim_overload = static_library('sim_overload', 'overload/overload_lives.cc', 'overload/overload_stage.cc', 'overload/overload_world.cc',
-    include_directories: [lib_inc, root_inc],
-    dependencies: sim_deps,
-    override_options: lightly_optimized)
-# The simulated operator reads the status with the tool's own code.
-sim_status = static_library('sim_status',
+    'overload/overload_lives.cc', 'overload/overload_stage.cc', 'overload/overload_world.cc',
     'bugs/bugs_status.cc', '../../apps/watch/service/order_troubles.cc', '../../apps/watch/service/order_view.cc',
     include_directories: [lib_inc, root_inc],
+    link_with: container_stand_in,
     dependencies: sim_deps,
     override_options: lightly_optimized)
 sim_site = static_library('sim_site',
@@ -85,7 +63,7 @@ endforeach
 simulate = executable('simulate', 'main.cc', 'plants.cc', 'profiles.cc', 'runner.cc', 'version.cc',
     cpp_args: '-DFULMAR_PLANT',
     link_whole: sim_planted,
-    link_with: [sim_container, sim_history, sim_inboxes, sim_overload, sim_pauses, sim_topics, sim_profiles, sim_status, sim_site, sim_planted_site, embedded_lib],
+    link_with: [sim_worlds, sim_profiles, sim_site, sim_planted_site, embedded_lib],
     dependencies: [sim_world_dep, cluster_services_dep, flags_dep, site_core_deps],
     override_options: lightly_optimized)
 test('sim planted objects', find_program('python3'),
@@ -120,11 +98,14 @@ endforeach
 test('sim sealed_plants', simulate, args: ['--profile', 'transport-sealed', '--check-plants'], suite: 'sim', timeout: 300)
 # The same simulator without the planted libraries. It runs the shipped objects, so --plant has no effect on it.
 simulate_shipped = executable('simulate_shipped', objects: simulate.extract_all_objects(recursive: false),
-    link_with: [sim_container, sim_history, sim_inboxes, sim_overload, sim_pauses, sim_topics, sim_profiles, sim_status, sim_site],
+    link_with: [sim_worlds, sim_profiles, sim_site],
     dependencies: [sim_world_dep, cluster_services_dep, flags_dep, site_core_dep, quick_link_dep])
-foreach profile : ['transport', 'archive', 'raft', 'log', 'cluster', 'sequencer', 'history', 'together', 'bugs', 'site']
-    test('sim shipped ' + profile, simulate_shipped, args: ['--profile', profile, '--seed', '1', '--count', '3'],
-        suite: ['sim', 'sim-shipped'], timeout: 180)
+# These have about a quarter of the seeds above.
+foreach profile, seeds : {'transport': '25', 'transport-sealed': '3', 'archive': '50', 'raft': '75', 'log': '50', 'cluster': '12',
+    'cluster-sealed': '1', 'container': '50', 'sequencer': '3', 'sequencer-sealed': '1', 'history': '3', 'together': '3', 'bugs': '4',
+    'pauses': '4', 'inboxes': '2', 'gateways-small': '1', 'overload': '5', 'site': '5'}
+    test('sim shipped ' + profile, simulate_shipped, args: ['--profile', profile, '--seed', '1', '--count', seeds],
+        suite: ['sim', 'sim-shipped'], timeout: 300)
 endforeach
 # Regressions: profile, name, seed, stride, and the counts that its scene needs. A change of timing can take a seed away from its
 # scene, so a row searches on from its seed. The stride keeps the seed's aims (aim.h). Equal counts do not show that another seed

@@ -5,10 +5,12 @@
 
 #include "apps/examples/example.h"
 
+namespace many_streams {
+
 using namespace fulmar;
 using namespace fulmar::examples;
 
-int main(int argc, char** argv) {
+extern "C" int many_streams_main(int argc, char** argv) {
     StreamFlags flags;
     std::string name;
     std::int64_t publish = 0;
@@ -50,4 +52,7 @@ int main(int argc, char** argv) {
         }
         std::this_thread::sleep_for(std::chrono::milliseconds(interval_ms));
     }
+    return 0;
 }
+
+}  // namespace many_streams

@@ -78,7 +78,7 @@ foreach name : ['cluster_snapshots', 'cluster_names']
         timeout: 300, kwargs: side_by_side)
 endforeach
 # Gateways and applications of a sequencer.
-sequencer_peer = executable('sequencer_peer', 'sequencer_peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
+sequencer_peer = executable('sequencer_peer', link_args: main_is.format('sequencer_peer'), kwargs: peer)
 system_env.set('SEQUENCER_PEER', sequencer_peer.full_path())
 foreach name : ['sequencer', 'sequencer_disputes', 'sequencer_feed', 'sequencer_operators', 'sequencer_rehearsal', 'sequencer_stored',
     'sequencer_switches']
@@ -90,8 +90,7 @@ system_env.set('SMALL_BUFFERS', small_buffers.full_path())
 test('system routers', system_python, args: files('routers.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, small_buffers], timeout: 300, kwargs: side_by_side)
 # What operators see: fulmar top, and the live page in a browser.
-many_streams = executable('many_streams', 'many_streams.cc', dependencies: example_deps, build_by_default: false,
-    override_options: lightly_optimized)
+many_streams = executable('many_streams', link_args: main_is.format('many_streams'), kwargs: peer)
 system_env.set('MANY_STREAMS', many_streams.full_path())
 test('system watching', system_python, args: files('watching.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, sequencer_peer, many_streams],

@@ -30,6 +30,8 @@
 #include "sequencer/client/source_writer.h"
 #include "tests/system/versioned_counter.h"
 
+namespace sequencer_peer {
+
 using namespace fulmar;
 using namespace fulmar::examples;
 
@@ -281,7 +283,7 @@ int witness(int argc, char** argv) {
 
 }  // namespace
 
-int main(int argc, char** argv) {
+extern "C" int sequencer_peer_main(int argc, char** argv) {
     const std::string_view role = argc > 1 ? argv[1] : "";
     if (role == "ask") {
         return ask(argc - 1, argv + 1);
@@ -325,3 +327,5 @@ int main(int argc, char** argv) {
         "usage: sequencer_peer ask --help | count [--told FILE] --help | miscount --help | slip COUNT --help | slow MILLISECONDS --help | build 1,2 --help | empty --help | witness --help\n");
     return 2;
 }
+
+}  // namespace sequencer_peer

@@ -8,7 +8,7 @@ golden_directory = static_library('golden_directory', 'golden_directory.cc',
 unit_dep = declare_dependency(link_with: [unit_main, golden_directory], include_directories: root_inc,
     dependencies: [doctest_dep, threads_dep, quick_link_dep],
     compile_args: ['-O0', '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS'])
-# By name, which begins with the module's: 'files' of tests, other sources 'with' them, 'deps', and 'suites' besides unit. Tests that count allocations or
+# By name, which begins with the module's: 'files' of tests, other sources 'with' them, and 'deps'. Tests that count allocations or
 # run under the thread sanitizer have groups of their own.
 unit_groups = {}
 foreach module : ['base', 'ring', 'sbe', 'wire', 'layout', 'port', 'config', 'observe', 'net', 'term', 'transport', 'client', 'agent',
@@ -18,28 +18,24 @@ foreach module : ['base', 'ring', 'sbe', 'wire', 'layout', 'port', 'config', 'ob
     subdir(module)
 endforeach
 
-# These groups are compiled as one unit, in this order, because they include the same headers. Any other group is a program of its own.
+# These groups are compiled as one unit, in this order, because they include the same headers. A program's name is also a suite, and
+# scripts/test builds and runs them from the lowest layer up. A `using namespace` outside a namespace holds for all later files, so
+# groups that have none come first. A group that is missing here replaces a function of the others, and is a program of its own.
 unit_programs = {
-    'base': ['base', 'port', 'layout', 'observe', 'config'],
-    'transport': ['transport', 'term', 'wire'],
-    'net': ['net', 'ring'],
-    'client': ['client', 'cluster_member images', 'drivers', 'drivers processes'],
-    'agent': ['agent', 'archive_client'],
-    'archive': ['archive_server', 'archive'],
-    'sbe': ['sbe', 'raft', 'cluster_services'],
-    'cluster_member': ['cluster_member whole', 'cluster_member'],
-    'sequencer_leader': ['sequencer_leader', 'sequencer_retention', 'sequencer_places', 'sequencer_snapshots', 'cluster_log'],
-    'sequencer_client': ['cluster_client', 'sequencer_client'],
-    'backup': ['backup', 'restore'],
-    'tools': ['health', 'metrics', 'export', 'watch'],
+    'transport': ['layout', 'net', 'wire', 'base', 'port', 'observe', 'config', 'transport', 'term', 'ring'],
+    'driver': ['agent', 'client', 'drivers', 'drivers processes'],
+    'archive': ['archive_client', 'archive_server', 'archive'],
+    'cluster': ['raft', 'cluster_services', 'cluster', 'cluster_member whole', 'cluster_member', 'cluster_member images', 'sequencer_snapshots flow'],
+    'sequencer': ['sequencer_leader', 'sequencer_retention', 'sequencer_places', 'sequencer_snapshots', 'cluster_log', 'cluster_client',
+        'exchange', 'sequencer_client', 'sequencer'],
+    'tools': ['settings', 'health', 'metrics', 'export', 'watch', 'backup', 'restore', 'sbe', 'doctor'],
     'threads': ['agent threads', 'drivers threads', 'drivers handles', 'drivers output', 'drivers workers', 'ring threads', 'client threads', 'observe threads'],
-    'steady': ['base steady', 'cluster steady', 'cluster_log steady', 'client steady'],
-    'sequencer_steady': ['sequencer steady', 'exchange steady'],
-    'client_steady': ['cluster_client steady', 'sequencer_client steady'],
+    'steady': ['secure', 'base steady', 'cluster_client steady', 'sequencer_client steady', 'exchange steady', 'cluster_log steady',
+        'cluster steady', 'client steady', 'sequencer steady'],
 }
 program_of = {}
 foreach name, groups : unit_programs
-    sources = name.endswith('steady') ? files('allocations.cc') : []
+    sources = name == 'steady' ? files('allocations.cc') : []
     deps = [unit_dep]
     foreach group : groups
         sources += [unit_groups[group]['files'], unit_groups[group].get('with', [])]
@@ -47,33 +43,32 @@ foreach name, groups : unit_programs
     endforeach
     program = executable(name + '_test', sources, dependencies: deps)
     foreach group : groups
-        program_of += {group: program}
+        program_of += {group: [program, name]}
     endforeach
 endforeach
 
-# scripts/test begins with these groups. Their programs need nothing above the media driver.
-transport_groups = unit_programs['base'] + unit_programs['transport'] + unit_programs['net'] + ['agent']
 # Under the address sanitizer, CI runs the suite `sanitized`, and scripts/check full all unit tests. CI leaves out the groups
 # that handle no packets and write no log, and the tests that take half the time of all.
-heavy_groups = unit_programs['tools'] + ['settings', 'doctor']
+heavy_groups = ['health', 'metrics', 'export', 'watch', 'settings', 'doctor']
 heavy_tests = ['archive recovery', 'cluster_log crash', 'cluster_member flushes', 'cluster_member member records',
     'cluster_member memory restart', 'cluster_member outcome', 'cluster_member pace', 'cluster_member two clusters',
     'exchange replicas', 'restore restore', 'sequencer_leader gateway shares']
 fs = import('fs')
 foreach group, what : unit_groups
-    program = group in program_of ? program_of[group] : executable(group.underscorify() + '_test', what['files'], what.get('with', []),
-        dependencies: [unit_dep, what['deps']])
+    program = group in program_of ? program_of[group] : [executable(group.underscorify() + '_test', what['files'], what.get('with', []),
+        dependencies: [unit_dep, what['deps']]), []]
     foreach file : what['files']
         name = group.split(' ')[0] + ' ' + fs.stem(file).replace('_test', '').replace('_', ' ')
-        suites = ['unit', name in heavy_tests or group in heavy_groups ? 'heavy' : 'sanitized'] + what.get('suites', [])
-        test(name, program, args: '--source-file=*' / fs.name(fs.parent(file)) / fs.name(file),
-            suite: suites + (group in transport_groups ? ['transport'] : []), protocol: 'exitcode', timeout: 120)
+        test(name, program[0], args: '--source-file=*' / fs.name(fs.parent(file)) / fs.name(file),
+            suite: ['unit', program[1], name in heavy_tests or group in heavy_groups ? 'heavy' : 'sanitized'], protocol: 'exitcode', timeout: 120)
     endforeach
 endforeach
 # What the compiler does not say of sources that are compiled as one.
 test('machine scripts', find_program('python3'), args: files('machine_scripts_test.py'), suite: 'unit',
     env: {'PYTHONPATH': meson.project_source_root() / 'scripts'})
 test('setup without apt', find_program('python3'), args: files('setup_test.py'), suite: 'unit')
+test('stages', find_program('python3'), args: ['-B', files('stages_test.py')], suite: 'unit',
+    env: {'PYTHONPATH': meson.project_source_root() / 'scripts/checks'})
 test('bench', find_program('python3'), args: ['-B', files('bench_test.py')], suite: 'unit',
     env: {'PYTHONPATH': ':'.join(harness_path, meson.project_source_root() / 'perf/bench')})
 test('skipped cases', find_program('python3'), suite: 'unit',

@@ -1,6 +1,6 @@
 # Parties that own a port and a core, and drivers that know each other's names.
-inline_teller_load = executable('inline_teller_load', '../first_steps/teller_load.cc',
-    dependencies: [sequencer_runtime_dep, driver_runtime_dep], override_options: lightly_optimized, build_by_default: false)
+inline_teller_load = executable('inline_teller_load', link_args: main_is.format('teller_load'),
+    kwargs: peer + {'dependencies': [peer['dependencies'], driver_runtime_dep]})
 transport_peer = executable('transport_peer', 'transport_peer.cc', dependencies: [sequencer_runtime_dep, driver_runtime_dep],
     override_options: lightly_optimized, build_by_default: false)
 system_env.set('INLINE_TELLER_LOAD', inline_teller_load.full_path())

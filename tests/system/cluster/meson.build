@@ -21,7 +21,7 @@ foreach name : ['beside', 'recovery', 'services', 'unreadable']
 endforeach
 # Queries and snapshots that fail, and clocks that are wrong.
 faulty_service = shared_module('faulty_service', 'faulty_service.cc', include_directories: lib_inc, build_by_default: false)
-time_probe = executable('time_probe', 'time_probe.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
+time_probe = executable('time_probe', link_args: main_is.format('time_probe'), kwargs: peer)
 system_env.set('FAULTY_SERVICE', faulty_service.full_path())
 system_env.set('TIME_PROBE', time_probe.full_path())
 foreach name : ['clocks', 'failures']

@@ -12,6 +12,8 @@
 #include "fulmar/idle.h"
 #include "fulmar/sequencer.h"
 
+namespace time_probe {
+
 using namespace fulmar;
 
 namespace {
@@ -84,7 +86,7 @@ Status probe(const std::string& kind, const std::string& dir, const std::string&
 
 }  // namespace
 
-int main(int argc, char** argv) {
+extern "C" int time_probe_main(int argc, char** argv) {
     const Status probed =
         argc == 5 ? probe(argv[1], argv[2], argv[3], static_cast<int>(std::strtol(argv[4], nullptr, 10)))
                   : Status(fail(ErrorCode::kGeneric, "see the usage at the top of time_probe.cc"));
@@ -93,3 +95,5 @@ int main(int argc, char** argv) {
     }
     return probed ? 0 : 1;
 }
+
+}  // namespace time_probe

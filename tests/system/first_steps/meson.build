@@ -1,6 +1,5 @@
 # A developer's first minutes, the cluster file, and the Requester.
-teller_load = executable('teller_load', 'teller_load.cc', dependencies: sequencer_runtime_dep, override_options: lightly_optimized,
-    build_by_default: false)
+teller_load = executable('teller_load', link_args: main_is.format('teller_load'), kwargs: peer)
 system_env.set('TELLER_LOAD', teller_load.full_path())
 system_env.set('FULMAR_EXAMPLES', meson.project_build_root() / 'apps/examples')
 foreach name : ['cluster_file', 'dev', 'requester', 'sealed', 'send', 'stored']

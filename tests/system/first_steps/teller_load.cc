@@ -12,7 +12,9 @@
 
 #include "fulmar/requester.h"
 
-int main(int argc, char** argv) {
+namespace teller_load {
+
+extern "C" int teller_load_main(int argc, char** argv) {
     constexpr std::size_t kInFlight = 100;
     fulmar::RequesterOptions options{.name = "teller", .application = "bank"};
     options.sequencer.connect_timeout = fulmar::seconds(120);  // for an emulated machine
@@ -60,3 +62,5 @@ int main(int argc, char** argv) {
         std::string(to_string(teller.end_reason())).c_str());
     return wrong == 0 && !teller.error() ? 0 : 1;
 }
+
+}  // namespace teller_load

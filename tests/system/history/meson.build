@@ -1,7 +1,5 @@
 # What is kept, where, and how it comes back.
-visits_peer = executable('visits_peer', 'visits_peer.cc',
-    dependencies: [example_deps, cluster_client_dep], build_by_default: false,
-    override_options: lightly_optimized)
+visits_peer = executable('visits_peer', link_args: main_is.format('visits_peer'), kwargs: peer)
 system_env.set('VISITS_PEER', visits_peer.full_path())
 test('system history visits', system_python, args: files('visits.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer, visits_peer],

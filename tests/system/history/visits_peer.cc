@@ -11,6 +11,8 @@
 #include "cluster_client/visit_download.h"
 #include "cluster_client/visit_log.h"
 
+namespace visits_peer {
+
 using namespace fulmar;
 using namespace fulmar::cluster_client;
 using namespace fulmar::examples;
@@ -82,7 +84,7 @@ int copy_snapshot(
 
 }  // namespace
 
-int main(int argc, char** argv) {
+extern "C" int visits_peer_main(int argc, char** argv) {
     std::string dir;
     std::string login;
     std::string out;
@@ -121,3 +123,5 @@ int main(int argc, char** argv) {
     return snapshot >= 0 ? copy_snapshot(**client, visitor, target, snapshot, file)
                          : describe(**client, visitor, target);
 }
+
+}  // namespace visits_peer

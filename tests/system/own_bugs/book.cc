@@ -46,6 +46,8 @@
 #include "fulmar/sequencer.h"
 #include "fulmar/waiter.h"
 
+namespace book_peer {
+
 using namespace fulmar;
 using namespace fulmar::examples;
 
@@ -304,7 +306,7 @@ int run_gateway(int argc, char** argv) {
 
 }  // namespace
 
-int main(int argc, char** argv) {
+extern "C" int book_main(int argc, char** argv) {
     const rlimit no_core{0, 0};
     (void)::setrlimit(RLIMIT_CORE, &no_core);
     if (argc > 1 && std::string_view(argv[1]) == "gateway") {
@@ -313,3 +315,5 @@ int main(int argc, char** argv) {
     return follow_checked<Book>(
         variable("APP", "book"), leading_number<std::uint32_t>(variable("VERSION", "1")), argc, argv);
 }
+
+}  // namespace book_peer

@@ -1,7 +1,7 @@
 # Applications that have bugs of their own.
-book_exe = executable('book', 'book.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
+book_exe = executable('book', link_args: main_is.format('book'), kwargs: peer)
 system_env.set('BOOK', book_exe.full_path())
-pair_exe = executable('pair', 'pair.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
+pair_exe = executable('pair', link_args: main_is.format('pair'), kwargs: peer)
 system_env.set('PAIR', pair_exe.full_path())
 foreach name : [
     'apart',

@@ -9,6 +9,8 @@
 #include "fulmar/sequencer.h"
 #include "fulmar/waiter.h"
 
+namespace pair_peer {
+
 using namespace fulmar;
 using namespace fulmar::examples;
 
@@ -55,7 +57,7 @@ class Tally final : public Application {
 
 }  // namespace
 
-int main(int argc, char** argv) {
+extern "C" int pair_main(int argc, char** argv) {
     const rlimit no_core{0, 0};
     (void)::setrlimit(RLIMIT_CORE, &no_core);
     std::string dir;
@@ -87,3 +89,5 @@ int main(int argc, char** argv) {
     }
     return follower->error() ? failed(*follower->error()) : 0;
 }
+
+}  // namespace pair_peer

@@ -1,6 +1,5 @@
 # Gateways and replicas that are slow, early, or far from the members.
-readers_peer = executable('readers_peer', 'peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false,
-    override_options: lightly_optimized)
+readers_peer = executable('readers_peer', link_args: main_is.format('readers_peer'), kwargs: peer)
 system_env.set('READERS_PEER', readers_peer.full_path())
 foreach name : ['limits', 'present', 'waiting']
     test('system readers ' + name, system_python,

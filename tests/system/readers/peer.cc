@@ -19,6 +19,8 @@
 #include "apps/examples/example.h"
 #include "fulmar/sequencer.h"
 
+namespace readers_peer {
+
 using namespace fulmar;
 using namespace fulmar::examples;
 
@@ -217,7 +219,7 @@ int run_observer(int argc, char** argv) {
 
 }  // namespace
 
-int main(int argc, char** argv) {
+extern "C" int readers_peer_main(int argc, char** argv) {
     const std::string_view role = argc > 1 ? argv[1] : "";
     if (role == "replica") {
         Obedient application;
@@ -232,3 +234,5 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "usage: readers_peer replica|observe|ask|stall --help\n");
     return 2;
 }
+
+}  // namespace readers_peer

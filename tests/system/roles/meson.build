@@ -1,6 +1,5 @@
 # What members permit each role, and their sealed links to clients.
-roles_peer = executable('roles_peer', 'peer.cc', dependencies: example_deps, build_by_default: false,
-    override_options: lightly_optimized)
+roles_peer = executable('roles_peer', link_args: main_is.format('roles_peer'), kwargs: peer)
 system_env.set('ROLES_PEER', roles_peer.full_path())
 foreach name : ['failover', 'rights', 'rounds', 'starting', 'tenants', 'through_nat']
     test('system roles ' + name.replace('_', ' '), system_python,

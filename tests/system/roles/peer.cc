@@ -18,6 +18,8 @@
 #include "fulmar/fragment_assembler.h"
 #include "fulmar/idle.h"
 
+namespace roles_peer {
+
 namespace {
 
 using namespace fulmar;
@@ -102,7 +104,7 @@ Status merge(Client& client, const Words& words) {
 
 }  // namespace
 
-int main(int argc, char** argv) {
+extern "C" int roles_peer_main(int argc, char** argv) {
     const Words words(argv, argv + argc);
     const bool tells = argc == 7 && words[2] == "tell";
     if (!tells && (argc < 5 || words[2] != "merge")) {
@@ -118,3 +120,5 @@ int main(int argc, char** argv) {
     const Status done = (tells ? tell : merge)(**client, {words.begin() + 3, words.end()});
     return done ? 0 : examples::failed(done.error());
 }
+
+}  // namespace roles_peer

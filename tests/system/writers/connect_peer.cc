@@ -14,6 +14,8 @@
 #include "fulmar/cluster_client.h"
 #include "fulmar/idle.h"
 
+namespace connect_peer {
+
 namespace {
 
 using namespace fulmar;
@@ -92,10 +94,12 @@ Status run(const std::vector<std::string>& words) {
 
 }  // namespace
 
-int main(int argc, char** argv) {
+extern "C" int connect_peer_main(int argc, char** argv) {
     const Status done = run({argv + 1, argv + argc});
     if (!done) {
         std::fprintf(stderr, "%s\n", done.error().message.c_str());
     }
     return done ? 0 : 1;
 }
+
+}  // namespace connect_peer

@@ -3,8 +3,7 @@ test('system writers', system_python, args: files('writers.py'), env: system_env
     depends: [fulmard_exe, sequencer_peer, cluster_test_programs],
     suite: ['system', 'patient'], timeout: 300, is_parallel: true)
 
-connect_peer = executable('connect_peer', 'connect_peer.cc', dependencies: client_runtime_dep, build_by_default: false,
-    override_options: lightly_optimized)
+connect_peer = executable('connect_peer', link_args: main_is.format('connect_peer'), kwargs: peer)
 system_env.set('CONNECT_PEER', connect_peer.full_path())
 test('system remote clients', system_python, args: files('remote_clients.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, connect_peer, cluster_test_programs],

@@ -10,6 +10,5 @@ unit_groups += {
     'agent threads': {
         'files': files('fast_path_test.cc', 'page_supplier_test.cc', 'sleep_test.cc', 'threads_test.cc'),
         'deps': agent_test_deps + [client_dep, client_runtime_dep, packet_udp_dep],
-        'suites': ['threads'],
     },
 }

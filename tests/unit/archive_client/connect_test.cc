@@ -3,6 +3,8 @@
 #include "fulmar/route.h"
 #include "scripted_archive.h"
 
+namespace archive_client_tests {
+
 using namespace fulmar;
 using namespace fulmar::archive_client::test;
 using archive::ControlResponseCode;
@@ -380,3 +382,5 @@ TEST_CASE("archive client: replays go where responses go, unless the program cho
         CHECK(chosen(kLocalChannel, responses) == kLocalChannel);
     }
 }
+
+}  // namespace archive_client_tests

@@ -5,6 +5,8 @@
 
 #include "observe/counters.h"
 
+namespace archive_client_tests {
+
 using namespace fulmar;
 
 namespace {
@@ -101,3 +103,5 @@ TEST_CASE("archive client: a key that cannot be is nobody's") {
     CHECK(position->source_identity() == longest);
     CHECK(position->archive_id() == kArchive);
 }
+
+}  // namespace archive_client_tests

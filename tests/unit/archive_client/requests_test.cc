@@ -3,6 +3,8 @@
 
 #include "scripted_archive.h"
 
+namespace archive_client_tests {
+
 using namespace fulmar;
 using namespace fulmar::archive_client::test;
 
@@ -337,3 +339,5 @@ TEST_CASE("archive client: a segment begins at a whole number of segments behind
     CHECK(segment_file_base_position(65536 + 100, 65536 + 131072, 65536, 131072) == 65536 + 131072);
     CHECK(segment_file_base_position(65536 + 100, 65536 + 131071, 65536, 131072) == 65536);
 }
+
+}  // namespace archive_client_tests

@@ -1,6 +1,8 @@
 // An open session: responses to whoever asked, listings, signals, and an archive that lies or goes away.
 #include "scripted_archive.h"
 
+namespace archive_client_tests {
+
 using namespace fulmar;
 using namespace fulmar::archive_client::test;
 using archive::ControlResponseCode;
@@ -402,3 +404,5 @@ TEST_CASE("archive client: its destructor calls no handler") {
     at.session.reset();
     CHECK(at.errors.empty());
 }
+
+}  // namespace archive_client_tests

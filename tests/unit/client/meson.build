@@ -6,5 +6,5 @@ unit_groups += {
         'deps': client_test_deps,
     },
     'client steady': {'files': files('steady_state_test.cc'), 'deps': client_test_deps},
-    'client threads': {'files': files('threads_test.cc'), 'deps': client_test_deps, 'suites': ['threads']},
+    'client threads': {'files': files('threads_test.cc'), 'deps': client_test_deps},
 }

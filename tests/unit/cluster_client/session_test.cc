@@ -1,6 +1,8 @@
 // An open session while one member leads: commands, questions, messages, and how it ends.
 #include "scripted_cluster.h"
 
+namespace cluster_client_tests {
+
 using namespace fulmar;
 using namespace fulmar::cluster_client::test;
 
@@ -361,3 +363,5 @@ TEST_CASE("cluster client: what is no message of the protocol is reported, and h
         CHECK(error.message.find("the cluster sent an invalid message: ") == 0);
     }
 }
+
+}  // namespace cluster_client_tests

@@ -2,6 +2,8 @@
 #include "scripted_cluster.h"
 #include "tests/unit/allocations.h"
 
+namespace cluster_client_tests {
+
 using namespace fulmar;
 using namespace fulmar::cluster_client::test;
 using fulmar::test::allocations;
@@ -35,3 +37,5 @@ TEST_CASE("cluster client: commands, questions, messages and replies allocate no
     CHECK(heard == 2000 * (253 + 251 + 253));
     CHECK(taken == 0);
 }
+
+}  // namespace cluster_client_tests

@@ -4,6 +4,8 @@
 #include "cluster_log/log_reader.h"
 #include "log_rig.h"
 
+namespace cluster_log_tests {
+
 using namespace fulmar;
 using namespace fulmar::cluster;
 using namespace fulmar::cluster::test;
@@ -260,3 +262,5 @@ TEST_CASE("cluster log: nothing durable is lost, wherever its process dies") {
     CHECK(counts.partial > 10);
     CHECK(counts.replays > 10);
 }
+
+}  // namespace cluster_log_tests

@@ -5,6 +5,8 @@
 #include "log_rig.h"
 #include "tests/unit/allocations.h"
 
+namespace cluster_log_tests {
+
 using namespace fulmar;
 using namespace fulmar::cluster;
 using namespace fulmar::cluster::test;
@@ -190,3 +192,5 @@ TEST_CASE("log reader: what it has read ahead comes at once, unless the log was 
     CHECK(length == sbe::encoded_length<NewLeadershipTermEvent>);
     REQUIRE(at.turn_until([&] { return reader.close(); }));
 }
+
+}  // namespace cluster_log_tests

@@ -3,6 +3,8 @@
 
 #include "log_rig.h"
 
+namespace cluster_log_tests {
+
 using namespace fulmar;
 using namespace fulmar::cluster;
 using namespace fulmar::cluster::test;
@@ -306,3 +308,5 @@ TEST_CASE("log store: a reader that begins within a message is told that its pos
     }));
     CHECK(reader.error()->message.find("the position is wrong") != std::string::npos);
 }
+
+}  // namespace cluster_log_tests

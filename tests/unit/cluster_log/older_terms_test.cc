@@ -3,6 +3,8 @@
 
 #include "log_rig.h"
 
+namespace cluster_log_tests {
+
 using namespace fulmar;
 using namespace fulmar::cluster;
 using namespace fulmar::cluster::test;
@@ -59,3 +61,5 @@ TEST_CASE("older terms: of a log that was purged, those that begin in what is le
     REQUIRE_FALSE(log.terms.empty());
     CHECK(older->terms() == log.terms);
 }
+
+}  // namespace cluster_log_tests

@@ -9,6 +9,8 @@
 #include "raft/given_up_disks.h"
 #include "wire/frame.h"
 
+namespace cluster_log_tests {
+
 using namespace fulmar;
 using namespace fulmar::cluster;
 using namespace fulmar::cluster::test;
@@ -205,3 +207,5 @@ TEST_CASE(
     promise.owner = 0;
     CHECK_FALSE(surviving_membership({{100, last}}, promise, branch));
 }
+
+}  // namespace cluster_log_tests

@@ -6,6 +6,8 @@
 #include "log_rig.h"
 #include "tests/unit/golden.h"
 
+namespace cluster_log_tests {
+
 using namespace fulmar;
 using namespace fulmar::cluster;
 using namespace fulmar::cluster::test;
@@ -375,3 +377,5 @@ TEST_CASE("log ring: a start on a disk that still fails never advises to empty t
         CHECK(at.opening->facts().end == end);
     }
 }
+
+}  // namespace cluster_log_tests

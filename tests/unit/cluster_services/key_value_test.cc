@@ -5,6 +5,8 @@
 #include "base/prng.h"
 #include "cluster_services/builtin.h"
 
+namespace cluster_services_tests {
+
 using namespace fulmar;
 using kv::Operation;
 using kv::Request;
@@ -149,3 +151,5 @@ TEST_CASE("key value: a snapshot taken in steps makes an equal store") {
     CHECK_FALSE(restored.service->load_snapshot(kept.records[0]));
     CHECK_FALSE(restored.service->load_snapshot({}));
 }
+
+}  // namespace cluster_services_tests

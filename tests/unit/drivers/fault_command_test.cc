@@ -29,13 +29,13 @@ class Borrowed final : public port::PacketPort {
 };
 
 /// A driver with one port that may be told to fail and one that may not.
-struct Fixture {
+struct FaultFixture {
     World world;
     drivers::FaultPort faulty{std::make_unique<Borrowed>(world.network.port(0)), {}, 16};
     std::unique_ptr<DriverCore> driver;
     std::unique_ptr<RawClient> client;
 
-    Fixture() {
+    FaultFixture() {
         DriverParts parts;
         parts.options = small_options("/driver");
         parts.ports = {&faulty, &world.network.port(1)};
@@ -86,7 +86,7 @@ struct Fixture {
 }  // namespace
 
 TEST_CASE("fault command: takes force at once, is shown, and is taken back") {
-    Fixture fixture;
+    FaultFixture fixture;
     const std::string name(fixture.faulty.name());
     CHECK(fixture.shown() == "port " + name + " fault none");
     CHECK(fixture.set("", "loss:0.5+seed:9").message.empty());
@@ -98,7 +98,7 @@ TEST_CASE("fault command: takes force at once, is shown, and is taken back") {
 }
 
 TEST_CASE("fault command: what cannot be done is answered and changes nothing") {
-    Fixture fixture;
+    FaultFixture fixture;
     const Error bad = fixture.set("", "loss:2");
     CHECK(bad.message.find("loss:2") != std::string::npos);
     const Error nobody = fixture.set("eth9", "loss:0.1");
@@ -111,7 +111,7 @@ TEST_CASE("fault command: what cannot be done is answered and changes nothing") 
 }
 
 TEST_CASE("fault command: a damaged one is answered where it names who asked") {
-    Fixture fixture;
+    FaultFixture fixture;
     const std::int64_t id = fixture.client->next_id();
     layout::SetFault command{fixture.client->id(), id, "", "loss:0.5"};
     std::vector<std::byte> bytes(command.encoded_length());

@@ -4,6 +4,8 @@
 
 #include "tests/unit/exchange/told.h"
 
+namespace exchange_tests {
+
 using namespace exchange;
 using namespace exchange::test;
 
@@ -133,3 +135,5 @@ TEST_CASE("engine: more orders than it has room for are rejected, until one leav
     exchange.write(1, "cancel 1");
     CHECK(exchange.write(1, "buy 1 FULM 10").front() == "to 1: order 5 accepted");
 }
+
+}  // namespace exchange_tests

@@ -6,6 +6,8 @@
 
 #include "apps/examples/exchange/engine.h"
 
+namespace exchange_tests {
+
 using namespace exchange;
 
 namespace {
@@ -143,3 +145,5 @@ TEST_CASE("load: it does not pass when every request is refused") {
     CHECK(load.refused() == 3);
     CHECK(load.refusal() == reason);
 }
+
+}  // namespace exchange_tests

@@ -5,6 +5,8 @@
 #include "tests/unit/exchange/observed.h"
 #include "tests/unit/exchange/told.h"
 
+namespace exchange_tests {
+
 using namespace exchange;
 using namespace exchange::test;
 
@@ -42,3 +44,5 @@ TEST_CASE("market data: who subscribes gets the books whole, and then each chang
     later.set_subscribed(true);
     CHECK(public_lines == Lines{"FULM sell at 10.00: 60, 0 traded", "GULL buy at 9.00: 5, 0 traded"});
 }
+
+}  // namespace exchange_tests

@@ -7,6 +7,8 @@
 
 #include "base/prng.h"
 
+namespace exchange_tests {
+
 using namespace exchange;
 
 namespace {
@@ -142,3 +144,5 @@ TEST_CASE("order book: random orders trade as in a plain book, and its levels st
         CHECK(trades > 100);
     }
 }
+
+}  // namespace exchange_tests

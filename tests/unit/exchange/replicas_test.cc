@@ -5,6 +5,8 @@
 #include "apps/examples/exchange/order_flow.h"
 #include "fulmar/sequencer_bench.h"
 
+namespace exchange_tests {
+
 using namespace exchange;
 
 TEST_CASE("engine: replicas that lag, crash and come back from snapshots answer each order once, and alike") {
@@ -42,3 +44,5 @@ TEST_CASE("engine: replicas that lag, crash and come back from snapshots answer 
     CHECK(crashes > 0);
     CHECK(snapshots > 0);
 }
+
+}  // namespace exchange_tests

@@ -4,6 +4,8 @@
 
 #include "apps/examples/exchange/text.h"
 
+namespace exchange_tests {
+
 using namespace exchange;
 
 namespace {
@@ -41,3 +43,5 @@ TEST_CASE("request line: what is wrong is named, with an example of what is righ
     }
     CHECK(read("cancel all") == "'all' is not the number of an order");
 }
+
+}  // namespace exchange_tests

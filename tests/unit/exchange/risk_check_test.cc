@@ -6,6 +6,8 @@
 #include "fulmar/sequencer_bench.h"
 #include "told.h"
 
+namespace exchange_tests {
+
 using namespace exchange;
 
 TEST_CASE("risk check: the engine's trades count against the limit of the very next order") {
@@ -48,3 +50,5 @@ TEST_CASE("risk check: replicas of the pipeline agree across crashes and snapsho
     }
     CHECK(snapshots > 0);
 }
+
+}  // namespace exchange_tests

@@ -5,6 +5,8 @@
 #include "tests/unit/exchange/observed.h"
 #include "tests/unit/exchange/told.h"
 
+namespace exchange_tests {
+
 using namespace exchange;
 using namespace exchange::test;
 
@@ -47,3 +49,5 @@ TEST_CASE("risk: an observer that joins late warns of what is so now") {
     CHECK(warnings ==
           Lines{"account 101 has 60 GULL, its limit is 50", "account 103 has -60 GULL, its limit is 50"});
 }
+
+}  // namespace exchange_tests

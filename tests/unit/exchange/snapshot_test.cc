@@ -4,6 +4,8 @@
 #include "tests/unit/exchange/observed.h"
 #include "tests/unit/exchange/told.h"
 
+namespace exchange_tests {
+
 using namespace exchange;
 using namespace exchange::test;
 
@@ -54,3 +56,5 @@ TEST_CASE("engine: a record that no snapshot has is refused") {
     CHECK_FALSE(engine.load_snapshot(std::span(records.all.front()).first(20), 1));
     CHECK(engine.open_orders() == 1);
 }
+
+}  // namespace exchange_tests

@@ -4,6 +4,8 @@
 #include "apps/examples/exchange/order_flow.h"
 #include "tests/unit/allocations.h"
 
+namespace exchange_tests {
+
 using namespace exchange;
 
 namespace {
@@ -37,3 +39,5 @@ TEST_CASE("engine: orders take no memory from the heap") {
     CHECK(fulmar::test::allocations == before);
     CHECK(turn.messages > count);
 }
+
+}  // namespace exchange_tests

@@ -11,6 +11,8 @@
 #include "base/bytes.h"
 #include "tests/unit/golden.h"
 
+namespace layout_tests {
+
 using namespace fulmar::layout;
 using fulmar::ErrorCode;
 using fulmar::base::store_le;
@@ -177,3 +179,5 @@ TEST_CASE("cnc: the recorded header opens, and ours has the same bytes") {
     created->mark_ready();
     CHECK(std::equal(header.begin(), header.end(), ours.begin()));
 }
+
+}  // namespace layout_tests

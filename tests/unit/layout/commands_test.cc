@@ -5,6 +5,8 @@
 #include "layout/fulmar_commands.h"
 #include "tests/unit/layout/record_checks.h"
 
+namespace layout_tests {
+
 using namespace fulmar::layout;
 using namespace fulmar::layout::test;
 using fulmar::test::golden_shm;
@@ -208,3 +210,5 @@ TEST_CASE("commands: set fault survives the round trip and bad bytes") {
     check_length_field<SetFault>(bytes, 16);
     check_length_field<SetFault>(bytes, 24);
 }
+
+}  // namespace layout_tests

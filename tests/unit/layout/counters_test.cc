@@ -11,6 +11,8 @@
 #include "layout/counter_keys.h"
 #include "tests/unit/golden.h"
 
+namespace layout_tests {
+
 using namespace fulmar::layout;
 using fulmar::base::load_le;
 
@@ -139,3 +141,5 @@ TEST_CASE("counters: texts longer than their place are cut, never overrun") {
     CHECK(stream_counter_label("name", INT64_MIN, INT32_MIN, INT32_MIN, text, text).view().size() ==
           kCounterLabelMax);
 }
+
+}  // namespace layout_tests

@@ -4,6 +4,8 @@
 
 #include "tests/unit/layout/record_checks.h"
 
+namespace layout_tests {
+
 using namespace fulmar::layout;
 using namespace fulmar::layout::test;
 using fulmar::test::golden_shm;
@@ -140,3 +142,5 @@ TEST_CASE("events: a length field is not believed beyond its record") {
     check_length_field<UnavailableImage>(golden_shm("event_on_unavailable_image"), 20);
     check_length_field<PublicationError>(golden_shm("event_on_publication_error"), 64);
 }
+
+}  // namespace layout_tests

@@ -12,6 +12,8 @@
 #include "tests/unit/golden.h"
 #include "wire/frame.h"
 
+namespace layout_tests {
+
 using namespace fulmar::layout;
 using fulmar::base::load_le;
 using fulmar::base::store_le;
@@ -292,3 +294,5 @@ TEST_CASE("log_buffer: a recorded term is a run of frames") {
     header = fulmar::wire::read_data_header(term.data() + 224);
     CHECK(header.flags == fulmar::wire::flag::kBegin);
 }
+
+}  // namespace layout_tests

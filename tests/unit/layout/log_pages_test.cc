@@ -8,6 +8,8 @@
 #include "base/bytes.h"
 #include "layout/log_buffer.h"
 
+namespace layout_tests {
+
 using namespace fulmar;
 
 namespace {
@@ -136,3 +138,5 @@ TEST_CASE("log_pages: a log that has all its pages never asks") {
     CHECK(pages.cover(1'000'000'000'000));
     CHECK(pages.limit(77, 0, 1 << 20) == 77);
 }
+
+}  // namespace layout_tests

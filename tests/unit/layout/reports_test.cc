@@ -11,6 +11,8 @@
 #include "layout/loss_report.h"
 #include "tests/unit/golden.h"
 
+namespace layout_tests {
+
 using namespace fulmar::layout;
 using fulmar::base::align_up;
 using fulmar::base::store_le;
@@ -180,3 +182,5 @@ TEST_CASE("loss_report: a report of any length is walked to its end") {
         CHECK(count_all(cursor, record) <= 2);
     }
 }
+
+}  // namespace layout_tests

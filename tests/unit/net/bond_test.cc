@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+namespace net_tests {
+
 using namespace fulmar;
 using namespace fulmar::net;
 
@@ -138,3 +140,5 @@ TEST_CASE("bond: a marker is answered once, and a short frame is ignored") {
     bond.hear({}, 0, answer);
     CHECK_FALSE(bond.due_frame({}, 0));
 }
+
+}  // namespace net_tests

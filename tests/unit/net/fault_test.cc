@@ -8,6 +8,8 @@
 #include "net/fault_spec.h"
 #include "wire/frame.h"
 
+namespace net_tests {
+
 using namespace fulmar;
 using namespace fulmar::net;
 
@@ -189,3 +191,5 @@ TEST_CASE("fault_model: gaps take what reaches into them, once for each stream")
     CHECK(lost(2, 3) == std::vector<std::int32_t>{1024, 2048});
     CHECK(model.counts().lost == 4);
 }
+
+}  // namespace net_tests

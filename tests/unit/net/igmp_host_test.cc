@@ -8,6 +8,8 @@
 #include "wire/checksum.h"
 #include "wire/network_order.h"
 
+namespace net_tests {
+
 using namespace fulmar;
 using namespace fulmar::net;
 using wire::IgmpType;
@@ -330,3 +332,5 @@ TEST_CASE("igmp: what is malformed, or asks from afar, is refused and not answer
     CHECK_FALSE(host.igmp.on_message(host.now, wire::kAllSystems, std::as_bytes(std::span(damaged))));
     CHECK(host.until(seconds(100)).empty());
 }
+
+}  // namespace net_tests

@@ -7,6 +7,8 @@
 #include "net/ip_stack.h"
 #include "net_host.h"
 
+namespace net_tests {
+
 using namespace fulmar;
 using namespace fulmar::net;
 using namespace fulmar::net::test;
@@ -195,3 +197,5 @@ TEST_CASE("ip_stack groups: of two stacks one speaks IGMP, and gets what the oth
     const std::vector<std::uint8_t> query{0x11, 10, 0, 0, 0, 0, 0, 0, 2, 125, 0, 0};
     CHECK(give(stack, kMoment, igmp_frame(query, kPeerIp, wire::kAllSystems)) == Verdict::kElsewhere);
 }
+
+}  // namespace net_tests

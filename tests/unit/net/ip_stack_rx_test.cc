@@ -7,6 +7,8 @@
 #include "net/ip_stack.h"
 #include "net_host.h"
 
+namespace net_tests {
+
 using namespace fulmar;
 using namespace fulmar::net;
 using namespace fulmar::net::test;
@@ -353,3 +355,5 @@ TEST_CASE("a frame that follows one of its flow gets the verdict that it would g
         CHECK(behind.give(first) == Verdict::kDropped);
     }
 }
+
+}  // namespace net_tests

@@ -3,6 +3,8 @@
 
 #include "tests/unit/net/net_host.h"
 
+namespace net_tests {
+
 using namespace fulmar;
 using namespace fulmar::net;
 using namespace fulmar::net::test;
@@ -62,3 +64,5 @@ TEST_CASE("ip_stack shared: what is no ARP packet, or of no neighbour, teaches n
     stack.overhear(Instant{0}, std::span(whole).first(wire::kEthernetHeaderLength + 4));
     CHECK(stack.neighbours().size() == 0);
 }
+
+}  // namespace net_tests

@@ -6,6 +6,8 @@
 #include "net/ip_stack.h"
 #include "net_host.h"
 
+namespace net_tests {
+
 using namespace fulmar;
 using namespace fulmar::net;
 using namespace fulmar::net::test;
@@ -346,3 +348,5 @@ TEST_CASE("ip_stack: each source's mark is in its headers, also where two share 
         CHECK(wire::ipv4_checksum_ok(packet.first(wire::kIpv4HeaderLength)));
     }
 }
+
+}  // namespace net_tests

@@ -5,6 +5,8 @@
 
 #include <doctest/doctest.h>
 
+namespace net_tests {
+
 using namespace fulmar;
 using namespace fulmar::net;
 using fulmar::wire::MacAddress;
@@ -251,3 +253,5 @@ TEST_CASE("neighbour_table: entries are found after others between them went") {
         REQUIRE(found == std::min<std::size_t>(round + 1, 32));
     }
 }
+
+}  // namespace net_tests

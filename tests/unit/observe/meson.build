@@ -4,6 +4,5 @@ unit_groups += {
     'observe threads': {
         'files': files('distinct_error_log_test.cc', 'event_ring_test.cc', 'history_test.cc'),
         'deps': observe_test_deps,
-        'suites': ['threads'],
     },
 }

@@ -1,6 +1,8 @@
 // When a node campaigns, whom it votes for, and when it withdraws.
 #include "alone.h"
 
+namespace raft_tests {
+
 using namespace fulmar;
 using namespace fulmar::raft;
 using namespace fulmar::raft::test;
@@ -195,3 +197,5 @@ TEST_CASE("raft node: a candidate withdraws when its stopping log brings another
     at.hear(2, 2, VoteReply{.is_granted = true});
     CHECK(at.node.role() == Role::kFollower);
 }
+
+}  // namespace raft_tests

@@ -3,6 +3,8 @@
 
 #include "alone.h"
 
+namespace raft_tests {
+
 using namespace fulmar;
 using namespace fulmar::raft;
 using namespace fulmar::raft::test;
@@ -200,3 +202,5 @@ TEST_CASE("raft node: a leader in memory judges a candidate only when it has rec
         CHECK_FALSE(at.node.owes_tail());
     }
 }
+
+}  // namespace raft_tests

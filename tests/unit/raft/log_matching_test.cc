@@ -1,6 +1,8 @@
 // How a follower and its leader find the part of their logs that is equal.
 #include "alone.h"
 
+namespace raft_tests {
+
 using namespace fulmar;
 using namespace fulmar::raft;
 using namespace fulmar::raft::test;
@@ -88,3 +90,5 @@ TEST_CASE("raft node: a follower that restarts keeps what its leader has sent an
     CHECK(order.kind == Order::Kind::kFollow);
     CHECK(order.position == 256);
 }
+
+}  // namespace raft_tests

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace raft_tests {
+
 using namespace fulmar::raft;
 
 namespace {
@@ -78,3 +80,5 @@ TEST_CASE("membership: disks may be named at last, all at once") {
     more.members.pop_back();
     CHECK_FALSE(unnamed.may_become(more));
 }
+
+}  // namespace raft_tests

@@ -1,6 +1,8 @@
 // Single nodes, step by step; what many of them do together is the simulator's.
 #include "alone.h"
 
+namespace raft_tests {
+
 using namespace fulmar;
 using namespace fulmar::raft;
 using namespace fulmar::raft::test;
@@ -416,3 +418,5 @@ TEST_CASE(
     (void)at.ready();
     CHECK(at.node.commit() == 256);
 }
+
+}  // namespace raft_tests

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace raft_tests {
+
 using namespace fulmar::raft;
 
 TEST_CASE("term table: how far a log goes with one that has a term") {
@@ -67,3 +69,5 @@ TEST_CASE("term table: a log that begins later knows the term before it") {
     table.add({6, 5'000});
     CHECK(table.reach(5, 8'192).end == 5'000);
 }
+
+}  // namespace raft_tests

@@ -1,7 +1,6 @@
 unit_groups += {
     'secure': {
         'files': files('channels_test.cc', 'format_test.cc', 'handshakes_test.cc', 'keys_test.cc', 'paths_test.cc', 'roles_test.cc'),
-        'with': files('../allocations.cc'),
         'deps': agent_test_deps + [client_dep, stand_in_dep],
     },
 }

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace sequencer_places_tests {
+
 using namespace fulmar;
 using namespace fulmar::sequencer;
 using cluster::BranchCause;
@@ -101,3 +103,5 @@ TEST_CASE("history verdict: a tail that was only in memory is found by its term"
     known.is_durable = true;
     CHECK(judge({kFirstId, 4, 1500}, known) == kSame);
 }
+
+}  // namespace sequencer_places_tests

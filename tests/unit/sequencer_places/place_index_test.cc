@@ -9,6 +9,8 @@
 #include "tests/unit/cluster_log/log_rig.h"
 #include "tests/unit/sequencer/order_log.h"
 
+namespace sequencer_places_tests {
+
 using namespace fulmar;
 using namespace fulmar::sequencer;
 
@@ -296,3 +298,5 @@ TEST_CASE("place index: a log that cannot be read is reported once, and nobody w
     log.finish(rebuild);
     log.check_finds(index, 0);
 }
+
+}  // namespace sequencer_places_tests

@@ -2,6 +2,8 @@
 #include "sequencer/snapshots/listed_snapshots.h"
 #include "tests/unit/sequencer_snapshots/files_scene.h"
 
+namespace sequencer_snapshots_tests {
+
 using namespace fulmar;
 using namespace fulmar::sequencer;
 using namespace fulmar::sequencer::test;
@@ -178,3 +180,5 @@ TEST_CASE("listed snapshots: a member keeps its log from the snapshots that it h
     rules.apply({ChangeKind::kBegun, 1, 2, 20, 1'900, 1'900});
     CHECK(needed({sample(10).snapshot, held.snapshot}, 0) == 0);
 }
+
+}  // namespace sequencer_snapshots_tests

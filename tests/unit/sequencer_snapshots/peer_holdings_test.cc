@@ -3,6 +3,8 @@
 
 #include <doctest/doctest.h>
 
+namespace sequencer_snapshots_tests {
+
 using namespace fulmar;
 using namespace fulmar::sequencer;
 
@@ -45,3 +47,5 @@ TEST_CASE("peer holdings: a snapshot is lost only when every voter has said that
     CHECK_FALSE(peers.lack_alike(7, 0, members, now + seconds(3)));
     CHECK(peers.lack_alike(7, 0, {{{0, {1, 1}, true}}}, now));
 }
+
+}  // namespace sequencer_snapshots_tests

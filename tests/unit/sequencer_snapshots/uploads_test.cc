@@ -5,6 +5,8 @@
 
 #include "tests/unit/sequencer_snapshots/files_scene.h"
 
+namespace sequencer_snapshots_tests {
+
 using namespace fulmar;
 using namespace fulmar::sequencer;
 using namespace fulmar::sequencer::test;
@@ -255,3 +257,5 @@ TEST_CASE("uploads: a sender that ignores the window cannot fill the leader's me
     scene.run();
     CHECK(answered == 80);
 }
+
+}  // namespace sequencer_snapshots_tests

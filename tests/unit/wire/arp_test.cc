@@ -6,6 +6,8 @@
 
 #include <doctest/doctest.h>
 
+namespace wire_tests {
+
 using namespace fulmar::wire;
 
 namespace {
@@ -66,3 +68,5 @@ TEST_CASE("arp: padding behind is ignored") {
     std::memcpy(padded.data(), kRequest.data(), kRequest.size());
     CHECK(parse_arp(padded));
 }
+
+}  // namespace wire_tests

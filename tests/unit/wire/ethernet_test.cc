@@ -5,6 +5,8 @@
 
 #include <doctest/doctest.h>
 
+namespace wire_tests {
+
 using namespace fulmar::wire;
 
 TEST_CASE("ethernet: a header written is read back, and laid out as on the wire") {
@@ -46,3 +48,5 @@ TEST_CASE("ethernet: only single stations may be sources") {
     CHECK_FALSE(MacAddress{{0x01, 0, 0x5E, 0, 0, 1}}.is_station());
     CHECK_FALSE(MacAddress{}.is_station());
 }
+
+}  // namespace wire_tests

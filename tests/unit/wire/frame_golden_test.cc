@@ -8,6 +8,8 @@
 #include "tests/unit/golden.h"
 #include "wire/frame.h"
 
+namespace wire_tests {
+
 using namespace fulmar::wire;
 using fulmar::test::golden_wire;
 
@@ -169,3 +171,5 @@ TEST_CASE("frame: recorded data, padding and heartbeats") {
     CHECK(headers[1].frame_length == 864);
     CHECK(headers[1].term_offset == 64416 + align_frame(232));
 }
+
+}  // namespace wire_tests

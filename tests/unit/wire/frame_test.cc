@@ -9,6 +9,8 @@
 
 #include <doctest/doctest.h>
 
+namespace wire_tests {
+
 using namespace fulmar::wire;
 using fulmar::base::load_le;
 using fulmar::base::store_le;
@@ -204,3 +206,5 @@ TEST_CASE("frame: a data header in a log is read where it stands, and padding is
     frame_length_release(bytes.data(), -64);
     CHECK(read_frame_header(bytes.data()).frame_length == -64);
 }
+
+}  // namespace wire_tests

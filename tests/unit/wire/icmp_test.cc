@@ -8,6 +8,8 @@
 #include "wire/checksum.h"
 #include "wire/network_order.h"
 
+namespace wire_tests {
+
 using namespace fulmar::wire;
 
 namespace {
@@ -49,3 +51,5 @@ TEST_CASE("icmp: truncations and damage are noticed") {
     message[12] ^= std::byte{1};
     CHECK_FALSE(icmp_checksum_ok(message));
 }
+
+}  // namespace wire_tests

@@ -9,6 +9,8 @@
 
 #include "base/prng.h"
 
+namespace wire_tests {
+
 using namespace fulmar::wire;
 using fulmar::base::Prng;
 
@@ -162,3 +164,5 @@ TEST_CASE("ipv4: first, middle and last fragments are fragments, DF alone is non
     header.fragment = 0;
     CHECK_FALSE(header.is_fragment());
 }
+
+}  // namespace wire_tests

@@ -5,6 +5,8 @@
 
 #include <doctest/doctest.h>
 
+namespace wire_tests {
+
 using namespace fulmar::wire;
 
 namespace {
@@ -70,3 +72,5 @@ TEST_CASE("udp: a checksum that comes out as zero is sent as all ones") {
     CHECK(finish_udp_checksum(sum_of_be16(0xFFFF)) == 0xFFFF);
     CHECK(finish_udp_checksum(sum_of_be16(0x0001)) == 0xFFFE);
 }
+
+}  // namespace wire_tests
