@@ -5,6 +5,8 @@ on:
     branches: [main]
     tags: ['v*']
   pull_request:
+  schedule:
+    - cron: '17 */4 * * *'
 
 permissions:
   contents: read
@@ -12,20 +14,40 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    # The packages of a tag are a build of their own.
+    timeout-minutes: ${{ github.ref_type == 'tag' && 130 || 90 }}
+    env:
+      CCACHE_DIR: /cache/ccache
+      XDG_CACHE_HOME: /cache
     container:
       # A tarball from a later release would not run on RHEL 9.
       image: debian:12
       # The tests make namespaces, mounts and interfaces.
       options: --privileged --init --shm-size 8g
     steps:
-      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git ca-certificates
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git ca-certificates zstd
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --system safe.directory '*'
-      - run: .ci/run
+      - uses: actions/cache@v4
+        with:
+          path: |
+            /cache/ccache
+            /cache/fulmar/tidy
+          key: compiler-${{ github.run_id }}
+          restore-keys: compiler-
+      - if: github.event_name != 'schedule'
+        run: .ci/run
+      - if: github.event_name == 'schedule'
+        uses: actions/cache@v4
+        with:
+          path: /cache/fulmar/passes
+          key: passes-${{ github.run_id }}
+          restore-keys: passes-
+      - if: github.event_name == 'schedule'
+        run: scripts/setup --checks && scripts/check next
       - if: github.ref_type == 'tag'
         run: scripts/package --no-debian
       - if: github.ref_type == 'tag'

@@ -4,9 +4,12 @@
 A suite whose log is missing counts as one failure; with root, so does a skipped test of the dpdk suite.
 A doctest case that was skipped beside others counts as one more skipped test (tests/unit/skip.h).
 The end of each failed test's output is repeated, because a CI service may keep only the end of the log.
+Each line of a file STAGE.unreached names a test that CI had no time for, and counts as skipped.
 
 usage: summarise.py RESULTS [COSTS]      with the file of timed.sh, it first prints the costliest tests
+       summarise.py --modules LOG        prints a line for each module of one log, and the output of its failed tests
 """
+import collections
 import json
 import os
 import pathlib
@@ -33,7 +36,24 @@ def print_costliest(results: pathlib.Path, costs: pathlib.Path) -> None:
         print(f'{name:<50} {wall:8.0f} {processor:12.0f}')
 
 
+def print_modules(log: pathlib.Path) -> None:
+    """A test's name begins with its module's."""
+    counts: dict[str, collections.Counter[str]] = collections.defaultdict(collections.Counter)
+    for test in map(json.loads, log.read_text().splitlines() if log.exists() else []):
+        name = test['name'].split(' / ')[-1]
+        outcome = {'OK': 'passed', 'EXPECTEDFAIL': 'passed', 'SKIP': 'skipped'}.get(test['result'], 'failed')
+        is_unit = 'unit' in test['name'].split(' / ')[0]
+        counts[name.split()[0] if is_unit or name.startswith('conformance') else name][outcome] += 1
+        if outcome == 'failed':
+            print(f"failed: {name}\n{test.get('stdout') or ''}{test.get('stderr') or ''}")
+    for module, outcomes in sorted(counts.items()):
+        print(f"{module}: {', '.join(f'{count} {outcome}' for outcome, count in outcomes.items())}")
+
+
 def main() -> int:
+    if sys.argv[1] == '--modules':
+        print_modules(pathlib.Path(sys.argv[2]))
+        return 0
     if len(sys.argv) > 2:
         print_costliest(*map(pathlib.Path, sys.argv[1:]))
     passed = failed = skipped = 0
@@ -41,6 +61,11 @@ def main() -> int:
         if path.suffix == '.missing':
             print(f'no results from {path.stem}')
             failed += 1
+            continue
+        if path.suffix == '.unreached':
+            count = len(path.read_text().splitlines())
+            print(f'not reached: the stage {path.stem} with {count} tests; scripts/test --stage {path.stem} runs it')
+            skipped += count
             continue
         for line in path.read_text().splitlines():
             test = json.loads(line)

@@ -5,13 +5,13 @@ usage: test_targets.py BUILD_DIRECTORY SUITE...
 """
 import json
 import os
-import subprocess
 import sys
 
 
 def introspect(build: str, what: str):
-    return json.loads(subprocess.run(['meson', 'introspect', build, what], check=True,
-                                     capture_output=True, text=True).stdout)
+    """Returns what `meson introspect` would print, without the second that it takes to start."""
+    with open(f"{build}/meson-info/intro-{what.removeprefix('--')}.json", encoding='utf-8') as file:
+        return json.load(file)
 
 
 def suites_of(test: dict) -> set[str]:
@@ -19,8 +19,12 @@ def suites_of(test: dict) -> set[str]:
 
 
 def targets_of(build: str, tests: list[dict]) -> list[str]:
-    files = {target['id']: target['filename'] for target in introspect(build, '--targets')}
+    known = introspect(build, '--targets')
+    files = {target['id']: target['filename'] for target in known}
     programs = set()
+    # A test that is given the build directory installs it.
+    if any('FULMAR_BUILD' in test['env'] for test in tests):
+        programs.update(file for target in known if target['installed'] for file in target['filename'])
     for test in tests:
         programs.add(test['cmd'][0])
         # What a script starts, or a test's other end.

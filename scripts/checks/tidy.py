@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Runs clang-tidy on new lines of C and C++, tests included: new since the commit in scripts/checks/tidy_base.
 
-usage: tidy.py [--all] [BUILD_DIRECTORY]       a configured one; default: build
+usage: tidy.py [--all] [--most=N] [BUILD_DIRECTORY]       a configured one; default: build
 It also compiles each changed source alone, because a unity build hides missing includes, and users build without one.
 With --all it reads the whole product instead, without its tests, and compiles nothing alone.
+With --most it stops after N compilations, and the next run goes on from there.
 It remembers each clean file in ~/.cache/fulmar/tidy, and reads only compilations that have other files.
 A machine without that cache reads all that is new. So set tidy_base to a commit that has passed, whenever a feature is done.
 exit status: 0 nothing found, 1 findings, 77 a tool or the commit is missing
@@ -103,7 +104,7 @@ def whole_product() -> Changes:
     return {file: [(1, 1_000_000)] for file in files if file.endswith(('.c', '.cc', '.h'))}
 
 
-def tidy(build: pathlib.Path, reads_all: bool) -> int:
+def tidy(build: pathlib.Path, reads_all: bool, most: int | None) -> int:
     need('clang-tidy')
     if not (build / 'compile_commands.json').exists():
         raise Unavailable(f'{build} is not configured; run scripts/build')
@@ -112,7 +113,7 @@ def tidy(build: pathlib.Path, reads_all: bool) -> int:
     changed = {file: lines for file, lines in changed.items() if not file.startswith('tests/golden/')}
     marks = marks_of(changed)
     unread = {file: lines for file, lines in changed.items() if not marks[file].exists()}
-    chosen = compilations(build, unread) if unread else {}
+    chosen = dict(list(compilations(build, unread).items())[:most]) if unread else {}
     CACHE.mkdir(parents=True, exist_ok=True)
 
     def has_findings(number: int, unit: str) -> bool:
@@ -139,9 +140,10 @@ def tidy(build: pathlib.Path, reads_all: bool) -> int:
 
 
 if __name__ == '__main__':
-    folders = [word for word in sys.argv[1:] if word != '--all']
+    folders = [word for word in sys.argv[1:] if not word.startswith('--')]
+    limit = next((int(word.partition('=')[2]) for word in sys.argv if word.startswith('--most=')), None)
     try:
-        sys.exit(tidy(pathlib.Path(folders[0] if folders else ROOT / 'build').resolve(), '--all' in sys.argv))
+        sys.exit(tidy(pathlib.Path(folders[0] if folders else ROOT / 'build').resolve(), '--all' in sys.argv, limit))
     except Unavailable as why:
         print(why)
         sys.exit(77)

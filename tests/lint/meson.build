@@ -1,8 +1,8 @@
-# Rules for new lines (scripts/checks/new_lines.py), as tests, so that scripts/test --all counts them.
+# Rules for new lines (scripts/checks/new_lines.py), as tests, so that CI counts them.
 lint_env = {'PYTHONDONTWRITEBYTECODE': '1'}
 test('lint tidy', find_program('python3'), args: [files('../../scripts/checks/tidy.py'), meson.project_build_root()],
     env: lint_env, suite: 'lint', timeout: 3600, priority: 1)
-# These need no build, so scripts/test --all begins with them.
+# These need no build, so their stage begins with them.
 of_sources = ['lint', 'sources']
 test('lint format', find_program('../../scripts/format'), args: '--check', suite: of_sources, timeout: 300)
 foreach rule : ['shell', 'python', 'imports', 'types', 'package', 'java', 'rust']
@@ -27,8 +27,8 @@ test('lint error words', find_program('python3'), args: files('../../scripts/che
 # The READMEs list each decision, folder and schema.
 test('lint index', find_program('python3'), args: files('../../scripts/checks/index.py'), env: lint_env, suite: of_sources,
     timeout: 120)
-# Each test is in a tier, and few run alone.
-test('lint tiers', find_program('python3'), args: [files('../../scripts/checks/tiers.py'), meson.project_build_root()],
+# Each test is in a stage, and few run alone.
+test('lint tiers', find_program('python3'), args: [files('../../scripts/checks/stages.py'), 'check', meson.project_build_root()],
     env: lint_env, suite: of_sources)
 # Each lab has a short form, which scripts/check full runs.
 test('lint labs', find_program('python3'), args: files('../../scripts/checks/labs.py'), env: lint_env, suite: of_sources)

@@ -16,6 +16,8 @@ if get_option('b_sanitize') == 'none'
     test('readme guide', readme_python, args: files('guide.py'), priority: 1, kwargs: readme_options)
     test('readme rounds', readme_python, args: files('rounds.py'),
         kwargs: readme_options + {'suite': 'long', 'depends': [fulmard_exe, fulmar_exe, fulmar_node_exe, bank_exes]})
-    # The README's first screen has it.
+    test('readme hello', hello_exe, kwargs: patient)
+    test('demo stream', find_program('../../scripts/demo'), args: ['stream', '--json'], depends: link_probe_exe, suite: 'system', timeout: 300,
+        is_parallel: false)
     test('demo', find_program('../../scripts/demo'), args: '--json', suite: 'long', timeout: 600, is_parallel: false)
 endif
