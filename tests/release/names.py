@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import sys
 
 from samples import Archive, Members, member_ports, numbers, start
@@ -17,6 +18,7 @@ from harness import FULMAR, PERF, SystemTest, await_that, main, run, udp_port
 from harness.metrics import read
 
 SBE = os.path.join(os.path.dirname(GOLDEN), 'sbe')
+STANDBY = os.path.join(os.path.dirname(GOLDEN), 'standby/old-copy.tar.xz')
 
 
 def flags():
@@ -60,7 +62,7 @@ class Outputs:
         pong = start([FULMAR, 'pong', '--json', *at])
         self.run('ping', *at)
         self.run('streams', *at)
-        self.run('log', *at, '--frames', 3)
+        self.run('log', *at, '--frames', 3, statuses=(0, 1))  # The driver may delete a file that the verb has just listed.
         pong.stop()
         self.take('fulmar pong', pong.stdout)
         self.archive(archive, directory, at)
@@ -107,6 +109,12 @@ class Outputs:
             process.stop()
         self.run('cluster log', f'{self.scratch}/node0')
         self.run('cluster verify', f'{self.scratch}/node0')
+
+    def recovery(self):
+        """Of a standby's directory, with the marks of zones and of a takeover."""
+        shutil.unpack_archive(STANDBY, f'{self.scratch}/standby')
+        self.run('cluster recover', f'{self.scratch}/standby', '--give-up', 0)
+        self.run('cluster verify', f'{self.scratch}/missing', statuses=(1,))  # A failure is JSON too.
 
     def schemas(self):
         schema = f'{self.scratch}/archive.xml'
@@ -159,6 +167,7 @@ def outputs(scratch):
     found = Outputs(scratch)
     found.driver()
     found.cluster()
+    found.recovery()
     found.schemas()
     found.site()
     found.project()

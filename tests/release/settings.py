@@ -111,6 +111,18 @@ class SecondSettings(Settings):
         self.golden = RELEASES['4d1ab0a0']
         self.test_every_key_of_a_member()
 
+    def test_the_keys_of_the_sixth_release(self):
+        self.golden = RELEASES['93c2c880']
+        self.test_every_key_of_a_member()
+        for program, name, lines in (
+                (NODE, 'container.toml', ['services = aeron', 'container.app-version = 1.0.2', 'container.archive-stream = 20']),
+                (ARCHIVE, 'fulmar-archive.toml', ['topic = plain', 'quotes.stream=1001', 'quotes.remote=true', 'quotes.keep=7d',
+                                                  'quotes.keep-bytes=200m', 'quotes.channel=aeron:udp'])):
+            printed = run([program, '--config', self.file(name), '--print-config'])
+            self.assertEqual((printed.returncode, printed.stderr), (0, ''))
+            for line in lines:
+                self.assertIn(line, printed.stdout)
+
 
 class FourthDriver(SiteTest):
     """Its secure-dir is one of the stored site's."""
@@ -128,6 +140,10 @@ class FourthDriver(SiteTest):
 
 class FifthDriver(FourthDriver):
     golden = RELEASES['4d1ab0a0']
+
+
+class SixthDriver(FourthDriver):
+    golden = RELEASES['93c2c880']
 
 
 if __name__ == '__main__':

@@ -131,5 +131,21 @@ class FifthCluster(StoredCluster):
     golden = RELEASES['4d1ab0a0']
 
 
+class SixthArchive(StoredArchive):
+    golden = RELEASES['93c2c880']
+
+    def test_the_detached_recording_goes_on(self):
+        archive = Archive(self.unpack('archive')[0], self.dir)
+        self.addCleanup(archive.process.finish)
+        archive.publish('aeron:ipc', 1005, numbers(1, 10))
+        await_that(lambda: [row['end_position'] for row in archive.rows('--stream', '1005')] == [1500 * 64, 10 * 64],
+                   'a second recording')
+
+
+class SixthCluster(StoredCluster):
+    golden = RELEASES['93c2c880']
+    test_a_member_without_its_log_is_taken_in_again = None  # The older samples try that.
+
+
 if __name__ == '__main__':
     main()

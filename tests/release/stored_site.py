@@ -14,7 +14,7 @@ from surface import NODE, RELEASES
 
 from harness import FULMAR, SystemTest, main, run, udp_ports
 from harness.machines import Machines, write_script
-from harness.site_rig import HOSTS, SMALL_MEMBER, files_in, prepend, write_idle_application
+from harness.site_rig import HOSTS, SMALL_MEMBER, files_in, prepend, replace_in, write_idle_application
 
 PEER = os.environ['SEQUENCER_PEER']
 SAMPLE = pathlib.Path(RELEASES['725b6284'], 'site.tar.xz')
@@ -250,6 +250,7 @@ class DescribedSite(SiteTest):
 class FifthSite(SiteTest):
     """Sealed folders of the release 4d1ab0a0, whose authority may sign only for its own networks."""
     SAMPLE = pathlib.Path(RELEASES['4d1ab0a0'], 'site.tar.xz')
+    PLACE = ['--zone', 'main']
     program, install, assert_serves = StoredSite.program, StoredSite.install, StoredSite.assert_serves
 
     def write_sample(self):
@@ -272,7 +273,7 @@ class FifthSite(SiteTest):
 
     def test_a_verb_keeps_every_setting_and_secret(self):
         self.unpack(self.SAMPLE)
-        for site, zone in ((self.top / 'prod', []), (self.top / 'zones', ['--zone', 'main'])):
+        for site, zone in ((self.top / 'prod', []), (self.top / 'zones', self.PLACE)):
             before = files_in(site)
             self.succeed(FULMAR, 'secure', 'add', site, 'gateway', 'teller')
             after = files_in(site)
@@ -280,6 +281,26 @@ class FifthSite(SiteTest):
             self.assertEqual([path for path in kept if meaning_of(path, after[path]) != meaning_of(path, before[path])], [])
             self.succeed(FULMAR, 'secure', 'add', site, 'member', '192.0.2.1', *zone)
             self.succeed(FULMAR, 'secure', 'status', site)
+
+
+class SixthSite(FifthSite):
+    """Sealed folders of the release 93c2c880. The members of `zones` have DPDK ports with routers."""
+    SAMPLE = pathlib.Path(RELEASES['93c2c880'], 'site.tar.xz')
+    PLACE = [*FifthSite.PLACE, '--ssh', '192.0.2.101']
+
+    def write_sample(self):
+        """Run this by name to write the sample; see tests/golden/README.md."""
+        self.top.mkdir()
+        (self.top / 'written').write_text(str(int(time.time())))
+        common = ['--application', self.program(1), '--gateway', 'teller', '--operator', 'ops']
+        self.succeed(FULMAR, 'init', 'prod', '127.0.0.1', '--out', self.top / 'prod', *common)
+        self.succeed(FULMAR, 'init', 'zones', '10.0.0.10', '--standby', '10.0.1.10', '--out', self.top / 'zones', *common)
+        for subnet in ('10.0.0', '10.0.1'):
+            address = f'address = "{subnet}.10"\n'
+            replace_in(self.top / 'zones/site.toml', address,
+                       f'{address}ssh = "{subnet}.110"\nport = "af_xdp:eth1"\nrouter = "{subnet}.1"\n')
+        self.succeed(FULMAR, 'secure', 'add', self.top / 'zones', 'tenant', 'acme')
+        pack(self.top, self.SAMPLE)
 
 
 if __name__ == '__main__':

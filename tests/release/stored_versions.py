@@ -96,5 +96,9 @@ class FifthVersions(StoredVersions):
     sample = pathlib.Path(RELEASES['4d1ab0a0'], 'versions.tar.xz')
 
 
+class SixthVersions(StoredVersions):
+    sample = pathlib.Path(RELEASES['93c2c880'], 'versions.tar.xz')
+
+
 if __name__ == '__main__':
     main()

@@ -15,7 +15,7 @@ PEER = os.environ['SEQUENCER_PEER']
 ROUTES = ('/', '/healthz', '/readyz', '/metrics', '/api/overview', '/api/streams', '/api/members', '/api/recordings',
           '/api/applications')
 MEMBER = {'admins': ['operator'], 'log-term-length': '256k', 'segment-length': '256k', 'election-timeout': '2s',
-          'heartbeat-interval': '200ms', 'idle': 'sleep', 'http': '127.0.0.1:0', 'sequencer': {'enabled': True}}
+          'heartbeat-interval': '200ms', 'idle': 'sleep', 'http': '127.0.0.1:0', 'zone': 'main', 'sequencer': {'enabled': True}}
 
 
 def metric_names(text):
@@ -59,16 +59,24 @@ class Watched:
 
     def archive(self):
         driver = f'{self.scratch}/watched-driver'
-        archive = Archive(f'{self.scratch}/watched', driver, '--http', '127.0.0.1:0')
+        archive = Archive(f'{self.scratch}/watched', driver, '--http', '127.0.0.1:0', '--topic', 'quotes')
         channel = f'aeron:udp?endpoint=localhost:{udp_port()}'
         archive.verb('record', channel, '1001', '--remote', '--detach')
         live = start([FULMAR, 'pub', '--dir', driver, '--channel', channel], stdin=subprocess.PIPE)
         live.send(''.join(f'{line}\n' for line in numbers(1, 10)))
         await_that(lambda: [row for row in archive.rows() if row['end_position'] > 0], 'a recording')
+        self.topic('--topic', 'quotes', '--dir', driver)
         self.read_pages(archive.process, driver)
         self.outputs.run('history', '--count', 1000, '--dir', driver)
         live.stop()
         archive.process.stop()
+
+    def topic(self, *at):
+        self.outputs.run('pub', *at, '--message', 'text', '--count', 1)
+        self.outputs.run('pub', *at, '--message', 'é', '--count', 1)  # It is printed in hex.
+        self.outputs.run('sub', *at, '--from', 'beginning', '--count', 2)
+        self.outputs.run('archive replay', *at)
+        self.outputs.run('archive list', '--topics', *at[2:])
 
     def start_members(self):
         """Returns the members, their addresses, and the leader's number."""
@@ -108,6 +116,7 @@ class Watched:
         gateway.await_line('open', 30)
         self.outputs.run('sequencer snapshot', 'counter', *at)
         raise_level(driver)
+        self.outputs.run('sequencer limit', 'idle', '--rate', 1000, '--to', 'counter', '--dir', driver)
         self.outputs.run('sequencer status', '--dir', driver)
         self.outputs.run('cluster status', '--dir', driver)
         self.send_until_sampled(members[leader], at)
