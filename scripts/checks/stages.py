@@ -30,7 +30,7 @@ KINDS = ('release', 'asan', 'tsan')
 # Each test of these suites must be in a stage of that kind.
 OWED_SUITES = {'asan': {'sanitized', 'fuzz-corpus'}, 'tsan': {'threads'}}
 WHOLE_SUITES = {'unit', 'conformance', 'dpdk', 'system'}
-LAYERS = ('transport', 'driver', 'archive', 'cluster', 'sequencer', 'tools')
+LAYERS = ('transport', 'driver', 'archive', 'cores', 'clients', 'member', 'tools')
 WAITING_SUITES = {'release', 'system'}
 CLOCKLESS_SUITES = {'model', 'proof', 'scenario', 'sim'}
 ALONE_MAX = 36

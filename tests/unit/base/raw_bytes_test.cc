@@ -6,7 +6,7 @@
 
 #include <doctest/doctest.h>
 
-namespace fulmar::base::test {
+namespace fulmar::base {
 namespace {
 
 long page_faults() {
@@ -34,4 +34,4 @@ TEST_CASE("raw bytes: more room keeps what was there") {
     CHECK(std::count(bytes.begin(), bytes.begin() + 100, std::byte{7}) == 100);
 }
 
-}  // namespace fulmar::base::test
+}  // namespace fulmar::base

@@ -9,6 +9,8 @@
 #include "cluster/membership_message.h"
 #include "wire/frame.h"
 
+namespace cluster_tests {
+
 using namespace fulmar;
 using namespace fulmar::cluster;
 
@@ -160,3 +162,5 @@ TEST_CASE("log scan: noise is no log, and harms nobody") {
     CHECK(taken > 0);
     CHECK(taken < 2'000);
 }
+
+}  // namespace cluster_tests

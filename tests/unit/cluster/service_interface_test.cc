@@ -8,6 +8,8 @@
 
 #include "fulmar/cluster_service.h"
 
+namespace cluster_tests {
+
 using namespace fulmar;
 
 namespace {
@@ -63,3 +65,5 @@ TEST_CASE("service interface: version 1 has these functions in these places, and
     CHECK(place_of(&NextAnswer::next) == 1);
     CHECK(kClusterServiceVersion == 1);
 }
+
+}  // namespace cluster_tests

@@ -4,6 +4,8 @@
 
 #include "base/prng.h"
 
+namespace cluster_tests {
+
 using namespace fulmar;
 using namespace fulmar::cluster;
 using Verdict = SessionTable::Verdict;
@@ -131,3 +133,5 @@ TEST_CASE("session table: what a snapshot restores judges alike") {
     broken.acknowledged += 1;
     CHECK(restored.restore(broken));
 }
+
+}  // namespace cluster_tests

@@ -10,6 +10,8 @@
 #include "drivers/storage_memory/memory_disk.h"
 #include "drivers/storage_memory/memory_storage.h"
 
+namespace cluster_tests {
+
 using namespace fulmar;
 using namespace fulmar::cluster;
 using drivers::MemoryDisk;
@@ -329,3 +331,5 @@ TEST_CASE("snapshot names: what is none is left alone") {
     CHECK(set_aside_position(set_aside_name(12, 34)) == 12);
     CHECK_FALSE(snapshot_position(set_aside_name(12, 1)));
 }
+
+}  // namespace cluster_tests

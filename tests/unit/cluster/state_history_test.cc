@@ -5,6 +5,8 @@
 #include "cluster/snapshot_schema.h"
 #include "state_log.h"
 
+namespace cluster_tests {
+
 using namespace fulmar;
 using namespace fulmar::cluster;
 using namespace fulmar::cluster::test;
@@ -312,3 +314,5 @@ TEST_CASE("history: two logs are related if one can grow into the other") {
 
 }  // namespace
 }  // namespace history_test
+
+}  // namespace cluster_tests

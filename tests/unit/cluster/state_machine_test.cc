@@ -4,6 +4,8 @@
 #include "scripted_service.h"
 #include "state_log.h"
 
+namespace cluster_tests {
+
 using namespace fulmar;
 using namespace fulmar::cluster;
 using namespace fulmar::cluster::test;
@@ -233,3 +235,5 @@ TEST_CASE("state machine: reads change nothing and are answered by the first tha
     CHECK(member.machine.hash() == hash);
     member(log.message(1, "a"));
 }
+
+}  // namespace cluster_tests

@@ -6,6 +6,8 @@
 #include "scripted_service.h"
 #include "state_log.h"
 
+namespace cluster_tests {
+
 using namespace fulmar;
 using namespace fulmar::cluster;
 using namespace fulmar::cluster::test;
@@ -92,3 +94,5 @@ TEST_CASE("failed snapshot: a service that cannot finish is not trusted with ano
     // The service would now write the last two of its three records.
     CHECK(at.take() == why);
 }
+
+}  // namespace cluster_tests

@@ -8,6 +8,8 @@
 #include "state_log.h"
 #include "tests/unit/sequencer/order_log.h"
 
+namespace cluster_tests {
+
 using namespace fulmar;
 using namespace fulmar::cluster;
 using namespace fulmar::cluster::test;
@@ -266,3 +268,5 @@ TEST_CASE("state snapshot: one that is not as it was written is refused") {
     longer.push_back(whole.back());
     CHECK(refused(longer));
 }
+
+}  // namespace cluster_tests

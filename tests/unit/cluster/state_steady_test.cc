@@ -4,6 +4,8 @@
 #include "state_log.h"
 #include "tests/unit/allocations.h"
 
+namespace cluster_tests {
+
 using namespace fulmar;
 using namespace fulmar::cluster;
 using namespace fulmar::cluster::test;
@@ -64,3 +66,5 @@ TEST_CASE("state machine: a command takes no memory in steady state") {
     CHECK(allocations == before);
     CHECK(output.replies == kCommands);
 }
+
+}  // namespace cluster_tests

@@ -9,6 +9,8 @@
 #include "drivers/storage_memory/memory_disk.h"
 #include "drivers/storage_memory/memory_storage.h"
 
+namespace cluster_tests {
+
 using namespace fulmar;
 using namespace fulmar::cluster;
 using drivers::MemoryDisk;
@@ -174,3 +176,5 @@ TEST_CASE("vote file: what a restart finds is durable, also after a kill or a lo
         }
     }
 }
+
+}  // namespace cluster_tests

@@ -1,8 +1,6 @@
 // Opening a session, and every way in which a cluster may spoil it.
 #include "scripted_cluster.h"
 
-namespace cluster_client_tests {
-
 using namespace fulmar;
 using namespace fulmar::cluster_client::test;
 using cluster::EventCode;
@@ -251,5 +249,3 @@ TEST_CASE("cluster client: options that cannot be are refused at once") {
     at.options.ingress_channel = "aeron:udp?mtu=7";
     CHECK(says(refusal(at), "connect: no stream to any member: "));
 }
-
-}  // namespace cluster_client_tests

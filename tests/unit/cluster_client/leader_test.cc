@@ -3,8 +3,6 @@
 
 #include "scripted_cluster.h"
 
-namespace cluster_client_tests {
-
 using namespace fulmar;
 using namespace fulmar::cluster_client::test;
 
@@ -270,5 +268,3 @@ TEST_CASE("cluster client: a cluster that stays silent ends the session, and ope
     at.run(milliseconds(100));
     CHECK(at.replies.size() == 2);
 }
-
-}  // namespace cluster_client_tests

@@ -1,8 +1,6 @@
 // An open session while one member leads: commands, questions, messages, and how it ends.
 #include "scripted_cluster.h"
 
-namespace cluster_client_tests {
-
 using namespace fulmar;
 using namespace fulmar::cluster_client::test;
 
@@ -363,5 +361,3 @@ TEST_CASE("cluster client: what is no message of the protocol is reported, and h
         CHECK(error.message.find("the cluster sent an invalid message: ") == 0);
     }
 }
-
-}  // namespace cluster_client_tests

@@ -14,8 +14,8 @@ using fulmar::base::store_le;
 
 namespace {
 
-struct Buffers {
-    explicit Buffers(std::size_t capacity)
+struct CounterBuffers {
+    explicit CounterBuffers(std::size_t capacity)
         : metadata(capacity * layout::kCounterMetadataLength),
           values(capacity * layout::kCounterValueLength) {}
 
@@ -40,7 +40,7 @@ constexpr std::int64_t kReuseTimeoutMs = 1000;
 }  // namespace
 
 TEST_CASE("counters: what is allocated is what a reader sees") {
-    Buffers buffers(4);
+    CounterBuffers buffers(4);
     CountersManager manager(buffers.metadata, buffers.values, kReuseTimeoutMs);
     CHECK(manager.capacity() == 4);
     const std::string key = "key";
@@ -70,7 +70,7 @@ TEST_CASE("counters: what is allocated is what a reader sees") {
 }
 
 TEST_CASE("counters: a freed id rests for its time, then starts afresh") {
-    Buffers buffers(2);
+    CounterBuffers buffers(2);
     CountersManager manager(buffers.metadata, buffers.values, kReuseTimeoutMs);
     const std::string key = "old key";
     const auto first =
@@ -96,7 +96,7 @@ TEST_CASE("counters: a freed id rests for its time, then starts afresh") {
 }
 
 TEST_CASE("counters: freed ids come back in the order they were freed, round and round") {
-    Buffers buffers(3);
+    CounterBuffers buffers(3);
     CountersManager manager(buffers.metadata, buffers.values, kReuseTimeoutMs);
     for (std::int32_t id = 0; id < 3; ++id) {
         CHECK(manager.allocate({}, 0).id() == id);
@@ -114,7 +114,7 @@ TEST_CASE("counters: freed ids come back in the order they were freed, round and
 }
 
 TEST_CASE("counters: freeing twice or an id that never was changes nothing") {
-    Buffers buffers(2);
+    CounterBuffers buffers(2);
     CountersManager manager(buffers.metadata, buffers.values, 0);
     const auto counter = manager.allocate({}, 0);
     for (const std::int32_t id : {-1, 1, 2, std::numeric_limits<std::int32_t>::max()}) {
@@ -129,7 +129,7 @@ TEST_CASE("counters: freeing twice or an id that never was changes nothing") {
 }
 
 TEST_CASE("counters: keys and labels are cut at what a record holds") {
-    Buffers buffers(2);
+    CounterBuffers buffers(2);
     CountersManager manager(buffers.metadata, buffers.values, 0);
     const std::string text(1000, 'x');
     const auto counter = manager.allocate({.key = std::as_bytes(std::span(text)), .label = text}, 0);
@@ -145,7 +145,7 @@ TEST_CASE("counters: keys and labels are cut at what a record holds") {
 }
 
 TEST_CASE("counters: lengths and states that somebody else wrote are bounded") {
-    Buffers buffers(3);
+    CounterBuffers buffers(3);
     CountersManager manager(buffers.metadata, buffers.values, 0);
     for (int i = 0; i < 3; ++i) {
         CHECK(manager.allocate({.label = "label"}, 0).id() == i);
@@ -167,7 +167,7 @@ TEST_CASE("counters: lengths and states that somebody else wrote are bounded") {
 }
 
 TEST_CASE("counters: readers take the shorter of two buffers that do not match") {
-    Buffers buffers(3);
+    CounterBuffers buffers(3);
     CountersManager manager(buffers.metadata, buffers.values, 0);
     for (int i = 0; i < 3; ++i) {
         CHECK(manager.allocate({}, 0).id() == i);
@@ -181,7 +181,7 @@ TEST_CASE("counters: readers take the shorter of two buffers that do not match")
 }
 
 TEST_CASE("counters: a handle outside the file counts into its sink") {
-    Buffers buffers(1);
+    CounterBuffers buffers(1);
     const CountersManager manager(buffers.metadata, buffers.values, 0);
     CHECK(manager.counter(0).id() == 0);
     for (const std::int32_t id : {-1, 1}) {
@@ -195,7 +195,7 @@ TEST_CASE("counters: a handle outside the file counts into its sink") {
 }
 
 TEST_CASE("counters: a freed id comes back although the clock was set back") {
-    Buffers buffers(1);
+    CounterBuffers buffers(1);
     CountersManager manager(buffers.metadata, buffers.values, kReuseTimeoutMs);
     constexpr std::int64_t kFreedAt = 1'000'000;
     manager.free(manager.allocate({}, kFreedAt).id(), kFreedAt);
@@ -205,7 +205,7 @@ TEST_CASE("counters: a freed id comes back although the clock was set back") {
 
 TEST_CASE("counters: pages are taken before an id is handed out, and one more record's for readers") {
     constexpr std::size_t kCapacity = 1000;
-    Buffers buffers(kCapacity);
+    CounterBuffers buffers(kCapacity);
     const std::byte* metadata = buffers.metadata.data();
     std::size_t covered = 0;  // of the metadata
     bool is_full = false;

@@ -16,7 +16,7 @@ using namespace fulmar;
 namespace {
 
 constexpr int kSeeds = 200;
-constexpr std::uint64_t kBenchInputs = 400;
+constexpr std::uint64_t kInputs = 400;
 
 std::uint64_t clock_outside = 0;
 
@@ -176,7 +176,7 @@ SequencerBench::Outcome run_once(
     std::uint64_t seed, const SequencerBench::Factory& factory, int replicas = 3) {
     SequencerBench bench(seed);
     bench.group("accounts", factory, {.replicas = replicas});
-    return bench.run(number_input, kBenchInputs);
+    return bench.run(number_input, kInputs);
 }
 
 /// How many seeds it took to find something, and what; 0: nothing was found.
@@ -201,7 +201,7 @@ TEST_CASE("sequencer bench: replicas that depend on the order alone never differ
     for (int seed = 1; seed <= kSeeds; ++seed) {
         const auto outcome = run_once(static_cast<std::uint64_t>(seed), accounts(Accounts::Flaw::kNone));
         REQUIRE_MESSAGE(outcome.is_equal, outcome.text);
-        CHECK(outcome.outputs >= kBenchInputs);  // a reply to each, and timers
+        CHECK(outcome.outputs >= kInputs);  // a reply to each, and timers
         all.crashes += outcome.crashes;
         all.snapshots += outcome.snapshots;
     }
@@ -303,7 +303,7 @@ struct Thrower final : Application {
     void on_live(std::uint64_t) override { visit("on_live"); }
     bool take_snapshot(SnapshotWriter& writer, std::size_t) override {
         visit("take_snapshot");
-        writer.write(bytes_of(kBenchInputs));
+        writer.write(bytes_of(kInputs));
         return true;
     }
     Status load_snapshot(std::span<const std::byte>, std::uint32_t) override {

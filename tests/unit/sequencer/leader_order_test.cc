@@ -11,8 +11,8 @@ namespace {
 
 constexpr SourceId kWriter = 1;
 
-struct OrderScene {
-    OrderScene() { open(7); }
+struct LeaderScene {
+    LeaderScene() { open(7); }
     const SourceState* open(std::uint64_t open_id) {
         const SourceState* source = nullptr;
         CHECK(applied.apply(
@@ -29,7 +29,7 @@ struct OrderScene {
 }  // namespace
 
 TEST_CASE("leader order: each batch is judged once") {
-    OrderScene at;
+    LeaderScene at;
     LeaderOrder leader(at.applied);
     CHECK(leader.judge(kWriter, 1, 1, 3).verdict == Verdict::kTake);
     CHECK(leader.judge(kWriter, 1, 2, 1).verdict == Verdict::kAhead);
@@ -60,7 +60,7 @@ TEST_CASE("leader order: times grow, whatever the clock does") {
 }
 
 TEST_CASE("leader order: nothing of a gateway follows its successor's opening") {
-    OrderScene at;
+    LeaderScene at;
     LeaderOrder leader(at.applied);
     leader.on_taken(kWriter, 5);
     leader.on_opening("gate", at.applied.find(kWriter));
@@ -74,7 +74,7 @@ TEST_CASE("leader order: nothing of a gateway follows its successor's opening") 
 }
 
 TEST_CASE("leader order: an opening that changes nothing lets its writer go on where it was") {
-    OrderScene at;
+    LeaderScene at;
     LeaderOrder leader(at.applied);
     leader.on_taken(kWriter, 5);
     leader.on_opening("gate", at.applied.find(kWriter));
@@ -83,7 +83,7 @@ TEST_CASE("leader order: an opening that changes nothing lets its writer go on w
 }
 
 TEST_CASE("leader order: who is gone writes nothing, under the next leader either") {
-    OrderScene at;
+    LeaderScene at;
     LeaderOrder leader(at.applied);
     leader.on_gone(kWriter);
     CHECK(leader.judge(kWriter, 1, 1, 1).verdict == Verdict::kClosed);

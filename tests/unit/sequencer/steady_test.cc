@@ -28,7 +28,7 @@ class Echo final : public Application {
     std::uint64_t timers = 0;
 };
 
-class PassOn final : public Stage {
+class PassOn final : public fulmar::Stage {
     void on_message(const Sequenced& message, Turn&) override { pass(message); }
     bool take_snapshot(SnapshotWriter&, std::size_t) override { return true; }
     Status load_snapshot(std::span<const std::byte>, std::uint32_t) override { return Done{}; }
