@@ -176,7 +176,9 @@ int run(const LogOptions& options) {
     const std::vector<std::string> files = given ? options.files : find_logs(options.common.dir);
     int status = kExitPass;
     for (const std::string& path : files) {
-        if (const Status shown = show(options, path); !shown) {
+        const Status shown = show(options, path);
+        // The driver may have deleted a log since it was listed.
+        if (std::error_code ignored; !shown && (given || std::filesystem::is_regular_file(path, ignored))) {
             status = report("log", shown.error());
         }
     }

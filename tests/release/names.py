@@ -62,7 +62,7 @@ class Outputs:
         pong = start([FULMAR, 'pong', '--json', *at])
         self.run('ping', *at)
         self.run('streams', *at)
-        self.run('log', *at, '--frames', 3, statuses=(0, 1))  # The driver may delete a file that the verb has just listed.
+        self.run('log', *at, '--frames', 3)
         pong.stop()
         self.take('fulmar pong', pong.stdout)
         self.archive(archive, directory, at)
