@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Says which tests belong to a stage of tests/stages.toml, and in which lane scripts/test runs each. tests/README.md explains both.
+"""Says which tests belong to a stage of tests/stages.toml, and in which lane scripts/test runs each.
 
 usage: stages.py check BUILD                        checks that each test is in a stage, each stage in a part, and few run alone
        stages.py list                               prints each stage, its tier and its recorded seconds

@@ -42,8 +42,8 @@ def print_modules(log: pathlib.Path) -> None:
     for test in map(json.loads, log.read_text().splitlines() if log.exists() else []):
         name = test['name'].split(' / ')[-1]
         outcome = {'OK': 'passed', 'EXPECTEDFAIL': 'passed', 'SKIP': 'skipped'}.get(test['result'], 'failed')
-        is_unit = 'unit' in test['name'].split(' / ')[0]
-        counts[name.split()[0] if is_unit or name.startswith('conformance') else name][outcome] += 1
+        is_of_module = name.startswith('conformance') or any(word.startswith('--source-file=') for word in test['command'])
+        counts[name.split()[0] if is_of_module else name][outcome] += 1
         if outcome == 'failed':
             print(f"failed: {name}\n{test.get('stdout') or ''}{test.get('stderr') or ''}")
     for module, outcomes in sorted(counts.items()):

@@ -42,6 +42,12 @@ def hidden_part(text: str) -> str:
     return COMMENT_OR_TEXT.sub(' ', '\n'.join(parts))
 
 
+def own_namespace(text: str) -> str | None:
+    """The namespace outside Fulmar's that holds all of a file. Its names hide nothing in other namespaces."""
+    whole = re.search(r'\A(?:(?:#|//).*\n|\n)*namespace (?!fulmar)(\w+) \{\n(?s:.*)^\}  // namespace \1\n\Z', text, re.M)
+    return whole[1] if whole else None
+
+
 class Headers:
     """What each source includes, at any depth."""
 
@@ -112,7 +118,8 @@ def main() -> int:
             for name in sorted(declared(hidden_part(raw[file])) & in_headers.keys()):
                 # Not a member, and not named in full.
                 use = re.compile(r'(?<![\w.:>])' + name + r'\b')
-                for other in sources[place + 1:]:
+                scope = own_namespace(raw[file])
+                for other in (later for later in sources[place + 1:] if scope in (None, own_namespace(raw[later]))):
                     known = in_headers[name] & includes[other]
                     if known and use.search(texts[other]) and name not in declared(hidden_part(raw[other])):
                         clashes.append(f'{file}: {name} would hide that of {min(known)} in {other}; '

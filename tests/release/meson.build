@@ -4,10 +4,11 @@ release_samples = meson.project_source_root() / 'tests/golden/release'
 second_samples = meson.project_source_root() / 'tests/golden/release-579fdcf'
 fourth_samples = meson.project_source_root() / 'tests/golden/release-725b6284'
 fifth_samples = meson.project_source_root() / 'tests/golden/release-4d1ab0a0'
+sixth_samples = meson.project_source_root() / 'tests/golden/release-93c2c880'
 release_programs_exe = executable('release_programs',
     release_samples / 'programs/archive.cc', release_samples / 'programs/cluster.cc', release_samples / 'programs/state.cc', release_samples / 'programs/streams.cc',
     second_samples / 'programs/sequencer.cc', '../golden/release-f94f2fc1/programs/versions.cc', fourth_samples / 'programs/requests.cc',
-    fifth_samples / 'programs/inboxes.cc',
+    fifth_samples / 'programs/inboxes.cc', sixth_samples / 'programs/topics.cc',
     dependencies: [unit_dep, archive_client_dep, cluster_client_dep, driver_runtime_dep, client_runtime_dep, sequencer_runtime_dep,
         sequencer_bench_dep])
 release_service = shared_module('release_service', release_samples / 'programs/service.cc', include_directories: lib_inc)
@@ -22,7 +23,7 @@ release_env = environment({
     'FULMAR_ARCHIVE': fulmar_archive_exe.full_path(),
     'FULMAR_NODE': fulmar_node_exe.full_path(),
     'FULMAR_PERF': fulmar_perf_exe.full_path(),
-    'SIMULATE': simulate.full_path(),
+    'SIMULATE': simulate_shipped.full_path(),
     'RELEASE_PROGRAMS': release_programs_exe.full_path(),
     'RELEASE_SERVICE': release_service.full_path(),
     'RELEASE_SERVICE_OBJECT': release_service_object.full_path(),
@@ -38,7 +39,7 @@ foreach name : ['names', 'programs', 'settings', 'stored', 'stored_sequencer', '
     is_shared = name != 'names'
     test('release ' + name.replace('_', ' '), isolated, args: files(name + '.py'), env: release_env,
         depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, release_programs_exe, release_service, release_service_object,
-            second_service_object, sequencer_peer, clock_shift, name.startswith('stored') ? [] : [fulmar_perf_exe, simulate]],
+            second_service_object, sequencer_peer, clock_shift, name.startswith('stored') ? [] : [fulmar_perf_exe, simulate_shipped]],
         suite: is_shared ? ['release', 'patient'] : ['release'], timeout: 300, is_parallel: is_shared and has_namespaces,
         priority: name == 'stored' ? 1 : 0)
 endforeach
@@ -54,7 +55,11 @@ release_tallies = [
         link_with: fulmar_c_lib, override_options: 'c_std=c99', build_by_default: false),
     executable('release_tally_c_today', fourth_samples / 'programs/tally.c', dependencies: fulmar_c_dep,
         override_options: 'c_std=c99', build_by_default: false)]
+release_topics_c = executable('release_topics_c', sixth_samples / 'programs/topics.c',
+    include_directories: '../golden/release-93c2c880/include', link_with: fulmar_c_lib, override_options: 'c_std=c99',
+    build_by_default: false)
 languages_env = release_env
+languages_env.set('TOPICS_C', release_topics_c.full_path())
 languages_env.set('TALLY_CPP', release_tallies[0].full_path())
 languages_env.set('TALLY_C', release_tallies[1].full_path())
 if with_python
@@ -65,9 +70,9 @@ endif
 if with_java
     release_tallies += fulmar_jar
     languages_env.set('TALLY_JAVA', java_exe.full_path(), '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1',
-        '-cp', ':'.join(fulmar_jar.full_path(), fourth_samples / 'classes.jar', fifth_samples / 'classes.jar'), 'Tally',
-        separator: '\t')
+        '-cp', ':'.join(fulmar_jar.full_path(), fourth_samples / 'classes.jar', fifth_samples / 'classes.jar',
+            sixth_samples / 'classes.jar'), 'Tally', separator: '\t')
 endif
 test('release languages', isolated, args: files('languages.py'), env: languages_env,
-    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, release_tallies],
+    depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, release_tallies, release_programs_exe, release_topics_c],
     suite: ['release', 'patient'], timeout: 600, is_parallel: has_namespaces)

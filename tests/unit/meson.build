@@ -29,7 +29,7 @@ unit_programs = {
     'clients': ['cluster_client', 'sequencer_client'],
     'member': ['sequencer_leader', 'sequencer_retention', 'sequencer_places', 'sequencer_snapshots', 'sequencer_snapshots flow',
         'cluster_log', 'cluster_member whole', 'cluster_member', 'cluster_member images'],
-    'tools': ['settings', 'health', 'metrics', 'export', 'watch', 'backup', 'restore', 'sbe', 'doctor'],
+    'tools': ['health', 'metrics', 'settings', 'export', 'watch', 'backup', 'restore', 'sbe', 'doctor'],
     'threads': ['agent threads', 'drivers threads', 'drivers handles', 'drivers output', 'drivers workers', 'ring threads', 'client threads', 'observe threads'],
     'steady': ['secure', 'base steady', 'cluster_client steady', 'sequencer_client steady', 'exchange steady', 'cluster_log steady',
         'cluster steady', 'client steady', 'sequencer steady'],

@@ -9,7 +9,7 @@
 namespace fulmar::agent {
 namespace {
 
-constexpr std::int32_t kSession = 5;
+constexpr std::int32_t kDestinationSession = 5;
 const std::string kFirst = "aeron:udp?endpoint=10.77.0.2:40123";
 const std::string kSecond = "aeron:udp?endpoint=10.77.0.2:40124";
 const std::string kTwin = "|session-id=5|init-term-id=3|term-id=3|term-offset=0|term-length=64k";
@@ -48,7 +48,7 @@ struct Merged {
         sender.ready = publisher.await_publication(true);
         sender.log = ClientLog::open(world, sender.ready.log_file_name);
         sender.limit = counter_at(*sending, sender.ready.publisher_limit_counter_id);
-        sender.appender = term::ExclusiveAppender(sender.log.log, {kSession, kStream});
+        sender.appender = term::ExclusiveAppender(sender.log.log, {kDestinationSession, kStream});
         return sender;
     }
     std::int64_t subscribe(const std::string& channel = kManual) {
@@ -77,7 +77,7 @@ struct Merged {
     void await_image() {
         const auto event =
             client.await_as<layout::AvailableImage>(layout::EventType::kAvailableImage, both());
-        CHECK(event.session_id == kSession);
+        CHECK(event.session_id == kDestinationSession);
         image_id = event.image_correlation_id;
         image = ClientLog::open(world, event.log_file_name);
         position = counter_at(*receiving, event.subscriber_position_counter_id);

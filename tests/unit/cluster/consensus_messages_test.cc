@@ -23,7 +23,7 @@ raft::Message message(Body body, raft::Term term = 5) {
     return {.from = kWay.from, .to = kWay.to, .disk = kDisk, .term = term, .after = {}, .body = body};
 }
 
-std::vector<std::byte> encoded(const raft::Message& message) {
+std::vector<std::byte> encoded_message(const raft::Message& message) {
     std::vector<std::byte> bytes(kConsensusMessageMax);
     bytes.resize(encode(kWay.cluster_id, message, bytes));
     return bytes;
@@ -35,7 +35,7 @@ std::string refusal(std::span<const std::byte> bytes, const Direction& way = kWa
     return taken ? "" : std::string(to_string(taken.error()));
 }
 std::string refusal(const raft::Message& message) {
-    return refusal(encoded(message));
+    return refusal(encoded_message(message));
 }
 std::string said(ConsensusFault fault) {
     return std::string(to_string(fault));
@@ -120,7 +120,7 @@ TEST_CASE("consensus messages: what was said is what is heard") {
     std::array<int, 7> seen{};
     for (int i = 0; i < 20'000; ++i) {
         const raft::Message drawn = draw.message();
-        const auto bytes = encoded(drawn);
+        const auto bytes = encoded_message(drawn);
         const auto taken = decode(kWay, bytes);
         REQUIRE(taken);
         REQUIRE(is_same(drawn, *taken));
@@ -140,7 +140,7 @@ TEST_CASE("consensus messages: the bytes, written by hand") {
         "0500000000000000";
     const auto check = [&](const raft::Message& message, const std::string& header, const std::string& body) {
         const std::string digits = header + "bc1b0100" + common + body;
-        CHECK(test::to_hex(encoded(message)) == digits);
+        CHECK(test::to_hex(encoded_message(message)) == digits);
         const auto taken = decode(kWay, test::from_hex(digits));
         REQUIRE(taken);
         CHECK(is_same(message, *taken));
@@ -184,7 +184,7 @@ TEST_CASE("consensus messages: the bytes, written by hand") {
 TEST_CASE("consensus messages: of any other length they are refused") {
     Draw draw{base::Prng(2)};
     for (int i = 0; i < 200; ++i) {
-        std::vector<std::byte> bytes = encoded(draw.message());
+        std::vector<std::byte> bytes = encoded_message(draw.message());
         for (std::size_t length = 0; length < bytes.size(); ++length) {
             // At the very end of its memory, so that one byte too many is seen.
             const std::vector<std::byte> cut(
@@ -197,7 +197,7 @@ TEST_CASE("consensus messages: of any other length they are refused") {
 }
 
 TEST_CASE("consensus messages: another schema, template, version or block is refused") {
-    const auto bytes = encoded(message(raft::Heartbeat{64, 32, 1}));
+    const auto bytes = encoded_message(message(raft::Heartbeat{64, 32, 1}));
     REQUIRE(refusal(bytes).empty());
     for (std::size_t at = 0; at < 8; ++at) {
         for (int value = 0; value < 256; ++value) {
@@ -223,7 +223,7 @@ TEST_CASE(
     static_assert(fulmar::test::laid<PledgingHeartbeatMessage>(1, 68,
         {{"clusterId", 0}, {"from", 4}, {"to", 8}, {"diskHigh", 12}, {"diskLow", 20}, {"term", 28},
             {"logEnd", 36}, {"commit", 44}, {"round", 52}, {"pledged", 60}}));
-    auto bytes = encoded(message(raft::Heartbeat{64, 32, 1, 64}));
+    auto bytes = encoded_message(message(raft::Heartbeat{64, 32, 1, 64}));
     CHECK(sbe::read_header<PledgingSchema>(bytes));
     CHECK(refusal(bytes).empty());
     for (const std::int64_t pledged : {-32, 33, 96}) {
@@ -234,7 +234,7 @@ TEST_CASE(
 }
 
 TEST_CASE("consensus messages: between others than those that it came by it is refused") {
-    const auto bytes = encoded(message(raft::TimeoutNow{}));
+    const auto bytes = encoded_message(message(raft::TimeoutNow{}));
     CHECK(refusal(bytes).empty());
     for (const Direction& other :
         {Direction{8, 1, 2}, Direction{7, 3, 2}, Direction{7, 1, 3}, kWay.reversed()}) {
@@ -244,7 +244,7 @@ TEST_CASE("consensus messages: between others than those that it came by it is r
         raft::Message odd = message(raft::TimeoutNow{});
         odd.from = none.from;
         odd.to = none.to;
-        CHECK(refusal(encoded(odd), none) == said(ConsensusFault::kDirection));
+        CHECK(refusal(encoded_message(odd), none) == said(ConsensusFault::kDirection));
     }
 }
 
@@ -294,7 +294,7 @@ TEST_CASE("consensus messages: what no member can mean is refused") {
     CHECK(refusal(message(raft::MatchRequest{0, 0})) == value);
     CHECK(refusal(message(raft::MatchReply{0, 0, 0, 0})) == value);
     const auto with_last = [](const raft::Message& message, std::size_t from_end, int last) {
-        auto bytes = encoded(message);
+        auto bytes = encoded_message(message);
         bytes[bytes.size() - from_end] = static_cast<std::byte>(last);
         return refusal(bytes);
     };

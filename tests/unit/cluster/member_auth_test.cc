@@ -16,7 +16,7 @@
 namespace fulmar::cluster {
 namespace {
 
-using Bytes = std::vector<std::byte>;
+using AuthBytes = std::vector<std::byte>;
 
 Secret secret(int number) {
     Secret made;
@@ -37,8 +37,8 @@ struct Party {
         auth.emplace(options, now);
     }
 
-    [[nodiscard]] Bytes say(const std::string& text) {
-        Bytes datagram(kSealBytes + text.size());
+    [[nodiscard]] AuthBytes say(const std::string& text) {
+        AuthBytes datagram(kSealBytes + text.size());
         std::transform(text.begin(), text.end(), datagram.begin() + kSealFront,
             [](char c) { return static_cast<std::byte>(c); });
         datagram.resize(auth->seal(datagram, text.size()));
@@ -46,15 +46,15 @@ struct Party {
     }
 
     /// The verdict on a datagram at the very end of its memory, and what was said.
-    std::pair<AuthVerdict, std::string> hear(const Bytes& datagram) {
+    std::pair<AuthVerdict, std::string> hear(const AuthBytes& datagram) {
         const Opened opened = auth->open(datagram);
         return {opened.verdict,
             std::string(reinterpret_cast<const char*>(opened.message.data()), opened.message.size())};
     }
 
-    [[nodiscard]] std::vector<Bytes> due(Instant now) {
-        std::vector<Bytes> all;
-        for (Bytes datagram(kHandshakeMax);;) {
+    [[nodiscard]] std::vector<AuthBytes> due(Instant now) {
+        std::vector<AuthBytes> all;
+        for (AuthBytes datagram(kHandshakeMax);;) {
             const std::size_t length = auth->poll(datagram, now);
             if (length == 0) {
                 return all;
@@ -86,7 +86,7 @@ struct TwoParties {
         for (bool moved = true; moved;) {
             moved = false;
             for (auto* from : {&a, &b}) {
-                for (const Bytes& datagram : from->due(now)) {
+                for (const AuthBytes& datagram : from->due(now)) {
                     (from == &a ? b : a).hear(datagram);
                     moved = true;
                 }
@@ -178,9 +178,9 @@ TEST_CASE("member auth: what was not answered is asked again, at its time") {
 TEST_CASE("member auth: a spoilt bit anywhere is refused") {
     Agreed two;
     REQUIRE(two.speak());
-    const Bytes datagram = two.a.say("commit");
+    const AuthBytes datagram = two.a.say("commit");
     for (std::size_t bit = 0; bit < 8 * datagram.size(); ++bit) {
-        Bytes spoilt = datagram;
+        AuthBytes spoilt = datagram;
         spoilt[bit / 8] ^= static_cast<std::byte>(1 << bit % 8);
         const AuthVerdict verdict = two.b.hear(spoilt).first;
         const std::size_t at = bit / 8;
@@ -195,19 +195,19 @@ TEST_CASE("member auth: a spoilt bit anywhere is refused") {
 
 TEST_CASE("member auth: a spoilt handshake is refused") {
     TwoParties two;
-    const Bytes request = two.a.due(two.now).at(0);
+    const AuthBytes request = two.a.due(two.now).at(0);
     REQUIRE(two.b.hear(request).first == AuthVerdict::kHandshake);
-    const Bytes challenge = two.b.due(two.now).at(0);
-    const auto check = [](Party& member, const Bytes& datagram) {
+    const AuthBytes challenge = two.b.due(two.now).at(0);
+    const auto check = [](Party& member, const AuthBytes& datagram) {
         for (std::size_t bit = 0; bit < 8 * datagram.size(); ++bit) {
-            Bytes spoilt = datagram;
+            AuthBytes spoilt = datagram;
             spoilt[bit / 8] ^= static_cast<std::byte>(1 << bit % 8);
             const AuthVerdict verdict = member.hear(spoilt).first;
             REQUIRE(verdict != AuthVerdict::kHandshake);
             REQUIRE(verdict != AuthVerdict::kMessage);
         }
         for (std::size_t length = 0; length < datagram.size(); ++length) {
-            const Bytes cut(datagram.begin(), datagram.begin() + static_cast<std::ptrdiff_t>(length));
+            const AuthBytes cut(datagram.begin(), datagram.begin() + static_cast<std::ptrdiff_t>(length));
             REQUIRE(member.hear(cut).first == AuthVerdict::kMalformed);
         }
     };
@@ -221,9 +221,9 @@ TEST_CASE("member auth: a spoilt handshake is refused") {
 TEST_CASE("member auth: cut short it is refused") {
     Agreed two;
     REQUIRE(two.speak());
-    const Bytes datagram = two.a.say("commit");
+    const AuthBytes datagram = two.a.say("commit");
     for (std::size_t length = 0; length < datagram.size(); ++length) {
-        const Bytes cut(datagram.begin(), datagram.begin() + static_cast<std::ptrdiff_t>(length));
+        const AuthBytes cut(datagram.begin(), datagram.begin() + static_cast<std::ptrdiff_t>(length));
         REQUIRE(
             two.b.hear(cut).first == (length < kSealBytes ? AuthVerdict::kMalformed : AuthVerdict::kForged));
     }
@@ -232,7 +232,7 @@ TEST_CASE("member auth: cut short it is refused") {
 
 TEST_CASE("member auth: heard once, in whatever order within the window") {
     Agreed two;
-    std::vector<Bytes> said;
+    std::vector<AuthBytes> said;
     for (int i = 0; i < 64; ++i) {
         said.push_back(two.a.say(std::to_string(i)));
     }
@@ -240,11 +240,11 @@ TEST_CASE("member auth: heard once, in whatever order within the window") {
     for (std::size_t i = said.size(); i > 1; --i) {
         std::swap(said[i - 1], said[prng.below(i)]);
     }
-    for (const Bytes& datagram : said) {
+    for (const AuthBytes& datagram : said) {
         REQUIRE(two.b.hear(datagram).first == AuthVerdict::kMessage);
         REQUIRE(two.b.hear(datagram).first == AuthVerdict::kRepeated);
     }
-    for (const Bytes& datagram : said) {
+    for (const AuthBytes& datagram : said) {
         REQUIRE(two.b.hear(datagram).first == AuthVerdict::kRepeated);
     }
 }
@@ -253,7 +253,7 @@ TEST_CASE("member auth: overtaken by 63 it is heard, by 64 not") {
     for (const std::size_t others : {63U, 64U, 65U, 1'000U}) {
         Agreed two;
         REQUIRE(two.speak());
-        const Bytes late = two.a.say("late");
+        const AuthBytes late = two.a.say("late");
         for (std::size_t i = 0; i < others; ++i) {
             REQUIRE(two.b.hear(two.a.say("next")).first == AuthVerdict::kMessage);
         }
@@ -265,13 +265,13 @@ TEST_CASE("member auth: overtaken by 63 it is heard, by 64 not") {
 TEST_CASE("member auth: reflected it is refused") {
     Agreed two;
     REQUIRE(two.speak());
-    Bytes datagram = two.a.say("your own words");
+    AuthBytes datagram = two.a.say("your own words");
     CHECK(two.a.hear(datagram).first == AuthVerdict::kElsewhere);
     // The same with the names exchanged: the code is for one direction.
     std::swap_ranges(datagram.begin() + 12, datagram.begin() + 16, datagram.begin() + 16);
     CHECK(two.a.hear(datagram).first == AuthVerdict::kUnknownSession);
     TwoParties fresh;
-    Bytes request = fresh.a.due(fresh.now).at(0);
+    AuthBytes request = fresh.a.due(fresh.now).at(0);
     CHECK(fresh.a.hear(request).first == AuthVerdict::kElsewhere);
     std::swap_ranges(request.begin() + 12, request.begin() + 16, request.begin() + 16);
     CHECK(fresh.a.hear(request).first == AuthVerdict::kForged);
@@ -293,7 +293,7 @@ TEST_CASE("member auth: another cluster, another member and another key have no 
         others.b.options.out = c.other.out.reversed();
         others.a.start(others.now);
         others.b.start(others.now);
-        const Bytes request = others.a.due(others.now).at(0);
+        const AuthBytes request = others.a.due(others.now).at(0);
         CHECK(two.b.hear(request).first == c.verdict);
         others.a.start(others.now);
         others.settle();
@@ -320,8 +320,8 @@ TEST_CASE("member auth: after a restart of either both are heard again, and old 
     for (const bool a_restarts : {true, false}) {
         Agreed two;
         REQUIRE(two.speak());
-        std::vector<Bytes> to_a;
-        std::vector<Bytes> to_b;
+        std::vector<AuthBytes> to_a;
+        std::vector<AuthBytes> to_b;
         for (int i = 0; i < 10; ++i) {
             to_b.push_back(two.a.say("old"));
             to_a.push_back(two.b.say("old"));
@@ -392,10 +392,10 @@ TEST_CASE("member auth: a flood of unknown sessions is answered once in a while"
 TEST_CASE("member auth: old handshakes, said again at any time, neither open nor close anything") {
     // Everything that was ever on the wire, over restarts of both, comes again in any order.
     TwoParties two;
-    std::vector<Bytes> wire;
+    std::vector<AuthBytes> wire;
     std::map<std::string, int> heard;
     base::Prng prng(11);
-    const auto deliver = [&](Party& to, const Bytes& datagram) {
+    const auto deliver = [&](Party& to, const AuthBytes& datagram) {
         const auto [verdict, text] = to.hear(datagram);
         if (verdict == AuthVerdict::kMessage) {
             ++heard[text];
@@ -408,11 +408,11 @@ TEST_CASE("member auth: old handshakes, said again at any time, neither open nor
         two.now = two.now + microseconds(500);
         for (auto* from : {&two.a, &two.b}) {
             Party& to = from == &two.a ? two.b : two.a;
-            std::vector<Bytes> out = from->due(two.now);
+            std::vector<AuthBytes> out = from->due(two.now);
             if (from->auth->is_open()) {
                 out.push_back(from->say((from == &two.a ? "a " : "b ") + std::to_string(++said)));
             }
-            for (const Bytes& datagram : out) {
+            for (const AuthBytes& datagram : out) {
                 wire.push_back(datagram);
                 if (!prng.chance(0.05)) {
                     arrived += deliver(to, datagram) == AuthVerdict::kMessage ? 1 : 0;
@@ -420,7 +420,7 @@ TEST_CASE("member auth: old handshakes, said again at any time, neither open nor
             }
         }
         if (!wire.empty()) {
-            const Bytes& old = wire[prng.below(wire.size())];
+            const AuthBytes& old = wire[prng.below(wire.size())];
             (void)deliver(prng.chance(0.5) ? two.a : two.b, old);
         }
         if (prng.chance(0.002)) {
@@ -433,7 +433,7 @@ TEST_CASE("member auth: old handshakes, said again at any time, neither open nor
         REQUIRE(times == 1);
     }
     // The attacker goes on, and still they speak.
-    for (const Bytes& old : wire) {
+    for (const AuthBytes& old : wire) {
         (void)deliver(two.a, old);
         (void)deliver(two.b, old);
     }
@@ -482,7 +482,7 @@ struct WithKeys : TwoParties {
 
 /// Returns whether a change of the message goes unnoticed.
 bool lacks_mac(Party& from, Party& to) {
-    Bytes datagram = from.say("yes");
+    AuthBytes datagram = from.say("yes");
     datagram.at(kSealFront) ^= std::byte{1};
     return to.hear(datagram).first == AuthVerdict::kMessage;
 }
@@ -506,7 +506,7 @@ TEST_CASE("member auth: only two members without a key, and of a new build, drop
 
 TEST_CASE("member auth: without a key, a repeated message and one of an earlier life are still refused") {
     WithKeys two(0, kOwnProtocol, 0, kOwnProtocol);
-    const Bytes old = two.a.say("once");
+    const AuthBytes old = two.a.say("once");
     CHECK(two.b.hear(old).first == AuthVerdict::kMessage);
     CHECK(two.b.hear(old).first == AuthVerdict::kRepeated);
     two.b.start(two.now);
@@ -527,10 +527,10 @@ TEST_CASE("member auth: a member with a key keeps its MAC, whatever somebody wit
     helper.options.draw = two.b.options.draw;  // It grants b's own challenges, without a key.
     helper.auth.emplace(helper.options, two.now);
     for (int round = 0; round < 2; ++round) {
-        for (const Bytes& datagram : helper.due(two.now)) {
+        for (const AuthBytes& datagram : helper.due(two.now)) {
             stranger.hear(datagram);
         }
-        for (const Bytes& datagram : stranger.due(two.now)) {
+        for (const AuthBytes& datagram : stranger.due(two.now)) {
             helper.hear(datagram);
             CHECK(two.b.hear(datagram).first == AuthVerdict::kForged);
         }
@@ -555,9 +555,9 @@ TEST_CASE("member auth: what later builds say in a handshake has the form that t
         TwoParties two;
         two.a.options.protocol = protocol;
         two.a.start(two.now);
-        std::vector<Bytes> said = two.a.due(two.now);
+        std::vector<AuthBytes> said = two.a.due(two.now);
         two.a.hear(two.b.due(two.now).at(0));
-        const std::vector<Bytes> answers = two.a.due(two.now);
+        const std::vector<AuthBytes> answers = two.a.due(two.now);
         said.insert(said.end(), answers.begin(), answers.end());
         return said;
     };

@@ -55,7 +55,7 @@ struct Loading {
     SettingsLoader loader;
 };
 
-std::string message(const Status& status) {
+std::string error_text(const Status& status) {
     if (status) {
         return "accepted";
     }
@@ -143,7 +143,7 @@ TEST_CASE("config: a wrong value is refused by source, key, value and limit") {
         CAPTURE(std::string(row.name));
         Loading loading;
         REQUIRE(loading.loader.apply_option(row.name, row.value).has_value());
-        const std::string says = message(loading.loader.finish());
+        const std::string says = error_text(loading.loader.finish());
         CAPTURE(says);
         CHECK(contains(says, row.says));
         CHECK(contains(says, std::string("--") + row.name + ": " + row.name + "='" + row.value + "'"));
@@ -154,7 +154,7 @@ TEST_CASE("config: a wrong value is refused even where a stronger source overrid
     Loading loading;
     REQUIRE(loading.loader.apply_option("mtu-length", "8192").has_value());
     REQUIRE(apply_env(loading.loader, "AERON_MTU_LENGTH=7").has_value());
-    CHECK(contains(message(loading.loader.finish()), "env AERON_MTU_LENGTH: mtu-length='7'"));
+    CHECK(contains(error_text(loading.loader.finish()), "env AERON_MTU_LENGTH: mtu-length='7'"));
 }
 
 TEST_CASE("config: values are taken as Aeron's launchers write them") {
@@ -181,11 +181,12 @@ TEST_CASE("config: a value that need not be there can be taken away again") {
 
 TEST_CASE("config: our own unknown keys are refused with the nearest known one") {
     Loading loading;
-    CHECK(contains(message(loading.loader.apply_option("mtu-lenght", "1408")), "did you mean 'mtu-length'?"));
-    CHECK(contains(message(loading.loader.apply_toml("\n\ndri = 1", "f.toml")), "f.toml:3"));
-    CHECK(contains(message(loading.loader.apply_define("mtulength=1")), "'mtulength' is not a setting"));
-    CHECK(contains(message(loading.loader.apply_define("aeron.mtu.length")), "-Dname=value"));
-    CHECK(contains(message(apply_env(loading.loader, "FULMAR_PROT=/x")), "did you mean 'FULMAR_PORT'?"));
+    CHECK(contains(
+        error_text(loading.loader.apply_option("mtu-lenght", "1408")), "did you mean 'mtu-length'?"));
+    CHECK(contains(error_text(loading.loader.apply_toml("\n\ndri = 1", "f.toml")), "f.toml:3"));
+    CHECK(contains(error_text(loading.loader.apply_define("mtulength=1")), "'mtulength' is not a setting"));
+    CHECK(contains(error_text(loading.loader.apply_define("aeron.mtu.length")), "-Dname=value"));
+    CHECK(contains(error_text(apply_env(loading.loader, "FULMAR_PROT=/x")), "did you mean 'FULMAR_PORT'?"));
     Loading lenient({.environment_is_strict = false});
     CHECK(apply_env(lenient.loader, "FULMAR_PROT=/x").has_value());
     CHECK(lenient.loader.unused() == std::vector<std::string>{"FULMAR_PROT (env)"});
@@ -228,8 +229,8 @@ TEST_CASE("config: a properties file gives Aeron's names, comments, long lines a
     CHECK(loading.options.patience == seconds(7));
     CHECK(loading.options.dir == "/dev:shm\\A");
     CHECK(contains(loading.loader.origin("dir").where, "low.properties:8"));
-    CHECK(contains(message(loading.loader.apply_properties("aeron.mtu.length", "p")), "p:1"));
-    CHECK(contains(message(loading.loader.apply_properties("=x", "p")), "not name=value"));
+    CHECK(contains(error_text(loading.loader.apply_properties("aeron.mtu.length", "p")), "p:1"));
+    CHECK(contains(error_text(loading.loader.apply_properties("=x", "p")), "not name=value"));
 }
 
 TEST_CASE("config: files are read as editors save them") {
@@ -246,10 +247,11 @@ TEST_CASE("config: files are read as editors save them") {
     REQUIRE(toml.loader.apply_toml(as_utf16("dir = \"/a\"\n", false, true), "f.toml").has_value());
     REQUIRE(toml.loader.finish().has_value());
     CHECK(toml.options.dir == "/a");
-    CHECK(contains(message(toml.loader.apply_properties(std::string("\xFF\xFE") + "a", "p")),
+    CHECK(contains(error_text(toml.loader.apply_properties(std::string("\xFF\xFE") + "a", "p")),
         "is not valid UTF-16LE text at byte 0"));
     const std::string half("\xFF\xFE\x00\xD8", 4);
-    CHECK(contains(message(toml.loader.apply_properties(half, "p")), "is not valid UTF-16LE text at byte 0"));
+    CHECK(contains(
+        error_text(toml.loader.apply_properties(half, "p")), "is not valid UTF-16LE text at byte 0"));
 }
 
 TEST_CASE("config: a TOML file gives our names, tables, lists and maps") {
@@ -265,10 +267,10 @@ TEST_CASE("config: a TOML file gives our names, tables, lists and maps") {
     CHECK(loading.options.mtu == 8192);
     CHECK(loading.options.is_strict);
     CHECK(loading.options.members == std::vector<std::string>{"0=a:1", "1=b:1"});
-    CHECK(contains(message(loading.loader.apply_toml("a = = 1", "bad.toml")), "bad.toml:1"));
+    CHECK(contains(error_text(loading.loader.apply_toml("a = = 1", "bad.toml")), "bad.toml:1"));
     CHECK(contains(
-        message(loading.loader.apply_toml("mtu = 1.5", "bad.toml")), "must be text, a whole number"));
-    CHECK(contains(message(loading.loader.apply_toml("port = [[\"udp\"]]", "bad.toml")), "plain values"));
+        error_text(loading.loader.apply_toml("mtu = 1.5", "bad.toml")), "must be text, a whole number"));
+    CHECK(contains(error_text(loading.loader.apply_toml("port = [[\"udp\"]]", "bad.toml")), "plain values"));
 }
 
 TEST_CASE("config: a section of a shared file is read alone") {
@@ -279,8 +281,8 @@ TEST_CASE("config: a section of a shared file is read alone") {
     REQUIRE(loading.loader.finish().has_value());
     CHECK(loading.options.mtu == 8192);
     CHECK(loading.loader.apply_toml("name = \"n\"\n", "n.toml", "driver").has_value());
-    CHECK(
-        contains(message(loading.loader.apply_toml("driver = 1\n", "n.toml", "driver")), "must be a table"));
+    CHECK(contains(
+        error_text(loading.loader.apply_toml("driver = 1\n", "n.toml", "driver")), "must be a table"));
 }
 
 TEST_CASE("config: repeated values add up within one source and replace a weaker one") {
@@ -358,7 +360,9 @@ TEST_CASE("settings: an empty list leaves the default, and says so") {
 }
 
 TEST_CASE("settings: a value without quotes is shown with them") {
-    const auto said = [](std::string_view text) { return message(Loading().loader.apply_toml(text, "f")); };
+    const auto said = [](std::string_view text) {
+        return error_text(Loading().loader.apply_toml(text, "f"));
+    };
     CHECK(said("strict = true\nmtu = 8k # large\n").ends_with("put the value in quotes: mtu = \"8k\""));
     CHECK(said("dir = /data").ends_with("dir = \"/data\""));
     CHECK_FALSE(contains(said("mtu = 64\nmtu = 96"), "quotes"));
@@ -367,7 +371,7 @@ TEST_CASE("settings: a value without quotes is shown with them") {
 TEST_CASE("settings: a key under the wrong table is told its place") {
     Loading at;
     at.table.add_switch({"inner.deep"}, at.options.is_strict, "A switch in a table.");
-    const auto said = [&](std::string_view text) { return message(at.loader.apply_toml(text, "f")); };
+    const auto said = [&](std::string_view text) { return error_text(at.loader.apply_toml(text, "f")); };
     CHECK(said("deep = true").ends_with("'deep' belongs under [inner]"));
     CHECK(said("[members]\ndeep = true").ends_with("'deep' belongs under [inner]"));
     CHECK(contains(said("[inner]\nstrict = true"), "'strict' belongs at the top of the file"));

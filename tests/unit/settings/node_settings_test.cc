@@ -12,7 +12,7 @@ constexpr const char* kFile =
     "id = 1\ndir = \"/data/node1\"\ndriver-dir = \"/dev/shm/node1\"\n"
     "[members]\n1 = \"b:20000\"\n0 = \"a:20000\"\n[ingress]\n0 = \"public:30000\"\n";
 
-struct Member {
+struct LoadedNode {
     NodeOptions options;
     config::SettingTable table = noded::setting_table(options);
     config::SettingsLoader loader{table, noded::setting_scope()};
@@ -25,7 +25,7 @@ struct Member {
 
 /// The error of a member whose file begins with `keys`, or else its warnings, one to a line.
 std::string said_about(const std::string& keys) {
-    Member node;
+    LoadedNode node;
     REQUIRE(node.loader.apply_toml("dir = '/d'\n" + keys + "\n[members]\n0 = 'a:20000'", "f").has_value());
     if (const Status loaded = node.load(); !loaded) {
         return "error: " + loaded.error().message;
@@ -46,7 +46,7 @@ TEST_CASE("node settings: each changes what the member is started from") {
 }
 
 TEST_CASE("node settings: a list of members in one value is refused") {
-    Member node;
+    LoadedNode node;
     const Status applied = node.loader.apply_toml("[members]\n0 = 'a:20000,1=b:20000'", "f");
     const Status loaded = applied ? node.load() : applied;
     REQUIRE_FALSE(loaded.has_value());
@@ -54,7 +54,7 @@ TEST_CASE("node settings: a list of members in one value is refused") {
 }
 
 TEST_CASE("node settings: a file names the members and where clients reach them") {
-    Member node;
+    LoadedNode node;
     REQUIRE(node.loader.apply_toml(kFile, "node1.toml").has_value());
     REQUIRE(node.load().has_value());
     const auto& members = node.options.member.members;
@@ -64,7 +64,7 @@ TEST_CASE("node settings: a file names the members and where clients reach them"
 }
 
 TEST_CASE("node settings: the environment stands below the file") {
-    Member node;
+    LoadedNode node;
     const char* environment[] = {"FULMAR_NODE_DIR=/env", "FULMAR_NODE_DRIVER_DIR=/env", "AERON_DIR=/env",
         "FULMAR_NODE_MAX_SESSIONS=7", "FULMAR_NODE_NO_SUCH=1", "AERON_CLUSTER_NO_SUCH=1", nullptr};
     REQUIRE(node.loader.apply_environment(environment).has_value());
@@ -79,7 +79,7 @@ TEST_CASE("node settings: the environment stands below the file") {
 
 TEST_CASE("node settings: the environment names keys of tables with underscores, or with dots") {
     for (const char* enabled : {"FULMAR_NODE_SEQUENCER_ENABLED=true", "FULMAR_NODE_SEQUENCER.ENABLED=true"}) {
-        Member node;
+        LoadedNode node;
         const char* environment[] = {enabled, "FULMAR_NODE_DIR=/d", "FULMAR_NODE_MEMBERS_0=a:20000",
             "FULMAR_NODE_MEMBERS_1=b:20000", "FULMAR_NODE_INGRESS_1=public:30000", nullptr};
         REQUIRE(node.loader.apply_environment(environment).has_value());
