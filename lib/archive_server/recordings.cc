@@ -312,8 +312,19 @@ int Recordings::poll() {
 int Recordings::let_pass(Subscriber& subscriber) {
     int blocks = 0;
     for (Image* image : subscriber.let_pass) {
-        while (image->block_poll([](std::span<const std::byte>, const BlockInfo&) {}, image->term_length()) >
-               0) {
+        // A detached recording goes on where the client's ends, so it must not get ahead of that.
+        std::int64_t limit = INT64_MAX;
+        for (const auto& [id, active] : active_) {
+            if (active->image_id == image->correlation_id() && yields(subscriber, *active->subscriber)) {
+                limit = std::min(limit, active->progress->position.load(std::memory_order_relaxed));
+            }
+        }
+        const auto drop = [](std::span<const std::byte>, const BlockInfo&) {};
+        const auto length = [&] {
+            return static_cast<std::int32_t>(
+                std::min<std::int64_t>(limit - image->position(), image->term_length()));
+        };
+        while (image->position() < limit && image->block_poll(drop, length()) > 0) {
             ++blocks;
         }
     }

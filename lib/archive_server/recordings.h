@@ -173,7 +173,7 @@ class Recordings {
     /// False: it will not have a subscription, and the asker was told why.
     [[nodiscard]] bool await_subscription(Subscriber& subscriber);
     void answer_stop(const Subscriber& subscriber);
-    [[nodiscard]] static int let_pass(Subscriber& subscriber);
+    [[nodiscard]] int let_pass(Subscriber& subscriber);
     /// Returns whether `resumed` is a detached recording that leaves its images to a client's `other`.
     [[nodiscard]] static bool yields(const Subscriber& resumed, const Subscriber& other);
     [[nodiscard]] bool must_wait(const Arrival& arrival) const;

@@ -6,6 +6,7 @@ import pathlib
 import signal
 import subprocess
 import tarfile
+import threading
 
 from harness import FULMAR, await_that, json_lines, main, run, udp_port
 from harness.archive_rig import ARCHIVE, ArchiveTest
@@ -277,6 +278,34 @@ class Topics(ArchiveTest):
         await_that(lambda: len(self.lines('list')) == 4, 'the archive records the stream again')
         writer.send('6\n')
         self.await_recordings(numbers(1, 3), '4\n', '5\n', '6\n')
+
+    def test_no_message_is_lost_when_a_client_begins_and_ends_recording(self):
+        self.resume_a_detached_recording()
+        channel, has_stopped, sent = 'aeron:ipc?session-id=77', threading.Event(), [3]
+        writer = self.start_writer(channel)
+
+        def write():
+            while not has_stopped.wait(0.0002):
+                sent[0] += 1
+                writer.send(f'{sent[0]}\n')
+
+        def recorded():
+            return {int(word) for each in self.lines('list') for word in self.verb('replay', str(each['recording_id'])).stdout.split()}
+
+        thread = threading.Thread(target=write)
+        thread.start()
+        try:
+            for count in (2, 4, 6):
+                await_that(lambda: len(self.lines('list')) == count, 'the archive records the stream')
+                self.verb('record', channel, '1001', '--detach')
+                await_that(lambda: self.lines('list', str(count - 1))[0]['stop_position'] > 0, 'the resumed recording ends')
+                self.verb('stop', '--channel', channel, '--stream', '1001')
+        finally:
+            has_stopped.set()
+            thread.join()
+        writer.send('0\n')
+        await_that(lambda: 0 in recorded(), 'the last message')
+        self.assertEqual(set(range(sent[0] + 1)) - recorded(), set())
 
     def test_a_detached_recording_lets_its_stream_pass_a_full_disk(self):
         disk = small_disk(self)
