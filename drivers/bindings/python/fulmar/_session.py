@@ -3,10 +3,8 @@
 Nothing here takes a lock. Each step on shared data is one operation under the interpreter's lock, so a signal handler, a
 KeyboardInterrupt or a fork() can come between any two.
 """
-import array
 import collections
 import contextlib
-import itertools
 import os
 import pickle
 import queue
@@ -61,26 +59,30 @@ Submit = Callable[[int, Bytes, float | None, dict[int, Future], Future], bool]
 
 
 class _Overflow:
-    """A temporary file of messages. Session.received has it once in the place of each, and it ends with the last."""
+    """A temporary file of messages. It is deleted when the last of them has been taken."""
 
     def __init__(self) -> None:
         with tempfile.TemporaryFile() as file:
-            self._descriptor = os.dup(file.fileno())
-        weakref.finalize(self, os.close, self._descriptor).atexit = False
-        self.offsets = array.array('Q', [0])
-        self._taken = itertools.count()
+            self.descriptor = os.dup(file.fileno())
+        weakref.finalize(self, os.close, self.descriptor).atexit = False
+        self.size = 0
 
-    def add(self, message: Message) -> None:
-        record, end = pickle.dumps(message), self.offsets[-1]
+
+class _Stored:
+    """Stands in Session.received for a message that is in a file."""
+
+    __slots__ = '_file', '_start', '_length'
+
+    def __init__(self, file: _Overflow, message: Message) -> None:
+        record = pickle.dumps(message)
+        self._file, self._start, self._length = file, file.size, len(record)
         while record:
-            written = os.pwrite(self._descriptor, record, end)
-            record, end = record[written:], end + written
-        self.offsets.append(end)
+            written = os.pwrite(file.descriptor, record, self._start + self._length - len(record))
+            record = record[written:]
+        file.size += self._length
 
-    def take(self) -> Message:
-        number = next(self._taken)
-        start, end = self.offsets[number:number + 2]
-        message: Message = pickle.loads(os.pread(self._descriptor, end - start, start))
+    def load(self) -> Message:
+        message: Message = pickle.loads(os.pread(self._file.descriptor, self._length, self._start))
         return message
 
 
@@ -101,7 +103,7 @@ class Session(Connection):
         for descriptor in self._bell, self._ringer:
             weakref.finalize(self, os.close, descriptor).atexit = False
         self.receives = receives
-        self.received: collections.deque[Message | _Overflow] = collections.deque()
+        self.received: collections.deque[Message | _Stored] = collections.deque()
         self._overflow: Callable[[], _Overflow | None] = lambda: None  # a weak reference to the newest
         self._overflow_failure = ''  # why the last message could not go there
         # The lengths of the received messages, and their sum. Only pump() drops those that receive() has taken.
@@ -142,7 +144,7 @@ class Session(Connection):
             self._flood_count = count
             if self.futures and not self._undelivered:
                 self._fail_open(f'{self._bytes >> 20} MiB are waiting before the answer in this {self.what}, and a temporary '
-                                f'file takes no more ({self._overflow_failure}): call receive(), or make room in TMPDIR')
+                                f'file takes no more ({self._overflow_failure}): call receive(), and keep room in TMPDIR')
         else:
             self._overflow_failure = ''
         self.is_paused = len(self.received) >= self._pause_count and not self.futures and not self._undelivered
@@ -176,14 +178,13 @@ class Session(Connection):
         self._bytes += length
         self.received.append(kept)
 
-    def _store(self, message: Message) -> Message | _Overflow:
-        """Returns the file that has the message, or the message if no file can take it."""
+    def _store(self, message: Message) -> Message | _Stored:
+        """Returns the place of the message in a file, or the message if no file can take it."""
         try:
             overflow = self._overflow()
-            if overflow is None or overflow.offsets[-1] >= _FILE_BYTES:
+            if overflow is None or overflow.size >= _FILE_BYTES:
                 self._overflow = weakref.ref(overflow := _Overflow())
-            overflow.add(message)
-            return overflow
+            return _Stored(overflow, message)
         except OSError as error:
             self._overflow_failure = str(error)
             return message
@@ -345,7 +346,7 @@ class Session(Connection):
             if self.is_over() and not self.received:
                 raise self.end_error() from None
             return None
-        return kept.take() if isinstance(kept, _Overflow) else kept
+        return kept.load() if isinstance(kept, _Stored) else kept
 
     def must_resume(self) -> bool:
         return self.is_paused and not self.is_due and len(self.received) <= self._pause_count // 2
