@@ -14,8 +14,8 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    # The packages of a tag are a build of their own.
-    timeout-minutes: ${{ github.ref_type == 'tag' && 130 || 90 }}
+    # A tag gets all stages, and its packages are a build of their own.
+    timeout-minutes: ${{ github.ref_type == 'tag' && 180 || 90 }}
     env:
       CCACHE_DIR: /cache/ccache
       XDG_CACHE_HOME: /cache
@@ -31,23 +31,23 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --system safe.directory '*'
-      - uses: actions/cache@v4
-        with:
-          path: |
-            /cache/ccache
-            /cache/fulmar/tidy
-          key: compiler-${{ github.run_id }}
-          restore-keys: compiler-
-      - if: github.event_name != 'schedule'
+      - uses: actions/cache/restore@v4
+        with: {path: /cache/ccache, key: 'compiler-${{ github.run_id }}', restore-keys: compiler-}
+      - if: github.event_name != 'schedule' && github.ref_type != 'tag'
         run: .ci/run
+      - if: github.ref_type == 'tag'
+        run: scripts/test --all
       - if: github.event_name == 'schedule'
-        uses: actions/cache@v4
-        with:
-          path: /cache/fulmar/passes
-          key: passes-${{ github.run_id }}
-          restore-keys: passes-
+        uses: actions/cache/restore@v4
+        with: {path: "/cache/fulmar/passes\n/cache/fulmar/tidy", key: 'passes-${{ github.run_id }}', restore-keys: passes-}
       - if: github.event_name == 'schedule'
-        run: scripts/setup --checks && scripts/check next
+        run: scripts/setup --checks --platforms && scripts/check next
+      - if: always() && github.event_name == 'schedule'
+        uses: actions/cache/save@v4
+        with: {path: "/cache/fulmar/passes\n/cache/fulmar/tidy", key: 'passes-${{ github.run_id }}'}
+      - if: always()
+        uses: actions/cache/save@v4
+        with: {path: /cache/ccache, key: 'compiler-${{ github.run_id }}'}
       - if: github.ref_type == 'tag'
         run: scripts/package --no-debian
       - if: github.ref_type == 'tag'

@@ -51,7 +51,7 @@ def output_of(*command: str | pathlib.Path) -> str:
 def describe(header: str) -> str:
     """Returns abidw's XML of a C library with the header's declarations.
 
-    The real library has only line tables, and its types would bring C++ internals along. The compiler has checked its
+    The real library has at most line tables, and its types would bring C++ internals along. The compiler has checked its
     definitions against the same header."""
     lines = [header, *(f'{function[0]} {{}}' for function in FUNCTION.finditer(header))]
     # abidiff looks only at the types that an exported symbol leads to.

@@ -52,9 +52,9 @@ def place_of(stages: Stages, kind: str, test: Test) -> tuple[str, str] | None:
     return None
 
 
-def lane_of(test: Test) -> str:
+def lane_of(test: Test, stage: str = '') -> str:
     suites = suites_of(test)
-    if own := suites & {'sources', *LAYERS}:
+    if own := suites & {'sources', *(LAYERS if stage == 'quick' else ())}:
         return own.pop()
     if not test['is_parallel']:
         return 'alone'
@@ -67,7 +67,7 @@ def chosen(stages: Stages, tests: list[Test], kind: str, lane: str, names: list[
     if kind == 'whole':
         kind, tests = 'release', [test for test in tests if suites_of(test) & WHOLE_SUITES]
     return [test for test in tests
-            if (place := place_of(stages, kind, test)) and place[0] in names and lane in ('any', lane_of(test))]
+            if (place := place_of(stages, kind, test)) and place[0] in names and lane in ('any', lane_of(test, place[0]))]
 
 
 def circle(stages: Stages, commit: str) -> list[str]:
@@ -76,9 +76,13 @@ def circle(stages: Stages, commit: str) -> list[str]:
     return later[first:] + later[:first]
 
 
-def faults_of(stages: Stages, tests: list[Test], parts: str) -> list[str]:
+def faults_of(stages: Stages, tests: list[Test], parts: str, is_complete: bool = True) -> list[str]:
+    """A build without Python, Java or Rust is not complete, and some patterns then find no test."""
     in_parts = ' '.join(re.findall(r'^[^#\n]*--stage (.*)', parts, re.M)).split()
     faults = [f'the stage {name} is in no part: add it to scripts/checks/parts.txt' for name in stages if name not in in_parts]
+    faults += [f'the stage {name} needs a known tier, and a later one its seconds: see the head of tests/stages.toml'
+               for name, stage in stages.items()
+               if stage['tier'] not in ('quick', 'first', 'later', 'full') or (stage['tier'] == 'later') != ('seconds' in stage)]
     for kind in KINDS:
         owed = [test for test in tests if kind == 'release' or suites_of(test) & OWED_SUITES[kind]]
         faults += [f"'{test['name']}' is in no stage: add it to a list `{kind}` in tests/stages.toml"
@@ -86,7 +90,7 @@ def faults_of(stages: Stages, tests: list[Test], parts: str) -> list[str]:
         taking = {place_of(stages, kind, test) for test in tests}
         faults += [f"'{pattern}' takes no test for the stage {name}: correct it in tests/stages.toml"
                    for name, stage in stages.items() for pattern in stage.get(kind, [])
-                   if (name, pattern) not in taking and pattern not in stage.get('optional', [])]
+                   if is_complete and (name, pattern) not in taking]
     names = collections.Counter(test['name'] for test in tests)
     faults += [f"{count} tests are named '{name}': rename one" for name, count in names.items() if count > 1]
     # A patient test runs alone only on a machine without namespaces.
@@ -100,7 +104,9 @@ def main() -> int:
     stages = tomllib.loads(TABLE.read_text(encoding='utf-8'))
     match sys.argv[1:]:
         case ['check', build]:
-            faults = faults_of(stages, introspect(build, '--tests'), PARTS.read_text(encoding='utf-8'))
+            tests = introspect(build, '--tests')
+            is_complete = {'bindings on hosts', 'system rust'} <= {test['name'] for test in tests}
+            faults = faults_of(stages, tests, PARTS.read_text(encoding='utf-8'), is_complete)
             print('\n'.join(faults) or 'each test is in a stage')
             return 1 if faults else 0
         case ['list']:
@@ -112,6 +118,8 @@ def main() -> int:
                 sys.exit(f"there is no stage '{min(unknown)}'; scripts/test --list names them")
             tests = chosen(stages, introspect(build, '--tests'), kind, lane, names)
             lines = [test['name'] for test in tests] if what == 'tests' else targets_of(build, tests)
+            if what == 'targets' and kind == 'release':
+                lines += [target for name in names for target in stages[name].get('builds', [])]
         case _:
             sys.exit(__doc__)
     sys.stdout.writelines(f'{line}\n' for line in lines)

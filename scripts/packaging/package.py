@@ -230,10 +230,13 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog='scripts/package', description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument('--out', default='packages', metavar='DIR', help='where to put them [packages]')
-    parser.add_argument('--no-build', action='store_true', help='take the programs that are in build/, which have no line tables')
+    parser.add_argument('--no-build', action='store_true', help='take the newer programs of build/ and build-debug/')
     parser.add_argument('--no-debian', action='store_true', help='make only the tarball, the wheel and the jar')
     arguments = parser.parse_args()
-    build = ROOT / ('build' if arguments.no_build else 'build-debug')
+    built = [folder for folder in (ROOT / 'build-debug', ROOT / 'build') if (folder / 'bin/fulmar').exists()]
+    build = ROOT / 'build-debug'
+    if arguments.no_build:
+        build = max(built, key=lambda folder: (folder / 'bin/fulmar').stat().st_mtime, default=ROOT / 'build')
     if not arguments.no_build:
         subprocess.run([ROOT / 'scripts/setup', '--bindings'], check=True)
         subprocess.run([ROOT / 'scripts/build', 'debug', '--', 'build.ninja'], check=True)

@@ -1,4 +1,5 @@
 """fulmar history: what clients asked a driver for, and what it told them, also after it died."""
+import os
 import signal
 
 from harness import FULMAR, SystemTest, await_that, json_lines, main
@@ -40,6 +41,12 @@ class History(SystemTest):
         follow.child.send_signal(signal.SIGCONT)
         await_that(lambda: 'alias=second' in follow.stdout, 'the second publication', process=follow)
         self.assertEqual(follow.stop(), 0, follow.output())
+
+    def test_log_passes_over_a_buffer_that_has_just_been_deleted(self):
+        driver = self.driver()
+        gone = f'{driver.dir}/publications/1.logbuffer'
+        os.symlink('nowhere', gone)  # It is listed, and cannot be opened.
+        self.assertEqual([driver.fulmar('log', *files).returncode for files in ([], [gone])], [0, 1])
 
     def test_the_event_log_has_the_events_that_were_asked_for(self):
         path = f'{self.scratch}/events'

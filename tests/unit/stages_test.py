@@ -11,8 +11,8 @@ import stages
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TABLE = {
     'first': {'tier': 'first', 'release': ['suite:unit+ring', 'system streams'], 'asan': ['ring *']},
-    'one': {'tier': 'later', 'release': ['system *']},
-    'two': {'tier': 'later', 'release': ['sim *']},
+    'one': {'tier': 'later', 'seconds': 1, 'release': ['system *']},
+    'two': {'tier': 'later', 'seconds': 1, 'release': ['sim *']},
     'long': {'tier': 'full', 'release': ['sim *']},
 }
 PARTS = 'a  scripts/test --stage first one\nb  scripts/test --stage two long\n'
@@ -43,6 +43,13 @@ class Stages(unittest.TestCase):
     def test_a_pattern_without_a_test_is_a_fault(self):
         self.assertEqual(self.faults(TESTS[:-1]), ["'sim *' takes no test for the stage long"])
 
+    def test_a_build_without_some_languages_may_leave_patterns_unused(self):
+        self.assertEqual(stages.faults_of(TABLE, TESTS[:-1], PARTS, is_complete=False), [])
+
+    def test_a_stage_that_nobody_would_run_is_a_fault(self):
+        for stage in ({'tier': 'latter'}, {'tier': 'later'}):
+            self.assertEqual(len(stages.faults_of({**TABLE, 'a': stage}, TESTS, PARTS.replace('two', 'two a'))), 1)
+
     def test_a_stage_in_no_part_is_a_fault(self):
         self.assertEqual(self.faults(TESTS, PARTS.replace(' long', '')), ['the stage long is in no part'])
 
@@ -62,19 +69,25 @@ class Parts(unittest.TestCase):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (self.folder / 'parts').write_text(f'# Three parts.\na  true\nb  step inner test -e {self.folder}/fixed\nc  true\n')
 
-    def check(self, verb):
+    def check(self, *words):
         """Returns the exit status, and the parts that ran."""
         # A file's time has a resolution of milliseconds, so the passes so far are made a minute older.
         for file in self.folder.glob('fulmar/passes/*'):
             os.utime(file, (0, file.stat().st_mtime - 60 - (file.name == '.round')))
-        done = subprocess.run([ROOT / 'scripts/check', verb], capture_output=True, text=True, check=False,
+        done = subprocess.run([ROOT / 'scripts/check', *words], capture_output=True, text=True, check=False,
                               env={**os.environ, 'XDG_CACHE_HOME': self.folder, 'FULMAR_CHECK_PARTS': self.folder / 'parts'})
         return done.returncode, ''.join(name for name in 'abc' if f'== {name}\n' in done.stdout)
 
-    def test_next_runs_the_part_whose_pass_is_oldest(self):
-        self.assertEqual([self.check('next') for _ in range(3)], [(0, 'a'), (1, 'b'), (1, 'b')])
+    def test_next_runs_the_part_whose_run_is_oldest(self):
+        self.assertEqual([self.check('next') for _ in range(5)], [(0, 'a'), (1, 'b'), (0, 'c'), (0, 'a'), (1, 'b')])
+
+    def test_a_failure_takes_an_earlier_pass_back(self):
         (self.folder / 'fixed').touch()
-        self.assertEqual([self.check('next') for _ in range(4)], [(0, 'b'), (0, 'c'), (0, 'a'), (0, 'b')])
+        (self.folder / 'fulmar/passes').mkdir(parents=True)
+        (self.folder / 'fulmar/passes/.round').touch()
+        self.assertEqual(self.check('part', 'b'), (0, 'b'))
+        (self.folder / 'fixed').unlink()
+        self.assertEqual([self.check('part', 'b'), self.check('full')], [(1, 'b'), (1, 'abc')])
 
     def test_full_goes_on_until_all_parts_have_passed(self):
         self.assertEqual([self.check('full') for _ in range(2)], [(1, 'abc'), (1, 'b')])
