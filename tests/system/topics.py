@@ -290,7 +290,8 @@ class Topics(ArchiveTest):
                 writer.send(f'{sent[0]}\n')
 
         def recorded():
-            return {int(word) for each in self.lines('list') for word in self.verb('replay', str(each['recording_id'])).stdout.split()}
+            replays = [self.verb('replay', str(each['recording_id'])).stdout for each in self.lines('list')]
+            return set(map(int, ''.join(replays).split()))
 
         thread = threading.Thread(target=write)
         thread.start()
