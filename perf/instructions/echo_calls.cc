@@ -6,7 +6,8 @@
 //   short   the same through a Transport, from its poll()
 //   empty   one MediaDriver::poll and one Subscription::poll that find nothing, while both streams are active
 //   whole   both ends, through round trips and the turns between them, from one getppid to another;
-//           it also allocates once, which shows that the count finds allocations
+//           it also allocates once, which shows that the count finds allocations; it begins just after the
+//           drivers' timers, whose work belongs to no message
 //
 // All are means. They include the device's calls, the program's own loop and handler, and no reading of a
 // clock. The empty turns include those that serve timers and the conductor.
@@ -38,6 +39,8 @@ constexpr std::size_t kCountedLength = 32;
 constexpr int kTurnsMax = 1'000'000;
 /// Two handshakes may cross at the start. The one that is left repeats its pieces for eight seconds.
 constexpr Duration kAfterHandshake = seconds(9);
+/// The longest period of a driver's work.
+constexpr Duration kTimerInterval = seconds(1);
 
 template <class T>
 T needed(Result<T> result) {
@@ -216,6 +219,16 @@ class Echo {
         check(messages == 0, "an empty turn found a message");
     }
 
+    /// Lets both drivers do their rare work now, such as the look at their clients. It is next due in 150 ms.
+    void pass_timers() {
+        now_ = now_ + kTimerInterval;
+        const auto turn = pong_.idle_turn();
+        for (const Instant end = now_ + milliseconds(5); step() < end;) {
+            ping_.driver->poll(now_);
+            turn(now_);
+        }
+    }
+
     [[nodiscard]] int fast_answers() const { return pong_.fast_answers; }
 
   private:
@@ -284,6 +297,9 @@ int count_whole(auto& echo) {
 template <class Answering>
 void count(std::string_view what, const std::string& socket, const std::vector<std::string>& settings) {
     Echo<Answering> echo(socket, settings);
+    if (what == "whole") {
+        echo.pass_timers();
+    }
     for (int i = 0; i < 100; ++i) {
         echo.round_trip(kCountedLength, false);
         echo.idle(10, false);
