@@ -1,12 +1,11 @@
 """A sequencer has a distant learner, loses machines, or lets a member catch up through a bottleneck."""
-import contextlib
 import json
 import os
 import pathlib
 import time
 from unittest import mock
 
-from harness import FULMAR, await_that, run
+from harness import FULMAR, await_that, file_sizes, run
 from harness.cluster import COMMIT, LEADS, ROLE, TERM, TIMEOUTS, WRITTEN, Cluster
 from harness.sites import Sites, bytes_sent, ip
 from large_state import PEER
@@ -24,12 +23,6 @@ def comes_true(condition, seconds):
     while not (value := condition()) and time.monotonic() < end:
         time.sleep(0.05)
     return bool(value)
-
-
-def file_sizes(directory, pattern):
-    for path in pathlib.Path(directory).rglob(pattern):
-        with contextlib.suppress(FileNotFoundError):
-            yield path.stat().st_size
 
 
 class Sequencer:

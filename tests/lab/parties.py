@@ -16,7 +16,7 @@ import tempfile
 import time
 
 import lab
-from harness import FULMAR, Process, await_that
+from harness import FULMAR, Process, await_that, file_sizes
 from harness.cluster import COMMIT, PATIENT, TERM, Cluster
 from harness.machine_load import MachineLoad
 from harness.network import Loopback, Memif
@@ -92,7 +92,7 @@ class Parties(contextlib.ExitStack):
         return {party: seconds_of(process) for party, process in self.processes.items()}
 
     def backed_up(self):
-        return sum(os.path.getsize(path) for path in glob.glob(f'{self.backup_dir}/log-*'))
+        return sum(file_sizes(self.backup_dir, 'log-*'))
 
     def flood(self, inputs):
         """Returns the seconds until all were answered, and the log's end. By then the backup has them too."""

@@ -10,6 +10,7 @@ import contextlib
 import io
 import json
 import os
+import pathlib
 import random
 import select
 import shutil
@@ -111,6 +112,13 @@ def copy_while_running(directory, to):
         with contextlib.suppress(FileNotFoundError):
             shutil.copy2(source, target)
     return shutil.copytree(directory, to, copy_function=copy)
+
+
+def file_sizes(directory, pattern):
+    """Yields the sizes of a running program's files. A file that is renamed or removed meanwhile is left out."""
+    for path in pathlib.Path(directory).rglob(pattern):
+        with contextlib.suppress(FileNotFoundError):
+            yield path.stat().st_size
 
 
 class Child(subprocess.Popen):

@@ -8,7 +8,7 @@ import subprocess
 import tarfile
 import threading
 
-from harness import FULMAR, await_that, json_lines, main, run, udp_port
+from harness import FULMAR, await_that, file_sizes, json_lines, main, run, udp_port
 from harness.archive_rig import ARCHIVE, ArchiveTest
 from harness.driver_files import Cnc
 from harness.hindrances import leave_room, small_disk
@@ -164,7 +164,7 @@ class Topics(ArchiveTest):
         self.write('first\n')
         cursor = json_lines(self.read('--json').stdout)[0]['cursor']
         self.write(numbers(1, 5000, 1000))
-        await_that(lambda: sum(map(os.path.getsize, glob.glob(f'{self.scratch}/archive/2-*.rec'))) <= 17 << 16, 'retention')
+        await_that(lambda: sum(file_sizes(f'{self.scratch}/archive', '2-*.rec')) <= 17 << 16, 'retention')
         gap, *messages, _ = json_lines(self.read('--from', cursor, '--json').stdout)
         self.assertEqual(gap['cause'], 'PURGED')
         self.assertEqual([int(line['message']) for line in messages], list(range(5001 - len(messages), 5001)))
