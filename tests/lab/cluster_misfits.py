@@ -7,7 +7,7 @@ import shutil
 import subprocess
 
 import lab
-from harness import PERF, Process, copy_while_running
+from harness import PERF, Process
 from harness.cluster import NODE, Cluster
 from harness.network import Loopback
 
@@ -59,11 +59,16 @@ def play_full_disk(cluster, load, disk):
 
 def play_others_directory(cluster):
     """A directory copied from another member is refused."""
-    victim, other = cluster.members[1:]
+    leader = cluster.leader()
+    other, victim = sorted(cluster.members[1:], key=lambda member: member is leader)
+    other.kill()  # The copy of a log that is being written may be refused as damaged instead.
+    copy = shutil.copytree(other.dir, f'{other.dir}.copy')
+    cluster.start(other)
+    cluster.await_caught_up(other)
     victim.kill()
     aside = f'{victim.dir}.aside'
     os.rename(victim.dir, aside)
-    copy_while_running(other.dir, victim.dir)
+    os.rename(copy, victim.dir)
     cluster.begin_start(victim)
     assert victim.process.wait(30) not in (0, None), 'a member starts on the directory of another one'
     line = last_line(victim.process, f'that of member {other.id}')
