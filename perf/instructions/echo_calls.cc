@@ -6,11 +6,11 @@
 //   short   the same through a Transport, from its poll()
 //   empty   one MediaDriver::poll and one Subscription::poll that find nothing, while both streams are active
 //   whole   both ends, through round trips and the turns between them, from one getppid to another;
-//           it also allocates once, which shows that the count finds allocations; it begins just after the
-//           drivers' timers, whose work belongs to no message
+//           it also allocates once, which shows that the count finds allocations
 //
 // All are means. They include the device's calls, the program's own loop and handler, and no reading of a
-// clock. The empty turns include those that serve timers and the conductor.
+// clock. The empty turns include those that serve timers and the conductor. Each count begins just after the
+// drivers' rare work, which would otherwise fall into it by chance.
 //
 // It prints how many it has counted, and how many counted answers left inside their offer, by the fast path.
 #include <array>
@@ -222,10 +222,9 @@ class Echo {
     /// Lets both drivers do their rare work now, such as the look at their clients. It is next due in 150 ms.
     void pass_timers() {
         now_ = now_ + kTimerInterval;
-        const auto turn = pong_.idle_turn();
-        for (const Instant end = now_ + milliseconds(5); step() < end;) {
+        for (const Instant end = now_ + milliseconds(5); now_ < end;) {
+            idle(1, false);
             ping_.driver->poll(now_);
-            turn(now_);
         }
     }
 
@@ -297,9 +296,7 @@ int count_whole(auto& echo) {
 template <class Answering>
 void count(std::string_view what, const std::string& socket, const std::vector<std::string>& settings) {
     Echo<Answering> echo(socket, settings);
-    if (what == "whole") {
-        echo.pass_timers();
-    }
+    echo.pass_timers();
     for (int i = 0; i < 100; ++i) {
         echo.round_trip(kCountedLength, false);
         echo.idle(10, false);
