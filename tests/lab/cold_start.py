@@ -67,24 +67,28 @@ def play(run_):
             assert load.wait(60 + count / 2000) == 0, load.output()
             return count
 
-        engines = [start('engine', '--replica', name) for name in 'ab']
-        for engine in engines:
-            engine.await_line('live at index', 60)
+        def has_hash_after_snapshot():
+            leader = cluster.leader()
+            return 0 < max(snapshots_of(leader), default=0) < last_index(leader) // COMPARE_INTERVAL * COMPARE_INTERVAL
+
         orders = 0
-        while orders < options.orders:
-            orders += send(min(options.orders - orders, 2_000_000), orders + 1)
-            run_.say(f'{orders} orders are answered')
-        # The former engines must have logged a hash after the newest snapshot.
-        while not 0 < max(snapshots_of(cluster.leader()), default=0) < (
-                last_index(cluster.leader()) // COMPARE_INTERVAL * COMPARE_INTERVAL):
-            assert orders < options.orders + 10_000_000, 'the members keep no snapshot before a state hash'
-            orders += send(20_000, orders + 1)
-        leader = cluster.leader()
-        end = last_index(leader)
-        compared = end // COMPARE_INTERVAL * COMPARE_INTERVAL
-        former = await_that(lambda: logged_hash(where, compared, compared, 'ab'), 'a logged state hash', 60)
-        for engine in engines:
-            engine.kill()
+        # The former engines must have logged a hash after the newest snapshot. They may store another until they are killed.
+        while not has_hash_after_snapshot():
+            engines = [start('engine', '--replica', name) for name in 'ab']
+            for engine in engines:
+                engine.await_line('live at index', 600)
+            while orders < options.orders:
+                orders += send(min(options.orders - orders, 2_000_000), orders + 1)
+                run_.say(f'{orders} orders are answered')
+            while not has_hash_after_snapshot():
+                assert orders < options.orders + 10_000_000, 'the members keep no snapshot before a state hash'
+                orders += send(20_000, orders + 1)
+            leader = cluster.leader()
+            end = last_index(leader)
+            compared = end // COMPARE_INTERVAL * COMPARE_INTERVAL
+            former = await_that(lambda: logged_hash(where, compared, compared, 'ab'), 'a logged state hash', 60)
+            for engine in engines:
+                engine.kill()
 
         begin = time.monotonic()
         engine = start('engine', '--replica', 'new')
