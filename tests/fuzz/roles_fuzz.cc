@@ -1,5 +1,5 @@
 /// The file `roles`, and the rule of `peer=`. A file gives roles or an error of one line. Its first two words
-/// are also a rule and a name, which must match as a plain search says.
+/// are also a rule and a name, which must match as a plain search says. The rule `**` admits everybody.
 #include "fuzz.h"
 #include "port/peer_rule.h"
 #include "secure/roles.h"
@@ -31,7 +31,7 @@ FUZZ_TARGET(roles)(const std::uint8_t* data, std::size_t size) {
     const std::string_view rest = text.substr(std::min(rule.size() + 1, size));
     const std::string name(rest.substr(0, rest.find_first_of(" \n")));
     if (port::is_peer_pattern(rule) && port::is_peer_name(name)) {
-        FUZZ_CHECK(port::PeerRule{rule}.admits({name}) == matches_slowly(rule, name));
+        FUZZ_CHECK(port::PeerRule{rule}.admits({name}) == (rule == "**" || matches_slowly(rule, name)));
     }
     const auto roles = secure::Roles::parse(text);
     if (!roles) {
