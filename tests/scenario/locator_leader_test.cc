@@ -49,10 +49,10 @@ TEST_CASE("locator: a member that knows no leader counts only if no other one an
     for (const int informed : {0, 1, 2, -1}) {
         VisitStage stage(3);
         for (int member = 0; member < 3; ++member) {
-            stage.member(member).leader = member == informed ? member : raft::kNobody;
-            stage.member(member).on_visit = [end = member == informed ? 90U : 10U,
-                                                refusals = member == informed ? 3 : 0](
-                                                cluster::Visit& visit) mutable {
+            auto& asked = stage.member(static_cast<std::size_t>(member));
+            asked.leader = member == informed ? member : raft::kNobody;
+            asked.on_visit = [end = member == informed ? 90U : 10U, refusals = member == informed ? 3 : 0](
+                                 cluster::Visit& visit) mutable {
                 if (refusals-- > 0) {
                     return visit.refuse(cluster::VisitFault::kAgain, "it reads its log");
                 }
