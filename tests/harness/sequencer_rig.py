@@ -4,6 +4,7 @@ import os
 
 from harness import FULMAR, SystemTest, run
 from harness.cluster import Cluster
+from harness.config import write_secret
 from harness.network import Loopback
 
 PEER = os.environ.get('SEQUENCER_PEER', 'build/tests/system/sequencer_peer')
@@ -26,11 +27,7 @@ class SequencerTest(SystemTest):
 
     def login(self, name):
         """The file by which somebody logs in."""
-        path = os.path.join(self.scratch, name)
-        with open(path, 'w', encoding='ascii') as file:
-            file.write(f'{name} secret\n')
-        os.chmod(path, 0o600)
-        return path
+        return write_secret(os.path.join(self.scratch, name), f'{name} secret\n')
 
     def members_with_operator(self, members=1, fill=None, **settings):
         path = os.path.join(self.scratch, 'credentials')

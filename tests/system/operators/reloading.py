@@ -6,6 +6,7 @@ import signal
 from harness import FULMAR, await_that, main, run, udp_port
 from harness.archive_rig import ARCHIVE, SMALL
 from harness.cluster import REFUSED, TERM
+from harness.config import write_secret
 from harness.sequencer_rig import SequencerTest
 
 LOGINS = 'operator secret\ntrader secret\n'
@@ -20,11 +21,7 @@ def hang_up(process, answer='reloaded clients'):
 
 class Reloading(SequencerTest):
     def write(self, name, text):
-        path = os.path.join(self.scratch, name)
-        with open(path, 'w', encoding='ascii') as file:
-            file.write(text)
-        os.chmod(path, 0o600)
-        return path
+        return write_secret(os.path.join(self.scratch, name), text)
 
     def as_(self, name):
         return ['--credentials-file', self.login(name)]

@@ -4,6 +4,7 @@ import os
 
 from harness import FULMAR, await_that, main, run
 from harness.cluster_rig import MEMBERS, ClusterTest
+from harness.config import write_secret
 
 
 class RemoteStatus(ClusterTest):
@@ -15,11 +16,7 @@ class RemoteStatus(ClusterTest):
         return answer
 
     def secret_file(self, name, text):
-        path = os.path.join(self.scratch, name)
-        with open(path, 'w', encoding='ascii') as file:
-            file.write(text)
-        os.chmod(path, 0o600)
-        return path
+        return write_secret(os.path.join(self.scratch, name), text)
 
     def test_it_logs_in_and_shows_the_view_of_the_leader_or_else_of_another_member(self):
         clients = self.secret_file('clients', 'trader secret\ncareful secret response\n')
