@@ -103,7 +103,7 @@ class Publisher {
                 const auto body = writer_.write(sequence_, pacing.intended(node_.now()).ns, size);
                 const OfferResult result = publication_.offer(body);
                 if (!result) {
-                    if (!result.is_worth_retrying()) {
+                    if (!can_go_on(result)) {
                         return false;
                     }
                     back_pressured_ += result.is_back_pressured() ? 1 : 0;
@@ -145,10 +145,20 @@ class Publisher {
             if (!result) {
                 back_pressured_ += result.is_back_pressured() ? 1 : 0;
                 node_.rest(n);
-                return result.is_worth_retrying();
+                return can_go_on(result);
             }
         }
         return true;
+    }
+
+    /// After an offer that has failed. Prints the reason if the stream ends here.
+    [[nodiscard]] bool can_go_on(OfferResult result) const {
+        if (!result.is_worth_retrying()) {
+            fmt::print(stderr,
+                "fulmar-perf: the publication takes no more after {} messages ({}); is sub still running?\n",
+                sequence_, result.to_string());
+        }
+        return result.is_worth_retrying();
     }
 
     /// Offers the end mark and serves retransmits until the subscriber has taken leave.

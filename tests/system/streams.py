@@ -53,6 +53,13 @@ class Streams(SystemTest):
         self.assertEqual(sub.wait(), 1, sub.output())
         self.assertIn('no message for 0.2 s, and the stream is still open', sub.stderr)
 
+    def test_a_measured_stream_that_loses_its_subscriber_says_so(self):
+        common = ['--dir', self.driver().dir, '--channel', self.channel()]
+        pub = self.start([PERF, 'stream', '--role', 'pub', '--rate', 100, *common])
+        self.assertEqual(run([FULMAR, 'sub', '--json', '--count', 3, *common]).returncode, 0)
+        self.assertEqual(pub.wait(30), 1, pub.output())
+        self.assertIn('the publication takes no more', pub.stderr)
+
     def test_clients_that_are_started_before_their_driver(self):
         common = ['--dir', self.dir, '--channel', self.channel()]
         sub = self.start([FULMAR, 'sub', *common, '--count', '1'])
