@@ -1,5 +1,6 @@
 // fulmar-perf: what the stack costs, beside the floor of the device it runs on.
 #include <algorithm>
+#include <cstdio>
 #include <string>
 
 #include "drivers/flags/flags.h"
@@ -242,6 +243,11 @@ int main(int argc, char** argv) {
 
     if (const std::string why = read_load(arguments); !why.empty()) {
         return usage(why);
+    }
+    // Scripts have passed this flag to these tests since the first release, so it is no error.
+    if ((*cluster || *sequencer || *crowd) && options.messages > 0) {
+        std::fputs(
+            "fulmar-perf: --messages is ignored, as this test runs for a time; use --duration\n", stderr);
     }
     if (*cluster || *sequencer) {
         if (cluster_options.members == 0 && cluster_options.ingress.empty() && !deployed.cluster) {

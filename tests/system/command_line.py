@@ -261,6 +261,11 @@ class CommandLine(SystemTest):
         figures = json_lines(ping.stdout)[-1]
         self.assertEqual((figures['messages'], figures['idle_streams']), (20, 5))
 
+    def test_a_measurement_that_runs_for_a_time_says_that_it_ignores_a_count(self):
+        common = [PERF, 'crowd', '--dir', self.driver().dir, '--streams', '1', '--duration', '0.01']
+        self.assertIn('--messages is ignored', run([*common, '--messages', '5'], 60).stderr)
+        self.assertNotIn('--messages', run(common, 60).stderr)
+
     def test_hugepages_that_are_not_there(self):
         if kilobytes('/proc/meminfo', 'HugePages_Total') > 0:
             self.skipTest('this machine has hugepages')
