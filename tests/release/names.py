@@ -6,15 +6,15 @@ usage: names.py                 the test
 import json
 import os
 import pathlib
-import re
 import shutil
 import sys
 
 from samples import Archive, Members, member_ports, numbers, start
-from surface import ARCHIVE, GOLDEN, PROGRAMS, RELEASES, SIMULATE, flags_of, json_keys
+from surface import ARCHIVE, GOLDEN, PROGRAMS, RELEASES, SIMULATE, flags_of
 from watched import Watched
 
-from harness import FULMAR, PERF, SystemTest, await_that, main, run, udp_port
+from harness import FULMAR, FULMARD, PERF, SystemTest, await_that, main, run, udp_port
+from harness.json_keys import json_keys, missing_from, write_list
 from harness.metrics import read
 
 SBE = os.path.join(os.path.dirname(GOLDEN), 'sbe')
@@ -88,6 +88,7 @@ class Outputs:
         other.await_line('ready in')
         self.run('archive replicate', 0, '--source', archive.channel, '--dir', f'{copy}-driver')
         other.stop()
+        self.run('archive purge', 1, *at)
         archive.process.stop()
         for verb in ('ls', 'describe', 'dump', 'verify', 'du'):
             self.run(f'archive {verb}', '--archive-dir', directory)
@@ -105,6 +106,8 @@ class Outputs:
         await_that(lambda: members.status(0)['snapshot'] > 0, 'the member that is verified below holds the snapshot', 30)
         for verb, *words in (('put', 'key', 'value'), ('get', 'key'), ('delete', 'key')):
             self.run(f'cluster {verb}', *words, *at, '--members', members.ingress)
+        self.run('report', f'{self.scratch}/report.json', *at)
+        self.run('cluster shutdown', *at)
         for process in members.processes:
             process.stop()
         self.run('cluster log', f'{self.scratch}/node0')
@@ -132,6 +135,14 @@ class Outputs:
                              ('secure deny', 'audit'), ('secure status',)):
             self.run(verb, site, *words)
 
+    def rounds(self):
+        """A site takes one such step for each deploy, so each verb gets a site of its own."""
+        for options, verb, *words in (([], 'secure rotate-authority'), (['--plain'], 'secure round', 'accept'),
+                                      (['--plain'], 'site rotate-key'), ([], 'site standby', '10.0.0.2')):
+            site = f'{self.scratch}/{verb.split()[1]}-site'
+            self.run('init', 'prod', '10.0.0.1', *options, '--out', site)
+            self.run(verb, site, *words)
+
     def project(self):
         inside = ['env', '-C', self.scratch, FULMAR]
         self.take('fulmar new', run([*inside, 'new', 'shop', '--json']).stdout)
@@ -157,7 +168,14 @@ class Outputs:
             self.take(f'fulmar-perf {name}', other.stdout)
         perf('archive', '--archive-dir', f'{self.scratch}/perf', '--bytes', '8m', '--duration', '0.2', '--sync', 'none',
              '--rounds', '1')
-        perf('cluster', '--members', '1', '--durability', 'memory', '--messages', '1000', '--warmup', '100')
+        for name in ('cluster', 'sequencer'):
+            perf(name, '--members', '1', '--durability', 'memory', '--messages', '1000', '--duration', '0.2', '--warmup', '100')
+        driver = start([FULMARD, '--dir', f'{self.scratch}/perf-driver'])
+        driver.await_line('ready')
+        perf('ipc', '--dir', f'{self.scratch}/perf-driver', '--messages', '100', '--warmup', '10')
+        perf('crowd', '--dir', f'{self.scratch}/perf-driver', '--streams', '10', '--duration', '0.2')
+        driver.stop()
+        perf('scale', 'streams', '--count', '10', '--duration', '0.01')
         for arguments in (['--count', '3'], ['--list-plants']):
             self.take('simulate', run([SIMULATE, '--json', *arguments], 60).stdout)
 
@@ -170,6 +188,7 @@ def outputs(scratch):
     found.recovery()
     found.schemas()
     found.site()
+    found.rounds()
     found.project()
     found.measurements()
     watched = Watched(found)
@@ -187,13 +206,11 @@ class Names(SystemTest):
         start.processes.clear()
 
     def assert_kept(self, name, found):
-        # A list or an object that was empty then may have entries now.
-        found = found | {line[:cut.start()] for line in found for cut in re.finditer(r'\[\]|\.', line)}
         for release, directory in RELEASES.items():
             if release == 'd41944b' and name in ('routes.txt', 'metrics.txt'):
                 continue  # it had no --http
-            with self.subTest(release=release, list=name), open(os.path.join(directory, name), encoding='ascii') as file:
-                self.assertFalse(sorted(set(file.read().splitlines()) - found), 'scripts of users name what is gone')
+            with self.subTest(release=release, list=name):
+                self.assertFalse(missing_from(found, os.path.join(directory, name)), 'scripts of users name what is gone')
 
     def test_every_flag(self):
         self.assert_kept('flags.txt', flags())
@@ -207,8 +224,7 @@ def write(directory):
     class Once(Names):
         def runTest(self):  # noqa: N802
             for name, found in {'flags.txt': flags(), **outputs(self.scratch)}.items():
-                with open(os.path.join(directory, name), 'w', encoding='ascii') as file:
-                    file.writelines(f'{line}\n' for line in sorted(found))
+                write_list(found, os.path.join(directory, name))
     Once().debug()
 
 

@@ -1,8 +1,7 @@
-"""What programs and scripts of users name: flags, configuration keys, and the keys of JSON outputs.
+"""What programs and scripts of users name: flags and configuration keys.
 
 Each function asks running programs, never our source, so that it asks today's as it asked the release's.
 """
-import json
 import os
 import re
 
@@ -27,18 +26,3 @@ def flags_of(name, command):
     for verb in re.findall(r'^  ([a-z]\S*)  ', text, re.M) if 'SUBCOMMAND' in text else []:
         found |= flags_of(f'{name} {verb}', [*command, verb])
     return found
-
-
-def key_paths(value, prefix=''):
-    """`recordings[].position` for each key that holds no further ones."""
-    if isinstance(value, dict) and value:
-        return set().union(*(key_paths(inner, f'{prefix}.{key}' if prefix else key) for key, inner in value.items()))
-    if isinstance(value, list) and value:
-        return set().union(*(key_paths(inner, f'{prefix}[]') for inner in value))
-    return {prefix}
-
-
-def json_keys(name, text):
-    """Of an output's lines, as `fulmar stat: label`."""
-    objects = [json.loads(line) for line in text.splitlines() if line.startswith('{')]
-    return {f'{name}: {key}' for value in objects for key in key_paths(value)}

@@ -7,9 +7,10 @@ import urllib.request
 
 from harness import FULMAR, await_that, run, udp_port, udp_ports
 from harness.config import write_config
+from harness.json_keys import json_keys
 from harness.metrics import read
 from samples import Archive, numbers, start
-from surface import NODE, json_keys
+from surface import NODE
 
 PEER = os.environ['SEQUENCER_PEER']
 ROUTES = ('/', '/healthz', '/readyz', '/metrics', '/api/overview', '/api/streams', '/api/members', '/api/recordings',
@@ -66,6 +67,7 @@ class Watched:
         live.send(''.join(f'{line}\n' for line in numbers(1, 10)))
         await_that(lambda: [row for row in archive.rows() if row['end_position'] > 0], 'a recording')
         self.topic('--topic', 'quotes', '--dir', driver)
+        await_that(lambda: 'fulmar_topic_newest_message' in read(page_of(archive.process) + '/metrics')[1], "the topic's times")
         self.read_pages(archive.process, driver)
         self.outputs.run('history', '--count', 1000, '--dir', driver)
         live.stop()
@@ -128,7 +130,8 @@ class Watched:
         self.outputs.run('sequencer switch', 'counter', '--to', 1, '--dry-run', '--dir', driver)
         self.backup(at, driver)
         follower = (leader + 1) % 3
-        for verb, *words in (('members',), ('demote', follower), ('promote', follower), ('suspend',), ('resume',)):
+        for verb, *words in (('members',), ('demote', follower), ('promote', follower), ('suspend',), ('resume',),
+                             ('upgrade',), ('move', '--to', 'main'), ('remove', follower), ('transfer', (leader + 2) % 3)):
             self.outputs.run(f'cluster {verb}', *words, '--timeout', 30, '--dir', driver)
         for process in [gateway, *replicas, *members]:
             process.stop()

@@ -6,15 +6,25 @@ import subprocess
 import tarfile
 
 from harness import FULMAR, await_that, json_lines, main, run
+from harness.json_keys import json_keys, missing_from, write_list
 from harness.machines import Machines
 from harness.site_rig import HOSTS, MEMBER, SMALL_MEMBER, SiteRig, add_settings, replace_in
 
 BANK = os.path.join(os.environ.get('FULMAR_EXAMPLES', 'build/apps/examples'), 'bank')
 SAMPLE = pathlib.Path(__file__).resolve().parents[2] / 'golden/standby/old-copy.tar.xz'
+KEYS = SAMPLE.parents[1] / 'release-93c2c880/site_json_keys.txt'
 MAIN = '10.0.0.20'
 
 
 class SiteTakeover(SiteRig):
+    def setUp(self):
+        super().setUp()
+        self.keys = set()
+
+    def noted(self, verb, output):
+        self.keys |= json_keys(f'fulmar {verb}', output)
+        return output
+
     def try_tool(self, *args):
         return self.machines.attempt(FULMAR, *args, '--cluster', self.site)
 
@@ -39,20 +49,21 @@ class SiteTakeover(SiteRig):
         with self.machines.away(*HOSTS):
             self.try_deploy()
         self.await_lack('logins')
-        self.deploy()
+        self.noted('site deploy', self.deploy('--json'))
         self.await_lack('"ready": true')
 
     def take_over(self):
         command = 'cluster', 'takeover', '--to', 'standby'
         before = self.machines.processes()
-        self.assertEqual(json_lines(self.tool(*command, '--dry-run', '--json'))[-1]['given_up'], [0])
+        plan = self.noted('cluster takeover', self.tool(*command, '--dry-run', '--json'))
+        self.assertEqual(json_lines(plan)[-1]['given_up'], [0])
         self.assertEqual(self.machines.processes(), before)
         self.assert_fails(self.try_tool('cluster', 'takeover', '--to', 'north'), '--ssh')
         self.assert_fails(self.try_tool(*command, '--dry-run', '--give-up', '9'), 'which is no member')
         self.assert_fails(self.try_tool(*command), 'is a standby again')
         self.await_lack('"ready": true')
 
-        self.assertIn('has taken over', self.tool(*command, '--yes'))
+        self.assertIn('has taken over', self.noted('cluster takeover', self.tool(*command, '--yes', '--json')))
         self.assertIn('after position', self.tool(*command))
         self.assert_fails(self.try_tool(*command, '--abort'), 'cannot be undone')
         self.assert_fails(self.try_tool('cluster', 'takeover', '--to', 'main', '--yes'), "zone 'standby' has taken over")
@@ -66,7 +77,7 @@ class SiteTakeover(SiteRig):
         self.assertEqual(list(log.glob('old-copy*')), [])
         self.assertIn('alice has 100', run([FULMAR, 'sequencer', 'log', '--member-dir', log, '--json']).stdout)
 
-    def test_a_standby_takes_over(self):
+    def lose_the_main_zone(self):
         self.machines = Machines(self, MAIN, *HOSTS, are_real=True)
         subprocess.run(['strip', '-o', self.top / 'bank', BANK], check=True)  # Each deploy hashes it.
         self.init(MAIN, '--standby', ','.join(HOSTS), '--application', self.top / 'bank')
@@ -83,6 +94,15 @@ class SiteTakeover(SiteRig):
         await_that(lambda: 'no_standby' in self.try_tool('status', '--json').stdout, 'the status misses the standby', 60)
         members = json.loads(self.tool('cluster', 'status', '--json'))['members']
         self.assertEqual({each['id'] for each in members if each['voter']}, {1, 2, 3})
+
+    def test_a_standby_takes_over(self):
+        self.lose_the_main_zone()
+        self.assertFalse(missing_from(self.keys, KEYS), 'scripts of users name what is gone')
+
+    def write_sample(self):
+        """Is run by name, as tests/golden/README.md says."""
+        self.lose_the_main_zone()
+        write_list(self.keys, KEYS)
 
 
 if __name__ == '__main__':
