@@ -81,7 +81,8 @@ class Pair:
 
     def echo(self):
         # The next step's publisher must not connect to the killed pong, whose subscription stays for a moment.
-        common = ['--channel', self.channel, '--stream', 2001, '--reply-channel', f'aeron:udp?endpoint={self.net}.1:40124', '--json']
+        common = ['--channel', self.channel, '--stream', 2001, '--reply-channel', f'aeron:udp?endpoint={self.net}.1:40124',
+                  '--json']
         with Process([PERF, 'echo', '--role', 'pong', '--dir', self.drivers[1].dir, *common]):
             ping = run([PERF, 'echo', '--role', 'ping', '--dir', self.drivers[0].dir, '--messages', 50, '--warmup', 5, *common])
             assert ping.returncode == 0, ping.output()
