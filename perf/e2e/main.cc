@@ -244,7 +244,7 @@ int main(int argc, char** argv) {
     if (const std::string why = read_load(arguments); !why.empty()) {
         return usage(why);
     }
-    // Scripts have passed this flag to these tests since the first release, so it is no error.
+    // A refusal would break the scripts that pass this flag.
     if ((*cluster || *sequencer || *crowd) && options.messages > 0) {
         std::fputs(
             "fulmar-perf: --messages is ignored, as this test runs for a time; use --duration\n", stderr);
