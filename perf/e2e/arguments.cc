@@ -44,7 +44,8 @@ void add_common(drivers::Flags& app, Arguments& arguments) {
     app.add_option("--reply-stream", options.reply_stream, "default: stream + 1");
     app.add_option("--size", arguments.size, "body bytes, or a range such as 32-4096")->capture_default_str();
     app.add_option("--rate", arguments.rate, "messages per second, or max")->capture_default_str();
-    app.add_option("--messages", options.messages, "stop after this many messages");
+    app.add_option(
+        "--messages", options.messages, "stop after this many messages (not cluster, sequencer or crowd)");
     app.add_time("--duration", options.duration_s, "stop after this many seconds");
     app.add_option("--warmup", options.warmup, "messages before the measured ones")->capture_default_str();
     app.add_option("--in-flight", options.in_flight, "requests in flight at once")

@@ -1,6 +1,7 @@
 // fulmar-perf: what the stack costs, beside the floor of the device it runs on.
 #include <algorithm>
 #include <cstdio>
+#include <fmt/format.h>
 #include <string>
 
 #include "drivers/flags/flags.h"
@@ -246,8 +247,8 @@ int main(int argc, char** argv) {
     }
     // A refusal would break the scripts that pass this flag.
     if ((*cluster || *sequencer || *crowd) && options.messages > 0) {
-        std::fputs(
-            "fulmar-perf: --messages is ignored, as this test runs for a time; use --duration\n", stderr);
+        fmt::print(stderr, "fulmar-perf: --messages is ignored by this test; {} sets its length\n",
+            cluster_options.replay > 0 ? "--replay" : "--duration");
     }
     if (*cluster || *sequencer) {
         if (cluster_options.members == 0 && cluster_options.ingress.empty() && !deployed.cluster) {

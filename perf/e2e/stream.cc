@@ -154,9 +154,8 @@ class Publisher {
     /// After an offer that has failed. Prints the reason if the stream ends here.
     [[nodiscard]] bool can_go_on(OfferResult result) const {
         if (!result.is_worth_retrying()) {
-            fmt::print(stderr,
-                "fulmar-perf: the publication takes no more after {} messages ({}); is sub still running?\n",
-                sequence_, result.to_string());
+            fmt::print(stderr, "fulmar-perf: the publication takes no more after {} messages ({}){}\n",
+                sequence_, result.to_string(), result.is_not_connected() ? "; is sub still running?" : "");
         }
         return result.is_worth_retrying();
     }

@@ -89,6 +89,8 @@ def play(run_):
             former = await_that(lambda: logged_hash(where, compared, compared, 'ab'), 'a logged state hash', 60)
             for engine in engines:
                 engine.kill()
+            # An upload whose last byte has arrived becomes a snapshot without its engine.
+            await_that(lambda: not glob.glob(f'{leader.dir}/**/application-sent-*', recursive=True), 'the end of uploads', 60)
 
         begin = time.monotonic()
         engine = start('engine', '--replica', 'new')

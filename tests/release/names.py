@@ -173,7 +173,7 @@ class Outputs:
         driver = start([FULMARD, '--dir', f'{self.scratch}/perf-driver'])
         driver.await_line('ready')
         perf('ipc', '--dir', f'{self.scratch}/perf-driver', '--messages', '100', '--warmup', '10')
-        perf('crowd', '--dir', f'{self.scratch}/perf-driver', '--streams', '10', '--duration', '0.2')
+        perf('crowd', '--dir', f'{self.scratch}/perf-driver', '--streams', '10', '--duration', '0.2', '--messages', '1000')
         driver.stop()
         perf('scale', 'streams', '--count', '10', '--duration', '0.01')
         for arguments in (['--count', '3'], ['--list-plants']):

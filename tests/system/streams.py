@@ -58,7 +58,7 @@ class Streams(SystemTest):
         pub = self.start([PERF, 'stream', '--role', 'pub', '--rate', 100, *common])
         self.assertEqual(run([FULMAR, 'sub', '--json', '--count', 3, *common]).returncode, 0)
         self.assertEqual(pub.wait(30), 1, pub.output())
-        self.assertIn('the publication takes no more', pub.stderr)
+        self.assertRegex(pub.stderr, 'the publication takes no more.*is sub still running')
 
     def test_clients_that_are_started_before_their_driver(self):
         common = ['--dir', self.dir, '--channel', self.channel()]
