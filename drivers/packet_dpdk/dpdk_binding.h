@@ -31,14 +31,16 @@ class DpdkBinding final : public port::Binding {
             steering->add(local_.port);
         }
     }
-    /// It has joined the group local.ip, and leaves it.
-    DpdkBinding(port::Endpoint local, const port::BindRequest& request, std::shared_ptr<PortGroups> groups)
+    /// It has joined the group local.ip for `group_source`, and leaves it.
+    DpdkBinding(port::Endpoint local, const port::BindRequest& request, std::shared_ptr<PortGroups> groups,
+        std::uint32_t group_source)
         : DpdkBinding(local, request) {
         groups_ = std::move(groups);
+        group_source_ = group_source;
     }
     ~DpdkBinding() override {
         if (is_in_group()) {
-            groups_->leave(local_.ip.to_v4());
+            groups_->leave(local_.ip.to_v4(), group_source_);
             return;
         }
         for (const auto& steering : steerings_) {
@@ -73,6 +75,7 @@ class DpdkBinding final : public port::Binding {
     std::shared_ptr<UdpPorts> ports_;
     Steerings steerings_;
     std::shared_ptr<PortGroups> groups_;
+    std::uint32_t group_source_ = PortGroups::kAnySource;
 };
 
 }  // namespace fulmar::drivers

@@ -223,13 +223,16 @@ Result<std::unique_ptr<port::Binding>> DpdkPort::open_in_group(const port::BindR
         return fail(ErrorCode::kInvalidChannel,
             fmt::format("{}: the group {} needs a UDP port", name(), port::to_string(group.ip)));
     }
-    if (!groups_->join(group.ip.to_v4())) {
+    const std::uint32_t source = request.source.is_v4() ? request.source.to_v4() : PortGroups::kAnySource;
+    if (!groups_->join(group.ip.to_v4(), source)) {
         return fail(ErrorCode::kGeneric,
             fmt::format(
-                "{}: cannot join the group {}: a port has at most {} groups, and {} endpoints in them",
-                name(), port::to_string(group.ip), PortGroups::kGroupsMax, PortGroups::kBindingsMax));
+                "{}: cannot join the group {}: a port has at most {} groups, and {} endpoints in them; "
+                "a group has at most {} sources",
+                name(), port::to_string(group.ip), PortGroups::kGroupsMax, PortGroups::kBindingsMax,
+                PortGroups::kSourcesMax));
     }
-    return std::unique_ptr<port::Binding>(std::make_unique<DpdkBinding>(group, request, groups_));
+    return std::unique_ptr<port::Binding>(std::make_unique<DpdkBinding>(group, request, groups_, source));
 }
 
 std::string DpdkPort::describe() const {

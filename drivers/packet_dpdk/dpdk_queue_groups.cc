@@ -13,10 +13,11 @@
 namespace fulmar::drivers {
 
 void DpdkQueue::update_groups() {
-    if (!groups_.read(groups_version_, joined_)) {
+    std::vector<net::GroupSource> sources;
+    if (!groups_.read(groups_version_, joined_, sources)) {
         return;
     }
-    stack_.set_groups(joined_);
+    stack_.set_groups(joined_, sources);
     if (speaks_for_port()) {
         for (pmd_glue::Device* const device : devices_) {
             device->set_groups(joined_);

@@ -7,8 +7,11 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <mutex>
 #include <vector>
+
+#include "net/igmp_host.h"
 
 namespace fulmar::drivers {
 
@@ -16,31 +19,41 @@ class PortGroups {
   public:
     static constexpr std::size_t kGroupsMax = 256;
     static constexpr std::size_t kBindingsMax = 1024;
+    static constexpr std::size_t kSourcesMax = net::IgmpHost::kSourcesMax;  ///< of one group
+    static constexpr std::uint32_t kAnySource = 0;
 
-    /// False when so many groups or bindings are open.
-    [[nodiscard]] bool join(std::uint32_t group) {
+    /// False when so many groups, bindings or sources are open.
+    [[nodiscard]] bool join(std::uint32_t group, std::uint32_t source) {
         const std::lock_guard lock(mutex_);
-        const auto known = find(group);
+        auto known = find(group);
         if (bindings_ == kBindingsMax || (known == groups_.end() && groups_.size() == kGroupsMax)) {
             return false;
         }
-        ++bindings_;
-        if (known != groups_.end()) {
-            ++known->bindings;
-            return true;
+        if (known == groups_.end()) {
+            known = groups_.insert(known, {group, {}});
         }
-        groups_.push_back({group, 1});
-        mark_changed();
+        auto& by_source = known->bindings;
+        if (source != kAnySource && !by_source.contains(source) &&
+            by_source.size() - by_source.count(kAnySource) == kSourcesMax) {
+            return false;
+        }
+        ++bindings_;
+        if (++by_source[source] == 1) {
+            mark_changed();
+        }
         return true;
     }
 
-    void leave(std::uint32_t group) {
+    void leave(std::uint32_t group, std::uint32_t source) {
         const std::lock_guard lock(mutex_);
         const auto known = find(group);
         --bindings_;
-        if (--known->bindings == 0) {
-            groups_.erase(known);
+        if (--known->bindings[source] == 0) {
+            known->bindings.erase(source);
             mark_changed();
+        }
+        if (known->bindings.empty()) {
+            groups_.erase(known);
         }
     }
 
@@ -48,15 +61,23 @@ class PortGroups {
     /// while.
     [[nodiscard]] std::uint32_t version() const { return version_.load(std::memory_order_relaxed); }
     /// Fills in the groups and their version; false, and later again, if somebody is changing them.
-    [[nodiscard]] bool read(std::uint32_t& version, std::vector<std::uint32_t>& out) {
+    /// `sources` gets those of each group whose bindings all name one.
+    [[nodiscard]] bool read(
+        std::uint32_t& version, std::vector<std::uint32_t>& out, std::vector<net::GroupSource>& sources) {
         if (!mutex_.try_lock()) {
             return false;
         }
         const std::lock_guard lock(mutex_, std::adopt_lock);
         version = this->version();
         out.clear();
+        sources.clear();
         for (const Group& group : groups_) {
             out.push_back(group.ip);
+            if (!group.bindings.contains(kAnySource)) {
+                for (const auto& [source, count] : group.bindings) {
+                    sources.push_back({group.ip, source});
+                }
+            }
         }
         return true;
     }
@@ -64,7 +85,7 @@ class PortGroups {
   private:
     struct Group {
         std::uint32_t ip = 0;
-        std::size_t bindings = 0;
+        std::map<std::uint32_t, std::size_t> bindings;  ///< how many there are, by source
     };
 
     std::vector<Group>::iterator find(std::uint32_t group) {

@@ -15,13 +15,17 @@ bool set_option(int fd, int level, int name, const Value& value) {
     return ::setsockopt(fd, level, name, &value, sizeof value) == 0;
 }
 
+in_addr to_in_addr(const port::IpAddress& ip) {
+    return {ip.is_v4() ? htonl(ip.to_v4()) : INADDR_ANY};
+}
+
 bool join_v4(int fd, const port::BindRequest& request) {
-    ip_mreqn membership{};
-    std::memcpy(&membership.imr_multiaddr, request.local.ip.bytes.data(), sizeof membership.imr_multiaddr);
-    if (request.interface.is_v4()) {
-        std::memcpy(&membership.imr_address, request.interface.bytes.data(), sizeof membership.imr_address);
-    }
-    return set_option(fd, IPPROTO_IP, IP_ADD_MEMBERSHIP, membership) &&
+    const ip_mreqn membership{to_in_addr(request.local.ip), to_in_addr(request.interface), 0};
+    const ip_mreq_source of_source{
+        membership.imr_multiaddr, membership.imr_address, to_in_addr(request.source)};
+    return (of_source.imr_sourceaddr.s_addr != INADDR_ANY
+                   ? set_option(fd, IPPROTO_IP, IP_ADD_SOURCE_MEMBERSHIP, of_source)
+                   : set_option(fd, IPPROTO_IP, IP_ADD_MEMBERSHIP, membership)) &&
            set_option(fd, IPPROTO_IP, IP_MULTICAST_IF, membership) &&
            set_option(fd, IPPROTO_IP, IP_MULTICAST_LOOP, 1) &&
            (request.ttl <= 0 || set_option(fd, IPPROTO_IP, IP_MULTICAST_TTL, request.ttl));
@@ -61,6 +65,18 @@ bool share_group(int fd, const port::IpAddress& group) {
 
 bool join_group(int fd, const port::BindRequest& request) {
     return request.local.ip.is_v4() ? join_v4(fd, request) : join_v6(fd, request);
+}
+
+void send_to_groups(int fd, const port::BindRequest& request) {
+    if (!request.local.ip.is_v4() || request.remote.valid() || request.is_for_sender) {
+        return;
+    }
+    if (request.ttl > 0) {
+        (void)set_option(fd, IPPROTO_IP, IP_MULTICAST_TTL, request.ttl);
+    }
+    if (request.interface.is_v4() && !request.interface.is_any()) {
+        (void)set_option(fd, IPPROTO_IP, IP_MULTICAST_IF, to_in_addr(request.interface));
+    }
 }
 
 void leave_group(int fd, const port::IpAddress& group, unsigned interface) {

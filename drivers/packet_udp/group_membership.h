@@ -13,8 +13,12 @@ namespace fulmar::drivers {
 /// False leaves errno.
 [[nodiscard]] bool share_group(int fd, const port::IpAddress& group);
 /// After bind(): joins `request.local` on the request's interface, and sends to groups from there, with its
-/// time to live, so that members on this host hear it too. False leaves errno.
+/// time to live, so that members on this host hear it too. An IPv4 group is joined for the request's source
+/// alone, if it names one. False leaves errno.
 [[nodiscard]] bool join_group(int fd, const port::BindRequest& request);
+/// An IPv4 socket outside a group sends to groups from the request's interface, with its time to live.
+/// Connected sockets and the sender's stay as they are. An option that the kernel refuses keeps its value.
+void send_to_groups(int fd, const port::BindRequest& request);
 /// `interface` is the number that it had when the group was joined.
 void leave_group(int fd, const port::IpAddress& group, unsigned interface);
 

@@ -128,6 +128,9 @@ Status UdpBinding::configure(const KernelSocket& socket) const {
     if (local.ip.is_multicast() && !join_group(socket.fd(), request_)) {
         return fail_join(request_, errno);
     }
+    if (!local.ip.is_multicast()) {
+        send_to_groups(socket.fd(), request_);
+    }
     if (request_.remote.valid() && !socket.connect(request_.remote)) {
         return fail_errno("connect", request_.remote, errno);
     }

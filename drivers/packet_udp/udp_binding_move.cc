@@ -54,6 +54,7 @@ bool UdpBinding::on_network_change() {
 bool UdpBinding::follow(Interfaces& interfaces) {
     choose_interface(interfaces);
     if (!source_.is_multicast()) {
+        send_to_groups(fd(), request_);  // The interface may have another address or number.
         return request_.interface_query && !request_.local.ip.is_any() && request_.local.ip != source_;
     }
     const unsigned index = interfaces.index_of(request_.interface);

@@ -121,8 +121,9 @@ class IpStack {
     void bind_group(std::uint32_t group, std::uint16_t udp_port, std::uint16_t binding);
     void unbind_group(std::uint16_t binding);
     /// The groups that bindings of this address are open for, of other stacks as well. Routers and switches
-    /// are told.
-    void set_groups(std::span<const std::uint32_t> groups);
+    /// are told. They are asked for only the `sources` of a group that has some, but the stack delivers every
+    /// sender's datagrams.
+    void set_groups(std::span<const std::uint32_t> groups, std::span<const GroupSource> sources = {});
 
     /// Takes a received frame apart, padding and all. `out` is set for kDatagram and kForSeveral only.
     [[nodiscard]] Verdict classify(

@@ -15,11 +15,11 @@ void IpStack::unbind_group(std::uint16_t binding) {
     groups_.remove(binding);
 }
 
-void IpStack::set_groups(std::span<const std::uint32_t> groups) {
+void IpStack::set_groups(std::span<const std::uint32_t> groups, std::span<const GroupSource> sources) {
     joined_.assign(groups.begin(), groups.end());
     std::sort(joined_.begin(), joined_.end());
     if (options_.speaks_igmp) {
-        igmp_.set_groups(groups);
+        igmp_.set_groups(groups, sources);
     }
 }
 

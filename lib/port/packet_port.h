@@ -78,6 +78,8 @@ struct BindRequest {
     /// How `interface` was found. A kernel port searches again when the machine loses that address.
     std::optional<InterfaceQuery> interface_query{};
     LinkRequest link{};
+    IpAddress
+        source{};  ///< Valid: the group is joined for this sender alone, but others' datagrams may come.
 };
 
 /// A datagram received. bytes stay valid until PacketQueue::release.

@@ -1,7 +1,7 @@
 unit_groups += {
     'drivers': {
         'files': files('fault_command_test.cc', 'files_test.cc', 'memory_map_test.cc', 'packet_fault_test.cc', 'packet_loop_test.cc', 'packet_udp_test.cc',
-            'secret_file_test.cc', 'storage_fault_test.cc', 'storage_file_test.cc', 'storage_memory_test.cc', 'storage_writer_test.cc', 'tx_burst_test.cc'),
+            'port_groups_test.cc', 'secret_file_test.cc', 'storage_fault_test.cc', 'storage_file_test.cc', 'storage_memory_test.cc', 'storage_writer_test.cc', 'tx_burst_test.cc'),
         'deps': [agent_dep, memory_map_dep, heap_memory_map_dep, packet_fault_dep, packet_loop_dep, packet_udp_dep, secret_file_dep, storage_fault_dep,
             storage_file_dep, storage_memory_dep],
     },

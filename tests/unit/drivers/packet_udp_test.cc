@@ -1,6 +1,7 @@
 #include <array>
 #include <memory>
 #include <net/if.h>
+#include <netinet/in.h>
 #include <poll.h>
 #include <string>
 #include <vector>
@@ -327,6 +328,58 @@ TEST_CASE("packet_udp: IPv6 loopback works where the machine has it") {
     CHECK(burst[0].source == from->local());
     queue.release(burst);
     queue.remove(*to);
+}
+
+TEST_CASE("packet_udp: a group is joined for one sender, also by a renewed socket") {
+    UdpPort port;
+    auto& queue = port.queue(PacketPort::Role::kReceiver);
+    auto wanted = open(port, {.local = {kLoopback, 0}, .interface = kLoopback});
+    auto other = open(port, {.local = {IpAddress::v4(127, 0, 0, 2), 0}, .interface = kLoopback});
+    auto member =
+        open(port, {.local = {IpAddress::v4(232, 1, 2, 3), 0}, .interface = kLoopback, .source = kLoopback});
+    const std::string yes = "yes";
+    const std::string no = "no";
+    for (int round = 0; round < 2; ++round) {
+        queue.add(*member);
+        CHECK(receive_once(queue).empty());  // The queue closes a retired socket first.
+        const std::array packets{
+            packet_of(no, *other, member->local()), packet_of(yes, *wanted, member->local())};
+        REQUIRE(queue.send({}, packets) == 2);
+        await_readable(*member);
+        CHECK(receive_once(queue) == std::vector{yes});
+        queue.remove(*member);
+        fulmar::drivers::Interfaces interfaces;
+        REQUIRE(static_cast<UdpBinding&>(*member).renew(interfaces));
+    }
+}
+
+TEST_CASE(
+    "packet_udp: a socket outside a group has a TTL for groups, unless it is connected or the sender's") {
+    UdpPort port;
+    const auto ttl_of = [&](const BindRequest& request) {
+        const auto binding = open(port, request);
+        int ttl = 0;
+        socklen_t length = sizeof ttl;
+        const int fd = static_cast<UdpBinding&>(*binding).fd();
+        REQUIRE(::getsockopt(fd, IPPROTO_IP, IP_MULTICAST_TTL, &ttl, &length) == 0);
+        return ttl;
+    };
+    const auto peer = open_loopback(port);
+    CHECK(ttl_of({.local = {kLoopback, 0}, .ttl = 9}) == 9);
+    CHECK(ttl_of({.local = {kLoopback, 0}, .remote = peer->local(), .ttl = 9}) == 1);
+    CHECK(ttl_of({.local = {kLoopback, 0}, .ttl = 9, .is_for_sender = true}) == 1);
+    // An interface that the machine lacks does not fail the bind.
+    CHECK(ttl_of({.local = {kLoopback, 0}, .interface = IpAddress::v4(192, 0, 2, 1), .ttl = 9}) == 9);
+}
+
+TEST_CASE("packet_udp: a socket outside a group sends to groups from its interface") {
+    UdpPort port;
+    const auto binding = open(port, {.interface = kLoopback});
+    in_addr interface {};
+    socklen_t length = sizeof interface;
+    const int fd = static_cast<UdpBinding&>(*binding).fd();
+    REQUIRE(::getsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &interface, &length) == 0);
+    CHECK(ntohl(interface.s_addr) == kLoopback.to_v4());
 }
 
 TEST_CASE("packet_udp: an interface is found by its name or its network") {

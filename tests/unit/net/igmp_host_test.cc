@@ -1,6 +1,7 @@
 #include "net/igmp_host.h"
 
 #include <map>
+#include <numeric>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -20,12 +21,17 @@ constexpr std::uint32_t kGroupA = 0xE014'1E27;  // 224.20.30.39
 constexpr std::uint32_t kGroupB = 0xE014'1E28;
 constexpr Instant kBegin{1'000'000'000'000};
 
+using Sources = std::vector<std::uint32_t>;
+using Lists = std::map<int, Sources>;  ///< The records' sources, by the type of record.
+enum : int { kIsIn = 1, kIsEx, kToIn, kToEx, kAllow, kBlock };
+
 /// A message taken apart. Of version 3 it has a record for each group, else one of type 0.
 struct Told {
     Instant at;
     std::uint32_t destination = 0;
     IgmpType type = IgmpType::kQuery;
     std::map<std::uint32_t, int> groups;
+    Lists lists{};
 
     bool operator==(const Told&) const = default;
 };
@@ -40,12 +46,18 @@ Told take_apart(Instant at, const IgmpMessage& message) {
         return told;
     }
     const std::size_t count = wire::load_be16(message.bytes.data() + 6);
-    REQUIRE(message.bytes.size() == 8 + 8 * count);
+    REQUIRE(message.bytes.size() <= 576 - 24);
+    const std::byte* at_record = message.bytes.data() + 8;
     for (std::size_t i = 0; i < count; ++i) {
-        const std::byte* record = message.bytes.data() + 8 + 8 * i;
-        CHECK(wire::load_be16(record + 2) == 0);  // sources
-        told.groups[wire::load_be32(record + 4)] = std::to_integer<int>(record[0]);
+        const int kind = std::to_integer<int>(at_record[0]);
+        const std::size_t sources = wire::load_be16(at_record + 2);
+        told.groups[wire::load_be32(at_record + 4)] = kind;
+        for (std::size_t j = 0; j < sources; ++j) {
+            told.lists[kind].push_back(wire::load_be32(at_record + 8 + 4 * j));
+        }
+        at_record += 8 + 4 * sources;
     }
+    REQUIRE(at_record == message.bytes.data() + message.bytes.size());
     return told;
 }
 
@@ -71,6 +83,23 @@ struct Host {
         }
     }
     void join(std::vector<std::uint32_t> groups) { igmp.set_groups(groups); }
+    /// It wants kGroupA alone, from these sources.
+    void join_from(const Sources& sources) {
+        std::vector<GroupSource> pairs;
+        for (const std::uint32_t source : sources) {
+            pairs.push_back({kGroupA, source});
+        }
+        igmp.set_groups({&kGroupA, 1}, pairs);
+    }
+    /// The sources in each message until then. All messages must be of version 3.
+    std::vector<Lists> lists_until(Duration time) {
+        std::vector<Lists> all;
+        for (const Told& each : until(time)) {
+            CHECK(each.type == IgmpType::kReportV3);
+            all.push_back(each.lists);
+        }
+        return all;
+    }
     bool hear(std::vector<std::uint8_t> message, std::uint32_t destination = wire::kAllSystems) {
         auto* bytes = reinterpret_cast<std::byte*>(message.data());
         wire::store_be16(bytes + 2, wire::finish_checksum(wire::sum_of({bytes, message.size()})));
@@ -83,6 +112,19 @@ std::vector<std::uint8_t> query_v3(
     std::uint32_t group = 0, std::uint8_t code = 100, std::uint8_t robustness = 2) {
     return {0x11, code, 0, 0, static_cast<std::uint8_t>(group >> 24), static_cast<std::uint8_t>(group >> 16),
         static_cast<std::uint8_t>(group >> 8), static_cast<std::uint8_t>(group), robustness, 125, 0, 0};
+}
+std::vector<std::uint8_t> query_about(const Sources& sources) {
+    auto message = query_v3(kGroupA, 10);
+    message[11] = static_cast<std::uint8_t>(sources.size());
+    for (const std::uint32_t source : sources) {
+        message.insert(message.end(), {0, 0, 0, static_cast<std::uint8_t>(source)});
+    }
+    return message;
+}
+Sources many_sources(std::uint32_t first, std::size_t count = IgmpHost::kSourcesMax) {
+    Sources sources(count);
+    std::iota(sources.begin(), sources.end(), first);
+    return sources;
 }
 std::vector<std::uint8_t> short_message(std::uint8_t type, std::uint32_t group = 0, std::uint8_t code = 0) {
     auto message = query_v3(group, code);
@@ -331,6 +373,112 @@ TEST_CASE("igmp: what is malformed, or asks from afar, is refused and not answer
     damaged[2] ^= 1;
     CHECK_FALSE(host.igmp.on_message(host.now, wire::kAllSystems, std::as_bytes(std::span(damaged))));
     CHECK(host.until(seconds(100)).empty());
+}
+
+TEST_CASE("igmp: sources are allowed and blocked, twice each and in version 3 alone") {
+    Host host;
+    host.join_from({2, 1});
+    CHECK(host.lists_until(seconds(9)) == std::vector(2, Lists{{kAllow, {1, 2}}}));
+    host.join_from({1, 2});
+    CHECK(host.until(seconds(9)).empty());
+    host.join_from({2, 3});
+    CHECK(host.lists_until(seconds(9)) == std::vector(2, Lists{{kAllow, {3}}, {kBlock, {1}}}));
+    host.igmp.announce();
+    CHECK(host.lists_until(seconds(9)) == std::vector(2, Lists{{kAllow, {2, 3}}}));
+    host.join({});
+    CHECK(host.lists_until(seconds(9)) == std::vector(2, Lists{{kBlock, {2, 3}}}));
+    REQUIRE(host.hear(query_v3()));
+    CHECK(host.until(seconds(100)).empty());
+}
+
+TEST_CASE("igmp: a change of sources merges with one that is still being repeated") {
+    Host host;
+    host.join_from({1});
+    (void)host.until(Duration{});
+    host.join_from({1, 2});
+    CHECK(host.lists_until(seconds(9)) == std::vector{Lists{{kAllow, {1, 2}}}, Lists{{kAllow, {2}}}});
+}
+
+TEST_CASE("igmp: a change of mode is told twice, before any change of sources") {
+    Host host;
+    host.join_from({1});
+    (void)host.until(Duration{});
+    host.join({kGroupA});
+    const auto told = host.until(seconds(9));
+    REQUIRE(told.size() == 4);
+    CHECK(told[0] == Told{kBegin, wire::kIgmpV3Routers, IgmpType::kReportV3, {{kGroupA, kToEx}}});
+    CHECK(told[1].type == IgmpType::kReportV2);
+    host.join_from({1});
+    CHECK(host.lists_until(Duration{}) == std::vector{Lists{{kToIn, {1}}}});
+    host.join_from({1, 2});
+    CHECK(host.lists_until(seconds(9)) == std::vector{Lists{{kToIn, {1, 2}}}, Lists{{kAllow, {2}}}});
+}
+
+TEST_CASE("igmp: an answer names the sources that are both wanted and asked about") {
+    Host host;
+    host.join_from({1, 2, 3});
+    (void)host.until(seconds(9));
+    const auto answers = [&](const std::vector<Sources>& queries) {
+        for (const Sources& each : queries) {
+            REQUIRE(host.hear(query_about(each), kGroupA));
+        }
+        return host.lists_until(seconds(9));
+    };
+    const std::vector all{Lists{{kIsIn, {1, 2, 3}}}};
+    CHECK(answers({Sources{}}) == all);
+    CHECK(answers({Sources{2, 9}}) == std::vector{Lists{{kIsIn, {2}}}});
+    CHECK(answers({Sources{9}}).empty());
+    CHECK(answers({Sources{1}, Sources{1, 3}}) == std::vector{Lists{{kIsIn, {1, 3}}}});
+    CHECK(answers({Sources{1}, Sources{}}) == all);
+    CHECK(answers({Sources{}, Sources{1}}) == all);
+    CHECK(answers({many_sources(3, IgmpHost::kSourcesMax + 1)}) == all);
+    host.join({kGroupA});
+    (void)host.until(seconds(9));
+    CHECK(answers({Sources{9}}) == std::vector{Lists{{kIsIn, {9}}}});
+}
+
+TEST_CASE("igmp: a change of sources leaves a pending answer in place") {
+    Host host;
+    host.join_from({1});
+    (void)host.until(seconds(9));
+    REQUIRE(host.hear(query_v3(0, 100, 1)));
+    host.join_from({1, 2});
+    CHECK(host.lists_until(seconds(10)) == std::vector{Lists{{kAllow, {2}}}, Lists{{kIsIn, {1, 2}}}});
+}
+
+TEST_CASE("igmp: a querier of version 2 hears of a group with sources in version 2") {
+    Host host;
+    host.join_from({1});
+    (void)host.until(seconds(9));
+    REQUIRE(host.hear(short_message(0x11, 0, 100)));
+    auto told = host.until(seconds(10));
+    REQUIRE(told.size() == 1);
+    CHECK(told[0].type == IgmpType::kReportV2);
+    host.join({});
+    told = host.until(seconds(10));
+    REQUIRE(told.size() == 1);
+    CHECK(told[0].type == IgmpType::kLeave);
+}
+
+TEST_CASE("igmp: the most sources fit the smallest MTU, also when all of them change") {
+    Host host;
+    host.join_from(many_sources(1));
+    (void)host.until(Duration{});
+    host.join_from(many_sources(101));
+    CHECK(host.lists_until(seconds(9)) == std::vector(2, Lists{{kToIn, many_sources(101)}}));
+
+    Host full;
+    const std::vector groups{kGroupA, kGroupB, kGroupB + 1};
+    std::vector<GroupSource> pairs;
+    for (const std::uint32_t group : groups) {
+        for (const std::uint32_t source : many_sources(1)) {
+            pairs.push_back({group, source});
+        }
+    }
+    full.igmp.set_groups(groups, pairs);
+    CHECK(full.lists_until(seconds(9)) == std::vector(6, Lists{{kAllow, many_sources(1)}}));
+    REQUIRE(full.hear(query_v3()));
+    CHECK(full.lists_until(seconds(10)) == std::vector(3, Lists{{kIsIn, many_sources(1)}}));
 }
 
 }  // namespace net_tests

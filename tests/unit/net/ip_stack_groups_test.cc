@@ -167,6 +167,16 @@ TEST_CASE("ip_stack groups: IGMP goes out for this network alone, marked for rou
     }
 }
 
+TEST_CASE("ip_stack groups: a group with a source takes one report, which names the source") {
+    IpStack stack(our_options());
+    const GroupSource pair{kGroup, kPeerIp};
+    stack.set_groups({&pair.group, 1}, {&pair, 1});
+    const auto frames = take_output(stack, kMoment);
+    REQUIRE(frames.size() == 1);
+    REQUIRE(frames[0].size() == 14 + 24 + wire::igmp_report_length(1, 1));
+    CHECK(wire::load_be32(frames[0].data() + frames[0].size() - 4) == kPeerIp);
+}
+
 TEST_CASE("ip_stack groups: answers a querier, also a switch that has no address") {
     for (const std::uint32_t querier : {std::uint32_t{0}, kPeerIp}) {
         IpStack stack(our_options());

@@ -8,6 +8,7 @@
 #include <doctest/doctest.h>
 
 #include "base/prng.h"
+#include "wire/igmp.h"
 
 namespace wire_tests {
 
@@ -163,6 +164,30 @@ TEST_CASE("ipv4: first, middle and last fragments are fragments, DF alone is non
     CHECK_FALSE(header.is_fragment());
     header.fragment = 0;
     CHECK_FALSE(header.is_fragment());
+}
+
+TEST_CASE("igmp: a report's sources follow their record") {
+    std::array<std::byte, 48> out{};
+    IgmpReportWriter report(out);
+    report.add(IgmpRecordType::kAllow, 0xE801'0203, 0x0A00'0001);
+    report.add(IgmpRecordType::kAllow, 0xE801'0203, 0x0A00'0002);
+    report.add(IgmpRecordType::kBlock, 0xE801'0203, 0x0A00'0003);
+    CHECK(report.has_room(1, 1));
+    CHECK_FALSE(report.has_room(1, 2));
+    const auto bytes = report.finish();
+    CHECK(igmp_type(bytes) == IgmpType::kReportV3);
+    CHECK(std::vector(bytes.begin() + 4, bytes.end()) ==
+          bytes_of({0, 0, 0, 2, 5, 0, 0, 2, 232, 1, 2, 3, 10, 0, 0, 1, 10, 0, 0, 2, 6, 0, 0, 1, 232, 1, 2, 3,
+              10, 0, 0, 3}));
+}
+
+TEST_CASE("igmp: a query has as many sources as it counts") {
+    auto message = bytes_of({0x11, 10, 0, 0, 232, 1, 2, 3, 2, 125, 0, 1, 10, 0, 0, 1, 9, 9});
+    const auto query = parse_igmp_query(message);
+    REQUIRE(query);
+    CHECK(std::vector(query->sources.begin(), query->sources.end()) == bytes_of({10, 0, 0, 1}));
+    message.resize(15);
+    CHECK_FALSE(parse_igmp_query(message));
 }
 
 }  // namespace wire_tests
