@@ -1,7 +1,8 @@
 # What a program links to use the public client API: lib/client on real files, real clocks and a thread.
 bare_client_deps = [client_dep, memory_map_dep, placement_dep, threads_dep]
 client_runtime_lib = static_library('fulmar_client_runtime',
-    'connect.cc', 'conductor_thread.cc', 'lanes.cc', 'linked_driver.cc', 'polling_thread.cc', 'route.cc', 'sealing.cc', 'transport.cc',
+    'connect.cc', 'conductor_thread.cc', 'lanes.cc', 'linked_driver.cc', 'polling_thread.cc', 'ring.cc', 'route.cc', 'sealing.cc',
+    'transport.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: bare_client_deps)
 # A program that has only streams need not wait for the clients of archive and cluster to compile.

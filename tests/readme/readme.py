@@ -139,6 +139,9 @@ class Programs(PageTest):
         self.link_checkout()
         self.run_page('apps/manual/reference/building.md', {'hello\n': 1, '"message":': 1}, prepare=INSTALL)
 
+    def test_rings(self):
+        self.run_page('apps/manual/reference/rings.md', {'sum 50005000\n': 1}, prepare=INSTALL)
+
 
 class Bypass(PageTest):
     """The guide's pages on streams and on DPDK ports."""

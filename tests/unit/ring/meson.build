@@ -4,5 +4,5 @@ unit_groups += {
             'shm_mpsc_ring_test.cc'),
         'deps': [ring_dep],
     },
-    'ring threads': {'files': files('ring_threads_test.cc'), 'deps': [ring_dep]},
+    'ring threads': {'files': files('public_ring_test.cc', 'ring_threads_test.cc'), 'deps': [ring_dep, bare_client_dep]},
 }

@@ -1,0 +1,203 @@
+// fulmar/ring.h as a program uses it. Also run under ThreadSanitizer.
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <linux/mempolicy.h>
+#include <sched.h>
+#include <span>
+#include <stdexcept>
+#include <string>
+#include <sys/syscall.h>
+#include <thread>
+#include <unistd.h>
+#include <utility>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+#include "fulmar/ring.h"
+#include "pmd_glue/cpu_claims.h"
+#include "tests/unit/skip.h"
+
+namespace fulmar::public_ring_test {
+namespace {
+
+using Record = std::span<const std::byte>;
+
+/// It has no default constructor, and needs more alignment than a record has.
+struct alignas(32) Wide {
+    Wide(std::size_t its_producer, int its_number) : producer(its_producer), number(its_number) {}
+    std::size_t producer;
+    int number;
+};
+
+cpu_set_t own_cpus() {
+    cpu_set_t cpus{};
+    (void)::sched_getaffinity(0, sizeof cpus, &cpus);
+    return cpus;
+}
+
+/// Returns -1 if the system does not say.
+int memory_policy_at(const void* address) {
+    int policy = -1;
+    (void)::syscall(SYS_get_mempolicy, &policy, nullptr, 0L, address, long{MPOL_F_ADDR});
+    return policy;
+}
+
+/// The consumer throws at each hundredth value, while the producers go on.
+template <class Ring>
+void check_order_of(std::size_t producers) {
+    constexpr int kEach = 20'000;
+    auto values = Ring::create(100).value();
+    std::vector<std::jthread> threads;
+    for (std::size_t producer = 0; producer < producers; ++producer) {
+        threads.emplace_back([&values, producer] {
+            for (int number = 0; number < kEach; ++number) {
+                while (!values.try_write({producer, number})) {
+                    std::this_thread::yield();
+                }
+            }
+        });
+    }
+    CHECK(values.bind_memory(::sched_getcpu()));
+    std::vector<int> next(producers);
+    int wrong = 0;
+    const auto take = [&](const Wide& value) {
+        wrong += value.number != next.at(value.producer)++;
+        wrong += reinterpret_cast<std::uintptr_t>(&value) % alignof(Wide) != 0;
+        if (value.number % 100 == 0) {
+            throw std::runtime_error("handler");
+        }
+    };
+    while (std::ranges::min(next) < kEach) {
+        try {
+            if (values.poll(take, 64) == 0) {
+                std::this_thread::yield();
+            }
+        } catch (const std::runtime_error&) {
+            continue;
+        }
+    }
+    CHECK(wrong == 0);
+}
+
+TEST_CASE_TEMPLATE("a wrong capacity, length or type is an error", Ring, SpscRecordRing, MpscRecordRing) {
+    for (const std::size_t capacity : {0UL, 32UL, 100UL, 1UL << 31, 1UL << 63, ~0UL}) {
+        const auto refused = Ring::create(capacity);
+        REQUIRE(!refused);
+        CHECK(refused.error().message.find("power of two") != std::string::npos);
+    }
+    auto records = Ring::create(64).value();
+    const std::array<std::byte, 25> bytes{std::byte{7}};
+    CHECK(records.max_record_length() == 24);
+    CHECK(records.try_write(bytes) == WriteResult::kTooLong);
+    CHECK(records.try_write({}, -1) == WriteResult::kNegativeType);
+    CHECK(records.try_write(Record(bytes).first(24), 5) == WriteResult::kOk);
+    CHECK(records.try_write({}) == WriteResult::kOk);
+    CHECK(records.try_write(Record(bytes).first(24)) == WriteResult::kFull);
+
+    Ring moved = std::move(records);
+    const auto first = [&](Record record, std::int32_t type) {
+        CHECK(std::ranges::equal(record, Record(bytes).first(24)));
+        CHECK(type == 5);
+        CHECK(moved.poll([](Record, std::int32_t) {}, 1) == 0);
+    };
+    CHECK(moved.poll(first, 0) == 0);
+    CHECK(moved.poll(first, -1) == 0);
+    CHECK(moved.poll(first, 1) == 1);
+    CHECK(moved.poll([](Record record, std::int32_t) { CHECK(record.empty()); }, 10) == 1);
+}
+
+TEST_CASE_TEMPLATE("a ring holds its count of values at every offset", Ring,
+    SpscValueRing<std::array<char, 13>>, MpscValueRing<std::array<char, 13>>) {
+    CHECK(!Ring::create(0));
+    CHECK(!Ring::create(std::size_t{1} << 30));
+    CHECK(!Ring::create(std::numeric_limits<std::size_t>::max()));
+    for (int count = 1; count <= 22; ++count) {
+        auto values = Ring::create(static_cast<std::size_t>(count)).value();
+        int held = 0;
+        for (int round = 0; round < 100; ++round) {
+            for (; held < count; ++held) {
+                REQUIRE(values.try_write({}));
+            }
+            held -= values.poll([](const auto&) {}, 1);
+        }
+    }
+}
+
+TEST_CASE_TEMPLATE("a handler that throws gets each record once", Ring, SpscRecordRing, MpscRecordRing) {
+    auto records = Ring::create(512).value();
+    const std::array<std::byte, 20> bytes{};
+    int written = 0;
+    int read = 0;
+    for (int round = 0; round < 200; ++round) {
+        const int before = written;
+        while (records.try_write(Record(bytes).first(written % 3 ? 20 : 0), written) == WriteResult::kOk) {
+            ++written;
+        }
+        REQUIRE((written > before || written - read > 12));
+        const int last = read + round % 12;
+        const auto take = [&](Record, std::int32_t type) {
+            CHECK(type == read++);
+            if (type == last) {
+                throw std::runtime_error("handler");
+            }
+        };
+        CHECK_THROWS_AS(records.poll(take, 100), std::runtime_error);
+    }
+    CHECK(records.poll([](Record, std::int32_t) {}, 100) == written - read);
+}
+
+TEST_CASE("values keep each producer's order between threads") {
+    check_order_of<SpscValueRing<Wide>>(1);
+    check_order_of<MpscValueRing<Wide>>(3);
+}
+
+TEST_CASE_TEMPLATE("a ring's memory is bound to a processor's node", Ring, SpscRecordRing, MpscRecordRing) {
+    CHECK(Ring::create(64).value().bind_memory(::sched_getcpu()));
+    auto records = Ring::create(1 << 20).value();
+    CHECK(records.bind_memory(kAnyCpu));
+    CHECK(!records.bind_memory(kBestCpu));
+    CHECK(!records.bind_memory(100'000));
+    REQUIRE(records.try_write(std::vector<std::byte>(1 << 18)) == WriteResult::kOk);
+    const std::byte* inside = nullptr;
+    records.poll([&](Record record, std::int32_t) { inside = &record.back(); }, 1);
+    if (memory_policy_at(inside) != MPOL_DEFAULT) {
+        return test::skip_case("this system shows no memory policy");
+    }
+    REQUIRE(records.bind_memory(::sched_getcpu()));
+    CHECK(memory_policy_at(inside) == MPOL_BIND);
+    records = Ring::create(64).value();
+    CHECK(memory_policy_at(inside) != MPOL_BIND);
+}
+
+TEST_CASE("a pinned thread claims its core until it ends or lets go") {
+    CHECK(!pin_thread(-7));
+    CHECK(!pin_thread(4095));
+    CHECK(pin_thread(kAnyCpu).value().cpu == kAnyCpu);
+    const cpu_set_t before = own_cpus();
+    const int cpu = ::sched_getcpu();
+    std::jthread([cpu] {
+        CHECK(pin_thread(cpu).value().cpu == cpu);
+        CHECK(pin_thread(kBestCpu).value().cpu == cpu);
+        CHECK(!pin_thread(cpu + 1));
+        const cpu_set_t pinned = own_cpus();
+        CHECK(CPU_COUNT(&pinned) == 1);
+        CHECK(::sched_getcpu() == cpu);
+        if (pmd_glue::CpuClaims().is_taken(cpu)) {
+            std::jthread([cpu] { CHECK(pin_thread(cpu).value().is_shared); }).join();
+        }
+    }).join();
+    cpu_set_t after = own_cpus();
+    CHECK(CPU_EQUAL(&before, &after));
+
+    REQUIRE(pin_thread(cpu));
+    REQUIRE(pin_thread(kAnyCpu));
+    after = own_cpus();
+    CHECK(CPU_EQUAL(&before, &after));
+}
+
+}  // namespace
+}  // namespace fulmar::public_ring_test
