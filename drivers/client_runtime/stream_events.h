@@ -17,7 +17,7 @@ namespace fulmar::drivers {
 
 class StreamEvents : public std::enable_shared_from_this<StreamEvents> {
   public:
-    /// `warn` hears of a gap that has no handler, on the client's thread.
+    /// `warn` hears of a gap that has no handler, on either thread.
     StreamEvents(StreamHandlers handlers, ErrorHandler warn)
         : handlers_(std::move(handlers)), warn_(std::move(warn)) {}
 
@@ -41,7 +41,13 @@ class StreamEvents : public std::enable_shared_from_this<StreamEvents> {
     /// A program that never polls must not fill its memory. It still gets the warnings.
     static constexpr std::size_t kEventsMax = 4096;
 
-    void on_image(const Image& image, bool has_come) {
+    void on_image(Image& image, bool has_come) {
+        if (has_come) {
+            // An image delivers nothing once its subscription has dropped the handlers that own this object.
+            image.on_gap([this](const Gap& gap) {
+                handlers_.on_gap ? handlers_.on_gap(gap) : warn_({ErrorCode::kGeneric, gap.text});
+            });
+        }
         if (!has_come && !image.is_end_of_stream() && !image.is_publication_revoked()) {
             const Gap gap{GapCause::kBrokenOff, image.session_id(), image.position(), 0,
                 "stream " + std::to_string(image.stream_id()) + " from " + image.source_identity() +

@@ -157,10 +157,11 @@ class Transport::Core : Round {
             return "stream " + std::to_string(publication.stream_id()) + " of " + publication.channel();
         };
         if (result.is_bad_length() && !std::exchange(has_told_length_, true)) {
-            tell_({ErrorCode::kGeneric, "a message of " + std::to_string(length) + " bytes is too long for " +
-                                            stream() + ", which takes " +
-                                            std::to_string(publication.max_message_length()) +
-                                            ": give the channel a term-length of at least eight messages"});
+            tell_({ErrorCode::kGeneric,
+                "a message of " + std::to_string(length) + " bytes is too long for " + stream() +
+                    ", which takes " + std::to_string(publication.max_message_length()) +
+                    (publication.is_raw() ? ": a raw channel sends one datagram for each message, so split it"
+                                          : ": give the channel a term-length of at least eight messages")});
         } else if (result.is_not_connected() && !std::exchange(has_told_absence_, true)) {
             tell_({ErrorCode::kGeneric,
                 stream() + " has no subscriber, or too few: check that one runs, polls, and can be reached"});

@@ -140,6 +140,9 @@ void add_ports(SettingTable& table, DriverSettings& s) {
         "is off, logs that are not sparse get transparent hugepages.");
     table.add_switch(
         {"strict-uri"}, s.strict_uri, "Refuse channels with unknown keys instead of only counting them.");
+    table.add_switch({"allow-raw"}, s.allows_raw,
+        "Let clients publish on raw channels, which send plain UDP to any address without a handshake. With "
+        "secure=require, raw subscriptions need it too.");
 }
 
 void add_links(SettingTable& table, DriverSettings& s) {

@@ -38,8 +38,8 @@ void HeldPackets::push(HeldPacket& packet) {
 }
 
 bool HeldPackets::hold(Instant now, const HeldPacket& packet, std::span<const std::byte> bytes) {
-    FULMAR_ASSERT(bytes.size() <= stride_, "a packet longer than the port's payload_max");
-    if (free_.empty()) {
+    // A NIC that the kernel shares delivers packets beyond the port's own MTU.
+    if (free_.empty() || bytes.size() > stride_) {
         return false;
     }
     auto& held = *free_.back();

@@ -25,6 +25,7 @@ struct Transport;
 struct SendChannelEndpoint;
 struct ReceiveChannelEndpoint;
 struct ReceiveTransport;
+struct RawStream;
 
 /// conductor -> sender
 struct SenderCommand {
@@ -70,6 +71,8 @@ struct ReceiverCommand {
         kRequestSetup,      ///< endpoint, stream_id, session_id
         kMoveControl,       ///< transport, address: its control address's name means another one now
         kTellNoSpace,       ///< endpoint, stream_id, session_id, reason, address: of the stream's sender
+        kAddRaw,            ///< raw; then its phase changes
+        kRemoveRaw,         ///< likewise
     };
     Kind kind = Kind::kAddEndpoint;
     bool has_session = false;
@@ -78,6 +81,7 @@ struct ReceiverCommand {
     ReceiveChannelEndpoint* endpoint = nullptr;
     ReceiveTransport* transport = nullptr;
     transport::Image* image = nullptr;
+    RawStream* raw = nullptr;
     observe::Counter position;
     port::Endpoint address;
     std::string_view reason;  ///< the conductor's, for as long as the image lives

@@ -45,6 +45,7 @@ struct ChannelEndpoint {
     std::int32_t wanted_rcvbuf = 0;  ///< A subscription's socket asks for this, which may be more.
     std::uint8_t tos = 0;
     port::LinkRequest link;   ///< never changes
+    bool is_raw = false;      ///< never changes
     observe::Counter status;  ///< channel status; conductor writes
     int references = 0;       ///< publications or subscriptions on it; conductor
     bool closing = false;     ///< conductor
@@ -142,6 +143,7 @@ struct StreamInterest {
     int images = 0;
 };
 
+struct RawStream;
 struct ReceiveChannelEndpoint;
 
 /// A subscription's own address, or one of its receive destinations. owner: receiver agent.
@@ -165,6 +167,11 @@ struct ReceiveTransport : Transport {
         std::int32_t next_passes = 0;       ///< if that happens again
     } expected;
 
+    std::vector<RawStream*> raw_streams;  ///< the subscriptions of a raw endpoint
+    /// Datagrams that were no frames. relaxed: a count alone, for the conductor.
+    std::atomic<std::int64_t> foreign{0};
+    std::int64_t foreign_seen = 0;  ///< conductor
+
     int images_awaited = 0;  ///< those in the making of what came by it; conductor
     std::string key;         ///< a destination as its channel names it; conductor
 
@@ -183,6 +190,7 @@ struct ReceiveChannelEndpoint : ChannelEndpoint {
     /// The command that removed its last subscription; answered when its addresses may be bound again, or
     /// when somebody else subscribes by them. Conductor.
     std::optional<std::int64_t> last_removal;
+    int raw_publications = 0;  ///< that send from it; conductor
 };
 
 // What a socket was asked for counts, although systems give it more; else what they give by themselves. 0:

@@ -24,6 +24,18 @@ Status choose_link(const ConductorServices& services, PendingAdd& add) {
     if (params.is_ipc() || params.is_spy) {
         return Done{};
     }
+    if (params.is_raw) {
+        add.link.is_plain = true;
+        if (services.options.allows_raw || (is_receiving(add) && services.link_mode != LinkMode::kRequire)) {
+            return Done{};
+        }
+        return fail(ErrorCode::kInvalidChannel,
+            std::string(
+                is_receiving(add)
+                    ? "a raw subscription takes anybody's datagrams, and this driver requires encrypted links"
+                    : "a raw publication sends to any address without a handshake") +
+                ": start the driver with allow-raw=true");
+    }
     if (params.ats == true && services.link_mode != LinkMode::kRequire) {
         return fail(ErrorCode::kNotSupported,
             "ats=true needs sealed links: start the driver with a secure-dir, and with secure=require");

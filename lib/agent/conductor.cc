@@ -49,6 +49,7 @@ Conductor::Conductor(ConductorContext context)
       ipc_publications_(services_, subscriber_links_, subscriptions_),
       publication_links_(services_),
       images_(services_, subscriber_links_, subscriptions_, *context_.losses, *context_.loss_report),
+      raw_streams_(services_, subscriptions_, ipc_publications_, publication_links_),
       link_counters_(services_, context_, send_endpoints_, receive_endpoints_) {
     unknown_keys_ = services_.allocate_counter(
         {kUnknownKeysCounterType, {}, "Channels with keys that nobody knows", 0, -1});
@@ -267,6 +268,7 @@ int Conductor::poll_life_cycles(Instant now) {
     work += network_publications_.reap(now);
     work += ipc_publications_.reap(now);
     work += images_.reap(now);
+    work += raw_streams_.reap(now);
     if (options_.reresolution_check_interval.ns > 0 && !shutting_down_) {
         send_endpoints_.look_up_silent(now);
         receive_endpoints_.look_up_silent(now);
@@ -399,6 +401,7 @@ void Conductor::shut_down() {
     subscriptions_.clear();
     receive_endpoints_.drop_references();
     images_.shut_down();
+    raw_streams_.shut_down();
     network_publications_.shut_down();
     ipc_publications_.shut_down();
 }

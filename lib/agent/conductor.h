@@ -31,6 +31,7 @@
 #include "agent/pending_add.h"
 #include "agent/pending_commands.h"
 #include "agent/publication_links.h"
+#include "agent/raw_streams.h"
 #include "agent/receive_endpoints.h"
 #include "agent/send_endpoints.h"
 #include "agent/session_ids.h"
@@ -125,6 +126,7 @@ class Conductor {
     Result<AddStep> step_ipc_publication(PendingAdd& add);
     Result<AddStep> step_network_subscription(PendingAdd& add);
     Result<AddStep> step_spy(PendingAdd& add);
+    Result<AddStep> step_raw(PendingAdd& add);
     Status adopt_tagged_session(PendingAdd& add) const;
     template <class InUse>
     Status choose_session(PendingAdd& add, InUse&& in_use);
@@ -166,6 +168,7 @@ class Conductor {
     IpcPublications ipc_publications_;
     PublicationLinks publication_links_;
     Images images_;
+    RawStreams raw_streams_;
     LinkCounters link_counters_;
 
     PendingCommands pending_;

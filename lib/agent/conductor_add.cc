@@ -90,6 +90,9 @@ Result<AddStep> Conductor::step_add(PendingAdd& add) {
             return fail(ErrorCode::kGeneric,
                 "the driver holds its maximum of " + std::to_string(kSubscriptionsMax) + " subscriptions");
         }
+        if (add.params.is_raw) {
+            return step_raw(add);
+        }
         if (add.params.is_spy) {
             return step_spy(add);
         }
@@ -111,6 +114,9 @@ Result<AddStep> Conductor::step_add(PendingAdd& add) {
     }
     if (add.params.is_spy) {
         return fail(ErrorCode::kInvalidChannel, "aeron-spy: is for subscriptions");
+    }
+    if (add.params.is_raw) {
+        return step_raw(add);
     }
     return add.params.is_ipc() ? step_ipc_publication(add) : step_network_publication(add);
 }
@@ -219,6 +225,32 @@ Result<AddStep> Conductor::step_spy(PendingAdd& add) {
         return AddStep::kWait;
     }
     add_subscription(add, nullptr);
+    return AddStep::kDone;
+}
+
+/// The endpoint comes last, so that nothing has to keep it open while the log is made.
+Result<AddStep> Conductor::step_raw(PendingAdd& add) {
+    FULMAR_TRY(resolved, resolve_addresses(services_, add));
+    if (resolved == AddStep::kWait) {
+        return AddStep::kWait;
+    }
+    FULMAR_TRY_VOID(check_raw(add));
+    if (add.log.mapping == nullptr) {
+        add.params.term_length = add.params.term_length.value_or(kRawTermLength);
+        add.params.sparse = false;
+        add.task_id =
+            services_.logs.create(add.client_id, add.is_raw_publication() ? "publications" : "images",
+                add.correlation_id, *add.params.term_length, std::nullopt);
+        return AddStep::kWait;
+    }
+    ReceiveChannelEndpoint* endpoint = nullptr;
+    FULMAR_TRY(step, receive_endpoints_.ensure(add, endpoint));
+    if (step == AddStep::kWait) {
+        return AddStep::kWait;
+    }
+    // A session's id never leaves the machine.
+    FULMAR_TRY_VOID(choose_session(add, [](std::int32_t) { return false; }));
+    FULMAR_TRY_VOID(raw_streams_.add(add, *endpoint));
     return AddStep::kDone;
 }
 

@@ -229,7 +229,8 @@ void Conductor::on_terminate(const layout::TerminateDriver&) {
 void Conductor::on_reject_image(Instant now, const layout::RejectImage& command) {
     if (ImageState* image = images_.find(command.image_correlation_id)) {
         images_.reject(*image, command.reason);
-    } else if (IpcPublicationState* publication = ipc_publications_.find(command.image_correlation_id)) {
+    } else if (IpcPublicationState* publication = ipc_publications_.find(command.image_correlation_id);
+               publication != nullptr && !publication->params.is_raw) {
         ipc_publications_.reject(now, *publication, command.reason);
     } else {
         services_.refuse(

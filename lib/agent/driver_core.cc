@@ -116,6 +116,7 @@ Status DriverCore::start() {
     // Id 0 is never a client's, so that zeroed memory cannot be mistaken for one.
     (void)commands_.next_correlation_id();
     commands_.set_consumer_heartbeat_ms(parts_.clock->epoch_ms());
+    files_.cnc.show_raw();
     files_.cnc.mark_ready();
     return Done{};
 }

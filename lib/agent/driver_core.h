@@ -82,7 +82,7 @@ class DriverCore {
         if (fast_path_ != nullptr) {
             return fast_path_->flush();
         }
-        const int sent = sender_->flush();
+        const int sent = sender_->flush() + receiver_->flush();
         network_work_ += sent;
         has_flushed_ = has_flushed_ || sent > 0;
         return sent;

@@ -79,6 +79,7 @@ struct DriverOptions {
     bool spies_simulate_connection = false;
     bool strict_uri = false;
     bool allow_terminate = false;
+    bool allows_raw = false;  ///< raw publications; with sealed links required, raw subscriptions too
 
     // Of a driver with sealed links:
     std::string link_peer = "reader";    ///< the port::PeerRule of channels without `peer=`

@@ -143,7 +143,8 @@ struct SubscriptionState {
                wants_session(image.session_id);
     }
     [[nodiscard]] bool wants(const IpcPublicationState& publication) const {
-        return params.is_ipc() && stream_id == publication.stream_id && wants_session(publication.session_id);
+        return params.is_ipc() && !publication.params.is_raw && stream_id == publication.stream_id &&
+               wants_session(publication.session_id);
     }
     /// As a spy.
     [[nodiscard]] bool wants(const NetworkPublicationState& publication) const {

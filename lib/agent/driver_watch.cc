@@ -8,6 +8,9 @@ DriverWatch::~DriverWatch() {
     if (*core_ != nullptr && seat() != nullptr && agents_.sender) {
         (*core_)->sender_->stop_listening(seat()->bit());
     }
+    if (*core_ != nullptr && seat() != nullptr && agents_.receiver) {
+        (*core_)->receiver_->raw().stop_listening(seat()->bit());
+    }
 }
 
 std::unique_ptr<wake::Seat> DriverWatch::take_seat() {
@@ -29,6 +32,9 @@ std::unique_ptr<wake::Seat> DriverWatch::take_seat() {
     }
     if (agents_.sender) {
         core->sender_->listen(seat->bit());
+    }
+    if (agents_.receiver) {
+        core->receiver_->raw().listen(seat->bit());
     }
     return seat;
 }
@@ -60,11 +66,12 @@ void DriverWatch::plan(Instant now, wake::Nap& nap) {
     if (agents_.receiver && core->take_back()) {
         nap.end_by(now);
     }
+    const std::uint64_t additions = (agents_.sender ? core->sender_->additions() : 0) +
+                                    (agents_.receiver ? core->receiver_->raw().additions() : 0);
+    if (std::exchange(additions_seen_, additions) != additions && seat() != nullptr) {
+        seat()->unsettle();
+    }
     if (agents_.sender) {
-        const std::uint64_t additions = core->sender_->additions();
-        if (std::exchange(additions_seen_, additions) != additions && seat() != nullptr) {
-            seat()->unsettle();
-        }
         core->sender_->plan_sleep(has_silent_client, nap);
     }
     if (agents_.receiver) {

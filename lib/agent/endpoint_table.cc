@@ -13,6 +13,12 @@ std::optional<std::int64_t> channel_tag(const PendingAdd& add) {
 }
 
 std::string canonical_of(const PendingAdd& add) {
+    if (add.is_raw_publication()) {
+        // It is that of a subscription to the address from which it sends.
+        return add.local.port == 0
+                   ? "RAW#" + std::to_string(add.correlation_id)
+                   : "UDP-" + port::to_string(any_like(add.local)) + "-" + port::to_string(add.local);
+    }
     const port::Endpoint remote = add.address.valid() ? add.address : any_like(add.control);
     const port::Endpoint local = add.control.valid() && !add.is_multicast() ? add.control
                                  : add.local.valid()                        ? add.local
@@ -25,6 +31,8 @@ std::string canonical_of(const PendingAdd& add) {
     } else if (add.call_tag() != 0) {
         // Subscribers behind different NATs may have the same address.
         canonical += "#" + std::to_string(add.call_tag());
+    } else if (add.params.source != 0 && add.is_multicast()) {
+        canonical += "#" + port::to_string(port::IpAddress::from_v4(add.params.source));
     }
     return canonical;
 }
@@ -35,7 +43,10 @@ void describe_endpoint(const DriverOptions& options, const PendingAdd& add, Chan
     endpoint.timestamps = add.params.timestamps;
     endpoint.tos = add.tos(options);
     endpoint.link = add.link;
-    endpoint.mtu_max = add.port != nullptr ? add.port->payload_max() : 0;
+    endpoint.is_raw = add.params.is_raw;
+    endpoint.mtu_max = add.port == nullptr ? 0
+                       : endpoint.is_raw   ? add.port->plain_payload_max()
+                                           : add.port->payload_max();
     endpoint.requested_sndbuf = add.params.socket_sndbuf_length.value_or(options.so_sndbuf);
     endpoint.requested_rcvbuf = add.params.socket_rcvbuf_length.value_or(options.so_rcvbuf);
 }
@@ -79,6 +90,15 @@ Status check_shared_timestamps(const ChannelEndpoint& endpoint, const PendingAdd
     return Done{};
 }
 
+Status check_same_protocol(const ChannelEndpoint& endpoint, const PendingAdd& add) {
+    if (endpoint.is_raw == add.params.is_raw) {
+        return Done{};
+    }
+    return fail(ErrorCode::kInvalidChannel,
+        std::string("an address is either raw or Aeron's, and an open channel to this one is ") +
+            (endpoint.is_raw ? "raw" : "Aeron's") + ": use another port");
+}
+
 Status check_shared_endpoint(const ChannelEndpoint& endpoint, const PendingAdd& add) {
     const auto differs = [](const std::optional<std::int32_t>& asked, std::int32_t existing) {
         return asked && *asked != existing;
@@ -87,6 +107,7 @@ Status check_shared_endpoint(const ChannelEndpoint& endpoint, const PendingAdd& 
         return fail(ErrorCode::kInvalidChannel,
             std::string("an open channel to the same address has a different ") + key);
     };
+    FULMAR_TRY_VOID(check_same_protocol(endpoint, add));
     if (differs(add.params.socket_sndbuf_length, endpoint.requested_sndbuf)) {
         return message("so-sndbuf");
     }
@@ -95,6 +116,9 @@ Status check_shared_endpoint(const ChannelEndpoint& endpoint, const PendingAdd& 
     }
     if (differs(add.params.socket_tos, endpoint.tos)) {
         return message("socket-tos");
+    }
+    if (endpoint.is_raw) {
+        return Done{};  // Each raw subscription has its own times.
     }
     FULMAR_TRY_VOID(check_shared_link(endpoint, add));
     return check_shared_timestamps(endpoint, add);

@@ -130,7 +130,7 @@ int FastPath::recall() {
 int FastPath::flush() {
     const int recalled = take_back();
     const bool has_left = send_next();
-    const int sent = sender_.flush();
+    const int sent = sender_.flush() + receiver_.flush();
     traffic_.sent += sent;
     if (has_left || sent > 0) {
         quiet_until_ = {};

@@ -28,6 +28,8 @@ agent_sources = files(
     'port_counters.cc', 'port_table.cc',
     'publication_links.cc',
     'publication_setup.cc',
+    'raw_streams.cc',
+    'raw_traffic.cc',
     'receive_endpoints.cc',
     'receiver.cc',
     'receiver_commands.cc',

@@ -94,7 +94,7 @@ Result<AddStep> resolve_addresses(ConductorServices& services, PendingAdd& add) 
         add.slow_from = add.params.tags ? Instant::never() : services.now() + kLookUpPatience;
         return wait_for(services, add, std::move(task));
     }
-    if (add.is_multicast()) {
+    if (add.is_multicast() && !add.params.is_raw) {
         FULMAR_TRY_VOID(complete_multicast(add));
         FULMAR_TRY_VOID(check_multicast_link(services, add));
     } else if (add.control.ip.is_multicast()) {

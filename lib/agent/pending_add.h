@@ -51,6 +51,9 @@ struct PendingAdd {
     LogFile log;
 
     [[nodiscard]] bool is_exclusive() const { return kind == Kind::kExclusivePublication; }
+    [[nodiscard]] bool is_raw_publication() const {
+        return params.is_raw && (kind == Kind::kPublication || is_exclusive());
+    }
     /// The next host to resolve, in this order: endpoint, control, interface. Null: all are.
     [[nodiscard]] const std::string* unresolved_host() const {
         if (params.endpoint && !address.valid()) {

@@ -9,13 +9,13 @@
 namespace fulmar::agent {
 
 /// Takes a packet that is no frame. It answers a question, and tells the conductor of a peer that wants
-/// links.
-[[gnu::noinline]] inline void on_link_packet(
+/// links. Returns whether it was a link packet.
+[[gnu::noinline]] inline bool on_link_packet(
     Instant now, const port::RxPacket& packet, SealedPeerQueue* peers) {
     using secure::LinkPacket;
     const auto read = LinkPacket::read({packet.bytes, packet.length});
     if (!read || peers == nullptr || packet.binding->local().ip.is_multicast()) {
-        return;
+        return read.has_value();
     }
     if (read->type == LinkPacket::Type::kQuestion) {
         LinkPacket::Buffer buffer;
@@ -28,6 +28,7 @@ namespace fulmar::agent {
     if (read->type == LinkPacket::Type::kQuestion || read->type == LinkPacket::Type::kLinksOnly) {
         (void)peers->try_push(packet.source);
     }
+    return true;
 }
 
 }  // namespace fulmar::agent

@@ -23,7 +23,7 @@ struct PublicationIndex {
         by_id.add(publication.registration_id, publication);
         by_stream.add(publication.stream_id, publication);
         by_session.add({publication.stream_id, publication.session_id}, publication);
-        if (!publication.is_exclusive) {
+        if (!publication.is_exclusive && !publication.params.is_raw) {
             shareable.add(
                 {endpoint, publication.stream_id, publication.params.response_correlation_id}, publication);
         }

@@ -11,10 +11,11 @@ void PublicationLinks::add(const PendingAdd& add, NetworkPublicationState& publi
         publication.endpoint->status.id());
 }
 
-void PublicationLinks::add(const PendingAdd& add, IpcPublicationState& publication) {
+void PublicationLinks::add(
+    const PendingAdd& add, IpcPublicationState& publication, std::int32_t channel_status_id) {
     keep({add.correlation_id, add.client_id, &publication});
     ++publication.references;
-    announce(add, publication, publication.core->counters().publisher_limit.id(), layout::kNullCounterId);
+    announce(add, publication, publication.core->counters().publisher_limit.id(), channel_status_id);
 }
 
 void PublicationLinks::keep(const Link& added) {

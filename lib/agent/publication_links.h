@@ -20,7 +20,8 @@ class PublicationLinks {
 
     // The client is told that it can publish.
     void add(const PendingAdd& add, NetworkPublicationState& publication);
-    void add(const PendingAdd& add, IpcPublicationState& publication);
+    void add(const PendingAdd& add, IpcPublicationState& publication,
+        std::int32_t channel_status_id = layout::kNullCounterId);
 
     /// Answers the command.
     void on_remove(Instant now, const layout::RemovePublication& command);

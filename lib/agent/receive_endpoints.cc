@@ -42,8 +42,30 @@ bool is_being_removed(const ReceiveChannelEndpoint& endpoint, const std::string&
 
 }  // namespace
 
+Result<ReceiveChannelEndpoint*> ReceiveEndpoints::find(const PendingAdd& add) const {
+    // A raw publication may name a port that the system has chosen. A group can be bound twice, so no error
+    // of the port would show its two protocols.
+    const bool sends = add.is_raw_publication();
+    const port::Endpoint& wanted = sends ? add.local : add.address;
+    if (sends ? wanted.port == 0 : !add.is_multicast()) {
+        return endpoints_.find(add);
+    }
+    for (const auto& endpoint : endpoints_) {
+        const port::Endpoint bound =
+            endpoint->transports.empty() ? port::Endpoint{} : endpoint->transports.front()->binding->local();
+        if (sends && bound.port == wanted.port && !bound.ip.is_multicast() &&
+            (bound.ip == wanted.ip || bound.ip.is_any() || wanted.ip.is_any())) {
+            return endpoint.get();
+        }
+        if (bound == wanted && endpoint->references > 0) {
+            FULMAR_TRY_VOID(check_same_protocol(*endpoint, add));
+        }
+    }
+    return endpoints_.find(add);
+}
+
 Result<AddStep> ReceiveEndpoints::ensure(PendingAdd& add, ReceiveChannelEndpoint*& out) {
-    FULMAR_TRY(known, endpoints_.find(add));
+    FULMAR_TRY(known, find(add));
     if (known != nullptr) {
         if (known->closing) {
             return AddStep::kWait;
@@ -86,18 +108,24 @@ Result<AddStep> ReceiveEndpoints::ensure(PendingAdd& add, ReceiveChannelEndpoint
 
 /// Of a subscription, or of one of its destinations.
 Result<AddStep> ReceiveEndpoints::open_binding_of(PendingAdd& add, std::int32_t sndbuf, std::int32_t rcvbuf) {
-    FULMAR_TRY(route, services_.ports.route(add.is_multicast()    ? add.local.ip
+    const bool sends = add.is_raw_publication();
+    const bool names_port = add.is_multicast() || (sends && (!add.local.ip.is_any() || !add.address.valid()));
+    FULMAR_TRY(route, services_.ports.route(names_port            ? add.local.ip
                                             : add.address.valid() ? add.address.ip
                                                                   : add.control.ip));
     add.port = route;
     port::BindRequest bind;
-    bind.local = add.address.valid() ? add.address : any_like(add.control);
+    const port::Endpoint& own = sends ? add.local : add.address;
+    bind.local = own.valid() ? own : any_like(add.control);
+    if (add.params.source != 0 && add.is_multicast()) {
+        bind.source = port::IpAddress::from_v4(add.params.source);
+    }
     bind.interface = add.local.ip;
     bind.sndbuf_length = sndbuf;
     bind.rcvbuf_length = rcvbuf;
     bind.ttl = add.ttl(services_.options);
     bind.tos = add.tos(services_.options);
-    bind.is_timed = add.params.timestamps.media_receive.has_value();
+    bind.is_timed = add.params.timestamps.media_receive || add.params.is_raw;  // A later one may want it.
     bind.interface_query = add.found_by;
     return open_binding(services_, add, bind);
 }
@@ -231,8 +259,24 @@ int ReceiveEndpoints::reap_destinations(ReceiveChannelEndpoint& endpoint) {
     return work;
 }
 
+/// A port scan's few datagrams are no feed.
+void ReceiveEndpoints::show_foreign(Instant now, const ReceiveChannelEndpoint& endpoint) {
+    constexpr std::int64_t kForeignMin = 16;
+    for (const auto& transport : endpoint.transports) {
+        const std::int64_t count = transport->foreign.load(std::memory_order_relaxed);  // relaxed: a count
+        if (count >= kForeignMin && count != std::exchange(transport->foreign_seen, count) &&
+            transport->last_heard() == Instant{}) {
+            foreign_.raise(services_, now, transport->binding->local().port);
+        }
+    }
+}
+
 int ReceiveEndpoints::reap(Instant now) {
-    const auto tend = [this](ReceiveChannelEndpoint& endpoint) { return reap_destinations(endpoint); };
+    foreign_.expire(now);
+    const auto tend = [this, now](ReceiveChannelEndpoint& endpoint) {
+        show_foreign(now, endpoint);
+        return reap_destinations(endpoint);
+    };
     const auto close = [this](ReceiveChannelEndpoint& endpoint) {
         for (const auto& transport : endpoint.transports) {
             forget_peer(*transport);

@@ -11,8 +11,10 @@
 #include "agent/endpoint_table.h"
 #include "agent/named_address.h"
 #include "agent/pending_add.h"
+#include "agent/sign.h"
 #include "agent/sweep.h"
 #include "config/channel_params.h"
+#include "layout/raw_counters.h"
 
 namespace fulmar::agent {
 
@@ -26,8 +28,8 @@ class ReceiveEndpoints {
     [[nodiscard]] std::size_t size() const { return endpoints_.size(); }
     [[nodiscard]] const EndpointTable<ReceiveChannelEndpoint>& all() const { return endpoints_; }
 
-    /// Finds or opens the endpoint of a subscription's channel. kWait while it is being closed or opened;
-    /// then `endpoint` is set.
+    /// Finds or opens the endpoint of a subscription or a raw publication. kWait while it is being closed or
+    /// opened; then `endpoint` is set.
     [[nodiscard]] Result<AddStep> ensure(PendingAdd& add, ReceiveChannelEndpoint*& endpoint);
 
     /// A step of adding a destination on the network.
@@ -55,6 +57,8 @@ class ReceiveEndpoints {
     void drop_references();
 
   private:
+    [[nodiscard]] Result<ReceiveChannelEndpoint*> find(const PendingAdd& add) const;
+    void show_foreign(Instant now, const ReceiveChannelEndpoint& endpoint);
     [[nodiscard]] Result<AddStep> open_binding_of(PendingAdd& add, std::int32_t sndbuf, std::int32_t rcvbuf);
     void start(ReceiveTransport& transport, PendingAdd& add);
     void remove_destination(ReceiveTransport* transport, std::int64_t command);
@@ -73,6 +77,8 @@ class ReceiveEndpoints {
     Sweep name_checks_;
     EndpointTable<ReceiveChannelEndpoint> endpoints_;
     std::int64_t next_receiver_id_;
+    Sign foreign_{
+        layout::counter_type::kForeignPort, "UDP port that gets only foreign datagrams", seconds(10)};
 };
 
 }  // namespace fulmar::agent

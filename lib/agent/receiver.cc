@@ -72,8 +72,8 @@ int Receiver::poll(Instant now, Sender* neighbour) {
     check_for_stall(now);
     setup_requests_left_ = kSetupRequestsMax;
     int work = drain_commands(now);
-    if (is_called_) [[unlikely]] {
-        work += context_.relay->send_posted(now);
+    if (is_called_ || has_raw_) [[unlikely]] {
+        work += flush() + (is_called_ ? context_.relay->send_posted(now) : 0);
     }
     const int received = poll_queues(now, true);
     work += received;
@@ -178,6 +178,7 @@ void Receiver::end_quiet() {
 
 void Receiver::plan_sleep(bool has_silent_client, wake::Nap& nap) const {
     nap.must_look |= has_silent_client && !is_idle();
+    raw_.plan_sleep(has_silent_client, nap);
     for (const transport::Image* image : images_.active()) {
         if (const Instant due = image->sleep_until(last_poll_); due > last_poll_) {
             nap.end_by(due);
@@ -274,9 +275,15 @@ std::size_t Receiver::send(Instant now, std::span<const port::TxPacket> packets)
 }
 
 void Receiver::on_datagram(Instant now, ReceiveTransport& transport, const port::RxPacket& packet) {
+    if (transport.endpoint.is_raw) {
+        listeners_ |= raw_.on_datagram(transport, packet);
+        return;
+    }
     const std::span<const std::byte> bytes{packet.bytes, packet.length};
     if (wire::check_datagram(bytes) != wire::FrameFault::kNone) {
-        on_link_packet(now, packet, context_.sealed_peers);
+        if (!on_link_packet(now, packet, context_.sealed_peers)) {
+            transport.foreign.fetch_add(1, std::memory_order_relaxed);  // relaxed: a count alone
+        }
         context_.system[SystemCounter::kInvalidPackets].increment_shared();
         return;
     }

@@ -14,6 +14,7 @@
 #include "agent/channel_endpoint.h"
 #include "agent/crowd.h"
 #include "agent/pending_setups.h"
+#include "agent/raw_traffic.h"
 #include "agent/sweep.h"
 #include "fulmar/time.h"
 #include "layout/arrivals.h"
@@ -79,7 +80,11 @@ class Receiver {
         layout::Audience(image.log().frame_listeners(), context_.bells).tell();
     }
 
+    /// Sends what raw publications have taken since the last poll. Returns work done.
+    int flush() { return has_raw_ ? raw_.poll(last_poll_) : 0; }
+
     // For DriverWatch:
+    [[nodiscard]] RawTraffic& raw() { return raw_; }
     /// The next poll gives each active image a turn.
     void end_quiet();
     void plan_sleep(bool has_silent_client, wake::Nap& nap) const;
@@ -139,10 +144,12 @@ class Receiver {
     std::uint64_t listeners_ = 0;      ///< of the images that this burst has written to
     bool is_postponed_ = false;        ///< the last cycle ended before it served the images
     bool is_called_ = false;           ///< the relay is open
+    bool has_raw_ = false;             ///< There has been a raw stream.
     Instant last_poll_;
     PendingSetups pending_setups_;
     Sweep setup_requests_;
     Instant next_refusal_report_;
+    RawTraffic raw_{context_.arrivals, context_.bells, context_.clock};
 };
 
 }  // namespace fulmar::agent

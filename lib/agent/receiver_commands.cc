@@ -57,6 +57,11 @@ void Receiver::execute(Instant now, const ReceiverCommand& command) {
         case Kind::kStopResponding: command.image->stop_responding(); break;
         case Kind::kRequestSetup: request_setup(now, command); break;
         case Kind::kTellNoSpace: tell_no_space(now, command); break;
+        case Kind::kAddRaw:
+            has_raw_ = true;
+            raw_.add(now, *command.raw);
+            break;
+        case Kind::kRemoveRaw: raw_.remove(*command.raw); break;
         case Kind::kMoveControl:
             command.transport->control = command.address;
             command.transport->next_setup_request = now;

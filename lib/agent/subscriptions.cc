@@ -124,7 +124,8 @@ void Subscriptions::on_remove(const layout::RemoveResource& command) {
             "remove subscription: this client has no subscription of that registration id");
         return;
     }
-    const bool is_last = endpoint != nullptr && by_endpoint_.oldest(endpoint) == nullptr;
+    const bool is_last =
+        endpoint != nullptr && by_endpoint_.oldest(endpoint) == nullptr && endpoint->raw_publications == 0;
     if (is_last) {
         endpoint->last_removal = command.correlation_id;
     } else {

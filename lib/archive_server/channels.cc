@@ -6,6 +6,7 @@
 
 #include "base/position.h"
 #include "config/channel_uri.h"
+#include "config/raw_keys.h"
 
 namespace fulmar::archive {
 namespace {
@@ -16,6 +17,8 @@ constexpr std::array<std::string_view, 24> kKept = {"endpoint", "interface", "co
     "tags", "rejoin", "group", "tether", "fc", "gtag", "cc", "so-rcvbuf", "so-sndbuf", "rcv-wnd",
     "media-rcv-ts-offset", "channel-rcv-ts-offset", "channel-snd-ts-offset", "session-id", "alias",
     "response-correlation-id", "response-endpoint", "ttl", "stream-id", "socket-tos"};
+constexpr const char* kNoRaw =
+    "an archive neither records a raw channel nor sends to one: leave out raw=true";
 /// What tells recording subscriptions apart.
 constexpr std::array<std::string_view, 5> kKeyed = {"endpoint", "interface", "control", "session-id", "tags"};
 
@@ -68,6 +71,9 @@ std::string for_every_role(const std::string& channel, bool has_links) {
 Result<RecordingChannel> recording_channel(
     std::string_view channel, std::int32_t stream_id, SourceLocation source, bool has_links) {
     FULMAR_TRY(uri, ChannelUri::parse(channel));
+    if (config::is_raw_channel(channel)) {
+        return fail(ErrorCode::kInvalidChannel, kNoRaw);
+    }
     RecordingChannel made;
     ChannelUri kept = only(uri, kKept);
     made.stripped = kept.text();
@@ -89,6 +95,9 @@ Result<RecordingChannel> recording_channel(
 Result<std::string> response_channel(std::string_view channel, std::int64_t image_correlation_id,
     const Rights& rights, const ServerOptions& options) {
     FULMAR_TRY(asked, ChannelUri::parse(channel));
+    if (config::is_raw_channel(channel)) {
+        return fail(ErrorCode::kInvalidChannel, kNoRaw);
+    }
     ChannelUri uri = only(asked, kKept);
     if (!is_network(uri) && !rights.peer.acts_as(LinkRole::kMember)) {
         return fail(
@@ -120,6 +129,9 @@ ArchiveResult<std::string> replay_channel(std::string_view channel, const Record
     if (!parsed) {
         return fail(
             ArchiveErrorCode::kGeneric, "failed to process replayChannel - " + parsed.error().message);
+    }
+    if (config::is_raw_channel(channel)) {
+        return fail(ArchiveErrorCode::kGeneric, kNoRaw);
     }
     const ChannelUri& asked = *parsed;
     ChannelUri uri = only(asked, kKept);

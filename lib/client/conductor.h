@@ -69,6 +69,8 @@ class Conductor : public std::enable_shared_from_this<Conductor> {
         layout::CommandType type, std::int64_t resource_id, const std::string& channel);
     Result<std::int64_t> remove_destination_by_id(std::int64_t resource_id, std::int64_t destination_id);
     Status reject_image(const Image& image, std::string_view reason);
+    /// Gives an error to on_error, from a thread that polls an image.
+    void report_from_poll(const Error& error);
 
     /// Takes an outcome out; monostate while there is none.
     Result<Outcome> take(std::int64_t id, RequestKind kind);

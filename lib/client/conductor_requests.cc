@@ -6,6 +6,7 @@
 #include "client/conductor_scopes.h"
 #include "client/waiter_core.h"
 #include "config/channel_params.h"
+#include "config/raw_keys.h"
 
 namespace fulmar::client {
 
@@ -72,6 +73,10 @@ Status Conductor::check_may_request(std::string_view channel) const {
         return fail(ErrorCode::kInvalidChannel, "channel of " + std::to_string(channel.size()) +
                                                     " characters, at most " +
                                                     std::to_string(layout::kChannelMax) + " are allowed");
+    }
+    if (!link_.has_raw() && config::is_raw_channel(channel)) {
+        return fail(ErrorCode::kNotSupported,
+            "this driver does not know raw channels, and would speak Aeron's protocol: run fulmard 0.5.0 or later");
     }
     return Done{};
 }
@@ -172,6 +177,11 @@ Status Conductor::reject_image(const Image& image, std::string_view reason) {
     command.position = image.position();
     command.reason = reason.substr(0, layout::kReasonTextMax);
     return link_.send(layout::CommandType::kRejectImage, command);
+}
+
+void Conductor::report_from_poll(const Error& error) {
+    const Guard guard(*this);
+    report(error);
 }
 
 Result<Outcome> Conductor::take(std::int64_t id, RequestKind kind) {

@@ -69,6 +69,7 @@ class DriverLink {
     [[nodiscard]] observe::Counter counter(std::int32_t id) const;
     [[nodiscard]] layout::Arrivals arrivals() const { return cnc_.arrivals(); }
     [[nodiscard]] layout::Bell bell() const { return cnc_.bell(); }
+    [[nodiscard]] bool has_raw() const { return cnc_.has_raw(); }
     /// Null: the driver has none, or this process cannot use them.
     [[nodiscard]] const std::shared_ptr<wake::Bells>& bells() const { return bells_; }
     [[nodiscard]] std::span<std::byte> counter_metadata() const { return cnc_.counter_metadata(); }

@@ -77,6 +77,24 @@ void Image::tell_driver() {
     init_.conductor->bells()->tell(is_from_network_ ? layout::Topic::kReceiver : layout::Topic::kConductor);
 }
 
+void Image::tell_overrun(const std::byte* mark) {
+    // A poll stays in one term.
+    const std::int64_t at = position() + (mark - init_.log.at(position()));
+    const auto count = base::load_le<std::int64_t>(mark, wire::field::kReservedValue);
+    if (at <= last_overrun_ || count <= 0) {
+        return;
+    }
+    const Gap gap{GapCause::kOverrun, session_id(), at, count,
+        "stream " + std::to_string(stream_id()) + " has lost " + std::to_string(count) +
+            " datagrams, because its reader was a whole term behind: read faster, or raise the channel's term-length"};
+    if (on_gap_) {
+        on_gap_(gap);
+    } else if (init_.conductor != nullptr) {
+        init_.conductor->report_from_poll({ErrorCode::kGeneric, gap.text});
+    }
+    last_overrun_ = at;
+}
+
 bool Image::is_publication_revoked() const {
     return base::load_acquire<std::uint8_t>(init_.log.metadata(), layout::log_field::kIsPublicationRevoked) ==
            1;

@@ -5,6 +5,12 @@
 
 namespace fulmar {
 
+inline void Image::OverrunWatch::operator()(const std::byte* padding) const {
+    if (wire::is_overrun(padding)) [[unlikely]] {
+        image.tell_overrun(padding);
+    }
+}
+
 template <class Handler>
 int Image::bounded_poll(Handler&& handler, std::int64_t limit_position, int fragment_limit) {
     const std::int64_t from = position();
@@ -23,8 +29,8 @@ int Image::bounded_poll(Handler&& handler, std::int64_t limit_position, int frag
         }
         return true;
     };
-    const std::int32_t reached =
-        term::read(at.term, at.offset, at.offset_limit, fragment_limit, fragments, deliver);
+    const std::int32_t reached = term::read(
+        at.term, at.offset, at.offset_limit, fragment_limit, fragments, deliver, OverrunWatch{*this});
     if (reached > at.offset) {
         advance_to(at.base_position + reached);
     }
@@ -57,8 +63,8 @@ int Image::bounded_controlled_poll(Handler&& handler, std::int64_t limit_positio
         }
         return true;
     };
-    const std::int32_t reached =
-        term::read(at.term, at.offset, at.offset_limit, fragment_limit, fragments, deliver);
+    const std::int32_t reached = term::read(
+        at.term, at.offset, at.offset_limit, fragment_limit, fragments, deliver, OverrunWatch{*this});
     const bool aborted = aborted_at != kNoLimit;
     const std::int64_t end = aborted ? aborted_at : at.base_position + reached;
     if (end > position()) {

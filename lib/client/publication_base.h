@@ -62,9 +62,11 @@ class PublicationBase {
     [[nodiscard]] int position_bits_to_shift() const { return init_.log.shift(); }
     [[nodiscard]] std::int32_t mtu() const { return init_.log.mtu(); }
     /// Longest message one offer takes.  units: bytes
-    [[nodiscard]] std::int32_t max_message_length() const { return message_max_; }
+    [[nodiscard]] std::int32_t max_message_length() const { return init_.log.message_max(); }
     /// Longest message that goes out as one frame, and longest claim.  units: bytes
-    [[nodiscard]] std::int32_t max_payload_length() const { return payload_max_; }
+    [[nodiscard]] std::int32_t max_payload_length() const { return init_.log.payload_max(); }
+    /// Each message leaves as one plain UDP datagram.
+    [[nodiscard]] bool is_raw() const { return init_.log.is_raw(); }
     [[nodiscard]] std::int64_t max_possible_position() const {
         return std::int64_t{init_.log.term_length()} << 31;
     }
@@ -108,10 +110,7 @@ class PublicationBase {
     void mark_closed() { closed_.store(true, std::memory_order_release); }
 
   protected:
-    explicit PublicationBase(PublicationInit init)
-        : init_(std::move(init)),
-          payload_max_(init_.log.mtu() - wire::kDataHeaderLength),
-          message_max_(std::min(init_.log.term_length() / 8, wire::kMessageLengthMax)) {}
+    explicit PublicationBase(PublicationInit init) : init_(std::move(init)) {}
     ~PublicationBase() { close(); }
 
     void close_with_flags(std::uint64_t flags);
@@ -157,8 +156,6 @@ class PublicationBase {
     void wake_readers() const;
 
     PublicationInit init_;
-    std::int32_t payload_max_;
-    std::int32_t message_max_;
     // SYNC(publication.closed): release in mark_closed, acquire in is_closed.
     std::atomic<bool> closed_{false};
     /// The limit at which room was last asked for. relaxed: a race costs one more request.

@@ -11,6 +11,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "config/raw_keys.h"
 #include "fulmar/client.h"
 
 namespace fulmar::client {
@@ -45,6 +46,12 @@ class Requested {
                 id, client.async_add_subscription(channel, stream_id, quiet(std::forward<More>(more)...)));
             request_ = id;
         } else {
+            // Servers publish to the channels that their clients name, and a raw one needs no receiver's
+            // consent.
+            if (config::is_raw_channel(channel)) {
+                return fail(ErrorCode::kInvalidChannel,
+                    "archives, clusters and their clients do not send on a raw channel: leave out raw=true");
+            }
             FULMAR_TRY(
                 id, client.async_add_exclusive_publication(channel, stream_id, std::forward<More>(more)...));
             request_ = id;

@@ -6,6 +6,7 @@
 #include "base/position.h"
 #include "config/channel_values.h"
 #include "config/protocol_limits.h"
+#include "config/raw_keys.h"
 #include "config/size.h"
 #include "config/text.h"
 #include "port/peer_rule.h"
@@ -175,6 +176,7 @@ constexpr std::array kKeys{
     KeyRow{"interface", store<&P::network_interface, detail::interface_value>},
     KeyRow{"control", store<&P::control, detail::host_port_value>},
     KeyRow{"control-mode", store_control_mode},
+    KeyRow{"raw", store_bool<&P::is_raw>},
     KeyRow{"tags", store<&P::tags, detail::tags_value>},
     KeyRow{"alias", store_alias},
     KeyRow{"session-id", store_session_id},
@@ -339,7 +341,8 @@ Result<ChannelParams> interpret_channel(const ChannelUri& uri) {
     }
     FULMAR_TRY_VOID(interpret_position(context));
     FULMAR_TRY_VOID(check_publication_window(context.params));
-    FULMAR_TRY_VOID(check_addresses(context.params));
+    FULMAR_TRY_VOID(
+        context.params.is_raw ? interpret_raw(uri, context.params) : check_addresses(context.params));
     FULMAR_TRY_VOID(check_timestamps(context.params.timestamps));
     return std::move(context.params);
 }
@@ -350,7 +353,8 @@ Result<ChannelParams> parse_channel(std::string_view text) {
 }
 
 Status check_destination(const ChannelParams& params) {
-    const char* key = params.mtu                       ? "mtu"
+    const char* key = params.is_raw                    ? "raw"
+                      : params.mtu                     ? "mtu"
                       : params.receiver_window_length  ? "rcv-wnd"
                       : params.socket_rcvbuf_length    ? "so-rcvbuf"
                       : params.socket_sndbuf_length    ? "so-sndbuf"

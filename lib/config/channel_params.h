@@ -76,6 +76,8 @@ struct Tags {
 struct ChannelParams {
     Media media = Media::kUdp;
     bool is_spy = false;
+    bool is_raw = false;       ///< One datagram is one message, and nothing else is on the wire.
+    std::uint32_t source = 0;  ///< of a raw channel: the only sender's IPv4 address; 0: any
 
     std::optional<HostPort> endpoint;
     std::optional<HostPort> control;

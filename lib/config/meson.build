@@ -1,6 +1,6 @@
 config_lib = static_library('fulmar_config',
     'advice.cc', 'advice_text.cc', 'channel_params.cc', 'channel_uri.cc', 'channel_values.cc', 'credential_lines.cc', 'port_device.cc',
-    'port_spec.cc', 'setting_forms.cc', 'setting_table.cc', 'text.cc', 'units.cc',
+    'port_spec.cc', 'raw_keys.cc', 'setting_forms.cc', 'setting_table.cc', 'text.cc', 'units.cc',
     include_directories: lib_inc,
     dependencies: [base_dep, port_dep])
 config_dep = declare_dependency(

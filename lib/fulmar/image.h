@@ -7,6 +7,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -18,6 +19,7 @@
 #include "fulmar/header.h"
 #include "fulmar/link_peer.h"
 #include "fulmar/result.h"
+#include "fulmar/stream_event.h"
 #include "layout/log_buffer.h"
 #include "observe/counters.h"
 #include "port/lane.h"
@@ -110,6 +112,11 @@ class Image {
     /// Makes the driver end this image and tell the sender why.
     [[nodiscard]] Status reject(std::string_view reason);
 
+    /// The handler hears of each overrun of a raw subscription, inside a poll and in order with the messages.
+    /// Without one, the client's on_error does. Peeks and block polls pass over an overrun's mark.
+    /// Set it in on_available_image, or from the thread that polls.
+    void on_gap(std::function<void(const Gap&)> handler) { on_gap_ = std::move(handler); }
+
     /// Delivers up to `fragment_limit` fragments. Returns how many.
     template <class Handler>
     int poll(Handler&& handler, int fragment_limit) {
@@ -199,6 +206,11 @@ class Image {
     }
     /// Wakes the driver's agent that moves the window.
     void tell_driver();
+    struct OverrunWatch {
+        Image& image;
+        void operator()(const std::byte* padding) const;
+    };
+    [[gnu::cold]] void tell_overrun(const std::byte* mark);
 
     client::ImageInit init_;
     Header::Stream stream_;
@@ -213,6 +225,8 @@ class Image {
     std::atomic<std::int64_t> position_{0};
     // SYNC(image.closed): release in mark_closed, acquire in is_closed.
     std::atomic<bool> closed_{false};
+    std::function<void(const Gap&)> on_gap_;
+    std::int64_t last_overrun_ = -1;  ///< A poll that a handler's exception has ended passes its marks again.
 };
 
 }  // namespace fulmar

@@ -15,6 +15,7 @@ enum class GapCause : std::uint8_t {
     kNotRecorded = 2,  ///< The archive was away, or could not record.
     kBrokenOff = 3,    ///< The stream has stopped before its end, so messages may be missing.
     kDamaged = 4,      ///< The archive's disk no longer has what was recorded.
+    kOverrun = 5,      ///< The ring of a raw subscription was full.
 };
 
 [[nodiscard]] constexpr std::string_view to_string(GapCause cause) {
@@ -23,6 +24,7 @@ enum class GapCause : std::uint8_t {
         case GapCause::kNotRecorded: return "NOT_RECORDED";
         case GapCause::kBrokenOff: return "BROKEN_OFF";
         case GapCause::kDamaged: return "DAMAGED";
+        case GapCause::kOverrun: return "OVERRUN";
     }
     return "UNKNOWN";
 }
@@ -31,8 +33,11 @@ struct Gap {
     GapCause cause = GapCause::kBrokenOff;
     std::int32_t session_id = 0;  ///< of the publisher; 0 if it is not known
     std::int64_t position = 0;    ///< where the gap begins in that publisher's stream
-    std::int64_t length = 0;      ///< in bytes of the stream; 0 if it is not known
+    std::int64_t length = 0;      ///< in bytes of the stream, or for kOverrun in datagrams; 0: not known
     std::string text{};           ///< one line for a log
+
+    /// Returns how many datagrams an overrun has lost, and 0 for any other cause.
+    [[nodiscard]] std::int64_t datagrams() const { return cause == GapCause::kOverrun ? length : 0; }
 };
 
 struct PublisherChange {

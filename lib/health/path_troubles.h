@@ -7,11 +7,13 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "health/trouble.h"
 #include "layout/path_counters.h"
 #include "layout/placement.h"
 #include "layout/port_counters.h"
+#include "layout/raw_counters.h"
 #include "layout/shortage_counters.h"
 
 namespace fulmar::health {
@@ -25,7 +27,8 @@ inline constexpr std::int32_t kNoRouterType = 7571;
     using namespace layout::counter_type;
     return type == kWindowLimit || type == kLongPacketsLost || type == kSteadyLoss ||
            type == kPortAddressConflict || type == kReloadFailedType || type == kPeerLacksSpace ||
-           type == kNoRouterType || type == kPortArpUnanswered || type == kPlacement;
+           type == kNoRouterType || type == kPortArpUnanswered || type == kPlacement ||
+           type == kForeignPort || type == kRawOverrunPort || type == kRawDroppedPort;
 }
 
 /// Returns nothing for a counter that is fine, or of another type.
@@ -41,6 +44,13 @@ inline constexpr std::int32_t kNoRouterType = 7571;
     }
     if (value > 0 && type == layout::counter_type::kSteadyLoss) {
         return Trouble{Kind::kLossyPath}.with("percent", value);
+    }
+    for (const auto& [of, kind] : {std::pair{layout::counter_type::kForeignPort, Kind::kForeignDatagrams},
+             {layout::counter_type::kRawOverrunPort, Kind::kRawOverrun},
+             {layout::counter_type::kRawDroppedPort, Kind::kRawDropped}}) {
+        if (value > 0 && type == of) {
+            return Trouble{kind}.with("port", value);
+        }
     }
     if (value > 0 && type == layout::counter_type::kPortAddressConflict) {
         return Trouble{Kind::kAddressConflict}.when("silent", value > 1);

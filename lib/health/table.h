@@ -115,6 +115,9 @@ enum class Kind : std::uint8_t {
     kWindowLimited,
     kPacketsTooLong,
     kLossyPath,
+    kForeignDatagrams,
+    kRawOverrun,
+    kRawDropped,
     kReloadFailed,
     // A driver's links. The subject is the member that runs on the driver, if there is one.
     kRoleLost,

@@ -48,6 +48,7 @@ inline constexpr std::size_t kStartTimestampMs = 32;         // i64
 inline constexpr std::size_t kPid = 40;                      // i64
 inline constexpr std::size_t kFilePageSize = 48;             // i32
 // Ours, far behind what Aeron may add:
+inline constexpr std::size_t kHasRaw = 68;       // i32: this driver knows raw channels
 inline constexpr std::size_t kHasBells = 72;     // i32: this driver made bells.dat and rings
 inline constexpr std::size_t kHasLifeSign = 76;  // i32: this driver shows one, under kDriversLifeSign
 inline constexpr std::size_t kArrivals = 80;
@@ -119,6 +120,11 @@ class CncFile {
     }
     [[nodiscard]] bool has_life_sign() const {
         return base::load_relaxed<std::int32_t>(mapping_.data(), cnc_field::kHasLifeSign) == 1;
+    }
+    /// And this.
+    void show_raw() const { base::store_relaxed<std::int32_t>(mapping_.data(), cnc_field::kHasRaw, 1); }
+    [[nodiscard]] bool has_raw() const {
+        return base::load_relaxed<std::int32_t>(mapping_.data(), cnc_field::kHasRaw) == 1;
     }
 
     [[nodiscard]] std::int64_t client_liveness_timeout_ns() const {

@@ -17,6 +17,7 @@ constexpr std::int32_t kTermLengthMin = 64 * 1024;
 constexpr std::int32_t kTermLengthMax = 1024 * 1024 * 1024;
 constexpr std::int32_t kDataHeaderLength = 32;
 constexpr std::int32_t kMtuMax = 65504;
+constexpr std::int32_t kMessageLengthMax = 16 * 1024 * 1024;
 
 /// Offsets inside the default header, which is a data frame's; layout does not depend on wire.
 constexpr std::size_t kHeaderFlags = 5;
@@ -121,8 +122,17 @@ Result<LogBuffer> LogBuffer::open(std::span<std::byte> mapping) {
     log.term_length_ = term_length;
     log.initial_term_id_ = load_le<std::int32_t>(metadata, log_field::kInitialTermId);
     log.mtu_ = mtu;
-    log.shift_ = base::term_length_shift(term_length);
+    log.derive_lengths();
     return log;
+}
+
+void LogBuffer::derive_lengths() {
+    shift_ = base::term_length_shift(term_length_);
+    payload_max_ = mtu_ - kDataHeaderLength;
+    message_max_ = std::min(term_length_ / 8, kMessageLengthMax);
+    if (const auto longest = load_le<std::int32_t>(metadata_, log_field::kDatagramMax); longest > 0) {
+        payload_max_ = message_max_ = std::min({payload_max_, message_max_, longest});
+    }
 }
 
 LogBuffer LogBuffer::create(std::span<std::byte> mapping, const LogMetadata& value) {
@@ -137,7 +147,7 @@ LogBuffer LogBuffer::create(std::span<std::byte> mapping, const LogMetadata& val
     log.term_length_ = value.term_length;
     log.initial_term_id_ = value.initial_term_id;
     log.mtu_ = value.mtu;
-    log.shift_ = base::term_length_shift(value.term_length);
+    log.derive_lengths();
 
     store_le(log.metadata_, log_field::kCorrelationId, value.correlation_id);
     store_le(log.metadata_, log_field::kInitialTermId, value.initial_term_id);

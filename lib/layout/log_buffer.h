@@ -66,6 +66,8 @@ inline constexpr std::size_t kIsUnreachable = 4035;
 // u64, ours: seats as in doorbells.h
 inline constexpr std::size_t kFrameListeners = 4040;
 inline constexpr std::size_t kRoomListeners = 4048;
+// i32, ours: the longest message of a raw publication; 0 in any other log
+inline constexpr std::size_t kDatagramMax = 4056;
 }  // namespace log_field
 
 enum class LogType : std::uint8_t { kConcurrentPublication = 0, kExclusivePublication = 1, kImage = 2 };
@@ -143,6 +145,16 @@ class LogBuffer {
     [[nodiscard]] std::int32_t term_length() const { return term_length_; }
     [[nodiscard]] std::int32_t initial_term_id() const { return initial_term_id_; }
     [[nodiscard]] std::int32_t mtu() const { return mtu_; }
+    /// The longest message in one frame, and the longest of all.  units: bytes
+    [[nodiscard]] std::int32_t payload_max() const { return payload_max_; }
+    [[nodiscard]] std::int32_t message_max() const { return message_max_; }
+    /// Lowers both for whoever opens the log from now on.
+    void set_datagram_max(std::int32_t length) const {
+        base::store_le(metadata_, log_field::kDatagramMax, length);
+    }
+    [[nodiscard]] bool is_raw() const {
+        return base::load_le<std::int32_t>(metadata_, log_field::kDatagramMax) > 0;
+    }
     [[nodiscard]] int shift() const { return shift_; }
     [[nodiscard]] std::byte* term(int partition) const {
         return base_ + static_cast<std::int64_t>(partition) * term_length_;
@@ -261,12 +273,16 @@ class LogBuffer {
         return log_field::kTermTailCounters + static_cast<std::size_t>(partition) * sizeof(std::int64_t);
     }
 
+    void derive_lengths();
+
     std::byte* base_ = nullptr;
     std::byte* metadata_ = nullptr;
     std::int32_t term_length_ = 0;
     std::int32_t initial_term_id_ = 0;
     std::int32_t mtu_ = 0;
     int shift_ = 0;
+    std::int32_t payload_max_ = 0;
+    std::int32_t message_max_ = 0;
 };
 
 }  // namespace fulmar::layout

@@ -28,6 +28,9 @@ struct PathRow {
         case health::Kind::kWindowLimited: return "socket buffer";
         case health::Kind::kPacketsTooLong: return "MTU";
         case health::Kind::kLossyPath: return "loss";
+        case health::Kind::kForeignDatagrams:
+        case health::Kind::kRawOverrun:
+        case health::Kind::kRawDropped: return "plain UDP";
         case health::Kind::kPeerLacksSpace: return "receiver";
         case health::Kind::kAddressConflict:
         case health::Kind::kArpUnanswered: return "address";

@@ -78,8 +78,8 @@ struct BindRequest {
     /// How `interface` was found. A kernel port searches again when the machine loses that address.
     std::optional<InterfaceQuery> interface_query{};
     LinkRequest link{};
-    IpAddress
-        source{};  ///< Valid: the group is joined for this sender alone, but others' datagrams may come.
+    /// Valid: the group is joined for this sender alone, but others' datagrams may come.
+    IpAddress source{};
 };
 
 /// A datagram received. bytes stay valid until PacketQueue::release.
@@ -201,6 +201,8 @@ class PacketPort {
     [[nodiscard]] virtual std::string_view name() const = 0;
     /// Largest UDP payload one packet can carry.  units: bytes
     [[nodiscard]] virtual std::int32_t payload_max() const = 0;
+    /// The same for a binding whose link is plain.
+    [[nodiscard]] virtual std::int32_t plain_payload_max() const { return payload_max(); }
     /// Address used for wildcard binds and route selection; any-address on kernel ports.
     [[nodiscard]] virtual Endpoint address() const = 0;
     /// Prefix length of the port's own network, for longest-prefix routes; 0 takes everything.

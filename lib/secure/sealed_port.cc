@@ -133,7 +133,7 @@ std::size_t SealedQueue::send(Instant now, std::span<const port::TxPacket> packe
                 break;
             }
             outgoing_[count] = station.sealer.seal(now, station, packets[next], sealed_.data() + used);
-            if (outgoing_[count].length != 0) {
+            if (outgoing_[count].length != 0 || station.request.is_plain) {
                 origins_[count++] = next;
                 used += length;
             }

@@ -81,6 +81,7 @@ class SealedPort final : public port::PacketPort {
     [[nodiscard]] std::int32_t payload_max() const override {
         return inner_.payload_max() - static_cast<std::int32_t>(kSealingBytes);
     }
+    [[nodiscard]] std::int32_t plain_payload_max() const override { return inner_.payload_max(); }
     [[nodiscard]] port::Endpoint address() const override { return inner_.address(); }
     [[nodiscard]] int prefix_length() const override { return inner_.prefix_length(); }
     [[nodiscard]] bool has_router() const override { return inner_.has_router(); }

@@ -52,7 +52,7 @@ Appended append_many_concurrent(const layout::LogBuffer& log, StreamIds ids, std
 }
 
 ExclusiveAppender::ExclusiveAppender(const layout::LogBuffer& log, StreamIds ids)
-    : log_(log), ids_(ids), payload_max_(log.mtu() - wire::kDataHeaderLength) {
+    : log_(log), ids_(ids), payload_max_(log.payload_max()) {
     log_.set_marks_end();
     partition_ = detail::partition_of_count(log.active_term_count_acquire());
     const layout::RawTail tail = log.tail_acquire(partition_);
@@ -78,7 +78,7 @@ std::int64_t ExclusiveAppender::append(
 
 [[gnu::noinline]] std::int64_t ExclusiveAppender::append_fragments(
     std::int64_t limit, Buffers message, std::int32_t message_length, std::int64_t reserved_value) {
-    if (message_length < 0 || message_length > message_length_max(log_.term_length())) {
+    if (message_length < 0 || message_length > log_.message_max()) {
         return kAppendError;
     }
     std::int32_t frame_offset = 0;

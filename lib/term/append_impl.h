@@ -209,10 +209,10 @@ std::int64_t claim_space(const layout::LogBuffer& log, StreamIds ids, std::int64
 template <class Hook>
 std::int64_t append_concurrent(const layout::LogBuffer& log, StreamIds ids, std::int64_t limit,
     Buffers message, std::int32_t message_length, std::int64_t reserved_value, Hook hook) {
-    if (message_length < 0 || message_length > message_length_max(log.term_length())) {
+    if (message_length < 0 || message_length > log.message_max()) {
         return kAppendError;
     }
-    const std::int32_t payload_max = log.mtu() - wire::kDataHeaderLength;
+    const std::int32_t payload_max = log.payload_max();
     const bool fits_one = message_length <= payload_max;
     const std::int32_t frame_length = message_length + wire::kDataHeaderLength;
     const std::int32_t required =
@@ -237,7 +237,7 @@ std::int64_t append_concurrent(const layout::LogBuffer& log, StreamIds ids, std:
 template <class Hook>
 std::int64_t claim_concurrent(const layout::LogBuffer& log, StreamIds ids, std::int64_t limit,
     std::int32_t payload_length, ClaimedFrame& out, Hook hook) {
-    if (payload_length < 0 || payload_length > log.mtu() - wire::kDataHeaderLength) {
+    if (payload_length < 0 || payload_length > log.payload_max()) {
         return kAppendError;
     }
     const std::int32_t frame_length = payload_length + wire::kDataHeaderLength;
@@ -293,7 +293,7 @@ inline std::int64_t ExclusiveAppender::append(
     std::int64_t limit, std::span<const std::byte> message, std::int64_t reserved_value) {
     const auto length = static_cast<std::int64_t>(message.size());
     if (length > payload_max_) {
-        if (length > message_length_max(log_.term_length())) {
+        if (length > log_.message_max()) {
             return kAppendError;
         }
         return append(limit, Buffers(&message, 1), static_cast<std::int32_t>(length), reserved_value);

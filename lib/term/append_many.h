@@ -28,8 +28,7 @@ struct Run {
 /// frame that ends in this term.  window: from the run's start to the limit.  room: to the term's end.
 [[nodiscard]] inline Run measure_run(
     const layout::LogBuffer& log, Buffers messages, std::int64_t window, std::int32_t room) {
-    const auto payload_max = static_cast<std::size_t>(
-        std::min(log.mtu() - wire::kDataHeaderLength, message_length_max(log.term_length())));
+    const auto payload_max = static_cast<std::size_t>(std::min(log.payload_max(), log.message_max()));
     const std::int64_t begin_max = std::min(window, kRunSpan);
     auto message = messages.begin();
     std::int32_t length = 0;

@@ -9,13 +9,18 @@
 
 namespace fulmar::term {
 
+struct IgnorePadding {
+    void operator()(const std::byte* /*frame*/) const {}
+};
+
 /// Calls handler(const std::byte* frame, std::int32_t frame_length) for up to `fragment_limit` data frames
 /// from `offset`; skips PAD. Ends at a length <= 0, at `offset_limit`, or when handler returns false (that
 /// frame counts as consumed). Returns the offset reached; fragments_read is set.
 /// Lengths are loaded once and bounded by the term: a scribbled one ends the read.
-template <class Handler>
+/// on_padding(const std::byte* frame) sees each PAD.
+template <class Handler, class OnPadding = IgnorePadding>
 std::int32_t read(const std::byte* term, std::int32_t offset, std::int32_t offset_limit, int fragment_limit,
-    int& fragments_read, Handler&& handler) {
+    int& fragments_read, Handler&& handler, OnPadding on_padding = {}) {
     int fragments = 0;
     while (fragments < fragment_limit && offset < offset_limit) {
         const std::byte* frame = term + offset;
@@ -29,6 +34,8 @@ std::int32_t read(const std::byte* term, std::int32_t offset, std::int32_t offse
             if (!handler(frame, length)) {
                 break;
             }
+        } else {
+            on_padding(frame);
         }
     }
     fragments_read = fragments;

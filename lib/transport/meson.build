@@ -13,6 +13,8 @@ transport_sources = files(
     'network_publication_conduct.cc',
     'network_publication_control.cc',
     'network_publication_send.cc',
+    'raw_image.cc',
+    'raw_outlet.cc',
     'receive_window.cc',
     'receiver_liveness.cc',
     'reordering.cc',

@@ -51,6 +51,7 @@ inline constexpr std::uint8_t kEnd = 0x40;            // DATA
 inline constexpr std::uint8_t kUnfragmented = 0xC0;   // DATA
 inline constexpr std::uint8_t kEndOfStream = 0x20;    // DATA heartbeats
 inline constexpr std::uint8_t kRevoked = 0x10;        // DATA heartbeats
+inline constexpr std::uint8_t kOverrun = 0x08;        // PAD, ours: the reserved value counts lost datagrams
 inline constexpr std::uint8_t kSendSetup = 0x80;      // SM
 inline constexpr std::uint8_t kSmEndOfStream = 0x40;  // SM
 inline constexpr std::uint8_t kSendResponse = 0x80;   // SETUP
@@ -222,6 +223,10 @@ inline void frame_length_release(std::byte* frame, std::int32_t length) {
 }
 [[nodiscard]] inline bool is_padding(const std::byte* frame) {
     return base::load_le<std::uint16_t>(frame, field::kType) == static_cast<std::uint16_t>(FrameType::kPad);
+}
+/// Returns whether a padding frame marks the overrun of a raw subscription.
+[[nodiscard]] inline bool is_overrun(const std::byte* padding) {
+    return (base::load_le<std::uint8_t>(padding, field::kFlags) & flag::kOverrun) != 0;
 }
 [[nodiscard]] constexpr std::int32_t align_frame(std::int32_t length) {
     return base::align_up(length, kFrameAlignment);

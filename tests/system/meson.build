@@ -18,13 +18,13 @@ endforeach
 # The longest starts first.
 sharing += {'bad_clients': patient + {'priority': 1}}
 foreach name : ['addresses', 'archive_damage', 'archive_directory', 'archive_positions', 'destinations', 'history', 'lifecycle', 'limits',
-        'metrics', 'multicast', 'privileges', 'sbe', 'sequencer', 'sequencer_disputes', 'sequencer_feed', 'sequencer_stored', 'small_memory', 'streams',
+        'metrics', 'multicast', 'privileges', 'raw', 'sbe', 'sequencer', 'sequencer_disputes', 'sequencer_feed', 'sequencer_stored', 'small_memory', 'streams',
         'topics']
     sharing += {name: side_by_side}
 endforeach
 # Seconds are far above what a free machine needs: two busy cores stretch a second to ten.
 foreach name, seconds : {'lifecycle': 120, 'history': 120, 'command_line': 120, 'limits': 120, 'addresses': 120, 'names': 120, 'privileges': 120, 'streams': 300, 'destinations': 120, 'multicast': 120,
-    'bad_clients': 300, 'bad_network': 300, 'faults': 300, 'af_packet': 300, 'dpdk_multicast': 300, 'memif': 120, 'telemetry': 120, 'sbe': 120, 'archive_directory': 120}
+    'bad_clients': 300, 'bad_network': 300, 'faults': 300, 'af_packet': 300, 'dpdk_multicast': 300, 'memif': 120, 'raw': 300, 'telemetry': 120, 'sbe': 120, 'archive_directory': 120}
     test('system ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_perf_exe],
         timeout: seconds, kwargs: sharing.get(name, alone))

@@ -71,7 +71,8 @@ class Offering : public StreamObject {
         }
     }
 
-    virtual fulmar_status offer(std::span<const std::byte> bytes, std::uint64_t* position) = 0;
+    virtual fulmar_status offer(
+        std::span<const std::byte> bytes, std::int64_t reserved_value, std::uint64_t* position) = 0;
 
   protected:
     fulmar_status accept(OfferResult offered, std::uint64_t* position) {
@@ -99,8 +100,10 @@ class Receiving : public StreamObject {
     static constexpr int kFragmentsPerPoll = 256;
 
     void add(std::span<const std::byte> bytes, const Header& header) {
-        batch_.add(to_c({.index = static_cast<std::uint64_t>(header.position()), .bytes = bytes})).source =
-            header.session_id();
+        fulmar_message& message =
+            batch_.add(to_c({.index = static_cast<std::uint64_t>(header.position()), .bytes = bytes}));
+        message.source = header.session_id();
+        message.reserved_value = header.reserved_value();
     }
     /// They add to the batch. They are empty unless the client wants events.
     [[nodiscard]] StreamHandlers event_handlers();

@@ -23,14 +23,15 @@ struct Header {
     std::int32_t to;
     std::int16_t kind;
     std::int16_t has_bookmark;
+    std::int64_t reserved_value;
 };
-static_assert(sizeof(Header) == 96);
+static_assert(sizeof(Header) == 104);
 
 void write_record(const fulmar_message& message, std::byte* to) {
     const bool has_bookmark = message.bookmark != nullptr;
     const Header header{message.index, message.time_ns, message.cause, message.sequence, message.number,
         has_bookmark ? *message.bookmark : fulmar_bookmark{}, static_cast<std::int32_t>(message.length),
-        message.source, message.to, message.kind, has_bookmark};
+        message.source, message.to, message.kind, has_bookmark, message.reserved_value};
     std::memcpy(to, &header, sizeof header);
     std::memcpy(to + sizeof header, message.data, message.length);
 }

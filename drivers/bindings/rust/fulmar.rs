@@ -38,6 +38,7 @@ pub struct Message {
     pub source: i32,
     pub to: u16,
     pub kind: u8,
+    pub reserved_value: i64,
 }
 
 /// The beginning of `fulmar_application`. Its size tells the library that the other callbacks are missing.

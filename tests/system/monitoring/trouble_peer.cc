@@ -132,6 +132,9 @@ Values symptoms_of(Kind kind) {
         case Kind::kWindowLimited: return {{layout::counter_type::kWindowLimit, 212'992}};
         case Kind::kPacketsTooLong: return {{layout::counter_type::kLongPacketsLost, 8192}};
         case Kind::kLossyPath: return {{layout::counter_type::kSteadyLoss, 20}};
+        case Kind::kForeignDatagrams: return {{layout::counter_type::kForeignPort, 26477}};
+        case Kind::kRawOverrun: return {{layout::counter_type::kRawOverrunPort, 26477}};
+        case Kind::kRawDropped: return {{layout::counter_type::kRawDroppedPort, 26477}};
         case Kind::kReloadFailed: return {{health::kReloadFailedType, 1}};
         case Kind::kRoleLost:
         case Kind::kLinksNotRequired: return {{links::kLinkMode, 1}};

@@ -212,8 +212,10 @@ class SleepWorld {
         const int index = static_cast<int>(drivers_.size());
         port::PacketPort& loop = world.network.port(index);
         port::PacketPort& port = is_poll_mode ? loop : ports_.emplace_back(loop, kernel);
-        DriverCore& core = *drivers_.emplace_back(world.make_driver(
-            port, small_options("/driver" + std::to_string(index)), static_cast<std::uint64_t>(index) + 1));
+        DriverOptions options = small_options("/driver" + std::to_string(index));
+        options.allows_raw = allows_raw;
+        DriverCore& core =
+            *drivers_.emplace_back(world.make_driver(port, options, static_cast<std::uint64_t>(index) + 1));
         const auto run = [&](Agents agents, std::function<int(Instant)> poll) {
             add_thread([this, poll = std::move(poll)] { return poll(now()); })
                 .waiter.core()
@@ -272,6 +274,7 @@ class SleepWorld {
 
     World world;
     VirtualWakeups kernel;
+    bool allows_raw = false;  ///< of the drivers that are added from now on
 
   private:
     /// Gives each thread that is awake a round. If none is, time goes on to the next deadline.

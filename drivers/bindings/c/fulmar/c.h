@@ -87,7 +87,8 @@ typedef enum fulmar_gap_cause {
     FULMAR_GAP_PURGED = 1,       /* Retention has deleted the messages. */
     FULMAR_GAP_NOT_RECORDED = 2, /* The archive was away, or could not record. */
     FULMAR_GAP_BROKEN_OFF = 3,   /* The stream has stopped before its end. */
-    FULMAR_GAP_DAMAGED = 4       /* The archive's disk no longer has what was recorded. */
+    FULMAR_GAP_DAMAGED = 4,      /* The archive's disk no longer has what was recorded. */
+    FULMAR_GAP_OVERRUN = 5       /* A raw subscription's ring was full. `number` counts the lost datagrams. */
 } fulmar_gap_cause;
 
 /* A gateway's place in the order. It may be copied. */
@@ -109,6 +110,8 @@ typedef struct fulmar_message {
     int32_t source; /* the writer's id; for a stream, the session id */
     uint16_t to;    /* the recipient's id, or 0 for everybody */
     uint8_t kind;   /* a fulmar_kind */
+    /* For a stream, what its publisher has offered with it. A raw channel's has the sender's address. */
+    int64_t reserved_value;
 } fulmar_message;
 
 /* The messages that a poll returns. A batch is often empty. */
@@ -417,6 +420,10 @@ void fulmar_publication_close(fulmar_publication* publication);
  * FULMAR_BACK_PRESSURED, fulmar_client_wait() returns when the stream has room again. */
 fulmar_status fulmar_publication_offer(
     fulmar_publication* publication, const void* data, size_t length, uint64_t* position);
+/* The same with a reserved value. A raw publication without an endpoint sends to the address in it, which is
+ * (IPv4 address in host byte order) << 16 | port. A topic's writer takes only 0. */
+fulmar_status fulmar_publication_offer_reserved(fulmar_publication* publication, const void* data,
+    size_t length, int64_t reserved_value, uint64_t* position);
 
 fulmar_status fulmar_subscription_open(
     fulmar_client* client, const char* channel, int32_t stream_id, fulmar_subscription** subscription);

@@ -15,17 +15,22 @@ from ._native import Message
 
 # Values of fulmar_kind and fulmar_gap_cause.
 _NOTICE, _GAP, _CAME, _WENT = 6, 7, 8, 9
-_CAUSES = {1: 'PURGED', 2: 'NOT_RECORDED', 3: 'BROKEN_OFF', 4: 'DAMAGED'}
+_CAUSES = {1: 'PURGED', 2: 'NOT_RECORDED', 3: 'BROKEN_OFF', 4: 'DAMAGED', 5: 'OVERRUN'}
 
 
 class Gap(NamedTuple):
     """Messages of the publisher `source` are or may be missing after `position`."""
 
-    cause: str  #: "PURGED", "NOT_RECORDED", "BROKEN_OFF" or "DAMAGED". Later releases may add others.
+    cause: str  #: "PURGED", "NOT_RECORDED", "BROKEN_OFF", "DAMAGED" or "OVERRUN". Later releases may add others.
     source: int
     position: int
-    length: int  #: in bytes of the stream, or 0 if it is not known
+    length: int  #: in bytes of the stream, or for "OVERRUN" in datagrams; 0 if it is not known
     text: str
+
+    @property
+    def datagrams(self) -> int:
+        """How many datagrams an overrun has lost, or 0 for any other cause."""
+        return self.length if self.cause == 'OVERRUN' else 0
 
 
 class PublisherChange(NamedTuple):
@@ -82,13 +87,14 @@ class _Stream:
 
 
 class _Offering(_Stream):
-    def offer(self, data: Bytes, timeout: float | None = TIMEOUT) -> int:
+    def offer(self, data: Bytes, timeout: float | None = TIMEOUT, *, reserved_value: int = 0) -> int:
         """Writes a message, and returns the stream's position after it.
 
         It waits while the stream has no subscriber or no room. After a TimeoutError, the message was not written.
+        A raw publication without an endpoint sends to the address in `reserved_value`.
         """
         deadline = None
-        while isinstance(result := _native.publication_offer(self._handle(), data), str):
+        while isinstance(result := _native.publication_offer(self._handle(), data, reserved_value), str):
             deadline = deadline or Deadline(timeout)
             if not self._idle(deadline):
                 raise TimeoutError(f'the message was not written within {timeout} s: {result}')

@@ -9,7 +9,7 @@ typedef struct {
     PyObject base;
     PyObject* data;
     uint64_t index, cause, sequence, number;
-    int64_t time_ns;
+    int64_t time_ns, reserved_value;
     int32_t source;
     uint16_t to;
     uint8_t kind;
@@ -30,6 +30,7 @@ PyObject* new_message(const fulmar_message* message) {
     self->sequence = message->sequence;
     self->number = message->number;
     self->time_ns = message->time_ns;
+    self->reserved_value = message->reserved_value;
     self->source = message->source;
     self->to = message->to;
     self->kind = message->kind;
@@ -120,6 +121,8 @@ static PyMemberDef message_members[] = {
         "The writer's own number for the message."},
     {"source", T_INT, offsetof(Message, source), READONLY,
         "The writer's id. Of a stream, it is the session's id."},
+    {"reserved_value", T_LONGLONG, offsetof(Message, reserved_value), READONLY,
+        "Of a stream, what its publisher has offered with it. Of a raw channel, the sender's address."},
     {"to", T_USHORT, offsetof(Message, to), READONLY, "The recipient's id, or 0 for everybody."},
     {"_has_bookmark", T_BOOL, offsetof(Message, has_bookmark), 0, NULL},
     {"_number", T_ULONGLONG, offsetof(Message, number), READONLY, NULL},

@@ -47,6 +47,7 @@ public final class Message {
     private long cause;
     private long sequence;
     private long number;
+    private long reservedValue;
     private int source;
     private int to;
     private Kind kind;
@@ -85,6 +86,7 @@ public final class Message {
         cause = bytes.getLong(at + Records.CAUSE);
         sequence = bytes.getLong(at + Records.SEQUENCE);
         number = bytes.getLong(at + Records.NUMBER);
+        reservedValue = bytes.getLong(at + Records.RESERVED_VALUE);
         source = bytes.getInt(at + Records.SOURCE);
         to = bytes.getInt(at + Records.TO);
         kind = KINDS[records.kindAt(at)];
@@ -145,6 +147,11 @@ public final class Message {
         return valid().sequence;
     }
 
+    /** Returns what a stream's publisher has offered with the message. Of a raw channel, it is the sender's address. */
+    public long reservedValue() {
+        return valid().reservedValue;
+    }
+
     /** Returns the writer's id, which {@link Turn#send} takes. */
     public int source() {
         return valid().source;
@@ -187,6 +194,7 @@ public final class Message {
         copy.timeNanos = timeNanos;
         copy.cause = cause;
         copy.sequence = sequence;
+        copy.reservedValue = reservedValue;
         copy.number = number;
         copy.source = source;
         copy.to = to;

@@ -13,7 +13,8 @@ final class Records extends Memory {
     static final int TO = 88;
     static final int KIND = 92;
     static final int HAS_BOOKMARK = 94;
-    static final int DATA = 96;
+    static final int RESERVED_VALUE = 96;
+    static final int DATA = 104;
 
     /** The offset of the first unread record. */
     int begin;

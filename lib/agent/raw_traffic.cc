@@ -1,0 +1,146 @@
+#include "agent/raw_traffic.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "fulmar/raw_address.h"
+#include "wake/seat.h"
+
+namespace fulmar::agent {
+namespace {
+
+/// A DPDK port keeps only a few datagrams while it asks for a neighbour, so a new publication waits for the
+/// answer. After this time it sends into the void, as a socket does.
+constexpr Duration kFirstNeighbourWait = seconds(1);
+/// A publisher's limit moves when an eighth of its window, which is half a term, has been sent.
+constexpr std::int32_t kLimitStepsPerTerm = 16;
+
+}  // namespace
+
+void RawTraffic::add(Instant now, RawStream& stream) {
+    if (stream.image) {
+        stream.transport->raw_streams.push_back(&stream);
+        owing_.reserve(++images_);
+    } else {
+        outlets_.push_back(&stream);
+        stream.waits_until = stream.outlet->destination().valid() ? now + kFirstNeighbourWait : Instant{};
+        wake::listen(stream.outlet->log().frame_listeners(), seats_);
+        ++additions_;
+    }
+    // SYNC(raw.phase): release; each later datagram reaches the stream.
+    stream.phase.store(RawStream::Phase::kServed, std::memory_order_release);
+}
+
+void RawTraffic::remove(RawStream& stream) {
+    images_ -= std::erase(stream.transport->raw_streams, &stream);
+    std::erase(owing_, &stream);
+    std::erase(outlets_, &stream);
+    is_held_up_ = is_held_up_ && !outlets_.empty();
+    // SYNC(raw.phase): release; the conductor may free it from here on.
+    stream.phase.store(RawStream::Phase::kReleased, std::memory_order_release);
+}
+
+[[gnu::noinline]] std::uint64_t RawTraffic::on_datagram(
+    const ReceiveTransport& transport, const port::RxPacket& packet) {
+    std::uint64_t listeners = 0;
+    for (RawStream* stream : transport.raw_streams) {
+        if (stream->source != 0 && stream->source != packet.source.ip.to_v4()) {
+            continue;
+        }
+        transport::RawImage& image = *stream->image;
+        image.on_datagram({packet.bytes, packet.length}, reserved_value(*stream, packet));
+        if (image.owes_mark() && !std::exchange(stream->is_owing, true)) [[unlikely]] {
+            owing_.push_back(stream);
+        }
+        if (image.log().is_heeded()) [[unlikely]] {
+            listeners |= note_arrival(*stream);
+        }
+    }
+    return listeners;
+}
+
+/// The driver's own time stands in where the port does not say when the medium had a packet.
+std::int64_t RawTraffic::reserved_value(const RawStream& stream, const port::RxPacket& packet) const {
+    if (stream.stamp == RawStream::Stamp::kSender) [[likely]] {
+        return RawAddress{packet.source.ip.to_v4(), packet.source.port}.reserved_value();
+    }
+    const std::int64_t media_ns =
+        stream.stamp == RawStream::Stamp::kMediaTime ? stream.transport->queue->received_at(packet) : 0;
+    return media_ns != 0 ? media_ns : clock_->epoch_ns();
+}
+
+std::uint64_t RawTraffic::note_arrival(const RawStream& stream) const {
+    const layout::LogBuffer& log = stream.image->log();
+    if (log.is_resting()) {
+        log.set_resting(false);
+        arrivals_.post(stream.log_id);
+    }
+    return layout::Audience(log.frame_listeners(), bells_).listeners();
+}
+
+[[gnu::noinline]] int RawTraffic::poll(Instant now) {
+    is_held_up_ = false;
+    int work = owing_.empty() ? 0 : mark_overruns();
+    for (RawStream* stream : outlets_) {
+        work += send(now, *stream);
+    }
+    return work;
+}
+
+int RawTraffic::mark_overruns() {
+    return static_cast<int>(std::erase_if(owing_, [this](RawStream* stream) {
+        transport::RawImage& image = *stream->image;
+        const std::int64_t before = image.position();
+        if (image.owes_mark()) {
+            image.mark_overrun();
+        }
+        if (const std::uint64_t seats = image.position() != before ? note_arrival(*stream) : 0; seats != 0) {
+            bells_->ring(seats);
+        }
+        stream->is_owing = image.owes_mark();
+        return !stream->is_owing;
+    }));
+}
+
+int RawTraffic::send(Instant now, RawStream& stream) {
+    transport::RawOutlet& outlet = *stream.outlet;
+    port::PacketQueue& queue = *stream.transport->queue;
+    if (now < stream.waits_until) [[unlikely]] {
+        if (!queue.resolve(now, outlet.destination())) {
+            is_held_up_ = true;
+            return 0;
+        }
+        stream.waits_until = {};
+    }
+    const std::int64_t before = outlet.position();
+    const std::size_t count = outlet.gather(packets_);
+    const std::size_t taken = count == 0 ? 0 : queue.send(now, std::span(packets_).first(count));
+    outlet.on_sent(taken);
+    is_held_up_ = is_held_up_ || taken < count;
+    if (outlet.position() > stream.tell_at && bells_ != nullptr) [[unlikely]] {
+        stream.tell_at = outlet.position() + outlet.log().term_length() / kLimitStepsPerTerm;
+        bells_->tell(layout::Topic::kConductor);
+    }
+    return std::max(static_cast<int>(taken), outlet.position() != before ? 1 : 0);
+}
+
+void RawTraffic::listen(std::uint64_t seat) {
+    seats_ |= seat;
+    for (const RawStream* stream : outlets_) {
+        wake::listen(stream->outlet->log().frame_listeners(), seat);
+    }
+}
+
+void RawTraffic::stop_listening(std::uint64_t seat) {
+    seats_ &= ~seat;
+    for (const RawStream* stream : outlets_) {
+        wake::stop_listening(stream->outlet->log().frame_listeners(), seat);
+    }
+}
+
+/// A port that had no room says nothing when it has some again.
+void RawTraffic::plan_sleep(bool has_silent_client, wake::Nap& nap) const {
+    nap.must_look |= is_held_up_ || (has_silent_client && !(outlets_.empty() && owing_.empty()));
+}
+
+}  // namespace fulmar::agent
