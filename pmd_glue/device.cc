@@ -186,7 +186,7 @@ Status Device::find_port(const DeviceSpec& spec) {
 }
 
 Status Device::make_pools(const DeviceOptions& options) {
-    const auto frame = info_.frame_max + kVlanAndFcsBytes;
+    const auto frame = std::max(info_.frame_max, kernel_mtu_ + kEthernetHeaderBytes) + kVlanAndFcsBytes;
     const auto spare = is_memif() && !info_.zero_copy ? kMemifSpareBytes : 0;
     const auto step = info_.driver == "net_gve" ? kGveRoomStep : kRoomStep;
     const auto room = buffer_bytes_ != 0 ? std::max(buffer_bytes_, frame) + spare

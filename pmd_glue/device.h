@@ -245,6 +245,8 @@ class Device {
     Instant link_waits_since_ = Instant::never();
     std::int32_t buffer_bytes_ = 0;  ///< data room the driver asked for, 0: none in particular
     std::uint16_t vlan_ = 0;         ///< that the device has to be told
+    std::int32_t kernel_mtu_ = 0;    ///< of a device that the kernel shares, when it was opened
+    bool has_link_interrupt_ = false;
     std::uint64_t rx_offloads_ = 0;
     std::uint64_t tx_offloads_ = 0;
     std::vector<rte_mempool*> pools_;

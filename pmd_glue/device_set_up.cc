@@ -140,6 +140,8 @@ Status Device::configure(const DeviceOptions& options) {
     }
     info_.mac = ask_mac();
     set_mac(options.mac.value_or(info_.mac));
+    kernel_mtu_ = traits_.shares_with_kernel ? interface_mtu(capabilities.if_index) : 0;
+    has_link_interrupt_ = kind_ == Kind::kPci && (*capabilities.dev_flags & RTE_ETH_DEV_INTR_LSC) != 0;
     if (traits_.shares_with_kernel && options.ip != 0) {
         FULMAR_TRY_VOID(isolate(options, capabilities.if_index));
     }
@@ -182,6 +184,7 @@ Status Device::isolate(const DeviceOptions& options, unsigned interface) {
                                                     .mac = {mac()},
                                                     .ip = options.ip,
                                                     .vlan = options.vlan,
+                                                    .filters_kernel_vlans = traits_.filters_kernel_vlans,
                                                     .takes_all_groups = options.gives_up_root});
     if (!isolation) {
         return fail(ErrorCode::kGeneric,
@@ -196,8 +199,11 @@ Status Device::apply_configuration() {
     configuration.rxmode.offloads = rx_offloads_;
     configuration.txmode.offloads = tx_offloads_;
     if (kind_ == Kind::kPci) {
-        configuration.rxmode.mtu = static_cast<std::uint32_t>(info_.mtu);
+        // mlx5 gives the kernel's interface this MTU.  source: mlx5_dev_configure in 24.11
+        configuration.rxmode.mtu = static_cast<std::uint32_t>(std::max(info_.mtu, kernel_mtu_));
     }
+    // With the interrupt, DPDK answers for the link from memory.  source: rte_eth_link_get_nowait
+    configuration.intr_conf.lsc = has_link_interrupt_ ? 1 : 0;
     const int result =
         ::rte_eth_dev_configure(port_id_, info_.queue_pairs, info_.queue_pairs, &configuration);
     return result == 0 ? Status(Done{}) : failure("configure it", result);
@@ -234,7 +240,7 @@ Status Device::setup_queues() {
 
 Status Device::start_device() {
     // On a shared device this is the MTU of the kernel's interface too, which must not shrink.
-    if (kind_ == Kind::kPci && (isolation_ == nullptr || isolation_->interface_mtu() < info_.mtu)) {
+    if (kind_ == Kind::kPci && kernel_mtu_ < info_.mtu) {
         // Not every driver takes the length from the configuration.
         ::rte_eth_dev_set_mtu(port_id_, static_cast<std::uint16_t>(info_.mtu));
     }
@@ -245,6 +251,10 @@ Status Device::start_device() {
                 fmt::format("{}: mtu={} is more than the device library's taps carry: leave it out",
                     info_.name, info_.mtu));
         }
+    }
+    if (has_link_interrupt_) {
+        // mlx5 notes no change between its probe and its start.  source: mlx5_dev_interrupt_nl_cb
+        (void)ask_link();
     }
     int result = 0;
     control([&] { result = ::rte_eth_dev_start(port_id_); });

@@ -15,6 +15,8 @@ struct DriverTraits {
     /// The kernel keeps its interface on the same device. Unless the port is isolated, it takes the kernel's
     /// frames (mlx5_traffic_enable, mlx4_flow_internal).
     bool shares_with_kernel = false;
+    /// The card lets a VLAN's frames reach the kernel only if the kernel has an interface in that VLAN.
+    bool filters_kernel_vlans = false;
     /// The driver cuts a longer list of multicast addresses and reports success
     /// (ixgbe_update_mc_addr_list_vf, e1000_update_mc_addr_list_vf).
     std::size_t group_list_max = SIZE_MAX;
@@ -33,8 +35,10 @@ struct DriverTraits {
 /// `driver` is the name that rte_eth_dev_info has.
 [[nodiscard]] constexpr DriverTraits traits_of(std::string_view driver) {
     if (driver == "mlx5_pci" || driver == "mlx5_auxiliary") {
-        return {
-            .obeys_port_masks = true, .shares_with_kernel = true, .stamps = DriverTraits::Stamps::kCardClock};
+        return {.obeys_port_masks = true,
+            .shares_with_kernel = true,
+            .filters_kernel_vlans = true,
+            .stamps = DriverTraits::Stamps::kCardClock};
     }
     if (driver == "net_mlx4") {
         return {.shares_with_kernel = true};

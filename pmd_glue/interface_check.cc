@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <ifaddrs.h>
 #include <linux/ethtool.h>
+#include <linux/if_vlan.h>
 #include <linux/sockios.h>
 #include <net/if.h>
 #include <netinet/in.h>
@@ -153,6 +154,34 @@ bool kernel_has_address(std::uint32_t ip) {
         }
     }
     ::freeifaddrs(list);
+    return has_it;
+}
+
+std::int32_t interface_mtu(unsigned index) {
+    char name[IF_NAMESIZE] = {};
+    const auto interface = inspect_interface(::if_indextoname(index, name) != nullptr ? name : "");
+    return interface ? interface->mtu : 0;
+}
+
+bool kernel_has_vlan(const std::string& name, std::uint16_t vlan) {
+    auto* const list = ::if_nameindex();
+    if (list == nullptr) {
+        return false;
+    }
+    const int fd = ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    bool has_it = false;
+    for (const auto* entry = list; entry->if_index != 0 && !has_it; ++entry) {
+        vlan_ioctl_args question{};
+        std::strncpy(question.device1, entry->if_name, sizeof question.device1 - 1);
+        const auto ask = [&](int command) {
+            question.cmd = command;
+            return ::ioctl(fd, SIOCGIFVLAN, &question) == 0;
+        };
+        has_it = ask(GET_VLAN_VID_CMD) && question.u.VID == vlan && ask(GET_VLAN_REALDEV_NAME_CMD) &&
+                 name == question.u.device2;
+    }
+    ::close(fd);
+    ::if_freenameindex(list);
     return has_it;
 }
 

@@ -34,6 +34,12 @@ struct InterfaceInfo {
 /// Whether an interface of this network namespace has the IPv4 address, given in host byte order.
 [[nodiscard]] bool kernel_has_address(std::uint32_t ip);
 
+/// The MTU of the interface with this index; 0: there is none.  units: bytes
+[[nodiscard]] std::int32_t interface_mtu(unsigned index);
+
+/// Whether this network namespace has an interface in the VLAN directly on the named one.
+[[nodiscard]] bool kernel_has_vlan(const std::string& name, std::uint16_t vlan);
+
 /// Watches one interface, by ioctls on an own socket.
 class CarrierProbe {
   public:

@@ -28,7 +28,14 @@ Result<std::unique_ptr<Isolation>> Isolation::begin(std::uint16_t port_id, const
     std::unique_ptr<Isolation> isolation(new Isolation(port_id, options));
     isolation->interface_ = name.data();
     FULMAR_TRY(interface, inspect_interface(isolation->interface_));
-    isolation->interface_mtu_ = interface.mtu;
+    // A bond or a bridge of the kernel may let the VLAN in.
+    if (options.vlan != 0 && options.filters_kernel_vlans && interface.master.empty() &&
+        !kernel_has_vlan(isolation->interface_, options.vlan)) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format("the card drops ARP in VLAN {1}, because the kernel has no interface there: "
+                        "ip link add link {0} up type vlan id {1}",
+                isolation->interface_, options.vlan));
+    }
     isolation->kernel_has_address_ = kernel_has_address(options.ip);
     auto frames = KernelFrames::open(options.interface, options.vlan);
     if (!frames) {

@@ -21,6 +21,7 @@ class Isolation {
         wire::MacAddress mac;
         std::uint32_t ip = 0;  ///< in host byte order
         std::uint16_t vlan = 0;
+        bool filters_kernel_vlans = false;  ///< see DriverTraits
         /// One rule takes all multicast UDP from the start, for a process that cannot add rules later.
         bool takes_all_groups = false;
     };
@@ -42,8 +43,6 @@ class Isolation {
     /// the kernel's packets.
     [[nodiscard]] FlowRule own_packets() const;
     [[nodiscard]] const std::string& interface() const { return interface_; }
-    /// As it was at the start.  units: bytes
-    [[nodiscard]] std::int32_t interface_mtu() const { return interface_mtu_; }
     [[nodiscard]] KernelFrames& kernel_frames() { return *kernel_frames_; }
 
   private:
@@ -51,7 +50,6 @@ class Isolation {
 
     Options options_;
     std::string interface_;
-    std::int32_t interface_mtu_ = 0;
     bool kernel_has_address_ = false;  ///< then the port takes UDP only
     FlowRules rules_;
     std::unique_ptr<KernelFrames> kernel_frames_;

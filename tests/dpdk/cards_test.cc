@@ -107,6 +107,14 @@ TEST_CASE("dpdk cards: a thread that polls makes no control call, and still sees
     CHECK_FALSE(card().was_called_by(std::this_thread::get_id()));
 }
 
+TEST_CASE("dpdk cards: a card with a link interrupt is asked for its link only before it starts") {
+    const auto port = open({.driver = "net_ice", .has_link_interrupt = true});
+    CHECK(port->is_link_up());
+    card().has_link = false;
+    REQUIRE(eventually(*port, [&] { return !port->is_link_up(); }));
+    CHECK(card().link_commands == 1);
+}
+
 TEST_CASE("dpdk cards: Solarflare starts with checksum offload, and so does a card without that for TCP") {
     constexpr std::uint64_t kUdp = RTE_ETH_TX_OFFLOAD_IPV4_CKSUM | RTE_ETH_TX_OFFLOAD_UDP_CKSUM;
     CHECK(open({"net_sfc_efx", kUdp | RTE_ETH_TX_OFFLOAD_TCP_CKSUM})->device().info().tx_checksum_offload);

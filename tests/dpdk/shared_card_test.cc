@@ -40,8 +40,11 @@ Result<std::unique_ptr<DpdkPort>> try_open(const char* driver, const DpdkPortOpt
     test::start_dpdk();
     const unsigned interface = ::if_nametoindex("left");
     REQUIRE_MESSAGE(interface != 0, "run this by with_veth.sh");
-    return test::open_card(
-        {.driver = driver, .interface = interface, .rx_offloads = RTE_ETH_RX_OFFLOAD_TIMESTAMP}, options);
+    return test::open_card({.driver = driver,
+                               .interface = interface,
+                               .rx_offloads = RTE_ETH_RX_OFFLOAD_TIMESTAMP,
+                               .kernel_vlan = 7},
+        options);
 }
 
 std::unique_ptr<DpdkPort> open(const char* driver, const DpdkPortOptions& options = {}) {
@@ -162,6 +165,33 @@ TEST_CASE("dpdk shared card: the port gets its own packets, and the kernel keeps
         CHECK(card().rules.empty());
         CHECK_FALSE(interface_has_group());
     }
+}
+
+TEST_CASE("dpdk shared card: the kernel's MTU never shrinks, and the port sends by its own") {
+    const auto kernel_mtu = [] { return pmd_glue::inspect_interface("left").value().mtu; };
+    shell("ip link set left mtu 9000");
+    {
+        const auto port = open("mlx5_pci");
+        CHECK(kernel_mtu() == 9000);
+        CHECK(port->payload_max() == 1472);
+        CHECK(::rte_pktmbuf_data_room_size(port->device().pool(0)) >= RTE_PKTMBUF_HEADROOM + 9018);
+    }
+    shell("ip link set left mtu 1500");
+    DpdkPortOptions options;
+    options.device_options.mtu = 4000;
+    CHECK(open("mlx5_pci", options)->payload_max() == 3972);
+    CHECK(kernel_mtu() == 4000);
+    shell("ip link set left mtu 1500");
+}
+
+TEST_CASE("dpdk shared card: mlx5 is refused in a VLAN in which the kernel has no interface") {
+    DpdkPortOptions options;
+    options.vlan = 8;
+    CHECK(try_open("net_mlx4", options).has_value());
+    const auto port = try_open("mlx5_pci", options);
+    REQUIRE_FALSE(port.has_value());
+    CHECK(port.error().message.ends_with(": ip link add link left up type vlan id 8"));
+    CHECK_FALSE(card().is_configured);
 }
 
 TEST_CASE("dpdk shared card: at the kernel's own address the port takes UDP only") {

@@ -1,7 +1,12 @@
 #include "tests/dpdk/stand_in.h"
 
 #include <algorithm>
+#include <cstdarg>
+#include <cstring>
 #include <future>
+#include <linux/if_vlan.h>
+#include <linux/sockios.h>
+#include <net/if.h>
 #include <rte_alarm.h>
 #include <rte_dev.h>
 #include <rte_eal.h>
@@ -9,6 +14,9 @@
 #include <rte_ethdev.h>
 #include <rte_flow.h>
 #include <rte_log.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <doctest/doctest.h>
 
@@ -90,6 +98,17 @@ bool admin_command() {
 int restart_traffic() {
     card().is_deaf = plays("mlx5_pci") && !card().has_net_raw;
     return card().is_deaf ? -EPERM : 0;
+}
+
+/// source: mlx5_dev_set_mtu, mlx4_mtu_set
+void set_kernel_mtu(std::uint32_t mtu) {
+    ifreq request{};
+    request.ifr_mtu = static_cast<int>(mtu);
+    if (::if_indextoname(card().model.interface, request.ifr_name) != nullptr) {
+        const int fd = ::socket(AF_INET, SOCK_DGRAM, 0);
+        CHECK(::ioctl(fd, SIOCSIFMTU, &request) == 0);
+        ::close(fd);
+    }
 }
 
 void read_item(const rte_flow_item& item, Card::Rule& rule) {
@@ -181,6 +200,28 @@ using namespace fulmar::test;
 // The program's own functions come before the library's.
 extern "C" {
 
+/// Not every kernel has VLANs, so `lo` plays the interface in one.  source: vlan_ioctl_handler
+int ioctl(int fd, unsigned long request, ...) noexcept {
+    std::va_list rest;
+    va_start(rest, request);
+    void* const argument = va_arg(rest, void*);
+    va_end(rest);
+    if (request != SIOCGIFVLAN) {
+        return library<int(int, unsigned long, ...)>("ioctl")(fd, request, argument);
+    }
+    auto& question = *static_cast<vlan_ioctl_args*>(argument);
+    if (card().model.kernel_vlan == 0 || std::string_view(question.device1) != "lo") {
+        errno = EINVAL;
+        return -1;
+    }
+    if (question.cmd == GET_VLAN_VID_CMD) {
+        question.u.VID = card().model.kernel_vlan;
+    } else {
+        std::strcpy(question.u.device2, "left");
+    }
+    return 0;
+}
+
 int rte_eal_init(int count, char** arguments) {
     const int result = library<decltype(rte_eal_init)>("rte_eal_init")(count, arguments);
     ::rte_log(RTE_LOG_ERR, RTE_LOGTYPE_EAL, "%s", probe_log().c_str());
@@ -200,6 +241,10 @@ int rte_eth_dev_info_get(uint16_t port, rte_eth_dev_info* info) {
     info->tx_offload_capa = card().model.tx_offloads;
     info->rx_offload_capa = card().model.rx_offloads;
     info->if_index = card().model.interface;
+    static constexpr std::uint32_t kLinkInterrupt = RTE_ETH_DEV_INTR_LSC;
+    if (card().model.has_link_interrupt) {
+        info->dev_flags = &kLinkInterrupt;
+    }
     return result;
 }
 
@@ -219,8 +264,9 @@ int rte_eth_rx_queue_setup(uint16_t port, uint16_t queue, uint16_t descriptors, 
         port, queue, descriptors, node, nullptr, pool);
 }
 
-int rte_eth_dev_set_mtu(uint16_t, uint16_t) {
+int rte_eth_dev_set_mtu(uint16_t, uint16_t mtu) {
     ++card().mtu_changes;
+    set_kernel_mtu(mtu);
     return 0;
 }
 
@@ -237,7 +283,15 @@ int rte_eth_tx_queue_setup(
         port, queue, descriptors, node, nullptr);
 }
 
+/// source: rte_eth_dev_configure; mlx5_dev_configure in 24.11
 int rte_eth_dev_configure(uint16_t port, uint16_t rx, uint16_t tx, const rte_eth_conf* wanted) {
+    if (wanted->intr_conf.lsc != 0 && !card().model.has_link_interrupt) {
+        return -EINVAL;
+    }
+    card().interrupts_for_link = wanted->intr_conf.lsc != 0;
+    if (plays("mlx5_pci")) {
+        set_kernel_mtu(wanted->rxmode.mtu != 0 ? wanted->rxmode.mtu : RTE_ETHER_MTU);
+    }
     card().is_configured = true;
     card().stamps_frames = (wanted->rxmode.offloads & RTE_ETH_RX_OFFLOAD_TIMESTAMP) != 0;
     const rte_eth_conf plain{};  // for the device that is there
@@ -256,6 +310,7 @@ int rte_eth_dev_start(uint16_t port) {
 
 int rte_eth_link_get_nowait(uint16_t, rte_eth_link* link) {
     const auto lock = control_call();
+    card().link_commands += card().interrupts_for_link && card().is_started ? 0 : 1;
     link->link_status = card().has_link ? RTE_ETH_LINK_UP : RTE_ETH_LINK_DOWN;
     return 0;
 }

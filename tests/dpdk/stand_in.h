@@ -25,6 +25,8 @@ struct CardModel {
     std::uint64_t tx_offloads = 0;
     unsigned interface = 0;  ///< the kernel's, where it keeps one
     std::uint64_t rx_offloads = 0;
+    std::uint16_t kernel_vlan = 0;  ///< in which the kernel has an interface on `left`
+    bool has_link_interrupt = false;
 };
 
 /// A packet that arrives at the card.
@@ -54,6 +56,8 @@ struct Card {
     std::atomic<int> extended_reads{0};
     std::atomic<int> timeouts{0};  ///< of commands that wait for an interrupt
     std::atomic<int> mtu_changes{0};
+    std::atomic<bool> interrupts_for_link{false};
+    std::atomic<int> link_commands{0};  ///< questions that have reached the firmware or the kernel
 
     std::mutex mutex;
     wire::MacAddress mac;
