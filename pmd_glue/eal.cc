@@ -14,6 +14,7 @@
 #include <sched.h>
 #include <unistd.h>
 
+#include "pmd_glue/card_defaults.h"
 #include "pmd_glue/hugepages.h"
 #include "pmd_glue/log_capture.h"
 #include "pmd_glue/packed_drivers.h"
@@ -151,6 +152,7 @@ Result<EalMode> start_eal(const EalOptions& options) {
     const auto prefix =
         options.file_prefix.empty() ? fmt::format("fulmar-{}", ::getpid()) : options.file_prefix;
     auto args = build_args(options, with_hugepages, first_allowed_cpu(allowed), prefix);
+    const std::string defaults = add_card_defaults(args, options.pci_devices);
 
     install_log_sink(options.verbose);
     avoid_other_users_runtime_dir();
@@ -185,6 +187,7 @@ Result<EalMode> start_eal(const EalOptions& options) {
     mode.description = with_hugepages ? fmt::format("{}, hugepages ({})", mode.version, hugepages.reason)
                                       : fmt::format("{}, no hugepages ({} MiB of plain memory)", mode.version,
                                             options.memory_mib);
+    mode.description += defaults;
     eal.mode = mode;
     eal.running.store(true, std::memory_order_release);
     return mode;

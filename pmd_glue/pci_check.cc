@@ -161,7 +161,8 @@ std::string pci_advice(const std::string& address, const std::string& root) {
     const std::filesystem::path device = root + "/sys/bus/pci/devices/" + address;
     std::error_code error;
     const std::string driver = read_symlink(device / "driver", error).filename();
-    if (driver == "vfio-pci" && first_line(device / "vendor") == kAmazon) {  // source: DPDK's guide to ena
+    // igb_uio does not work behind an IOMMU.  source: DPDK's guide to ena
+    if (driver == "vfio-pci" && first_line(device / "vendor") == kAmazon && !has_iommu(device)) {
         return fmt::format(
             "vfio-pci does not combine writes, which slows Amazon's cards: install igb_uio, and run sudo {} bind {} --driver igb_uio --apply",
             script_path("nic"), address);

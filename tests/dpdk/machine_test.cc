@@ -1,11 +1,13 @@
 // What the kernel says of hugepages and PCI devices, from folders like its own.
 #include <filesystem>
 #include <fstream>
+#include <rte_version.h>
 #include <string>
 #include <unistd.h>
 
 #include <doctest/doctest.h>
 
+#include "pmd_glue/card_defaults.h"
 #include "pmd_glue/hugepages.h"
 #include "pmd_glue/pci_check.h"
 
@@ -40,6 +42,10 @@ class Machine {
         if (has_iommu) {
             fs::create_directories(device / "iommu_group");
         }
+    }
+    void add_ids(const std::string& address, const std::string& vendor, const std::string& device) {
+        std::ofstream(root_ / "sys/bus/pci/devices" / address / "vendor") << vendor << '\n';
+        std::ofstream(root_ / "sys/bus/pci/devices" / address / "device") << device << '\n';
     }
     void add_configuration(const std::string& address, const std::string& bytes) {
         std::ofstream(root_ / "sys/bus/pci/devices" / address / "config", std::ios::binary) << bytes;
@@ -163,4 +169,45 @@ TEST_CASE("pci: a card that the kernel shares is not recommended if any of its p
     machine.add_default_route("0000:01:00.0", "eth1");
     CHECK(has(
         pmd_glue::pci_trouble("0000:01:00.0", true, machine.path()), "default route goes through it (eth1)"));
+}
+
+TEST_CASE("pci: igb_uio is advised for Amazon's cards only without an IOMMU") {
+    Machine machine;
+    for (const bool has_iommu : {false, true}) {
+        const std::string address = has_iommu ? "0000:00:06.0" : "0000:00:07.0";
+        machine.add_device(address, "vfio-pci", has_iommu);
+        machine.add_ids(address, "0x1d0f", "0xec20");
+        CHECK(has(pmd_glue::pci_advice(address, machine.path()), "igb_uio") != has_iommu);
+    }
+}
+
+TEST_CASE("pci: each driver gets only its own default, and the user's arguments win") {
+    Machine machine;
+    const std::string address = "0000:3b:00.0";
+    const auto last_word = [&](std::vector<std::string> words) {
+        words.insert(words.begin(), "fulmar");
+        (void)pmd_glue::add_card_defaults(words, {address}, machine.path());
+        return words.back();
+    };
+    const auto put_in = [&](const char* driver, const char* vendor, const char* device) {
+        fs::remove_all(machine.path() + "/sys/bus");
+        machine.add_device(address, driver, true);
+        machine.add_ids(address, vendor, device);
+        return last_word({"-a", address}).substr(address.size());
+    };
+    CHECK(put_in("mlx4_core", "0x15b3", "0x1007") == "");
+    CHECK(put_in("mlx5_core", "0x15b3", "0x1017") == ",txqs_min_inline=0");
+    CHECK(put_in("vfio-pci", "0x8086", "0x1889") == "");  // iavf
+    CHECK(put_in("vfio-pci", "0x8086", "0x1572") == "");  // i40e
+    CHECK(put_in("igb_uio", "0x1d0f", "0xec20") ==
+          (RTE_VERSION >= RTE_VERSION_NUM(24, 11, 0, 0) ? ",llq_policy=3" : ",large_llq_hdr=1"));
+    CHECK(last_word({"-a", address + ",enable_llq=0"}) == address + ",enable_llq=0");
+    CHECK(put_in("vfio-pci", "0x8086", "0x1592") == ",rx_low_latency=1");
+    CHECK(last_word({"-a", address + ",rx_low_latency=0"}) == address + ",rx_low_latency=0");
+    CHECK(last_word({"--allow=3B:00.0,rx_low_latency=0", "-a", address}) == address);
+    CHECK(last_word({"-a3b:00.0,a=1"}) == "-a3b:00.0,a=1,rx_low_latency=1");
+    CHECK(last_word({"-a", "0000:3b:00.1"}) == "0000:3b:00.1");
+    std::vector<std::string> words{"fulmar", "-a", address + ",a=1"};
+    CHECK(pmd_glue::add_card_defaults(words, {address + ",a=1"}, machine.path()) ==
+          "; 0000:3b:00.0 gets rx_low_latency=1");
 }
