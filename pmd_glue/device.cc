@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "pmd_glue/adoption.h"
 #include "pmd_glue/buffer_pool.h"
 #include "pmd_glue/device_args.h"
 #include "pmd_glue/eal.h"
@@ -152,11 +153,17 @@ Status Device::create(const DeviceSpec& spec, const DeviceOptions& options) {
     info_.carries_checksums = !is_memif() && spec.kind != Kind::kRing && spec.kind != Kind::kNull;
     info_.kernel_senders = info_.kernel_senders || spec.kind == Kind::kTap;
     if (!has_vdev_driver(vdev.name)) {
-        const std::string driver = vdev.name.substr(0, vdev.name.find_last_not_of("0123456789") + 1);
+        const std::string driver = vdev.name.substr(
+            0, std::min(vdev.name.find(kVdevTag), vdev.name.find_last_not_of("0123456789") + 1));
         const std::string why = why_not_loaded(driver);
         return fail(ErrorCode::kGeneric,
             fmt::format("{}: {} has no driver {}: {}", info_.name, eal_mode().version, driver,
                 why.empty() ? "install librte_" + driver + ", or use the DPDK in Fulmar's tarball" : why));
+    }
+    if (port_of_device(vdev.name)) {
+        return fail(
+            ErrorCode::kGeneric, fmt::format("{}: this process has a device {} already: choose another name",
+                                     info_.name, vdev.name));
     }
     vdev_name_ = vdev.name;
     vdev_arguments_ = vdev.arguments;
@@ -171,11 +178,19 @@ Status Device::create(const DeviceSpec& spec, const DeviceOptions& options) {
 Status Device::find_port(const DeviceSpec& spec) {
     const auto& name = vdev_name_.empty() ? spec.target : vdev_name_;
     if (const auto found = port_of_device(name)) {
+        if (spec.kind == Kind::kPci && is_port_started(*found)) {
+            return fail(ErrorCode::kGeneric,
+                info_.name +
+                    ": this process has started it already, and a port needs it alone: leave it "
+                    "stopped, or take another device");
+        }
         port_id_ = *found;
         return Done{};
     }
     std::string reason = spec.kind == Kind::kPci ? pci_trouble(name, eal_mode().hugepages) : last_log_line();
-    if (reason.empty()) {
+    if (reason.empty() && spec.kind == Kind::kPci && is_eal_adopted()) {
+        reason = "the program's DPDK has not probed it: give rte_eal_init -a " + name + ", and see its log";
+    } else if (reason.empty()) {
         reason = spec.kind == Kind::kPci ? explain_probe_failure(name, eal_mode().complaints)
                                          : "its driver has made no Ethernet port";
     }

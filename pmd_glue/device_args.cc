@@ -22,6 +22,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "pmd_glue/adoption.h"
 #include "pmd_glue/eal.h"
 #include "pmd_glue/packed_drivers.h"
 #include "pmd_glue/xdp_queue.h"
@@ -32,9 +33,11 @@ namespace {
 constexpr std::uint16_t kMemifRingDefault = 1024;
 constexpr std::uint16_t kTapRingDefault = 1024;
 
-int next_index() {
+/// A program with its own DPDK may have names such as net_memif0, now or later.
+std::string next_name(const char* driver) {
     static std::atomic<int> next{0};
-    return next.fetch_add(1, std::memory_order_relaxed);
+    return fmt::format(
+        "{}{}{}", driver, is_eal_adopted() ? kVdevTag : "", next.fetch_add(1, std::memory_order_relaxed));
 }
 
 /// A buffer for one frame whose length is an odd number of cache lines: at the usual 2048 all buffers start
@@ -125,7 +128,7 @@ Result<VdevArgs> memif_args(const DeviceSpec& spec, const DeviceOptions& options
     // The first one of a socket claims it for those that follow.
     FULMAR_TRY_VOID(check_socket_path(spec.target, server && options.part == 0));
     VdevArgs vdev;
-    vdev.name = fmt::format("net_memif{}", next_index());
+    vdev.name = next_name("net_memif");
     const std::int32_t mtu = options.mtu != 0 ? options.mtu : kDefaultMtu;
     vdev.buffer_bytes = spread_buffer_bytes(mtu);
     vdev.mtu = vdev.buffer_bytes - kEthernetHeaderBytes;
@@ -142,7 +145,7 @@ Result<VdevArgs> memif_args(const DeviceSpec& spec, const DeviceOptions& options
 Result<VdevArgs> af_packet_args(const DeviceSpec& spec, const DeviceOptions& options) {
     FULMAR_TRY(interface, check_tap_interface(spec.target));
     VdevArgs vdev;
-    vdev.name = fmt::format("net_af_packet{}", next_index());
+    vdev.name = next_name("net_af_packet");
     vdev.mtu = interface.mtu;
     vdev.carrier_interface = spec.target;
     // The ring header before each frame takes up to 80 bytes; blocks hold whole frames and whole pages.
@@ -181,7 +184,7 @@ Result<VdevArgs> af_xdp_args(const DeviceSpec& spec, const DeviceOptions& option
     VdevArgs vdev;
     quiet_xdp_libraries();
     use_packed_xdp_programs();
-    vdev.name = fmt::format("net_af_xdp{}", next_index());
+    vdev.name = next_name("net_af_xdp");
     vdev.mtu = std::min(interface.mtu, kDefaultMtu);
     vdev.carrier_interface = spec.target;
     vdev.arguments = fmt::format("iface={},start_queue={}", spec.target, options.part);
@@ -232,7 +235,7 @@ Result<VdevArgs> tap_args(const DeviceSpec& spec) {
     }
     FULMAR_TRY_VOID(try_tap(spec.target));
     VdevArgs vdev;
-    vdev.name = fmt::format("net_tap{}", next_index());
+    vdev.name = next_name("net_tap");
     vdev.arguments = "iface=" + spec.target;
     return vdev;
 }
@@ -270,9 +273,8 @@ Result<VdevArgs> vdev_args(const DeviceSpec& spec, const DeviceOptions& options)
         case Kind::kAfXdp: return af_xdp_args(spec, options);
         case Kind::kTap: return tap_args(spec);
         case Kind::kVdev: return raw_args(spec);
-        case Kind::kRing: return VdevArgs{.name = fmt::format("net_ring{}", next_index())};
-        case Kind::kNull:
-            return VdevArgs{.name = fmt::format("net_null{}", next_index()), .arguments = "no-rx=1"};
+        case Kind::kRing: return VdevArgs{.name = next_name("net_ring")};
+        case Kind::kNull: return VdevArgs{.name = next_name("net_null"), .arguments = "no-rx=1"};
         case Kind::kPci: break;
     }
     return fail(ErrorCode::kGeneric, "a PCI device is not a virtual device");

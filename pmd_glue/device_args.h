@@ -12,6 +12,8 @@ namespace fulmar::pmd_glue {
 
 inline constexpr std::int32_t kDefaultMtu = 1500;  ///< units: bytes
 inline constexpr std::int32_t kEthernetHeaderBytes = 14;
+/// It follows the driver in the names of our virtual devices, if the program has started DPDK.
+inline constexpr const char* kVdevTag = "_fulmar";
 
 struct VdevArgs {
     std::string name;  ///< unique in this process

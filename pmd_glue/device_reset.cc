@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "pmd_glue/adoption.h"
 #include "pmd_glue/await_condition.h"
 #include "pmd_glue/eal.h"
 #include "pmd_glue/signal_scope.h"
@@ -23,11 +24,11 @@ constexpr auto kPauseMin = std::chrono::milliseconds(100);
 constexpr auto kPauseMax = std::chrono::milliseconds(10'000);
 
 /// Drivers put their timers on the list of whichever thread started the device: the one that opened it, or
-/// ours after a reset.
+/// ours after a reset. A program that has started DPDK runs the main thread's list itself.
 void run_timers() {
     constexpr std::uint32_t kUsualLists = 0;  // source: rte_timer.c, default_data_id
-    std::array<unsigned, 2> threads{::rte_get_main_lcore(), ::rte_lcore_id()};
-    ::rte_timer_alt_manage(kUsualLists, threads.data(), static_cast<int>(threads.size()),
+    std::array<unsigned, 2> threads{::rte_lcore_id(), ::rte_get_main_lcore()};
+    ::rte_timer_alt_manage(kUsualLists, threads.data(), is_eal_adopted() ? 1 : 2,
         [](rte_timer* timer) { timer->f(timer, timer->arg); });
 }
 

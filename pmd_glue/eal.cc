@@ -14,6 +14,7 @@
 #include <sched.h>
 #include <unistd.h>
 
+#include "pmd_glue/adoption.h"
 #include "pmd_glue/card_defaults.h"
 #include "pmd_glue/hugepages.h"
 #include "pmd_glue/log_capture.h"
@@ -141,6 +142,12 @@ Result<EalMode> start_eal(const EalOptions& options) {
     }
     if (!eal.failure.empty()) {
         return fail(ErrorCode::kGeneric, eal.failure);
+    }
+    if (is_eal_running()) {
+        FULMAR_TRY(adopted, adopt_eal(options));
+        eal.mode = adopted;
+        eal.running.store(true, std::memory_order_release);
+        return adopted;
     }
 
     cpu_set_t allowed;

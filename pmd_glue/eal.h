@@ -1,4 +1,4 @@
-/// Starts the device library once per process from typed options, and says in which mode.
+/// Starts the device library once per process from typed options, or adopts the program's, and says how.
 /// threads: start and stop from one thread, before and after every port.
 #pragma once
 

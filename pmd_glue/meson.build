@@ -9,7 +9,8 @@ endif
 
 # The only rte_*, hwloc and libnuma includes outside drivers/packet_dpdk.
 pmd_glue_lib = static_library('fulmar_pmd_glue',
-    'buffer_pool.cc', 'card_clock.cc', 'card_defaults.cc', 'control_thread.cc', 'device.cc', 'device_args.cc', 'device_control.cc',
+    'adoption.cc', 'buffer_pool.cc', 'card_clock.cc', 'card_defaults.cc', 'control_thread.cc',
+    'device.cc', 'device_args.cc', 'device_control.cc',
     'device_presence.cc', 'device_reset.cc', 'device_set_up.cc',
     'eal.cc', 'extended_stats.cc', 'flow_rules.cc', 'group_filter.cc', 'hugepages.cc', 'interface_check.cc',
     'interrupt_thread.cc', 'isolation.cc', 'kernel_frames.cc', 'log_capture.cc', 'memif_pages.cc', 'packed_drivers.cc', 'pci_check.cc',

@@ -6,8 +6,8 @@ port_peer = executable('port_peer', 'port_peer.cc',
 dpdk_test_env = environment({'FULMAR_PORT_PEER': port_peer.full_path()})
 dpdk_test_deps = [unit_dep, packet_dpdk_dep, pmd_glue_dep, frame_queue_dep, fmt_dep]
 dpdk_tests = executable('dpdk_test', 'placement_test.cc', 'machine_test.cc', 'device_test.cc', 'memif_test.cc', 'queues_test.cc',
-    include_directories: lib_inc, dependencies: dpdk_test_deps)
-foreach name : ['placement', 'machine', 'device', 'drivers', 'memif', 'queues', 'reset']
+    'adoption_test.cc', include_directories: lib_inc, dependencies: dpdk_test_deps)
+foreach name : ['placement', 'machine', 'device', 'drivers', 'memif', 'queues', 'reset', 'adoption']
     # These two replace functions of DPDK.
     program = name in ['drivers', 'reset'] ? executable('dpdk_' + name + '_test', name + '_test.cc',
         include_directories: lib_inc, dependencies: dpdk_test_deps) : dpdk_tests
