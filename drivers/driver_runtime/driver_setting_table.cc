@@ -142,7 +142,7 @@ void add_ports(SettingTable& table, DriverSettings& s) {
         {"strict-uri"}, s.strict_uri, "Refuse channels with unknown keys instead of only counting them.");
     table.add_switch({"allow-raw"}, s.allows_raw,
         "Let clients publish on raw channels, which send plain UDP to any address without a handshake. With "
-        "secure=require, raw subscriptions need it too.");
+        "secure=require, raw subscriptions need it too. Leave it off for a driver that serves Aeron's own archive or cluster.");
 }
 
 void add_links(SettingTable& table, DriverSettings& s) {

@@ -385,11 +385,14 @@ void DpdkQueue::deliver_locally(const port::TxPacket& packet) {
     if (!may_be_others && (binding == nullptr || local_count_ == kLocalMax)) {
         if (binding == nullptr) {
             stack_.count_unbound();
+        } else {
+            base::count(stats_.rx_missed);
         }
         return;
     }
     auto* const buffer = ::rte_pktmbuf_alloc(pool_);
     if (buffer == nullptr) {
+        base::count(stats_.rx_missed);
         return;
     }
     std::memcpy(rte_pktmbuf_mtod(buffer, std::byte*), packet.bytes, packet.length);

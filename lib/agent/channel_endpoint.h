@@ -44,6 +44,7 @@ struct ChannelEndpoint {
     std::int32_t requested_rcvbuf = 0;
     std::int32_t wanted_rcvbuf = 0;  ///< A subscription's socket asks for this, which may be more.
     std::uint8_t tos = 0;
+    std::uint8_t ttl = 0;
     port::LinkRequest link;   ///< never changes
     bool is_raw = false;      ///< never changes
     observe::Counter status;  ///< channel status; conductor writes

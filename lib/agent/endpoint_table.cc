@@ -20,8 +20,10 @@ std::string canonical_of(const PendingAdd& add) {
                    : "UDP-" + port::to_string(any_like(add.local)) + "-" + port::to_string(add.local);
     }
     const port::Endpoint remote = add.address.valid() ? add.address : any_like(add.control);
+    // A raw subscription to a host's address has one socket, whichever interface it names.
+    const bool names_local = add.local.valid() && (!add.params.is_raw || add.is_multicast());
     const port::Endpoint local = add.control.valid() && !add.is_multicast() ? add.control
-                                 : add.local.valid()                        ? add.local
+                                 : names_local                              ? add.local
                                                                             : any_like(remote);
     const bool is_unique = add.has_no_address() || (add.params.endpoint && add.address.port == 0) ||
                            (add.params.control && add.control.port == 0);
@@ -42,6 +44,7 @@ void describe_endpoint(const DriverOptions& options, const PendingAdd& add, Chan
     endpoint.identity = {channel_tag(add), add.params.control_mode, add.address, add.control};
     endpoint.timestamps = add.params.timestamps;
     endpoint.tos = add.tos(options);
+    endpoint.ttl = add.ttl(options);
     endpoint.link = add.link;
     endpoint.is_raw = add.params.is_raw;
     endpoint.mtu_max = add.port == nullptr ? 0
@@ -118,7 +121,8 @@ Status check_shared_endpoint(const ChannelEndpoint& endpoint, const PendingAdd& 
         return message("socket-tos");
     }
     if (endpoint.is_raw) {
-        return Done{};  // Each raw subscription has its own times.
+        // Each raw subscription has its own times.
+        return differs(add.params.ttl, endpoint.ttl) ? Status(message("ttl")) : Done{};
     }
     FULMAR_TRY_VOID(check_shared_link(endpoint, add));
     return check_shared_timestamps(endpoint, add);

@@ -116,6 +116,7 @@ Status RawStreams::make_image(PendingAdd& add, Record& record) {
     log.init_tails(0, 0);
     log.set_rings_bell();
     log.set_active_transport_count(1);
+    log.set_datagram_max(record.datagram_max);
     stream.image.emplace(log, term::StreamIds{add.session_id, add.stream_id}, record.datagram_max, counters);
     stream.source = add.params.source;
     stream.stamp = add.params.timestamps.media_receive     ? RawStream::Stamp::kMediaTime

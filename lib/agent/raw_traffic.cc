@@ -9,9 +9,10 @@
 namespace fulmar::agent {
 namespace {
 
-/// A DPDK port keeps only a few datagrams while it asks for a neighbour, so a new publication waits for the
-/// answer. After this time it sends into the void, as a socket does.
-constexpr Duration kFirstNeighbourWait = seconds(1);
+/// A DPDK port keeps only a few datagrams while it asks for a neighbour. So the first message waits for the
+/// answer, and so does the first after the port held back. After this time they are sent all the same.
+constexpr Duration kNeighbourWait = seconds(1);
+constexpr Instant kWaitNotBegun = Instant::never();
 /// A publisher's limit moves when an eighth of its window, which is half a term, has been sent.
 constexpr std::int32_t kLimitStepsPerTerm = 16;
 
@@ -23,7 +24,10 @@ void RawTraffic::add(Instant now, RawStream& stream) {
         owing_.reserve(++images_);
     } else {
         outlets_.push_back(&stream);
-        stream.waits_until = stream.outlet->destination().valid() ? now + kFirstNeighbourWait : Instant{};
+        stream.waits_until = kWaitNotBegun;
+        if (const port::Endpoint& to = stream.outlet->destination(); to.valid()) {
+            (void)stream.transport->queue->resolve(now, to);
+        }
         wake::listen(stream.outlet->log().frame_listeners(), seats_);
         ++additions_;
     }
@@ -105,18 +109,22 @@ int RawTraffic::mark_overruns() {
 int RawTraffic::send(Instant now, RawStream& stream) {
     transport::RawOutlet& outlet = *stream.outlet;
     port::PacketQueue& queue = *stream.transport->queue;
-    if (now < stream.waits_until) [[unlikely]] {
-        if (!queue.resolve(now, outlet.destination())) {
+    const std::int64_t before = outlet.position();
+    const std::size_t count = outlet.gather(packets_);
+    if (count != 0 && now < stream.waits_until) [[unlikely]] {
+        if (!queue.resolve(now, packets_[0].destination)) {
+            stream.waits_until = std::min(stream.waits_until, now + kNeighbourWait);
             is_held_up_ = true;
             return 0;
         }
         stream.waits_until = {};
     }
-    const std::int64_t before = outlet.position();
-    const std::size_t count = outlet.gather(packets_);
     const std::size_t taken = count == 0 ? 0 : queue.send(now, std::span(packets_).first(count));
     outlet.on_sent(taken);
-    is_held_up_ = is_held_up_ || taken < count;
+    if (taken < count) [[unlikely]] {
+        is_held_up_ = true;
+        stream.waits_until = kWaitNotBegun;
+    }
     if (outlet.position() > stream.tell_at && bells_ != nullptr) [[unlikely]] {
         stream.tell_at = outlet.position() + outlet.log().term_length() / kLimitStepsPerTerm;
         bells_->tell(layout::Topic::kConductor);

@@ -26,10 +26,15 @@ std::size_t RawOutlet::gather(std::span<port::TxPacket, port::kBurstMax> out) {
         if (length < wire::kDataHeaderLength || length > room) {
             break;
         }
-        at += wire::align_frame(length);
         const wire::DataHeader header = wire::read_data_header(frame);
-        const std::int32_t payload = length - wire::kDataHeaderLength;
         const bool is_data = header.type != wire::FrameType::kPad;
+        // An exclusive log is not zeroed, so after a damaged word there are frames of three terms ago.
+        if (is_data && header.term_id != static_cast<std::int32_t>(
+                                             log_.initial_term_id() + (at >> log_.shift()))) [[unlikely]] {
+            break;
+        }
+        at += wire::align_frame(length);
+        const std::int32_t payload = length - wire::kDataHeaderLength;
         const bool is_whole = (header.flags & wire::flag::kUnfragmented) == wire::flag::kUnfragmented;
         const port::Endpoint to = destination_.valid() ? destination_ : endpoint_in(header.reserved_value);
         if (is_data && is_whole && payload <= datagram_max_ && to.valid()) [[likely]] {

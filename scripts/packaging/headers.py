@@ -15,7 +15,7 @@ import sys
 
 PUBLIC = 'fulmar'
 # Public headers need a part of these; the release installed them whole.
-INNER = ['base', 'ring', 'wire', 'layout', 'port', 'observe', 'term', 'wake', 'client']
+INNER = ['base', 'ring', 'wire', 'layout', 'port', 'observe', 'term', 'wake', 'config', 'client']
 # The examples read their command lines with these, which are no more public than the inner modules.
 FOR_EXAMPLES = ['drivers/client_runtime/own_flags.h', 'drivers/cluster_file/cluster_file.h', 'drivers/client_runtime/sealing.h',
                 'drivers/flags/flags.h', 'drivers/output/output.h', 'drivers/secret_file/credentials.h',

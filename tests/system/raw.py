@@ -54,7 +54,13 @@ class Sockets(SystemTest):
 
     def open(self, *args, **options):
         port = 'udp' if self.KIND == 'udp' else f'{self.KIND}:{self.interface},ip={OURS}/24,probe=off'
-        self.ours = self.driver('--port', port, '--allow-raw', 'true', *args, netns=self.ns, **options)
+        self.ours = self.driver('--port', port, '--allow-raw', *args, netns=self.ns, **options)
+
+        def is_resolved():
+            # A DPDK port answers ARP once its link is up. Until then the sender's kernel queues datagrams, and drops the oldest.
+            run(['bash', '-c', f'echo >/dev/udp/{OURS}/9'], 10, netns=self.venue)
+            return 'lladdr' in run(['ip', '-4', 'neighbour'], 10, netns=self.venue).stdout
+        await_that(is_resolved, "the port's answer to ARP", 30)
 
     def streams(self):
         return [line for line in json_lines(self.ours.fulmar('streams', '--json').stdout) if line.get('sub-pos')]

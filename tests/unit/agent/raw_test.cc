@@ -216,6 +216,18 @@ TEST_CASE("raw: a server answers from its subscription's address, and sleepers a
     }
 }
 
+TEST_CASE("raw: a subscription shares the address of an earlier publication, and its ttl") {
+    RawSite raw;
+    const std::string from = "aeron:udp?raw=true|interface=10.77.0.2:26477";
+    const auto answers = raw.reader->client->add_publication(from + "|ttl=8", kStream).value();
+    RawReader requests(*raw.reader->client, kRawHost + "|interface=10.77.0.2");
+    const auto out = raw.publish(kRawHost);
+    raw.send(*out, "ping");
+    raw.settle({&requests});
+    CHECK(requests.told == std::vector<std::string>{"ping"});
+    CHECK(raw.refusal(from + "|ttl=9", true).find("different ttl") != std::string::npos);
+}
+
 TEST_CASE("raw: groups of one port number stay apart, and a source is the only sender") {
     RawSite raw;
     const std::string odd_group = "aeron:udp?raw=true|term-length=64k|endpoint=239.54.12.111:26477";
