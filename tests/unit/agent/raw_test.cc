@@ -228,6 +228,38 @@ TEST_CASE("raw: a subscription shares the address of an earlier publication, and
     CHECK(raw.refusal(from + "|ttl=9", true).find("different ttl") != std::string::npos);
 }
 
+TEST_CASE("raw: a peer of an Aeron stream cannot claim an overrun") {
+    RawSite raw;
+    const std::string channel = "aeron:udp?term-length=64k|endpoint=10.77.0.2:26477";
+    RawReader reader(*raw.reader->client, channel);
+    const auto out = raw.publish(channel);
+    raw.send(*out, "before");
+    BufferClaim claim;
+    REQUIRE(out->try_claim(8, claim));
+    claim.set_reserved_value(5);
+    (claim.data().data() - wire::kDataHeaderLength)[wire::field::kFlags] |= std::byte{wire::flag::kOverrun};
+    claim.abort();
+    raw.send(*out, "after");
+    raw.site.run_for(milliseconds(200));
+    raw.settle({&reader});
+    CHECK(reader.told == std::vector<std::string>{"before", "after"});
+}
+
+TEST_CASE("raw: a frame of another term is not sent") {
+    RawSite raw;
+    RawReader reader(*raw.reader->client, kRawHost);
+    const auto out = raw.publish(kRawHost);
+    raw.send(*out, "new");
+    BufferClaim claim;
+    REQUIRE(out->try_claim(8, claim));
+    base::store_le(
+        claim.data().data() - wire::kDataHeaderLength, wire::field::kTermId, out->initial_term_id() - 3);
+    claim.commit();
+    raw.site.run_for(milliseconds(200));
+    raw.settle({&reader});
+    CHECK(reader.told == std::vector<std::string>{"new"});
+}
+
 TEST_CASE("raw: groups of one port number stay apart, and a source is the only sender") {
     RawSite raw;
     const std::string odd_group = "aeron:udp?raw=true|term-length=64k|endpoint=239.54.12.111:26477";
