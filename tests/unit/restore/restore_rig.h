@@ -129,7 +129,7 @@ class MadeBackup {
     }
     /// The backup has missed the log since the last piece.
     void end_with_gap() {
-        const Gap gap{begin_, place()};
+        const backup::Gap gap{begin_, place()};
         begin_ = gap.end;
         frames_.clear();
         (void)list(gap, {});
