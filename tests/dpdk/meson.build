@@ -13,7 +13,7 @@ foreach name : ['placement', 'machine', 'device', 'drivers', 'memif', 'queues', 
         include_directories: lib_inc, dependencies: dpdk_test_deps) : dpdk_tests
     cases = '--source-file=*/' + name + '_test.cc'
     test('dpdk_' + name, program, args: cases,
-        suite: 'dpdk', protocol: 'exitcode', timeout: 600, is_parallel: name == 'machine',
+        suite: 'dpdk', protocol: 'exitcode', timeout: 600, is_parallel: name in ['machine', 'adoption'],
         env: dpdk_test_env, depends: port_peer)
     if name == 'memif'
         test('dpdk_memif_hugepages', program, args: cases,

@@ -137,7 +137,8 @@ class Sockets(SystemTest):
         await_that(lambda: self.total(OVERRUNS) == 36, 'the count of overruns')
         self.await_trouble('raw_overrun')
         reader.child.send_signal(signal.SIGCONT)
-        await_that(lambda: 'has lost 36 datagrams' in reader.stderr and len(reader.stdout.splitlines()) == 64, 'the gap', 30, reader)
+        await_that(lambda: 'has lost 36 datagrams' in reader.stderr and len(reader.stdout.splitlines()) == 64,
+                   'the gap', 30, reader)
 
     def test_a_feed_on_a_channel_without_the_key_names_it(self):
         self.open()

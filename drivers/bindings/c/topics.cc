@@ -52,12 +52,7 @@ class TopicWriterObject final : public Offering {
         await_ready(*writer_, *loop(), caller);
     }
 
-    fulmar_status offer(
-        std::span<const std::byte> bytes, std::int64_t reserved_value, std::uint64_t* position) override {
-        if (reserved_value != 0) {
-            return refuse(
-                FULMAR_INVALID, "a topic's writer takes no reserved value: put it into the message");
-        }
+    fulmar_status offer(std::span<const std::byte> bytes, std::uint64_t* position) override {
         const OfferResult offered = writer_->offer(bytes);
         is_waiting_ = offered.is_worth_retrying() || offered.is_not_connected();
         if (offered) {

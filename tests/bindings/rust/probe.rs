@@ -74,7 +74,7 @@ fn main() {
     }
     println!("#include \"fulmar/c.h\"\n#define CHECK(claim) _Static_assert(claim, #claim)");
     layout!(Error == fulmar_error: size text reason_name reason);
-    layout!(Message == fulmar_message: size data length index time_ns cause sequence number bookmark source to kind);
+    layout!(Message == fulmar_message: size data length index time_ns cause sequence number bookmark source to kind reserved_value);
     layout!(Table <= fulmar_application: size on_message take_snapshot load_snapshot state_hash destroy);
     layout!(Factory == fulmar_factory: size name version create context build check_command check_environment);
 }
