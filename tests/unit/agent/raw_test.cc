@@ -233,6 +233,7 @@ TEST_CASE("raw: a peer of an Aeron stream cannot claim an overrun") {
     const std::string channel = "aeron:udp?term-length=64k|endpoint=10.77.0.2:26477";
     RawReader reader(*raw.reader->client, channel);
     const auto out = raw.publish(channel);
+    (void)raw.site.run_until([&] { return out->is_connected(); });
     raw.send(*out, "before");
     BufferClaim claim;
     REQUIRE(out->try_claim(8, claim));
