@@ -27,6 +27,7 @@ TEST_CASE("dpdk adoption: the program keeps its DPDK, its log and its devices") 
         "--no-telemetry", "--log-level=error", "--file-prefix=handler-" + std::to_string(::getpid()),
         "--vdev=net_null0", "--vdev=net_null1", "--vdev=net_ring2"};
     std::vector<char*> arguments;
+    arguments.reserve(words.size());
     for (std::string& word : words) {
         arguments.push_back(word.data());
     }

@@ -13,8 +13,8 @@
 namespace fulmar::agent {
 namespace {
 
-const std::string kRawHost = "aeron:udp?raw=true|term-length=64k|endpoint=10.77.0.2:26477";
-const std::string kRawGroup = "aeron:udp?raw=true|term-length=64k|endpoint=239.54.12.110:26477";
+const std::string raw_host = "aeron:udp?raw=true|term-length=64k|endpoint=10.77.0.2:26477";
+const std::string raw_group = "aeron:udp?raw=true|term-length=64k|endpoint=239.54.12.110:26477";
 constexpr std::uint32_t kFirstHost = 0x0A4D0001;
 
 /// A subscription, and all that it has told in order.
@@ -104,9 +104,9 @@ std::string numbered(int number, std::size_t length) {
 
 TEST_CASE("raw: datagrams of every length arrive whole and in order, with their sender") {
     RawSite raw;
-    RawReader whole(*raw.reader->client, kRawHost);
-    RawReader fragments(*raw.reader->client, kRawHost + "|mtu=1408");
-    const auto out = raw.publish(kRawHost + "|interface=10.77.0.1:5000");
+    RawReader whole(*raw.reader->client, raw_host);
+    RawReader fragments(*raw.reader->client, raw_host + "|mtu=1408");
+    const auto out = raw.publish(raw_host + "|interface=10.77.0.1:5000");
     CHECK(out->is_connected());
     std::vector<std::string> sent;
     for (int length = 0; length <= 1472; ++length) {
@@ -133,15 +133,15 @@ TEST_CASE("raw: an offer that is too long for one datagram is refused") {
         CHECK(publication->offer_many(messages).count == 0);
         CHECK(publication->offer(std::span(bytes).first(1472)));
     };
-    check(raw.publish(kRawHost));
-    check(raw.writer->client->add_publication(kRawHost, kStream).value());
+    check(raw.publish(raw_host));
+    check(raw.writer->client->add_publication(raw_host, kStream).value());
 }
 
 TEST_CASE("raw: a slow reader is told of each loss in its place, and delays no other") {
     RawSite raw;
-    RawReader quick(*raw.reader->client, kRawHost);
-    RawReader slow(*raw.reader->client, kRawHost);
-    const auto out = raw.publish(kRawHost);
+    RawReader quick(*raw.reader->client, raw_host);
+    RawReader slow(*raw.reader->client, raw_host);
+    const auto out = raw.publish(raw_host);
     constexpr int kCount = 2000;
     base::Prng prng(7, 1);
     for (int number = 0; number < kCount; ++number) {
@@ -170,8 +170,8 @@ TEST_CASE("raw: a slow reader is told of each loss in its place, and delays no o
 
 TEST_CASE("raw: the last overrun is told although no datagram follows it") {
     RawSite raw;
-    RawReader stopped(*raw.reader->client, kRawHost);
-    const auto out = raw.publish(kRawHost);
+    RawReader stopped(*raw.reader->client, raw_host);
+    const auto out = raw.publish(raw_host);
     for (int number = 0; number < 100; ++number) {
         raw.send(*out, numbered(number, 992));
     }
@@ -185,7 +185,7 @@ TEST_CASE("raw: a server answers from its subscription's address, and sleepers a
     using enum SleepWorld::Threading;
     for (const auto threading : {kInline, kShared, kDedicated}) {
         RawSite raw(threading);
-        RawReader requests(*raw.reader->client, kRawHost);
+        RawReader requests(*raw.reader->client, raw_host);
         const auto answers =
             raw.reader->client->add_publication("aeron:udp?raw=true|interface=10.77.0.2:26477", kStream)
                 .value();
@@ -198,7 +198,7 @@ TEST_CASE("raw: a server answers from its subscription's address, and sleepers a
         };
         RawReader echoes(*raw.writer->client, "aeron:udp?raw=true|endpoint=10.77.0.1:0");
         const auto out =
-            raw.publish(kRawHost + "|interface=" + echoes.subscription->local_socket_addresses().at(0));
+            raw.publish(raw_host + "|interface=" + echoes.subscription->local_socket_addresses().at(0));
         raw.writer->work = [&] { return echoes.poll(); };
         raw.site.run_for(microseconds(313'700));
         raw.send(*out, "ping");
@@ -220,8 +220,8 @@ TEST_CASE("raw: a subscription shares the address of an earlier publication, and
     RawSite raw;
     const std::string from = "aeron:udp?raw=true|interface=10.77.0.2:26477";
     const auto answers = raw.reader->client->add_publication(from + "|ttl=8", kStream).value();
-    RawReader requests(*raw.reader->client, kRawHost + "|interface=10.77.0.2");
-    const auto out = raw.publish(kRawHost);
+    RawReader requests(*raw.reader->client, raw_host + "|interface=10.77.0.2");
+    const auto out = raw.publish(raw_host);
     raw.send(*out, "ping");
     raw.settle({&requests});
     CHECK(requests.told == std::vector<std::string>{"ping"});
@@ -248,8 +248,8 @@ TEST_CASE("raw: a peer of an Aeron stream cannot claim an overrun") {
 
 TEST_CASE("raw: a frame of another term is not sent") {
     RawSite raw;
-    RawReader reader(*raw.reader->client, kRawHost);
-    const auto out = raw.publish(kRawHost);
+    RawReader reader(*raw.reader->client, raw_host);
+    const auto out = raw.publish(raw_host);
     raw.send(*out, "new");
     BufferClaim claim;
     REQUIRE(out->try_claim(8, claim));
@@ -264,12 +264,12 @@ TEST_CASE("raw: a frame of another term is not sent") {
 TEST_CASE("raw: groups of one port number stay apart, and a source is the only sender") {
     RawSite raw;
     const std::string odd_group = "aeron:udp?raw=true|term-length=64k|endpoint=239.54.12.111:26477";
-    RawReader even(*raw.reader->client, kRawGroup + "|channel-rcv-ts-offset=reserved");
+    RawReader even(*raw.reader->client, raw_group + "|channel-rcv-ts-offset=reserved");
     RawReader odd(*raw.reader->client, odd_group);
-    RawReader of_first(*raw.reader->client, kRawGroup + "|source=10.77.0.1");
-    const auto to_even = raw.publish(kRawGroup);
+    RawReader of_first(*raw.reader->client, raw_group + "|source=10.77.0.1");
+    const auto to_even = raw.publish(raw_group);
     const auto to_odd = raw.publish(odd_group);
-    const auto stranger = raw.reader->client->add_publication(kRawGroup, kStream).value();
+    const auto stranger = raw.reader->client->add_publication(raw_group, kStream).value();
     raw.send(*to_even, "even");
     raw.send(*to_odd, "odd");
     raw.settle({&even, &odd, &of_first});
@@ -284,36 +284,38 @@ TEST_CASE("raw: groups of one port number stay apart, and a source is the only s
 
 TEST_CASE("raw: wrong channels are refused with their reason") {
     RawSite raw;
-    const RawReader host(*raw.reader->client, kRawHost);
+    const RawReader host(*raw.reader->client, raw_host);
     const RawReader group(
         *raw.reader->client, "aeron:udp?raw=true|endpoint=239.54.12.111:1|source=10.77.0.1");
     for (const auto& [channel, words] : std::vector<std::pair<std::string, std::string>>{
-             {kRawHost + "|reliable=false", "no key 'reliable'"}, {kRawHost + "|sourc=10.77.0.1", "source"},
-             {kRawHost + "|source=239.0.0.1", "sender's IPv4 address"},
-             {kRawHost + "|media-rcv-ts-offset=0", "`reserved`"}, {"aeron:ipc?raw=true", "plain UDP"},
+             {raw_host + "|reliable=false", "no key 'reliable'"}, {raw_host + "|sourc=10.77.0.1", "source"},
+             {raw_host + "|source=239.0.0.1", "sender's IPv4 address"},
+             {raw_host + "|media-rcv-ts-offset=0", "`reserved`"}, {"aeron:ipc?raw=true", "plain UDP"},
              {"aeron:udp?raw=true|endpoint=[::1]:26477", "IPv4 only"},
              {"aeron:udp?raw=true|interface=10.77.0.2:9", "endpoint=ADDRESS:PORT"},
              {"aeron:udp?endpoint=10.77.0.2:26477", "either raw or Aeron's"},
              {"aeron:udp?endpoint=239.54.12.111:1", "either raw or Aeron's"}}) {
-        CHECK_MESSAGE(raw.refusal(channel).find(words) != std::string::npos, raw.refusal(channel));
+        const std::string refusal = raw.refusal(channel);
+        const bool is_named = refusal.find(words) != std::string::npos;
+        CHECK_MESSAGE(is_named, refusal);
     }
-    CHECK(raw.refusal(kRawHost + "|source=10.77.0.1", true).find("receives nothing") != std::string::npos);
+    CHECK(raw.refusal(raw_host + "|source=10.77.0.1", true).find("receives nothing") != std::string::npos);
     client::Requested<ExclusivePublication> of_a_server;
-    CHECK_FALSE(of_a_server.ask(*raw.reader->client, kRawHost, kStream));
+    CHECK_FALSE(of_a_server.ask(*raw.reader->client, raw_host, kStream));
 }
 
 TEST_CASE("raw: a publication needs allow-raw, and an older driver gets no raw channel") {
     SleepWorld site;
     const DriverCore& driver = site.add_driver(SleepWorld::Threading::kInline);
     Client& client = *site.add_program(driver).client;
-    CHECK(client.add_subscription(kRawGroup, kStream));
-    const auto refused = client.add_publication(kRawGroup, kStream);
+    CHECK(client.add_subscription(raw_group, kStream));
+    const auto refused = client.add_publication(raw_group, kStream);
     REQUIRE_FALSE(refused);
     CHECK(refused.error().message.find("allow-raw=true") != std::string::npos);
 
     const auto cnc = site.world.memory.open(driver.options().dir + "/cnc.dat", true).value();
     base::store_le<std::int32_t>(cnc->bytes().data(), layout::cnc_field::kHasRaw, 0);
-    const auto unknown = client.add_subscription(kRawGroup, kStream);
+    const auto unknown = client.add_subscription(raw_group, kStream);
     REQUIRE_FALSE(unknown);
     CHECK(unknown.error().code == ErrorCode::kNotSupported);
 }
@@ -322,7 +324,7 @@ TEST_CASE("raw: a subscription without the key that gets only foreign datagrams 
     RawSite raw;
     const auto plain =
         raw.reader->client->add_subscription("aeron:udp?endpoint=10.77.0.2:26477", kStream).value();
-    const auto out = raw.publish(kRawHost);
+    const auto out = raw.publish(raw_host);
     for (int number = 0; number < 20; ++number) {
         CHECK(total_of(*raw.far, layout::counter_type::kForeignPort) == (number < 16 ? 0 : 26477));
         raw.send(*out, "a datagram of some exchange's feed");
@@ -332,8 +334,8 @@ TEST_CASE("raw: a subscription without the key that gets only foreign datagrams 
 
 TEST_CASE("raw: closed streams deliver their last messages and leave nothing behind") {
     RawSite raw;
-    RawReader in(*raw.reader->client, kRawHost);
-    auto out = raw.publish(kRawHost);
+    RawReader in(*raw.reader->client, raw_host);
+    auto out = raw.publish(raw_host);
     const auto local = raw.writer->client->add_subscription(kIpc, kStream).value();
     raw.send(*out, "last");
     out.reset();
@@ -351,8 +353,8 @@ TEST_CASE("raw: closed streams deliver their last messages and leave nothing beh
 
 TEST_CASE("raw: a driver shuts down with open streams") {
     RawSite raw(SleepWorld::Threading::kInline);
-    const RawReader in(*raw.writer->client, kRawGroup);
-    const auto out = raw.publish(kRawGroup);
+    const RawReader in(*raw.writer->client, raw_group);
+    const auto out = raw.publish(raw_group);
     raw.near->close(raw.site.now());
     CHECK(raw.near->conductor().is_shut_down());
     CHECK(system_counter(*raw.near, layout::SystemCounter::kBytesCurrentlyMapped) == 0);
