@@ -20,7 +20,7 @@ int Image::bounded_poll(Handler&& handler, std::int64_t limit_position, int frag
     const port::Lane::Loan loan(init_.lane, init_.correlation_id, from, limit_position);
     const Window at = window(loan, from, limit_position);
     // The loop below has calls, and so saves registers. An empty poll need not pay for that.
-    if (at.offset >= at.offset_limit || wire::frame_length_acquire(at.term + at.offset) <= 0) {
+    if (at.offset < at.offset_limit && wire::frame_length_acquire(at.term + at.offset) <= 0) {
         return 0;
     }
     int fragments = 0;
