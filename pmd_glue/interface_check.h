@@ -34,7 +34,7 @@ struct InterfaceInfo {
 /// Whether an interface of this network namespace has the IPv4 address, given in host byte order.
 [[nodiscard]] bool kernel_has_address(std::uint32_t ip);
 
-/// The MTU of the interface with this index; 0: there is none.  units: bytes
+/// Returns the interface's MTU, or 0 if no interface has this index.  units: bytes
 [[nodiscard]] std::int32_t interface_mtu(unsigned index);
 
 /// Whether this network namespace has an interface in the VLAN directly on the named one.

@@ -23,7 +23,7 @@ namespace fulmar::agent {
 /// owner: the conductor, which frees it only after the receiver has released it.
 struct RawStream {
     enum class Phase : std::uint8_t { kNew, kServed, kReleased };
-    /// What an image's reserved values hold.
+    /// The reserved value of each message holds the sender's address or a receive time.
     enum class Stamp : std::uint8_t { kSender, kMediaTime, kChannelTime };
 
     ReceiveTransport* transport = nullptr;

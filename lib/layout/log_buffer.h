@@ -148,7 +148,7 @@ class LogBuffer {
     /// The longest message in one frame, and the longest of all.  units: bytes
     [[nodiscard]] std::int32_t payload_max() const { return payload_max_; }
     [[nodiscard]] std::int32_t message_max() const { return message_max_; }
-    /// Lowers both for whoever opens the log from now on.
+    /// Marks the log as raw. It limits payload_max() and message_max() for those who open the log later.
     void set_datagram_max(std::int32_t length) const {
         base::store_le(metadata_, log_field::kDatagramMax, length);
     }

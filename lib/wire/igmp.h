@@ -37,7 +37,7 @@ struct IgmpQuery {
     std::span<const std::byte> sources;  ///< the addresses that it asks about, as they lie in the message
 };
 
-/// What a report of version 3 says about a group and the sources that its record lists.
+/// The type of a group record in an IGMPv3 report.
 enum class IgmpRecordType : std::uint8_t {
     kIsInclude = 1,  ///< These sources are wanted.
     kIsExclude = 2,  ///< All sources but these are wanted.
@@ -49,8 +49,8 @@ enum class IgmpRecordType : std::uint8_t {
 
 /// `message` is the whole IP payload. Nothing if it is shorter than a message or its checksum is wrong.
 [[nodiscard]] std::optional<IgmpType> igmp_type(std::span<const std::byte> message);
-/// Nothing if its length is none that a version has, its sources are cut off, or its group is no group. For
-/// igmp_type() kQuery.
+/// Returns nothing for a wrong length, a truncated list of sources, or a group that is not multicast.
+/// The packet's igmp_type() must be kQuery.
 [[nodiscard]] std::optional<IgmpQuery> parse_igmp_query(std::span<const std::byte> message);
 /// The group of a report of version 1 or 2.
 [[nodiscard]] std::uint32_t igmp_group(std::span<const std::byte> message);
