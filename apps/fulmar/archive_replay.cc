@@ -111,6 +111,7 @@ struct Printed {
 Status print_all(ArchiveSession& session, const ReplayOptions& options, Printed& printed) {
     const auto end = std::make_shared<ReplayEnd>();
     SubscriptionHandlers handlers;
+    handlers.on_available_image = [](Image& image) { image.expect_overruns(); };
     handlers.on_unavailable_image = [end](Image& image) { end->tell(image); };
     const std::string& channel = options.channel.empty() ? session.own_channel() : options.channel;
     FULMAR_TRY(subscription,

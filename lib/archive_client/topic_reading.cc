@@ -8,6 +8,7 @@
 #include "base/plant.h"
 #include "base/utc_text.h"
 #include "client/inherited.h"
+#include "config/raw_keys.h"
 #include "config/text.h"
 
 namespace fulmar::archive_client {
@@ -135,6 +136,26 @@ void TopicReading::pass_gap(Track& track, const RunFacts& run, GapCause cause, s
     }
 }
 
+void TopicReading::pass_overrun(const Gap& mark) {
+    Track& track = tracks_.at(at_hand_.run);
+    if (mark.position < track.resume) {
+        return;
+    }
+    const std::int32_t session_id = facts_of(at_hand_.run)->session_id;
+    const std::int64_t before = at_hand_.from = track.position;
+    track.move_to(mark.position + wire::kDataHeaderLength);
+    try {
+        tell({GapCause::kOverrun, session_id, mark.position, mark.length,
+            link_.about(std::to_string(mark.length) +
+                        " datagrams are missing, because the archive was a whole term behind its feed: raise "
+                        "the term-length of the topic's channel")});
+    } catch (...) {
+        track.move_to(before);
+        must_start_over_ = true;
+        throw;
+    }
+}
+
 void TopicReading::finish(Tracks::iterator entry, const RunFacts& run) {
     replays_.stop(entry->second);
     auto node = tracks_.extract(entry);
@@ -153,7 +174,11 @@ void TopicReading::finish(Tracks::iterator entry, const RunFacts& run) {
         tracks_.insert(std::move(node));
         return;
     }
-    if (run.state != RunState::kWhole) {
+    if (config::is_raw_channel(link_.topic().summary.channel)) {
+        tell({GapCause::kNotRecorded, run.session_id, track.position, 0,
+            link_.about(
+                std::string("datagrams may be missing, because ") + why_missing(GapCause::kNotRecorded))});
+    } else if (run.state != RunState::kWhole) {
         tell({GapCause::kBrokenOff, run.session_id, track.position, 0,
             link_.about("the stream of the publisher " + std::to_string(run.session_id) +
                         " broke off before its end, so its last messages may be missing")});
@@ -229,6 +254,10 @@ void TopicReading::join_live() {
     Status joined = live_.look();
     if (channel != live_channel_ && !topic.channel.empty() && is_caught_up()) {
         live_channel_ = channel;
+        if (config::is_raw_channel(channel)) {
+            live_ = {};  // Each subscription of a raw channel has positions of its own.
+            return;
+        }
         joined = is_ipc && !is_local ? fail(ErrorCode::kGeneric, "it is in another machine's memory")
                                      : live_.ask(link_.client(), channel, topic.stream_id,
                                            SubscriptionHandlers{[](Image&) {}, [](Image&) {}});

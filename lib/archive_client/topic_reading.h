@@ -22,7 +22,8 @@ class TopicReading : private TopicLink::User {
         TopicLink::Connect connect);
     virtual ~TopicReading() = default;
 
-    /// All events of a poll come before its messages. Its messages change only the cursor's positions.
+    /// All events of a poll but overruns come before its messages. Those two change only the cursor's
+    /// positions.
     int poll(int frame_limit);
     [[nodiscard]] Instant next_due(Instant now) const;
     [[nodiscard]] bool is_caught_up() const;
@@ -37,7 +38,7 @@ class TopicReading : private TopicLink::User {
         std::int64_t run = 0;
         std::int64_t from = 0;  ///< the run's position before the message
     };
-    /// It is valid inside the handler.
+    /// It is valid inside the handler of a message or an overrun.
     [[nodiscard]] Place place_at_hand() const { return at_hand_; }
 
   private:
@@ -55,6 +56,7 @@ class TopicReading : private TopicLink::User {
     [[nodiscard]] bool has_read_its_runs() const;
     [[nodiscard]] bool must_wait(const archive::RunFacts& run) const;
     void pass_gap(Track& track, const archive::RunFacts& run, GapCause cause, std::int64_t until);
+    void pass_overrun(const Gap& mark);
     void tell(const Gap& gap) const;
     void announce(const Track& track, const archive::RunFacts& run, bool has_come) const;
 
@@ -69,7 +71,7 @@ class TopicReading : private TopicLink::User {
     const TopicHandler handler_;
     const TopicOptions options_;
     TopicLink link_;
-    TrackReplays replays_{link_};
+    TrackReplays replays_{link_, [this](const Gap& mark) { pass_overrun(mark); }};
     std::uint64_t topic_id_ = 0;
     std::int64_t start_ns_ = 0;
     std::int64_t next_run_ = 0;

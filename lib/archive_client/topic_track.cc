@@ -31,8 +31,12 @@ Result<bool> TrackReplays::subscribe(const ArchiveClient& archive) {
         // On aeron:ipc, readers of one stream would hold each other's replays back.
         stream_id_ =
             static_cast<std::int32_t>(0x4000'0000 | (link_.client().next_correlation_id() & 0x3fff'ffff));
+        const auto on_image = [on_overrun = on_overrun_](Image& image) {
+            image.expect_overruns();
+            image.on_gap(on_overrun);
+        };
         FULMAR_TRY_VOID(subscription_.ask(
-            link_.client(), own, stream_id_, SubscriptionHandlers{[](Image&) {}, [](Image&) {}}));
+            link_.client(), own, stream_id_, SubscriptionHandlers{on_image, [](Image&) {}}));
     }
     FULMAR_TRY_VOID(subscription_.look());
     FULMAR_TRY(unresolved, config::ChannelUri::parse(unresolved_));

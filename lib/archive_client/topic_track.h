@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "archive/topic_state.h"
@@ -43,7 +44,9 @@ struct Track {
 /// Asks for the replays of a reader's tracks, which all come to one subscription.
 class TrackReplays {
   public:
-    explicit TrackReplays(TopicLink& link) : link_(link) {}
+    /// `on_overrun` is called inside the poll of a replay's image.
+    TrackReplays(TopicLink& link, std::function<void(const Gap&)> on_overrun)
+        : link_(link), on_overrun_(std::move(on_overrun)) {}
 
     /// Takes the next step towards a replay of the run from the track's place on.
     void advance(Track& track, const archive::RunFacts& run, Instant now);
@@ -62,6 +65,7 @@ class TrackReplays {
     void give_up(Track& track, Instant now);
 
     TopicLink& link_;
+    const std::function<void(const Gap&)> on_overrun_;
     client::Requested<Subscription> subscription_;
     std::string unresolved_;  // with the port 0
     std::string channel_;     // as the archive is told

@@ -17,10 +17,17 @@ constexpr std::array<std::string_view, 24> kKept = {"endpoint", "interface", "co
     "tags", "rejoin", "group", "tether", "fc", "gtag", "cc", "so-rcvbuf", "so-sndbuf", "rcv-wnd",
     "media-rcv-ts-offset", "channel-rcv-ts-offset", "channel-snd-ts-offset", "session-id", "alias",
     "response-correlation-id", "response-endpoint", "ttl", "stream-id", "socket-tos"};
-constexpr const char* kNoRaw =
-    "an archive neither records a raw channel nor sends to one: leave out raw=true";
+/// A subscription's log is the only buffer of a raw channel, so its length is kept. Each recording of one
+/// needs a new session, or it could pass for the continuation of the last.
+constexpr std::array<std::string_view, 12> kKeptOfRaw = {"endpoint", "interface", "raw", "source", "alias",
+    "term-length", "mtu", "so-rcvbuf", "so-sndbuf", "socket-tos", "media-rcv-ts-offset",
+    "channel-rcv-ts-offset"};
+/// A replay has its recording's MTU, and each kind of port takes this one. Longer datagrams become fragments.
+constexpr const char* kRawRecordingMtu = "1408";
+constexpr const char* kNoRaw = "an archive does not send to a raw channel: leave out raw=true";
 /// What tells recording subscriptions apart.
-constexpr std::array<std::string_view, 5> kKeyed = {"endpoint", "interface", "control", "session-id", "tags"};
+constexpr std::array<std::string_view, 6> kKeyed = {
+    "endpoint", "interface", "control", "session-id", "tags", "source"};
 
 ChannelUri only(const ChannelUri& uri, std::span<const std::string_view> keys) {
     ChannelUri kept = uri;
@@ -71,13 +78,18 @@ std::string for_every_role(const std::string& channel, bool has_links) {
 Result<RecordingChannel> recording_channel(
     std::string_view channel, std::int32_t stream_id, SourceLocation source, bool has_links) {
     FULMAR_TRY(uri, ChannelUri::parse(channel));
-    if (config::is_raw_channel(channel)) {
-        return fail(ErrorCode::kInvalidChannel, kNoRaw);
-    }
     RecordingChannel made;
-    ChannelUri kept = only(uri, kKept);
+    made.is_raw = config::is_raw_channel(channel);
+    if (made.is_raw) {
+        // A misspelt `source` must not be dropped.
+        FULMAR_TRY_VOID(config::parse_channel(channel));
+    }
+    ChannelUri kept = made.is_raw ? only(uri, kKeptOfRaw) : only(uri, kKept);
+    if (made.is_raw && !kept.find("mtu")) {
+        kept.set("mtu", kRawRecordingMtu);
+    }
     made.stripped = kept.text();
-    const bool spies = source == SourceLocation::kLocal && is_network(uri);
+    const bool spies = source == SourceLocation::kLocal && is_network(uri) && !made.is_raw;
     made.is_local = spies || !is_network(uri);
     if (has_links && !made.is_local) {
         copy_link(uri, kept);
@@ -85,7 +97,7 @@ Result<RecordingChannel> recording_channel(
     made.subscribed = (spies ? "aeron-spy:" : "") + kept.text();
     made.key = std::to_string(stream_id) + (uri.media() == config::Media::kUdp ? ":udp" : ":ipc");
     for (const std::string_view key : kKeyed) {
-        if (const auto value = uri.find(key)) {
+        if (const auto value = kept.find(key)) {
             made.key += "|" + std::string(key) + "=" + std::string(*value);
         }
     }

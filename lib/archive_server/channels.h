@@ -27,6 +27,7 @@ struct RecordingChannel {
     std::string subscribed;  ///< the same, as a spy where the stream is local and on the network
     std::string key;         ///< equal for requests that would record the same streams
     bool is_local = false;   ///< its streams come through shared memory
+    bool is_raw = false;
 };
 [[nodiscard]] Result<RecordingChannel> recording_channel(
     std::string_view channel, std::int32_t stream_id, SourceLocation source, bool has_links = false);

@@ -59,7 +59,8 @@ void LastingRecording::subscribe(const std::optional<Error>& obstacle) {
             .stream_id = wanted_->stream_id,
             .source = wanted_->source,
             .sender = wanted_->sender,
-            .owner = this});
+            .owner = this,
+            .is_local = true});
     }
     if (started) {
         subscription_id_ = *started;

@@ -99,6 +99,10 @@ ArchiveResult<std::int64_t> Recordings::begin(Asker asker, const StartRequest& r
     if (!channel) {
         return fail(ArchiveErrorCode::kGeneric, channel.error().message);
     }
+    if (channel->is_raw && !request.is_local) {
+        return fail(ArchiveErrorCode::kUnauthorisedAction,
+            "only a client on the archive's machine may have a raw channel recorded: ask over aeron:ipc, or add a topic");
+    }
     for (Subscriber& other : subscribers_) {
         const bool overlaps =
             other.sender.empty() || request.sender.empty() || other.sender == request.sender;

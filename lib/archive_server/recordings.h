@@ -81,6 +81,8 @@ class Recordings {
         /// Only this peer's streams are recorded, and it may stop that. Empty: all streams are.
         std::string sender{};
         Owner* owner = nullptr;
+        /// It comes from the archive's table or from a local client, so it may name a raw channel.
+        bool is_local = false;
     };
 
     Recordings(ServerContext& context, Recorder& recorder);

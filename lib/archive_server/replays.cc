@@ -6,6 +6,7 @@
 #include "base/printable.h"
 #include "config/aliases.h"
 #include "config/channel_uri.h"
+#include "config/raw_keys.h"
 
 namespace fulmar::archive {
 namespace {
@@ -100,6 +101,7 @@ bool Replays::set_range(
     // Whether more may come than there is now.
     const bool is_open = init.live != nullptr || request.limit_counter_id != kNullCounterId;
     init.checks_frames = context_.options.checks_replayed_frames;
+    init.keeps_overruns = config::is_raw_channel(recording.stripped_channel);
     init.position = request.position == kNullValue ? recording.start_position : request.position;
     const std::string at = std::to_string(init.position);
     if (init.position < recording.start_position) {

@@ -110,6 +110,7 @@ void Requests::accept_replay(const Image& image, const sbe::Decoder<M>& request)
 
 // Every reader can replay what is recorded, so only a stream's sender may decide to have it recorded.
 bool Requests::confine(const Rights& rights, Asker asker, Recordings::StartRequest& request) {
+    request.is_local = rights.is_local;
     if (rights.peer.acts_as(LinkRole::kMember)) {
         return true;
     }

@@ -212,6 +212,10 @@ void Requests::handle(ControlSession& session, Asker asker, const sbe::Decoder<T
     if (const ArchiveStatus sound = check_start(request, topic, topics_); !sound) {
         return context_.sessions.error(asker, sound.error().archive_code, sound.error().message);
     }
+    if (purpose == TopicPurpose::kWrite && topic.is_raw()) {
+        return context_.sessions.error(asker, ArchiveErrorCode::kUnauthorisedAction,
+            "it records a raw channel, and a writer would send to that feed's address: write to another topic");
+    }
     if (purpose == TopicPurpose::kWrite && request.get<"topicId">() == 0 &&
         topic.open_count() >= kOpenRunsMax) {
         return context_.sessions.error(asker, ArchiveErrorCode::kMaxRecordings,

@@ -10,7 +10,8 @@ constexpr std::string_view kSenderMark = " peer=";
 }  // namespace
 
 Rights Rights::of(const Image& requests, const CountersReader& counters) {
-    Rights rights{.has_links = client::link_mode(counters) != layout::LinkMode::kOff};
+    Rights rights{.has_links = client::link_mode(counters) != layout::LinkMode::kOff,
+        .is_local = requests.source_identity() == "aeron:ipc"};
     if (const LinkPeer* sender = requests.peer()) {
         rights.peer = {
             sender->name, sender->name == client::own_link_name(counters) ? LinkRole::kMember : sender->role};

@@ -31,6 +31,7 @@ struct Rights {
     LinkPeer peer{.name = "", .role = LinkRole::kMember};
     /// The archive's driver has a `secure-dir`, so `peer=` and `ats=` in a channel mean something.
     bool has_links = false;
+    bool is_local = false;  ///< The requests come through shared memory.
 
     /// `counters` are those of the archive's driver.
     [[nodiscard]] static Rights of(const Image& requests, const CountersReader& counters);

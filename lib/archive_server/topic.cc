@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "base/plant.h"
+#include "config/raw_keys.h"
 
 namespace fulmar::archive {
 namespace {
@@ -55,6 +56,7 @@ Topic::Topic(const TopicParts& parts, const std::string& name, TopicNote& note)
 
 void Topic::configure(const TopicSettings* settings) {
     settings_ = settings != nullptr ? std::optional(*settings) : std::nullopt;
+    is_raw_ = settings_ && config::is_raw_channel(settings_->channel);
     std::optional<StreamNote> stream;
     if (settings_) {
         stream = {settings_->channel, settings_->stream_id.value_or(note_.own_stream_id),
@@ -268,7 +270,7 @@ TopicSummary Topic::short_summary() const {
     return {.name = name_,
         .channel = wanted() ? wanted()->channel : "",
         .stream_id = wanted() ? wanted()->stream_id : 0,
-        .is_remote = settings_ && settings_->is_remote,
+        .is_remote = is_raw() || (settings_ && settings_->is_remote),
         .is_recorded = is_recording(),
         .readers = std::ssize(readers)};
 }

@@ -218,7 +218,8 @@ ReplaySession::Run ReplaySession::next_run(Piece& piece, std::int64_t window) {
         }
         const auto length = static_cast<std::size_t>(wire::align_frame(header.frame_length));
         run.first = run.first != 0 ? run.first : static_cast<std::int64_t>(length);
-        if (header.type == wire::FrameType::kPad) {
+        // The mark of an overrun goes out as it is, with the messages around it.
+        if (header.type == wire::FrameType::kPad && !(init_.keeps_overruns && wire::is_overrun(frame))) {
             if (at == piece.begin) {
                 run.padding = static_cast<std::int64_t>(length);
             }

@@ -116,6 +116,8 @@ class Image {
     /// Without one, the client's on_error does. Peeks and block polls pass over an overrun's mark.
     /// Set it in on_available_image, or from the thread that polls.
     void on_gap(std::function<void(const Gap&)> handler) { on_gap_ = std::move(handler); }
+    /// Says that this image replays a raw channel's recording, so that it reports the recorded overruns.
+    void expect_overruns() { expects_overruns_ = true; }
 
     /// Delivers up to `fragment_limit` fragments. Returns how many.
     template <class Handler>
@@ -226,6 +228,7 @@ class Image {
     // SYNC(image.closed): release in mark_closed, acquire in is_closed.
     std::atomic<bool> closed_{false};
     std::function<void(const Gap&)> on_gap_;
+    bool expects_overruns_ = false;
     std::int64_t last_overrun_ = -1;  ///< A poll that a handler's exception has ended passes its marks again.
 };
 

@@ -19,11 +19,12 @@ class PublicationObject final : public Offering {
               &Client::find_exclusive_publication)),
           is_confined_(loop()->own_driver() != nullptr && channel.starts_with("aeron:ipc")) {}
 
-    fulmar_status offer(std::span<const std::byte> bytes, std::uint64_t* position) override {
+    fulmar_status offer(
+        std::span<const std::byte> bytes, std::int64_t reserved_value, std::uint64_t* position) override {
         look_for_late_driver();
-        OfferResult offered = publication_->offer(bytes);
+        OfferResult offered = publication_->offer(bytes, reserved_value);
         while (offered.is_admin_action()) {
-            offered = publication_->offer(bytes);
+            offered = publication_->offer(bytes, reserved_value);
         }
         return offered ? accept(offered, position) : explain(offered, bytes.size());
     }
@@ -171,7 +172,13 @@ void fulmar_publication_close(fulmar_publication* publication) {
 
 fulmar_status fulmar_publication_offer(
     fulmar_publication* publication, const void* data, size_t length, uint64_t* position) {
-    return guarded([&] { return Use<Offering>(publication)->offer(bytes_at(data, length), position); });
+    return fulmar_publication_offer_reserved(publication, data, length, 0, position);
+}
+
+fulmar_status fulmar_publication_offer_reserved(fulmar_publication* publication, const void* data,
+    size_t length, int64_t reserved_value, uint64_t* position) {
+    return guarded(
+        [&] { return Use<Offering>(publication)->offer(bytes_at(data, length), reserved_value, position); });
 }
 
 fulmar_status fulmar_subscription_open(

@@ -71,7 +71,8 @@ class Offering : public StreamObject {
         }
     }
 
-    virtual fulmar_status offer(std::span<const std::byte> bytes, std::uint64_t* position) = 0;
+    virtual fulmar_status offer(
+        std::span<const std::byte> bytes, std::int64_t reserved_value, std::uint64_t* position) = 0;
 
   protected:
     fulmar_status accept(OfferResult offered, std::uint64_t* position) {

@@ -52,7 +52,12 @@ class TopicWriterObject final : public Offering {
         await_ready(*writer_, *loop(), caller);
     }
 
-    fulmar_status offer(std::span<const std::byte> bytes, std::uint64_t* position) override {
+    fulmar_status offer(
+        std::span<const std::byte> bytes, std::int64_t reserved_value, std::uint64_t* position) override {
+        if (reserved_value != 0) {
+            return refuse(
+                FULMAR_INVALID, "a topic's writer takes no reserved value: put it into the message");
+        }
         const OfferResult offered = writer_->offer(bytes);
         is_waiting_ = offered.is_worth_retrying() || offered.is_not_connected();
         if (offered) {
@@ -107,6 +112,14 @@ class TopicReaderObject final : public Receiving {
         TopicOptions topic = topic_options(given, *loop());
         topic.is_live = given.is_true("live");
         topic.events = event_handlers();
+        if (const auto add_gap = topic.events.on_gap) {
+            topic.events.on_gap = [this, add_gap](const Gap& gap) {
+                add_gap(gap);
+                if (gap.cause == GapCause::kOverrun) {
+                    places_.push_back(reader_->reading().place_at_hand());
+                }
+            };
+        }
         topic.on_error = [this](const Error& error) {
             if (!reader_->error()) {
                 loop()->wants_events() ? batch_.add_notice(error.message) : warn(error);
@@ -138,7 +151,8 @@ class TopicReaderObject final : public Receiving {
         return batch;
     }
 
-    /// A batch has its events first. A place among them lies before them all, so that no gap goes untold.
+    /// A batch has its events first, except overruns. A place among them lies before them all, so that no gap
+    /// goes untold.
     const char* cursor(std::size_t count) {
         if (count > count_) {
             raise(FULMAR_INVALID,
@@ -167,7 +181,7 @@ class TopicReaderObject final : public Receiving {
     std::unique_ptr<TopicReader> reader_;
     archive_client::TopicCursor before_;
     archive_client::TopicCursor after_;
-    std::vector<Place> places_;  // of the last batch's messages
+    std::vector<Place> places_;  // of the last batch's messages and overruns
     std::size_t count_ = 0;
     std::string text_;
 };

@@ -35,10 +35,11 @@ jlong position_or_wait(JNIEnv* env, jclass native, fulmar_status status, std::ui
     return !must_wait && check(env, native, status) ? static_cast<jlong>(position) : -1;
 }
 
-jlong publication_offer(JNIEnv* env, jclass native, jlong publication, jlong data, jint length) {
+jlong publication_offer(
+    JNIEnv* env, jclass native, jlong publication, jlong data, jint length, jlong reserved_value) {
     std::uint64_t position = 0;
-    const fulmar_status status = fulmar_publication_offer(
-        at<fulmar_publication>(publication), at<void>(data), static_cast<std::size_t>(length), &position);
+    const fulmar_status status = fulmar_publication_offer_reserved(at<fulmar_publication>(publication),
+        at<void>(data), static_cast<std::size_t>(length), reserved_value, &position);
     return position_or_wait(env, native, status, position);
 }
 

@@ -420,6 +420,10 @@ void fulmar_publication_close(fulmar_publication* publication);
  * FULMAR_BACK_PRESSURED, fulmar_client_wait() returns when the stream has room again. */
 fulmar_status fulmar_publication_offer(
     fulmar_publication* publication, const void* data, size_t length, uint64_t* position);
+/* The same with a reserved value. A raw publication without an endpoint sends to the address in it, which is
+ * (IPv4 address in host byte order) << 16 | port. A topic's writer takes only 0. */
+fulmar_status fulmar_publication_offer_reserved(fulmar_publication* publication, const void* data,
+    size_t length, int64_t reserved_value, uint64_t* position);
 
 fulmar_status fulmar_subscription_open(
     fulmar_client* client, const char* channel, int32_t stream_id, fulmar_subscription** subscription);

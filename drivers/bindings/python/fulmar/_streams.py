@@ -87,13 +87,14 @@ class _Stream:
 
 
 class _Offering(_Stream):
-    def offer(self, data: Bytes, timeout: float | None = TIMEOUT) -> int:
+    def offer(self, data: Bytes, timeout: float | None = TIMEOUT, *, reserved_value: int = 0) -> int:
         """Writes a message, and returns the stream's position after it.
 
         It waits while the stream has no subscriber or no room. After a TimeoutError, the message was not written.
+        A raw publication without an endpoint sends to the address in `reserved_value`.
         """
         deadline = None
-        while isinstance(result := _native.publication_offer(self._handle(), data), str):
+        while isinstance(result := _native.publication_offer(self._handle(), data, reserved_value), str):
             deadline = deadline or Deadline(timeout)
             if not self._idle(deadline):
                 raise TimeoutError(f'the message was not written within {timeout} s: {result}')

@@ -198,12 +198,16 @@ static PyObject* position_or_wait(fulmar_status status, uint64_t position) {
 
 static PyObject* publication_offer(PyObject* Py_UNUSED(module), PyObject* const* args, Py_ssize_t count) {
     Py_buffer view;
-    if (!has_arguments("offer", count, 2) || !to_bytes(args[1], &view)) {
+    if (!has_arguments("offer", count, 3)) {
+        return NULL;
+    }
+    const int64_t reserved_value = PyLong_AsLongLong(args[2]);
+    if ((reserved_value == -1 && PyErr_Occurred()) || !to_bytes(args[1], &view)) {
         return NULL;
     }
     uint64_t position = 0;
-    const fulmar_status status =
-        fulmar_publication_offer(PyLong_AsVoidPtr(args[0]), view.buf, (size_t)view.len, &position);
+    const fulmar_status status = fulmar_publication_offer_reserved(
+        PyLong_AsVoidPtr(args[0]), view.buf, (size_t)view.len, reserved_value, &position);
     release_bytes(&view);
     return position_or_wait(status, position);
 }

@@ -73,7 +73,7 @@ final class Native {
     static native void publicationClose(long publication);
     static native void subscriptionClose(long subscription);
     /** These two return a position, or -1 if the caller must wait. {@link #lastError} then says why. */
-    static native long publicationOffer(long publication, long data, int length);
+    static native long publicationOffer(long publication, long data, int length, long reservedValue);
     static native long topicFlush(long publication);
     static native byte[] lastError();
     /** Returns a batch, or 0 for an empty one. */

@@ -21,7 +21,13 @@ public sealed class Publication implements AutoCloseable permits TopicWriter {
      * @return the stream's position after the message, or -1 while the stream has no subscriber or no room
      */
     public final long offer(ByteBuffer message) {
-        return offer(memory.fill(message));
+        return offer(message, 0);
+    }
+
+    /** Does the same with a reserved value. A raw publication without an endpoint sends to the address in it. */
+    public final long offer(ByteBuffer message, long reservedValue) {
+        int length = memory.fill(message);
+        return Native.publicationOffer(handle, memory.address, length, reservedValue);
     }
 
     /**
@@ -42,7 +48,7 @@ public sealed class Publication implements AutoCloseable permits TopicWriter {
     }
 
     private long offer(int length) {
-        return Native.publicationOffer(handle, memory.address, length);
+        return Native.publicationOffer(handle, memory.address, length, 0);
     }
 
     @Override
