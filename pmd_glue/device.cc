@@ -167,12 +167,23 @@ Status Device::create(const DeviceSpec& spec, const DeviceOptions& options) {
     }
     vdev_name_ = vdev.name;
     vdev_arguments_ = vdev.arguments;
-    const int probed = probe_vdev(vdev.name, vdev.arguments);
+    const int probed = probe();
     if (probed != 0) {
         vdev_name_.clear();
         return failure("create it", probed);
     }
     return find_port(spec);
+}
+
+/// An af_packet device opens its sockets here, and an af_xdp device with its queues.
+int Device::probe() {
+    DeviceSockets sockets(AF_PACKET);
+    const int result = probe_vdev(vdev_name_, vdev_arguments_);
+    if (kind_ == Kind::kAfPacket) {
+        sockets.find();
+        sockets_ = std::move(sockets);
+    }
+    return result;
 }
 
 Status Device::find_port(const DeviceSpec& spec) {
@@ -343,8 +354,8 @@ Device::~Device() {
             }
         });
     }
-    if (xdp_sockets_) {
-        xdp_sockets_->close_rest();
+    if (sockets_ && kind_ == Kind::kAfXdp) {
+        sockets_->close_rest();
     }
     if (!vdev_name_.empty()) {
         ::rte_vdev_uninit(vdev_name_.c_str());

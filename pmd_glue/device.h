@@ -22,6 +22,7 @@
 #include "pmd_glue/card_clock.h"
 #include "pmd_glue/control_thread.h"
 #include "pmd_glue/device_reset.h"
+#include "pmd_glue/device_sockets.h"
 #include "pmd_glue/driver_traits.h"
 #include "pmd_glue/extended_stats.h"
 #include "pmd_glue/group_filter.h"
@@ -188,6 +189,8 @@ class Device {
     Device() = default;
 
     Status create(const DeviceSpec& spec, const DeviceOptions& options);
+    /// Creates the virtual device. Returns 0 or the error of DPDK.
+    [[nodiscard]] int probe();
     Status find_port(const DeviceSpec& spec);
     Status configure(const DeviceOptions& options);
     Status isolate(const DeviceOptions& options, unsigned interface);
@@ -255,7 +258,7 @@ class Device {
     std::unique_ptr<Isolation> isolation_;       ///< of devices that the kernel goes on using
     std::unique_ptr<GroupFilter> group_filter_;  ///< of devices that could get others' frames
     CarrierProbe carrier_;
-    std::optional<XdpSockets> xdp_sockets_;
+    mutable std::optional<DeviceSockets> sockets_;  ///< `stats_mutex_` guards the taking of its count.
     std::shared_ptr<Steering> steering_;
     std::unique_ptr<DeviceReset> reset_;  ///< of devices that may ask for one, or are made again
 

@@ -103,6 +103,7 @@ void Device::update_stats() const {
             base::count(seen_stats_.*field, value >= raw_stats_.*field ? value - raw_stats_.*field : value);
         }
         raw_stats_ = *raw;
+        base::count(seen_stats_.rx_missed, sockets_ ? sockets_->take_missed() : 0);
     }
 }
 

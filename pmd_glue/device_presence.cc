@@ -11,7 +11,6 @@
 #include "pmd_glue/experimental.h"
 #include "pmd_glue/log_capture.h"
 #include "pmd_glue/port_lock.h"
-#include "pmd_glue/vdev_probe.h"
 
 namespace fulmar::pmd_glue {
 
@@ -69,7 +68,7 @@ Status Device::make_again() {
     const std::scoped_lock lock(numbers, port_lock(port_id_));
     ::rte_vdev_uninit(vdev_name_.c_str());
     clear_log_lines();
-    if (const int result = probe_vdev(vdev_name_, vdev_arguments_); result != 0) {
+    if (const int result = probe(); result != 0) {
         return failure("create it again", result);
     }
     if (std::uint16_t found = 0;

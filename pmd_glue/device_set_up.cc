@@ -215,7 +215,7 @@ Status Device::setup_queues() {
         return failure("ask for its capabilities", result);
     }
     if (kind_ == Kind::kAfXdp) {
-        xdp_sockets_.emplace();
+        sockets_.emplace(AF_XDP);
     }
     const auto node = static_cast<unsigned>(memory_node());
     for (std::uint16_t queue = 0; queue < info_.queue_pairs; ++queue) {
@@ -232,8 +232,8 @@ Status Device::setup_queues() {
             return failure(fmt::format("set up transmit queue {}", queue), result);
         }
     }
-    if (xdp_sockets_) {
-        xdp_sockets_->find();
+    if (kind_ == Kind::kAfXdp && sockets_) {
+        sockets_->find();
     }
     return Done{};
 }

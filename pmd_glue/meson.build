@@ -11,7 +11,7 @@ endif
 pmd_glue_lib = static_library('fulmar_pmd_glue',
     'adoption.cc', 'buffer_pool.cc', 'card_clock.cc', 'card_defaults.cc', 'control_thread.cc',
     'device.cc', 'device_args.cc', 'device_control.cc',
-    'device_presence.cc', 'device_reset.cc', 'device_set_up.cc',
+    'device_presence.cc', 'device_reset.cc', 'device_set_up.cc', 'device_sockets.cc',
     'eal.cc', 'extended_stats.cc', 'flow_rules.cc', 'group_filter.cc', 'hugepages.cc', 'interface_check.cc',
     'interrupt_thread.cc', 'isolation.cc', 'kernel_frames.cc', 'log_capture.cc', 'memif_pages.cc', 'packed_drivers.cc', 'pci_check.cc',
     'probe_failure.cc', 'region_guard.cc', 'runtime_dir.cc', 'steering.cc', 'telemetry.cc', 'topology.cc', 'vdev_probe.cc',

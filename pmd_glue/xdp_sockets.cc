@@ -2,11 +2,9 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <chrono>
 #include <cstddef>
 #include <cstring>
-#include <filesystem>
 #include <fmt/format.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -68,40 +66,6 @@ XdpClaim::~XdpClaim() {
     if (fd_ >= 0) {
         ::close(fd_);
     }
-}
-
-std::vector<XdpSockets::Socket> XdpSockets::all() {
-    std::vector<Socket> found;
-    std::error_code error;
-    for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd", error)) {
-        const auto text = entry.path().filename().string();
-        Socket socket{-1, 0};
-        std::from_chars(text.data(), text.data() + text.size(), socket.fd);
-        int family = 0;
-        socklen_t length = sizeof family;
-        if (::getsockopt(socket.fd, SOL_SOCKET, SO_DOMAIN, &family, &length) != 0 || family != AF_XDP) {
-            continue;
-        }
-        length = sizeof socket.cookie;
-        if (::getsockopt(socket.fd, SOL_SOCKET, SO_COOKIE, &socket.cookie, &length) == 0) {
-            found.push_back(socket);
-        }
-    }
-    return found;
-}
-
-void XdpSockets::find() {
-    ours_ = all();
-    std::erase_if(ours_, [this](const Socket& socket) { return std::ranges::count(others_, socket) != 0; });
-}
-
-void XdpSockets::close_rest() {
-    for (const Socket& socket : all()) {
-        if (std::ranges::count(ours_, socket) != 0) {
-            ::close(socket.fd);
-        }
-    }
-    ours_.clear();
 }
 
 }  // namespace fulmar::pmd_glue

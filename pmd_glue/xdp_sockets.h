@@ -1,12 +1,9 @@
-/// Makes up for two faults of DPDK's af_xdp driver: it does not notice that another process has the
-/// interface, and it does not close its sockets.
+/// Makes up for a fault of DPDK's af_xdp driver: it does not notice that another process has the interface.
 /// threads: control thread.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "fulmar/result.h"
 
@@ -25,29 +22,6 @@ class XdpClaim {
 
   private:
     int fd_ = -1;  ///< a socket whose name no other can have, and which ends with the process
-};
-
-/// The af_xdp sockets that a device has opened. DPDK 22.11 keeps them when it closes the device, and with
-/// them the interface's queues, until the process ends.
-class XdpSockets {
-  public:
-    /// Before the device opens its sockets.
-    XdpSockets() : others_(all()) {}
-    /// After it has opened them.
-    void find();
-    /// After the device is closed.
-    void close_rest();
-
-  private:
-    struct Socket {
-        int fd;
-        std::uint64_t cookie;  ///< of this socket alone, as numbers of descriptors come again
-        bool operator==(const Socket&) const = default;
-    };
-    [[nodiscard]] static std::vector<Socket> all();
-
-    std::vector<Socket> others_;
-    std::vector<Socket> ours_;
 };
 
 }  // namespace fulmar::pmd_glue

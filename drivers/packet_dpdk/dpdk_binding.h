@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -50,6 +51,9 @@ class DpdkBinding final : public port::Binding {
     }
 
     [[nodiscard]] port::Endpoint local() const override { return local_; }
+    [[nodiscard]] std::uint64_t missed() const override {
+        return port_missed != nullptr ? port_missed->load(std::memory_order_relaxed) : 0;
+    }
     [[nodiscard]] std::string describe() const override {
         const int usual = is_in_group() ? 1 : wire::kIpv4TtlDefault;
         return std::string("DPDK transport: ") + (is_for_sender_ ? "SENDER" : "RECEIVER") + " bind " +
@@ -60,6 +64,7 @@ class DpdkBinding final : public port::Binding {
     [[nodiscard]] bool is_in_group() const { return groups_ != nullptr; }
 
     std::uint16_t index = kNoIndex;  ///< in its queue while delivery is on; the queue's thread only
+    std::shared_ptr<const std::atomic<std::uint64_t>> port_missed;  ///< relaxed: a statistic
 
   private:
     DpdkBinding(port::Endpoint local, const port::BindRequest& request)

@@ -201,8 +201,9 @@ Result<std::unique_ptr<port::Binding>> DpdkPort::open(const port::BindRequest& r
             steerings.push_back(each->steering());
         }
     }
-    return std::unique_ptr<port::Binding>(
-        std::make_unique<DpdkBinding>(local, request, udp_ports_, std::move(steerings)));
+    auto binding = std::make_unique<DpdkBinding>(local, request, udp_ports_, std::move(steerings));
+    binding->port_missed = missed_;
+    return std::unique_ptr<port::Binding>(std::move(binding));
 }
 
 Result<std::unique_ptr<port::Binding>> DpdkPort::open_in_group(const port::BindRequest& request) {
@@ -232,7 +233,9 @@ Result<std::unique_ptr<port::Binding>> DpdkPort::open_in_group(const port::BindR
                 name(), port::to_string(group.ip), PortGroups::kGroupsMax, PortGroups::kBindingsMax,
                 PortGroups::kSourcesMax));
     }
-    return std::unique_ptr<port::Binding>(std::make_unique<DpdkBinding>(group, request, groups_, source));
+    auto binding = std::make_unique<DpdkBinding>(group, request, groups_, source);
+    binding->port_missed = missed_;
+    return std::unique_ptr<port::Binding>(std::move(binding));
 }
 
 std::string DpdkPort::describe() const {
@@ -276,8 +279,9 @@ void DpdkPort::statistics(port::StatisticsList& out) const {
     out.add(types::kPortRxDropped, "rx-dropped",
         total(&Stats::rx_malformed, &Stats::rx_checksum_bad, &Stats::rx_no_binding));
     out.add(types::kPortTxRejected, "tx-rejected", total(&Stats::tx_rejected));
-    out.add(
-        types::kPortRxMissed, "rx-missed", device.rx_missed + device.rx_no_buffer + total(&Stats::rx_missed));
+    const std::uint64_t missed = device.rx_missed + device.rx_no_buffer + total(&Stats::rx_missed);
+    out.add(types::kPortRxMissed, "rx-missed", missed);
+    missed_->store(missed + (has_separate_queues() ? to_receiver_->dropped() : 0), std::memory_order_relaxed);
     out.add(types::kPortNeighbourMisses, "neighbour-misses", total(&Stats::neighbour_misses));
     if (has_separate_queues()) {
         out.add(types::kPortHandedOver, "handed-over", to_receiver_->handed() + to_sender_->handed());

@@ -1,6 +1,8 @@
 #include "drivers/packet_udp/udp_binding.h"
 
+#include <array>
 #include <cerrno>
+#include <linux/sock_diag.h>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -152,8 +154,17 @@ bool UdpBinding::is_cut_on_way(Instant now, const port::Endpoint& destination) {
     return *peer.is_by_device;
 }
 
+std::uint64_t UdpBinding::missed() const {
+    std::array<std::uint32_t, SK_MEMINFO_VARS> memory{};
+    socklen_t length = sizeof memory;
+    (void)::getsockopt(
+        counted_fd_.load(std::memory_order_relaxed), SOL_SOCKET, SO_MEMINFO, memory.data(), &length);
+    return memory[SK_MEMINFO_DROPS];
+}
+
 void UdpBinding::adopt(KernelSocket socket, Interfaces& interfaces) {
     retired_ = std::exchange(socket_, std::move(socket));
+    counted_fd_.store(socket_.fd(), std::memory_order_relaxed);
     source_ = socket_.local().ip;
     group_interface_ = request_.interface;
     group_index_ = source_.is_multicast() ? interfaces.index_of(group_interface_) : 0;

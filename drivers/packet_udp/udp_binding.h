@@ -2,6 +2,7 @@
 /// has changed, or when packets for dead machines fill the send buffer.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -32,6 +33,7 @@ class UdpBinding final : public port::Binding {
     [[nodiscard]] std::int32_t rcvbuf_length_default() const override { return rcvbuf_length_default_; }
     [[nodiscard]] std::int32_t sndbuf_length_default() const override { return sndbuf_length_default_; }
 
+    [[nodiscard]] std::uint64_t missed() const override;
     void move_remote(const port::Endpoint& remote) override;
 
     [[nodiscard]] int fd() const { return socket_.fd(); }
@@ -81,7 +83,8 @@ class UdpBinding final : public port::Binding {
 
     KernelSocket socket_;
     KernelSocket retired_;
-    port::BindRequest request_;  // for the next socket
+    std::atomic<int> counted_fd_{-1};  // relaxed: the number of `socket_`, for a statistic
+    port::BindRequest request_;        // for the next socket
     port::Endpoint local_;
     port::IpAddress source_;
     port::IpAddress group_interface_;  // where the group is joined

@@ -97,6 +97,8 @@ Status RawStreams::make_image(PendingAdd& add, Record& record) {
         add_counter(add, record, types::kReceiverPosition, names::kReceiverPosition),
         add_counter(add, record, types::kRawOverruns, "raw-overruns"),
         add_counter(add, record, types::kRawDropped, "raw-dropped")};
+    record.missed = add_counter(add, record, types::kRawMissed, "raw-missed");
+    record.binding_missed = stream.transport->binding->missed();
     FULMAR_TRY_VOID(check_counters(record));
 
     layout::LogMetadata metadata;
@@ -216,6 +218,21 @@ void RawStreams::show_losses(Instant now, Record& record) {
     }
 }
 
+void RawStreams::show_missed(Instant now, Record& record) {
+    constexpr Duration kLookInterval = milliseconds(500);  // A socket's count takes a system call.
+    if (!record.stream.image || now < record.next_look) {
+        return;
+    }
+    record.next_look = now + kLookInterval;
+    const port::Binding& binding = *record.stream.transport->binding;
+    const std::uint64_t count = binding.missed();
+    const std::uint64_t before = std::exchange(record.binding_missed, count);
+    if (const auto more = static_cast<std::int64_t>(count >= before ? count - before : count); more > 0) {
+        record.missed.set_relaxed(record.missed.get_relaxed() + more);
+        missed_.raise(services_, now, binding.local().port);
+    }
+}
+
 bool RawStreams::is_over(Instant now, Record& record) {
     using State = transport::IpcPublication::State;
     if (record.stream.image) {
@@ -238,11 +255,13 @@ bool RawStreams::is_over(Instant now, Record& record) {
 int RawStreams::reap(Instant now) {
     overrun_.expire(now);
     dropped_.expire(now);
+    missed_.expire(now);
     auto work = std::erase_if(unanswered_, [this](const Record* record) { return announce(*record); });
     turns_.take(now, records_, [&](std::size_t i) {
         Record& record = *records_[i];
         if (!record.is_removing) {
             show_losses(now, record);
+            show_missed(now, record);
             if (is_over(now, record)) {
                 record.is_removing = true;
                 std::erase(unanswered_, &record);

@@ -54,6 +54,9 @@ class RawStreams {
         Instant gives_up = Instant::never();
         std::int64_t overruns = 0;  ///< at the last look, as is the next
         std::int64_t dropped = 0;
+        observe::Counter missed;
+        std::uint64_t binding_missed = 0;  ///< at the last look
+        Instant next_look;
         bool is_removing = false;
     };
 
@@ -65,6 +68,7 @@ class RawStreams {
     void tell_receiver(ReceiverCommand::Kind kind, Record& record);
     [[nodiscard]] bool announce(const Record& record);
     void show_losses(Instant now, Record& record);
+    void show_missed(Instant now, Record& record);
     [[nodiscard]] bool is_over(Instant now, Record& record);
 
     static constexpr Duration kShownFor = seconds(10);
@@ -80,6 +84,8 @@ class RawStreams {
         layout::counter_type::kRawOverrunPort, "UDP port of a raw subscription that overruns", kShownFor};
     Sign dropped_{
         layout::counter_type::kRawDroppedPort, "UDP port of a raw channel that drops messages", kShownFor};
+    Sign missed_{layout::counter_type::kRawMissedPort, "UDP port of a raw subscription that misses packets",
+        kShownFor};
 };
 
 }  // namespace fulmar::agent

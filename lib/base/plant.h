@@ -57,6 +57,17 @@ enum class Plant : int {
     kNeverRejoins,         ///< a session that cooled down never comes back
     kAnswerToAnybody,      ///< a response goes to the first that waits for any
     kLentFrameForgotten,   ///< a frame that a handler has read from the device's buffer is not inserted
+    // raw channels
+    kRawAnsweredEarly,    ///< a subscription is answered before the receiver serves it
+    kRawOverrunUntold,    ///< an overrun gets no mark
+    kRawMarkWaits,        ///< a mark is written only when another datagram comes
+    kRawMarkLate,         ///< a mark follows the next datagram
+    kRawMarkCountsOne,    ///< a mark counts one datagram, however many were lost
+    kRawOverwrites,       ///< a full ring overwrites what is unread
+    kRawLossShared,       ///< one reader's full ring drops the datagram for later readers too
+    kRawCut,              ///< a datagram that is too long is cut
+    kRawAnySource,        ///< `source` admits every sender
+    kRawUnsentForgotten,  ///< datagrams that the port did not take count as sent
     // sealed links
     kWindowMovedEarly,   ///< a replay window moves before the tag is checked
     kDeniedUntold,       ///< a denied member is not told of the newer history

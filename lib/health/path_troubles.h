@@ -28,7 +28,8 @@ inline constexpr std::int32_t kNoRouterType = 7571;
     return type == kWindowLimit || type == kLongPacketsLost || type == kSteadyLoss ||
            type == kPortAddressConflict || type == kReloadFailedType || type == kPeerLacksSpace ||
            type == kNoRouterType || type == kPortArpUnanswered || type == kPlacement ||
-           type == kForeignPort || type == kRawOverrunPort || type == kRawDroppedPort;
+           type == kForeignPort || type == kRawOverrunPort || type == kRawDroppedPort ||
+           type == kRawMissedPort;
 }
 
 /// Returns nothing for a counter that is fine, or of another type.
@@ -47,7 +48,8 @@ inline constexpr std::int32_t kNoRouterType = 7571;
     }
     for (const auto& [of, kind] : {std::pair{layout::counter_type::kForeignPort, Kind::kForeignDatagrams},
              {layout::counter_type::kRawOverrunPort, Kind::kRawOverrun},
-             {layout::counter_type::kRawDroppedPort, Kind::kRawDropped}}) {
+             {layout::counter_type::kRawDroppedPort, Kind::kRawDropped},
+             {layout::counter_type::kRawMissedPort, Kind::kRawMissed}}) {
         if (value > 0 && type == of) {
             return Trouble{kind}.with("port", value);
         }

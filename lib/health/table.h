@@ -118,6 +118,7 @@ enum class Kind : std::uint8_t {
     kForeignDatagrams,
     kRawOverrun,
     kRawDropped,
+    kRawMissed,
     kReloadFailed,
     // A driver's links. The subject is the member that runs on the driver, if there is one.
     kRoleLost,

@@ -12,6 +12,7 @@
 #include "layout/path_counters.h"
 #include "layout/placement.h"
 #include "layout/port_counters.h"
+#include "layout/raw_counters.h"
 #include "layout/shortage_counters.h"
 #include "sequencer/client/gateway/gateway_trouble_counter.h"
 #include "sequencer/client/process_counters.h"
@@ -116,6 +117,14 @@ constexpr std::array kTyped{
     Typed{types::kReceiverPosition,
         gauge("fulmar_receiver_position_bytes", "Position up to which a stream was received without a gap.",
             By::kStream)},
+    Typed{types::kRawOverruns, counter("fulmar_raw_overruns_total",
+                                   "Datagrams that found the ring of a raw subscription full.", By::kStream)},
+    Typed{types::kRawDropped,
+        counter("fulmar_raw_dropped_total",
+            "Messages of a raw channel that were too long or had no destination.", By::kStream)},
+    Typed{types::kRawMissed,
+        counter("fulmar_raw_missed_total",
+            "Packets that found the socket or the NIC of a raw subscription full.", By::kStream)},
     Typed{types::kSendChannelStatus,
         gauge("fulmar_send_channel_status",
             "Status of a channel: 1 active, 0 initializing, 2 closing, -1 failed.", By::kChannel)},

@@ -43,6 +43,10 @@ class Binding {
     [[nodiscard]] virtual std::int32_t rcvbuf_length_default() const { return 0; }
     [[nodiscard]] virtual std::int32_t sndbuf_length_default() const { return 0; }
 
+    /// Returns how many packets have found the socket full, or the NIC, which counts those of all bindings.
+    /// The count may begin again. threads: the conductor.
+    [[nodiscard]] virtual std::uint64_t missed() const { return 0; }
+
     /// What a port without a kernel below tells of this endpoint, for a counter's label; empty: nothing.
     [[nodiscard]] virtual std::string describe() const { return {}; }
 

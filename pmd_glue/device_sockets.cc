@@ -1,0 +1,68 @@
+#include "pmd_glue/device_sockets.h"
+
+#include <algorithm>
+#include <charconv>
+#include <filesystem>
+#include <linux/if_packet.h>
+#include <linux/if_xdp.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include <utility>
+
+namespace fulmar::pmd_glue {
+namespace {
+
+/// Returns zeros if the kernel does not tell.
+template <class Value>
+Value socket_option(int fd, int level, int name) {
+    Value value{};
+    socklen_t length = sizeof value;
+    return ::getsockopt(fd, level, name, &value, &length) == 0 ? value : Value{};
+}
+
+}  // namespace
+
+std::vector<DeviceSockets::Socket> DeviceSockets::all() const {
+    std::vector<Socket> found;
+    std::error_code error;
+    for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd", error)) {
+        const auto text = entry.path().filename().string();
+        int fd = -1;
+        std::from_chars(text.data(), text.data() + text.size(), fd);
+        const auto cookie = socket_option<int>(fd, SOL_SOCKET, SO_DOMAIN) == family_
+                                ? socket_option<std::uint64_t>(fd, SOL_SOCKET, SO_COOKIE)
+                                : 0;
+        if (cookie != 0) {
+            found.push_back({fd, cookie});
+        }
+    }
+    return found;
+}
+
+void DeviceSockets::find() {
+    ours_ = all();
+    std::erase_if(ours_, [this](const Socket& socket) { return std::ranges::count(others_, socket) != 0; });
+}
+
+/// A packet socket's count begins again at each reading, so a later DPDK that reads it too counts nothing
+/// twice.
+std::uint64_t DeviceSockets::take_missed() {
+    std::uint64_t sum = 0;
+    for (const Socket& socket : ours_) {
+        sum += family_ == AF_XDP
+                   ? socket_option<xdp_statistics>(socket.fd, SOL_XDP, XDP_STATISTICS).rx_ring_full
+                   : socket_option<tpacket_stats>(socket.fd, SOL_PACKET, PACKET_STATISTICS).tp_drops;
+    }
+    return family_ == AF_XDP ? sum - std::min(sum, std::exchange(xdp_missed_, sum)) : sum;
+}
+
+void DeviceSockets::close_rest() {
+    for (const Socket& socket : all()) {
+        if (std::ranges::count(ours_, socket) != 0) {
+            ::close(socket.fd);
+        }
+    }
+    ours_.clear();
+}
+
+}  // namespace fulmar::pmd_glue
