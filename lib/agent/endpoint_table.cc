@@ -44,7 +44,7 @@ void describe_endpoint(const DriverOptions& options, const PendingAdd& add, Chan
     endpoint.identity = {channel_tag(add), add.params.control_mode, add.address, add.control};
     endpoint.timestamps = add.params.timestamps;
     endpoint.tos = add.tos(options);
-    endpoint.ttl = add.ttl(options);
+    endpoint.ttl = static_cast<std::uint8_t>(add.ttl(options));
     endpoint.link = add.link;
     endpoint.is_raw = add.params.is_raw;
     endpoint.mtu_max = add.port == nullptr ? 0
@@ -93,15 +93,6 @@ Status check_shared_timestamps(const ChannelEndpoint& endpoint, const PendingAdd
     return Done{};
 }
 
-Status check_same_protocol(const ChannelEndpoint& endpoint, const PendingAdd& add) {
-    if (endpoint.is_raw == add.params.is_raw) {
-        return Done{};
-    }
-    return fail(ErrorCode::kInvalidChannel,
-        std::string("an address is either raw or Aeron's, and an open channel to this one is ") +
-            (endpoint.is_raw ? "raw" : "Aeron's") + ": use another port");
-}
-
 Status check_shared_endpoint(const ChannelEndpoint& endpoint, const PendingAdd& add) {
     const auto differs = [](const std::optional<std::int32_t>& asked, std::int32_t existing) {
         return asked && *asked != existing;
@@ -110,7 +101,11 @@ Status check_shared_endpoint(const ChannelEndpoint& endpoint, const PendingAdd& 
         return fail(ErrorCode::kInvalidChannel,
             std::string("an open channel to the same address has a different ") + key);
     };
-    FULMAR_TRY_VOID(check_same_protocol(endpoint, add));
+    if (endpoint.is_raw != add.params.is_raw) {
+        return fail(ErrorCode::kInvalidChannel,
+            std::string("an address is either raw or Aeron's, and an open channel to this one is ") +
+                (endpoint.is_raw ? "raw" : "Aeron's") + ": use another port");
+    }
     if (differs(add.params.socket_sndbuf_length, endpoint.requested_sndbuf)) {
         return message("so-sndbuf");
     }

@@ -34,9 +34,6 @@ void describe_endpoint(const DriverOptions& options, const PendingAdd& add, Chan
 void describe_socket_buffers(
     const ChannelEndpoint& endpoint, const port::Binding& binding, layout::LogMetadata& metadata);
 
-/// errors: kInvalidChannel when only one of them is raw.
-[[nodiscard]] Status check_same_protocol(const ChannelEndpoint& endpoint, const PendingAdd& add);
-
 /// errors: kInvalidChannel when a channel asks for other socket buffers or timestamps than the endpoint has that
 /// it would share.
 [[nodiscard]] Status check_shared_endpoint(const ChannelEndpoint& endpoint, const PendingAdd& add);

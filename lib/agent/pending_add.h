@@ -38,7 +38,8 @@ struct PendingAdd {
     std::uint64_t task_id = 0;  ///< 0: not waiting for the resource agent
     /// From then on its client's other commands pass it, because it still waits for a name.
     Instant slow_from = Instant::never();
-    port::Endpoint address;  ///< of the endpoint parameter; invalid until resolved
+    Instant refused_from = Instant::never();  ///< Until then it waits for an address of the other protocol.
+    port::Endpoint address;                   ///< of the endpoint parameter; invalid until resolved
     port::Endpoint control;  ///< of the control parameter; of a multicast endpoint: its control group
     port::Endpoint local;    ///< of the interface parameter
     std::optional<port::InterfaceQuery> found_by;  ///< the search that gave `local`

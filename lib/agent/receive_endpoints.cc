@@ -20,6 +20,10 @@ std::int32_t wanted_rcvbuf(const DriverOptions& options, const PendingAdd& add) 
         options.so_rcvbuf == DriverOptions::kRcvbufUsual ? kRoomToGrow : options.so_rcvbuf);
 }
 
+/// An endpoint outlasts its last stream by a few turns. A channel of the other protocol waits so long for
+/// that.
+constexpr Duration kEndpointLinger = milliseconds(250);
+
 /// Per subscription; each costs a binding. More than an image remembers paths would be asked for nothing.
 constexpr std::size_t kReceiveDestinationsMax = transport::ImagePaths::kPathsMax;
 
@@ -57,8 +61,8 @@ Result<ReceiveChannelEndpoint*> ReceiveEndpoints::find(const PendingAdd& add) co
             (bound.ip == wanted.ip || bound.ip.is_any() || wanted.ip.is_any())) {
             return endpoint.get();
         }
-        if (bound == wanted && endpoint->references > 0) {
-            FULMAR_TRY_VOID(check_same_protocol(*endpoint, add));
+        if (bound == wanted && endpoint->references > 0 && endpoint->is_raw != add.params.is_raw) {
+            return endpoint.get();
         }
     }
     return endpoints_.find(add);
@@ -69,6 +73,12 @@ Result<AddStep> ReceiveEndpoints::ensure(PendingAdd& add, ReceiveChannelEndpoint
     if (known != nullptr) {
         if (known->closing) {
             return AddStep::kWait;
+        }
+        if (known->is_raw != add.params.is_raw) {
+            add.refused_from = earlier(add.refused_from, services_.now() + kEndpointLinger);
+            if (services_.now() < add.refused_from) {
+                return AddStep::kWait;
+            }
         }
         FULMAR_TRY_VOID(check_shared_endpoint(*known, add));
         out = known;

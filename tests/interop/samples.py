@@ -1,6 +1,7 @@
 """Stock C samples and tools on our driver, over kernel sockets and IPC; where it says so beside a stock driver."""
 import contextlib
 import re
+import socket
 import time
 
 from bench import ARGUMENTS, Skipped, await_that, channels, kind, need, ping_pong, tool, udp_port
@@ -16,6 +17,22 @@ def check_basic(bench, figures):
         publisher.interrupt()
         subscriber.interrupt()
         figures[kind(channel)] = 'at least 5 of 10 messages'
+
+
+def check_raw(bench, figures):
+    driver = bench.fulmard('--port', 'udp', '--allow-raw')
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as plain:
+        plain.bind(('127.0.0.1', 0))
+        plain.settimeout(40)
+        port = udp_port()
+        subscriber = bench.sample('basic_subscriber', driver.dir, '-c', f'aeron:udp?endpoint=127.0.0.1:{port}|raw=true')
+        await_that(lambda: plain.sendto(b'plain UDP', ('127.0.0.1', port)) and '(9 bytes) <<plain UDP>>' in subscriber.stdout,
+                   'the datagram', 40, subscriber)
+        bench.sample('basic_publisher', driver.dir, '-c', f'aeron:udp?endpoint=127.0.0.1:{plain.getsockname()[1]}|raw=true',
+                     '-m', '3')
+        sent = [plain.recv(2000) for _ in range(3)]
+        need(sent == [b'Hello World! %d' % number for number in range(3)], f'the socket got {sent}')
+        figures['datagrams'] = 'read and written'
 
 
 def both_drivers(bench):
@@ -95,6 +112,7 @@ def check_tools(bench, figures):
 
 CHECKS = {
     'basic publisher and subscriber': check_basic,
+    'raw channel': check_raw,
     'cping and cpong': check_ping_pong,
     'streaming publishers and rate subscriber': check_streaming,
     'AeronStat, ErrorStat, LossStat': check_tools,

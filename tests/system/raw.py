@@ -7,7 +7,7 @@ from harness import FULMAR, IS_ROOT, PERF, SystemTest, await_that, json_lines, m
 from harness.certificates import Authority
 
 VENUE, OURS, GROUP = '10.77.0.1', '10.77.0.2', '239.54.12.110'
-OVERRUNS, DROPPED = 7700, 7701
+OVERRUNS, DROPPED, MISSED = 7700, 7701, 7705
 SEND = '''
 import socket, sys, time
 out = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -139,6 +139,24 @@ class Sockets(SystemTest):
         reader.child.send_signal(signal.SIGCONT)
         await_that(lambda: 'has lost 36 datagrams' in reader.stderr and len(reader.stdout.splitlines()) == 64,
                    'the gap', 30, reader)
+
+    def test_what_a_stopped_driver_misses_is_counted(self):
+        self.open()
+        reader = self.sub(raw(OURS, '|term-length=64m'))
+        self.ours.child.send_signal(signal.SIGSTOP)
+        self.send(OURS, '[b"x" * 1000] * 20000', pause=0)
+        self.ours.child.send_signal(signal.SIGCONT)
+        self.await_trouble('raw_missed')
+        # A port also misses the kernel's own packets.
+        await_that(lambda: 20000 <= self.total(MISSED) + len(reader.stdout.splitlines()) < 20020, 'each datagram is accounted for')
+
+    def test_a_killed_reader_leaves_nothing_behind(self):
+        self.open()
+        killed, reader = self.sub(raw(GROUP)), self.sub(raw(GROUP))
+        killed.kill()
+        await_that(lambda: len(self.streams()) == 1, 'the end of its stream', 30)
+        self.send(GROUP, '[b"end"]')
+        reader.await_line('end')
 
     def test_a_feed_on_a_channel_without_the_key_names_it(self):
         self.open()

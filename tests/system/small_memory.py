@@ -1,5 +1,6 @@
 """Shared memory as small as containers get it, and what happens when it is full."""
 import os
+import socket
 import struct
 import subprocess
 import threading
@@ -48,6 +49,22 @@ class SmallMemory(SystemTest):
         self.assertEqual(sum('term-buffer-length' in line for line in driver.stdout.splitlines()), 1, driver.stdout)
         self.deliver(f'aeron:udp?endpoint=127.0.0.1:{udp_port()}')
         self.deliver('aeron:ipc')
+
+    def test_full_memory_refuses_a_new_raw_subscription_and_keeps_an_open_one(self):
+        driver = self.driver(small=False)
+        port = udp_port()
+        sub = [FULMAR, 'sub', '--dir', self.dir, '--channel', f'aeron:udp?endpoint=127.0.0.1:{port}|raw=true']
+        reader = self.start(sub)
+        feed = self.enterContext(socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
+        await_that(lambda: feed.sendto(b'first', ('127.0.0.1', port)) and 'first' in reader.stdout, 'a datagram', 30, reader)
+        self.fill()
+        refused = run(sub)
+        self.assertEqual(refused.returncode, 1, refused.output())
+        self.assertIn('term-length', refused.stderr)
+        for _ in range(2000):
+            feed.sendto(bytes(8000), ('127.0.0.1', port))
+        await_that(lambda: feed.sendto(b'last', ('127.0.0.1', port)) and 'last' in reader.stdout, 'a datagram', 30, reader)
+        self.assertEqual(driver.stop(), 0, driver.output())
 
     def test_full_memory_refuses_a_counter_and_ends_nobody(self):
         driver = self.driver(small=False)

@@ -4,6 +4,7 @@ import glob
 import os
 import pathlib
 import signal
+import socket
 import subprocess
 import tarfile
 import threading
@@ -69,6 +70,21 @@ class Topics(ArchiveTest):
             self.assertEqual((reader.wait(), reader.stdout), (0, numbers(1, 3)))
             self.assertNotIn('missing', reader.stderr)
         self.assertEqual(self.summary()['gaps'], 0)
+
+    def test_each_outage_of_a_raw_topic_is_a_gap(self):
+        self.driver('--port', 'udp')
+        address = ('127.0.0.1', udp_port())
+        table = self.table(f'[topics.t]\nchannel = "aeron:udp?endpoint={address[0]}:{address[1]}|raw=true|term-length=64k"\n')
+        feed = self.enterContext(socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
+        for word, end in ('first', signal.SIGTERM), ('second', signal.SIGKILL), ('third', None):
+            archive = self.attached('--config', table)
+            await_that(lambda: feed.sendto(word.encode(), address) and word in self.read().stdout, word)
+            if end:
+                archive.child.send_signal(end)
+                archive.wait()
+        read = self.read()
+        self.assertEqual(list(dict.fromkeys(read.stdout.split())), ['first', 'second', 'third'])
+        self.assertEqual(read.stderr.count('datagrams may be missing'), 2, read.stderr)
 
     def test_a_reader_starts_at_a_time_or_a_cursor(self):
         self.archive('archive', None, '--topic', 't')

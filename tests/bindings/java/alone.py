@@ -1,10 +1,11 @@
 """The jar without a cluster: the bench, and the loading of its libraries."""
 import os
 import re
+import socket
 import subprocess
 import zipfile
 
-from harness import IS_ROOT, main
+from harness import IS_ROOT, main, udp_port
 from harness.archive_rig import ARCHIVE
 from java_rig import CASES, CLASS_PATH, JAR, JavaTest
 
@@ -16,6 +17,15 @@ class Alone(JavaTest):
     def test_a_topic_is_written_and_read_from_each_cursor(self):
         self.start([ARCHIVE, '--dir', self.dir, '--archive-dir', 'archive', '--topic', 't']).await_line('ready in')
         self.assertEqual(self.assert_ends(self.java(*CLASS_PATH, 'TopicCases', self.dir)).stdout, '[a, b, c]\n[b, c]\n[c]\n')
+
+    def test_a_raw_server_answers_its_caller(self):
+        self.driver('--port', 'udp', '--allow-raw')
+        port = udp_port()
+        self.java(*CLASS_PATH, 'RawEcho', self.dir, f'127.0.0.1:{port}').await_line('ready')
+        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as caller:
+            caller.settimeout(30)
+            caller.sendto(b'ping', ('127.0.0.1', port))
+            self.assertEqual(caller.recvfrom(100), (b'ping %d' % caller.getsockname()[1], ('127.0.0.1', port)))
 
     def test_several_jvms_unpack_at_once(self):
         for jvm in [self.java(*CLASS_PATH, 'Probe', '--identify') for _ in range(3)]:

@@ -2,7 +2,7 @@ if not with_java
     subdir_done()
 endif
 java_cases = custom_target('java cases', output: 'cases.jar',
-    input: ['BenchCases.java', 'Cases.java', 'GatewayCases.java', 'Probe.java', 'Script.java', 'TopicCases.java', 'Total.java'],
+    input: ['BenchCases.java', 'Cases.java', 'GatewayCases.java', 'Probe.java', 'RawEcho.java', 'Script.java', 'TopicCases.java', 'Total.java'],
     command: ['sh', '-ec', '''bin=$1/bin fulmar=$2 classes=$3 output=$4; shift 4; rm -rf "$classes"
         "$bin/javac" -J-XX:TieredStopAtLevel=1 --release 17 -Xlint:all -cp "$fulmar" -d "$classes" "$@"
         "$bin/jar" --create --file "$output" -C "$classes" .''',

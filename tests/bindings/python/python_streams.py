@@ -5,13 +5,14 @@ import datetime
 import os
 import pathlib
 import signal
+import socket
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 import fulmar
 from harness import FULMAR, await_that, main, run, udp_port
-from harness.archive_rig import ArchiveTest
+from harness.archive_rig import ARCHIVE, ArchiveTest
 from python_rig import MemberTest, PythonTest, python
 
 
@@ -28,6 +29,31 @@ class Streams(PythonTest):
             received = [subscription.receive(30) for _ in messages]
         self.assertEqual([message.data for message in received], messages)
         self.assertEqual(received[-1].index, positions.result()[-1])
+
+    def test_a_raw_server_answers_each_sender(self):
+        self.driver('--port', 'udp', '--allow-raw')
+        port = udp_port()
+        with (fulmar.Subscription(f'aeron:udp?endpoint=127.0.0.1:{port}|raw=true', 1, dir=self.dir) as requests,
+              fulmar.Publication(f'aeron:udp?interface=127.0.0.1:{port}|raw=true', 1, dir=self.dir) as answers,
+              socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as caller):
+            caller.settimeout(30)
+            caller.sendto(b'ping', ('127.0.0.1', port))
+            request = requests.receive(30)
+            self.assertEqual(request.reserved_value, 0x7F000001 << 16 | caller.getsockname()[1])
+            answers.offer(b'pong', reserved_value=request.reserved_value)
+            self.assertEqual(caller.recvfrom(100), (b'pong', ('127.0.0.1', port)))
+
+    def test_200_groups_share_a_port_number(self):
+        self.driver('--port', 'udp')
+        port, groups = udp_port(), [f'239.54.12.{number}' for number in range(200)]
+        with fulmar.StreamGroup(dir=self.dir) as together, socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as feed:
+            joined = {fulmar.Subscription(f'aeron:udp?endpoint={group}:{port}|interface=127.0.0.1|raw=true|term-length=64k', 1,
+                                          group=together): group.encode() for group in groups}
+            feed.setsockopt(socket.IPPROTO_IP, socket.IP_MULTICAST_IF, socket.inet_aton('127.0.0.1'))
+            for group in groups:
+                feed.sendto(group.encode(), (group, port))
+            got = [together.receive(30) for _ in groups]
+            self.assertEqual({stream: message.data for stream, message in got}, joined)
 
     def test_errors_and_waits(self):
         self.assertRaises(ValueError, fulmar.Publication, 'nonsense', 7)
@@ -113,6 +139,30 @@ class Topics(ArchiveTest):
                 self.assertEqual(reader.receive(30).data, b'last')
                 self.assertTrue(changes[-1].has_come)
         self.assertRaisesRegex(fulmar.Error, "no topic 'u'", fulmar.TopicReader, 'u', dir=self.dir)
+
+    def test_no_cursor_of_a_raw_topic_skips_an_overrun(self):
+        self.driver('--port', 'udp')
+        address, table = ('127.0.0.1', udp_port()), pathlib.Path(self.scratch, 'archive.toml')
+        table.write_text(f'[topics.t]\nchannel = "aeron:udp?endpoint={address[0]}:{address[1]}|raw=true|term-length=64k"\n')
+        archive = self.start([ARCHIVE, '--attach', self.dir, '--archive-dir', f'{self.scratch}/archive', '--config', table])
+        archive.await_line('ready in')
+        feed = self.enterContext(socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
+        await_that(lambda: self.lines('list', '--topics')[0]['is_recorded'], 'the subscription')
+        archive.child.send_signal(signal.SIGSTOP)
+        for _ in range(70):
+            feed.sendto(bytes(992), address)
+        await_that(lambda: 'raw_overrun' in run([FULMAR, 'top', '--once', '--json', '--dir', self.dir]).stdout, 'the overrun')
+        archive.child.send_signal(signal.SIGCONT)
+        await_that(lambda: '6 datagrams' in self.verb('replay', '--topic', 't').stderr, 'the recorded gap')
+        feed.sendto(b'last', address)
+        cursor, told = '', []
+        while b'last' not in told:
+            with fulmar.TopicReader('t', cursor, on_gap=lambda gap: told.append(gap.datagrams), dir=self.dir) as reader:
+                for _ in range(1 if len(told) >= 60 else 30):
+                    message = reader.receive(30)
+                    told.append(message.data)
+                cursor = reader.cursor
+        self.assertEqual(told, [bytes(992)] * 64 + [6, b'last'])
 
     def test_a_seldom_writer_is_never_refused_and_is_no_problem(self):
         self.archive('archive', None, '--topic', 't')

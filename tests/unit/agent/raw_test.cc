@@ -304,6 +304,15 @@ TEST_CASE("raw: wrong channels are refused with their reason") {
     CHECK_FALSE(of_a_server.ask(*raw.reader->client, raw_host, kStream));
 }
 
+TEST_CASE("raw: an address that was just closed takes the other protocol") {
+    RawSite raw;
+    for (const std::string address : {"10.77.0.2:26477", "239.54.12.111:26477"}) {
+        for (const char* key : {"", "|raw=true", "", "|raw=true"}) {
+            CHECK(raw.refusal("aeron:udp?term-length=64k|endpoint=" + address + key) == "");
+        }
+    }
+}
+
 TEST_CASE("raw: a publication needs allow-raw, and an older driver gets no raw channel") {
     SleepWorld site;
     const DriverCore& driver = site.add_driver(SleepWorld::Threading::kInline);

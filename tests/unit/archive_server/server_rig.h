@@ -65,7 +65,7 @@ class WatchedStorage final : public port::Storage {
 class Rig {
   public:
     explicit Rig(std::uint64_t seed = 1, std::uint64_t space = std::uint64_t{64} << 20)
-        : driver_(world_.make_driver(port_, agent::small_options("/driver0"), 1)),
+        : driver_(world_.make_driver(port_, driver_options(), 1)),
           disk(space),
           storage_(disk, {.seed = seed}) {
         options.control_channel = kControlChannel;
@@ -181,6 +181,12 @@ class Rig {
     }
 
   private:
+    static agent::DriverOptions driver_options() {
+        agent::DriverOptions made = agent::small_options("/driver0");
+        made.allows_raw = true;
+        return made;
+    }
+
     agent::World world_;
     LossyPort port_{world_.network.port(0)};
     std::unique_ptr<agent::DriverCore> driver_;
