@@ -24,6 +24,10 @@ stream_exes = []
 foreach name : ['publisher', 'subscriber']
     stream_exes += executable('stream_' + name, 'stream' / name + '.cc', dependencies: driver_runtime_dep, override_options: lightly_optimized)
 endforeach
+feed_exes = []
+foreach name : ['handler', 'exchange']
+    feed_exes += executable('feed_' + name, 'feed' / name + '.cc', dependencies: driver_runtime_dep, override_options: lightly_optimized)
+endforeach
 # The README shows it.
 hello_exe = executable('hello', 'hello.cc', dependencies: socket_driver_dep, override_options: lightly_optimized)
 subdir('exchange')

@@ -12,6 +12,7 @@ fuzz_targets = {
     'counters': [observe_dep],
     'error_log': [layout_dep],
     'fault_spec': [net_dep],
+    'feed': [declare_dependency(include_directories: lib_inc)],
     'frame': [wire_dep],
     'ip_stack': [net_dep],
     'link_messages': [secure_dep],

@@ -13,7 +13,7 @@ unit_dep = declare_dependency(link_with: [unit_main, golden_directory], include_
 unit_groups = {}
 foreach module : ['base', 'ring', 'sbe', 'wire', 'layout', 'port', 'config', 'observe', 'net', 'term', 'transport', 'client', 'agent',
         'drivers', 'archive', 'raft', 'cluster', 'cluster_services', 'archive_client', 'cluster_client', 'archive_server',
-        'cluster_log', 'cluster_member', 'exchange', 'sequencer', 'sequencer_leader', 'sequencer_places', 'sequencer_retention',
+        'cluster_log', 'cluster_member', 'exchange', 'feed', 'sequencer', 'sequencer_leader', 'sequencer_places', 'sequencer_retention',
         'sequencer_client', 'sequencer_snapshots', 'restore', 'health', 'metrics', 'backup', 'doctor', 'secure', 'watch']
     subdir(module)
 endforeach
@@ -22,7 +22,7 @@ endforeach
 # scripts/test builds and runs them from the lowest layer up. A `using namespace` outside a namespace holds for all later files, so
 # groups that have none come first. A group that is missing here replaces a function of the others, and is a program of its own.
 unit_programs = {
-    'transport': ['layout', 'net', 'wire', 'base', 'port', 'observe', 'config', 'transport', 'term', 'ring'],
+    'transport': ['feed', 'layout', 'net', 'wire', 'base', 'port', 'observe', 'config', 'transport', 'term', 'ring'],
     'driver': ['agent', 'client', 'drivers', 'drivers processes'],
     'archive': ['archive_client', 'archive_server', 'archive'],
     'cores': ['raft', 'cluster_services', 'cluster', 'exchange', 'sequencer'],
