@@ -4,6 +4,7 @@ foreach folder, names : {
     '../examples/bank': ['bank.h', 'bank.cc', 'teller.cc', 'bank_test.cc', 'Makefile', '.gitignore'],
     '../examples/bank-java': ['Bank.java', 'Teller.java', 'BankTest.java', 'build.sh', '.gitignore'],
     '../examples/bank-python': ['bank.py', 'teller.py', 'test_bank.py', '.gitignore'],
+    '../examples/feed': ['mold.h', 'flags.h', 'handler.cc', 'exchange.cc', 'feed_test.cc', 'Makefile', '.gitignore'],
     '../examples/stream': ['quote.h', 'publisher.cc', 'subscriber.cc', 'stream_test.cc', 'Makefile', '.gitignore'],
     '../examples/stream-java': ['Quote.java', 'Publisher.java', 'Subscriber.java', 'StreamTest.java', 'build.sh', '.gitignore'],
     '../examples/stream-python': ['quote.xml', 'publisher.py', 'subscriber.py', 'test_stream.py', 'Makefile', '.gitignore'],

@@ -1,5 +1,5 @@
-// fulmar new: a folder with an application, a gateway, their test and a build file, or with two ends of a
-// stream.
+// fulmar new: a folder with an application, a gateway, their test and a build file, with two ends of a
+// stream, or with a feed handler.
 #include <algorithm>
 #include <array>
 #include <cctype>
@@ -46,6 +46,10 @@ constexpr std::array kStreamLanguages{
     Language{"java", "stream-java",
         "a publisher, a subscriber, their message (Quote.java) and a test (java -cp quotes.jar StreamTest)",
         "    sh build.sh\n    java -cp quotes.jar Subscriber &\n    java -cp quotes.jar Publisher\n"},
+};
+constexpr std::array kFeedLanguages{
+    Language{"cpp", "feed", "a feed handler, an exchange, their protocol (mold.h) and a test (make check)",
+        "    make\n    fulmard &\n    fulmar sub &\n    ./handler &\n    ./exchange\n"},
 };
 /// The Makefile uses these for something else.
 constexpr std::array kMakeNames{"all", "check", "clean", "makefile", "gnumakefile"};
@@ -153,11 +157,17 @@ Status check_project_name(const std::string& name, const Language& language) {
     return Done{};
 }
 
-int run_new(const std::string& name, std::string_view language_name, bool is_stream, bool is_json) {
-    const auto kinds = is_stream ? std::span<const Language>(kStreamLanguages) : kLanguages;
-    const Language& language = *std::ranges::find(kinds, language_name, &Language::name);
-    if (const Status valid =
-            is_stream ? drivers::check_name("a project's name", name) : check_project_name(name, language);
+int run_new(
+    const std::string& name, std::string_view language_name, std::span<const Language> kinds, bool is_json) {
+    const auto found = std::ranges::find(kinds, language_name, &Language::name);
+    if (found == kinds.end()) {
+        return report("new", {ErrorCode::kGeneric, "this example exists only in C++: leave --language out"},
+            kExitUsage);
+    }
+    const Language& language = *found;
+    const bool is_application = kinds.data() == kLanguages.data();
+    if (const Status valid = is_application ? check_project_name(name, language)
+                                            : drivers::check_name("a project's name", name);
         !valid) {
         return report("new", valid.error(), kExitUsage);
     }
@@ -189,12 +199,20 @@ Run add_new(CLI::App& app) {
     verb->add_option("--language", *language, "the language of its files")
         ->transform(CLI::IsMember(languages, CLI::ignore_case))
         ->capture_default_str();
-    const auto* stream = verb->add_flag("--stream")
-                             ->description("a publisher and a subscriber instead, which need no sequencer");
+    auto* stream = verb->add_flag("--stream")
+                       ->description("a publisher and a subscriber instead, which need no sequencer");
+    const auto* feed =
+        verb->add_flag("--feed")
+            ->description("a handler of a MoldUDP64 feed instead, and a program that plays its exchange")
+            ->excludes(stream);
     const auto* json = verb->add_flag("--json")->description("one JSON object");
     verb->footer("The application keeps accounts, and is there to be changed. Nothing is overwritten.");
-    return [name, language, stream, json] {
-        return run_new(*name, *language, stream->count() > 0, json->count() > 0);
+    return [name, language, stream, feed, json] {
+        using Kinds = std::span<const Language>;
+        const Kinds kinds = feed->count() > 0     ? Kinds(kFeedLanguages)
+                            : stream->count() > 0 ? Kinds(kStreamLanguages)
+                                                  : Kinds(kLanguages);
+        return run_new(*name, *language, kinds, json->count() > 0);
     };
 }
 

@@ -16,6 +16,8 @@ from harness import await_that, json_lines, main, run, udp_ports
 from harness.browser import CHROMIUM, Browser
 from harness.dev_rig import BANK, BOOK, TELLER, TOOL, DevTest
 
+FEED = pathlib.Path(__file__).resolve().parents[3] / 'apps/examples/feed'
+
 
 def is_running(pid):
     try:
@@ -53,9 +55,17 @@ class New(DevTest):
                          ['.gitignore', 'Makefile', 'order-book.cc', 'order-book.h', 'order-book_test.cc', 'teller.cc'])
         self.assertIn('follow_checked<OrderBook>("order-book"', pathlib.Path('order-book/order-book.cc').read_text())
 
+    def test_a_feed_handler_is_a_copy_of_the_example(self):
+        self.assert_refused(run([TOOL, 'new', 'itch', '--feed', '--language', 'java']), 2, 'only in C++')
+        self.assert_refused(run([TOOL, 'new', 'itch', '--feed', '--stream']), 2, 'excludes')
+        self.assertEqual(run([TOOL, 'new', 'itch', '--feed']).returncode, 0)
+        copy, example = ({file.name: file.read_text() for file in folder.iterdir()} for folder in (pathlib.Path('itch'), FEED))
+        self.assertEqual(copy, example)
+
     @unittest.skipUnless(shutil.which('make'), 'needs make')
     def test_another_driver_links_a_built_project_again(self):
-        for name, kind, program in (('feed', ['--stream'], 'publisher'), ('bank', [], 'teller')):
+        for name, kind, program in (('feed', ['--stream'], 'publisher'), ('itch', ['--feed'], 'handler'),
+                                    ('bank', [], 'teller')):
             self.assertEqual(run([TOOL, 'new', name, *kind]).returncode, 0)
             make = ['make', '-C', name, program, f'CXX=touch {program}; echo linked', 'FULMAR=libraries']
             linked = []
