@@ -161,6 +161,12 @@ class Bypass(PageTest):
         self.run_page('apps/manual/guide/bank-bypass.md', {'alice has 100': 1, 'members 0, 1, 2: kernel bypass': 1},
                       prepare=QUICK_BUILDS)
 
+    @unittest.skipUnless(IS_ROOT, 'af_xdp needs root')
+    def test_a_feed(self):
+        self.run_page('apps/manual/guide/feed.md', {
+            'messages: 123\n': 1, 'all quotes, in order\n': 2, 'messages from line A': 2, 'DEMO000001': 6},
+            prepare=QUICK_BUILDS)
+
     @unittest.skipUnless(list(pathlib.Path(BUILD).glob('drivers/bindings/python/*.whl')), 'the build has no Python module')
     def test_one_install_brings_python(self):
         self.run_script(f'{TRAP}{INSTALL}fulmar new feed --stream --language python\nmake -C feed check\n')
