@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Drivers on pairs of PCI network devices, each pair joined by a cable, in a virtual machine that emulates them: round
-trips, streams, a device that is reset, a link that is taken away and given back, datagrams of 9000 bytes, and the kernel's stack
-at the other end, with and without a VLAN. `tap` is no PCI device, and here because the machine's kernel has rules for it.
+trips, streams, raw channels, a device that is reset, a link that is taken away and given back, datagrams of 9000 bytes, and the
+kernel's stack at the other end, with and without a VLAN.
+`tap` is no PCI device, and here because the machine's kernel has rules for it.
 Another machine plays scenarios: an echo between inline drivers, also on vfio without an IOMMU, a sequencer that loses its leader,
 a sealed one whose every party has a card and a core, and bonds that lose links.
 A third frees processors for a driver's agents, and starts again."""

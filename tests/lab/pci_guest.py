@@ -147,6 +147,19 @@ class Pair:
     def multicast(self):
         self.stream(channel=f'aeron:udp?endpoint=224.20.30.39:40123|interface={self.net}.0/24')
 
+    def raw(self):
+        """Plain datagrams, from empty to the longest, reach an address and a group."""
+        lines = [f'{"x" * length}\n' for length in (*range(0, 1472, 23), 1472)]
+        for address in (f'{self.net}.2', '239.54.12.110'):
+            ends = [['--dir', driver.dir, '--channel', f'aeron:udp?endpoint={address}:26477|interface={self.net}.{end}|raw=true']
+                    for end, driver in enumerate(self.drivers, 1)]
+            with Process([FULMAR, 'sub', *ends[1]]) as sub, Process([FULMAR, 'pub', *ends[0]], stdin=subprocess.PIPE) as pub:
+                # Nothing repeats a datagram that is sent before the subscription is there.
+                await_that(lambda: pub.send('probe\n') or sub.stdout, 'the first datagram', 60, sub)
+                pub.send(''.join(lines))
+                sub.await_line(lines[-1])
+                assert sub.stdout.replace('probe\n', '') == ''.join(lines) and not sub.stderr, sub.output()
+
     def full_datagrams(self):
         self.open(*(self.port(end, ',mtu=9000') for end in range(2)))
         self.stream(messages=500, size='8928', more='|mtu=8960')
@@ -235,12 +248,13 @@ class Pair:
                 self.step('steered', self.steered)
             self.kill()
             return
-        if self.step('start', lambda: self.open(self.port(0), self.port(1))):
+        if self.step('start', lambda: self.open(self.port(0), self.port(1), more=['--allow-raw'])):
             self.step('echo', self.echo)
             self.step('stream', self.stream)
             self.step('reset', self.reset)
             if not is_short:
                 self.step('multicast', self.multicast)
+                self.step('raw', self.raw)
                 self.step('link', self.link)
             self.step('end', self.close)
         self.kill()
