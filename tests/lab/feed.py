@@ -38,7 +38,7 @@ def ip(*words):
 
 @contextlib.contextmanager
 def network(device):
-    """The lab's own namespace has the exchange, the subscriber and a bridge. Each other host has a namespace. Yields their ports."""
+    """The lab's own namespace has the exchange, the subscriber and a bridge. Yields the other hosts' ports."""
     with contextlib.ExitStack() as undo:
         ip('link', 'add', 'switch', 'up', 'type', 'bridge', 'mcast_snooping', '0')
         undo.callback(ip, 'link', 'del', 'switch')
@@ -96,7 +96,7 @@ def audit(folder, messages, said):
         with contextlib.suppress(AssertionError):  # The comparison below says more.
             await_that(lambda: len(read_topic(folder, name)) >= len(sent), 'the last packet is durable', 10)
         topic = read_topic(folder, name)
-        assert topic == sent, f'the topic of line {name} has {len(topic)} packets, and differs from the {len(sent)} of the capture'
+        assert topic == sent, f'the topic of line {name} has {len(topic)} packets, and differs from the {len(sent)} captured'
         missing.append(everything - numbers_in(sent))
         result[f'line_{name}'] = {'recorded': len(topic), 'loss_percent': round(100 * len(missing[-1]) / messages, 2)}
         assert 0.5 < result[f'line_{name}']['loss_percent'] < 2, result
