@@ -26,6 +26,9 @@ void print_message(
         if (std::ranges::any_of(message, [](std::byte each) { return each >= std::byte{0x80}; })) {
             line["hex"] = base::to_hex(message);
         }
+        if (header.reserved_value() != 0) {
+            line["reserved_value"] = header.reserved_value();
+        }
         if (!cursor.empty()) {
             line["cursor"] = cursor;
         }

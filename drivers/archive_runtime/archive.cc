@@ -1,6 +1,7 @@
 #include "drivers/archive_runtime/archive.h"
 
 #include <array>
+#include <cstring>
 #include <filesystem>
 #include <mutex>
 #include <optional>
@@ -20,6 +21,7 @@
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/archive_runtime/directory_watch.h"
 #include "drivers/archive_runtime/error_file.h"
+#include "drivers/archive_runtime/mark_heartbeat.h"
 #include "drivers/archive_runtime/mark_link.h"
 #include "drivers/archive_runtime/shared_credentials.h"
 #include "drivers/client_runtime/polling_thread.h"
@@ -137,6 +139,7 @@ class RunningArchive final : public Archive {
     std::optional<DirectoryLock> lock_;
     std::optional<DirectoryWatch> watch_;
     std::unique_ptr<archive::MarkFile> mark_;
+    std::optional<MarkHeartbeat> heartbeat_;
     Instant next_touch_;
     std::unique_ptr<MediaDriver> driver_;
     std::unique_ptr<ErrorFile> errors_;
@@ -298,6 +301,11 @@ Status RunningArchive::open_mark() {
     }
     FULMAR_TRY(mark, archive::MarkFile::create(directory, options_.server, mark_owner(), memory_, clock_));
     mark_ = std::move(mark);
+    if (const std::string path = directory + "/" + archive::kMarkFileName;
+        !heartbeat_.emplace(path).is_open()) {
+        return fail(ErrorCode::kGeneric, "cannot open " + path + ": " + std::strerror(errno));
+    }
+    heartbeat_->beat(clock_.epoch_ms());  // Its thread starts here, before any thread is pinned.
     return write_mark_link(options_.archive_dir, directory);
 }
 
@@ -537,7 +545,7 @@ bool RunningArchive::touch_mark(Instant now) {
         return false;
     }
     next_touch_ = now + port::kHeartbeatInterval;
-    mark_->touch(clock_.epoch_ms());
+    heartbeat_->beat(clock_.epoch_ms());
     return true;
 }
 
@@ -618,6 +626,7 @@ void RunningArchive::close() {
     if (driver_ != nullptr) {
         driver_->close();
     }
+    heartbeat_.reset();
     mark_.reset();
     watch_.reset();
     lock_.reset();

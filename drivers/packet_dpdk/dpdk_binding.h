@@ -17,6 +17,12 @@
 
 namespace fulmar::drivers {
 
+/// Binding::Losses as of the port's last statistics. relaxed: they guard nothing.
+struct PortLosses {
+    std::atomic<std::uint64_t> missed{0};
+    std::atomic<std::uint64_t> too_long{0};
+};
+
 class DpdkBinding final : public port::Binding {
   public:
     static constexpr std::uint16_t kNoIndex = 0xFFFF;
@@ -51,8 +57,9 @@ class DpdkBinding final : public port::Binding {
     }
 
     [[nodiscard]] port::Endpoint local() const override { return local_; }
-    [[nodiscard]] std::uint64_t missed() const override {
-        return port_missed != nullptr ? port_missed->load(std::memory_order_relaxed) : 0;
+    [[nodiscard]] Losses losses() const override {
+        return {port_losses->missed.load(std::memory_order_relaxed),
+            port_losses->too_long.load(std::memory_order_relaxed)};
     }
     [[nodiscard]] std::string describe() const override {
         const int usual = is_in_group() ? 1 : wire::kIpv4TtlDefault;
@@ -64,7 +71,7 @@ class DpdkBinding final : public port::Binding {
     [[nodiscard]] bool is_in_group() const { return groups_ != nullptr; }
 
     std::uint16_t index = kNoIndex;  ///< in its queue while delivery is on; the queue's thread only
-    std::shared_ptr<const std::atomic<std::uint64_t>> port_missed;  ///< relaxed: a statistic
+    std::shared_ptr<const PortLosses> port_losses;
 
   private:
     DpdkBinding(port::Endpoint local, const port::BindRequest& request)

@@ -202,7 +202,7 @@ Result<std::unique_ptr<port::Binding>> DpdkPort::open(const port::BindRequest& r
         }
     }
     auto binding = std::make_unique<DpdkBinding>(local, request, udp_ports_, std::move(steerings));
-    binding->port_missed = missed_;
+    binding->port_losses = losses_;
     return std::unique_ptr<port::Binding>(std::move(binding));
 }
 
@@ -234,7 +234,7 @@ Result<std::unique_ptr<port::Binding>> DpdkPort::open_in_group(const port::BindR
                 PortGroups::kSourcesMax));
     }
     auto binding = std::make_unique<DpdkBinding>(group, request, groups_, source);
-    binding->port_missed = missed_;
+    binding->port_losses = losses_;
     return std::unique_ptr<port::Binding>(std::move(binding));
 }
 
@@ -281,7 +281,8 @@ void DpdkPort::statistics(port::StatisticsList& out) const {
     out.add(types::kPortTxRejected, "tx-rejected", total(&Stats::tx_rejected));
     const std::uint64_t missed = device.rx_missed + device.rx_no_buffer + total(&Stats::rx_missed);
     out.add(types::kPortRxMissed, "rx-missed", missed);
-    missed_->store(missed + (has_separate_queues() ? to_receiver_->dropped() : 0), std::memory_order_relaxed);
+    losses_->missed.store(
+        missed + (has_separate_queues() ? to_receiver_->dropped() : 0), std::memory_order_relaxed);
     out.add(types::kPortNeighbourMisses, "neighbour-misses", total(&Stats::neighbour_misses));
     if (has_separate_queues()) {
         out.add(types::kPortHandedOver, "handed-over", to_receiver_->handed() + to_sender_->handed());

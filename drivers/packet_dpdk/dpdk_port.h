@@ -111,8 +111,7 @@ class DpdkPort final : public port::PacketPort {
     DpdkQueue* sender_ = nullptr;
     DpdkQueue* receiver_ = nullptr;
     std::shared_ptr<UdpPorts> udp_ports_ = std::make_shared<UdpPorts>();
-    /// As of the last statistics(), for the bindings.
-    std::shared_ptr<std::atomic<std::uint64_t>> missed_ = std::make_shared<std::atomic<std::uint64_t>>(0);
+    std::shared_ptr<PortLosses> losses_ = std::make_shared<PortLosses>();
 };
 
 }  // namespace fulmar::drivers

@@ -156,9 +156,13 @@ bool DpdkQueue::place(
         return true;
     }
     if (outcome == net::TxOutcome::kUnresolved) {
+        const std::uint64_t dropped = stack_.stats().parked_dropped;
         stack_.park(now, source, packet.destination, payload_of(packet));
+        packet.binding->unsent += stack_.stats().parked_dropped - dropped;
     } else if (outcome == net::TxOutcome::kLocal) {
         deliver_locally(packet);
+    } else {
+        ++packet.binding->unsent;
     }
     return false;
 }

@@ -111,6 +111,7 @@ void RxBurst::add(Instant now, UdpBinding& binding, std::size_t buffer) {
     const std::size_t packets = datagram == 0 ? 1 : (length + datagram - 1) / datagram;
     if (datagram > payload_max_ || (headers_[buffer].msg_hdr.msg_flags & MSG_TRUNC) != 0) {
         truncated_ += packets;
+        binding.count_too_long(packets);
         return;
     }
     message.packets = packets;

@@ -154,12 +154,12 @@ bool UdpBinding::is_cut_on_way(Instant now, const port::Endpoint& destination) {
     return *peer.is_by_device;
 }
 
-std::uint64_t UdpBinding::missed() const {
+port::Binding::Losses UdpBinding::losses() const {
     std::array<std::uint32_t, SK_MEMINFO_VARS> memory{};
     socklen_t length = sizeof memory;
     (void)::getsockopt(
         counted_fd_.load(std::memory_order_relaxed), SOL_SOCKET, SO_MEMINFO, memory.data(), &length);
-    return memory[SK_MEMINFO_DROPS];
+    return {memory[SK_MEMINFO_DROPS], base::read_count(too_long_)};
 }
 
 void UdpBinding::adopt(KernelSocket socket, Interfaces& interfaces) {

@@ -8,6 +8,7 @@
 #include <limits>
 #include <memory>
 
+#include "base/statistic.h"
 #include "drivers/packet_udp/interfaces.h"
 #include "drivers/packet_udp/socket.h"
 #include "drivers/packet_udp/socket_peers.h"
@@ -33,13 +34,15 @@ class UdpBinding final : public port::Binding {
     [[nodiscard]] std::int32_t rcvbuf_length_default() const override { return rcvbuf_length_default_; }
     [[nodiscard]] std::int32_t sndbuf_length_default() const override { return sndbuf_length_default_; }
 
-    [[nodiscard]] std::uint64_t missed() const override;
+    [[nodiscard]] Losses losses() const override;
+    void count_too_long(std::uint64_t packets) { base::count(too_long_, packets); }
     void move_remote(const port::Endpoint& remote) override;
 
     [[nodiscard]] int fd() const { return socket_.fd(); }
     /// The address that the socket has now.
     [[nodiscard]] const port::IpAddress& source() const { return source_; }
     [[nodiscard]] bool is_tentative() const { return request_.is_tentative; }
+    [[nodiscard]] bool is_raw() const { return request_.is_raw; }
     [[nodiscard]] SocketPeers& peers() { return peers_; }
     /// The peer it was connected to; invalid if none.
     [[nodiscard]] const port::Endpoint& remote() const { return request_.remote; }
@@ -84,7 +87,8 @@ class UdpBinding final : public port::Binding {
     KernelSocket socket_;
     KernelSocket retired_;
     std::atomic<int> counted_fd_{-1};  // relaxed: the number of `socket_`, for a statistic
-    port::BindRequest request_;        // for the next socket
+    std::uint64_t too_long_ = 0;
+    port::BindRequest request_;  // for the next socket
     port::Endpoint local_;
     port::IpAddress source_;
     port::IpAddress group_interface_;  // where the group is joined

@@ -181,6 +181,7 @@ std::size_t UdpQueue::send(Instant now, std::span<const port::TxPacket> packets)
         base::count(stats_.tx_packets, sent.packets);
         base::count(stats_.tx_bytes, sent.bytes);
         base::count(tx_errors_, sent.errors);
+        binding.unsent += sent.errors;
         base::count(stats_.neighbour_misses, sent.dropped);
         if (sent.is_full && !make_room(now, binding)) {
             base::count(stats_.tx_rejected, packets.size() - taken);

@@ -34,7 +34,7 @@ Status choose_link(const ConductorServices& services, PendingAdd& add) {
                 is_receiving(add)
                     ? "a raw subscription takes anybody's datagrams, and this driver requires encrypted links"
                     : "a raw publication sends to any address without a handshake") +
-                ": start the driver with --allow-raw, or set allow-raw=true");
+                ": use a fulmard that was started with --allow-raw, or in C++ add allow-raw=true to the settings of the driver inside");
     }
     if (params.ats == true && services.link_mode != LinkMode::kRequire) {
         return fail(ErrorCode::kNotSupported,

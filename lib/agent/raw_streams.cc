@@ -98,7 +98,7 @@ Status RawStreams::make_image(PendingAdd& add, Record& record) {
         add_counter(add, record, types::kRawOverruns, "raw-overruns"),
         add_counter(add, record, types::kRawDropped, "raw-dropped")};
     record.missed = add_counter(add, record, types::kRawMissed, "raw-missed");
-    record.binding_missed = stream.transport->binding->missed();
+    record.losses = stream.transport->binding->losses();
     FULMAR_TRY_VOID(check_counters(record));
 
     layout::LogMetadata metadata;
@@ -211,9 +211,11 @@ void RawStreams::show_losses(Instant now, Record& record) {
         services_.log_refusal(ErrorCode::kGeneric,
             (stream.image
                     ? "a raw subscription drops datagrams of " + limit +
-                          "; raise its mtu, and its term-length to eight datagrams"
+                          (stream.transport->binding->is_socket ? "; raise its mtu"
+                                                                : "; raise the port's mtu") +
+                          ", and its term-length to eight datagrams"
                     : "a raw publication drops messages of " + limit +
-                          ", and those without a destination; offer shorter ones, with an endpoint or an address as their reserved value") +
+                          ", and those for which it finds no host or route; offer shorter ones, and check their endpoint or the address in their reserved value") +
                 ": channel=" + record.channel);
     }
 }
@@ -225,8 +227,16 @@ void RawStreams::show_missed(Instant now, Record& record) {
     }
     record.next_look = now + kLookInterval;
     const port::Binding& binding = *record.stream.transport->binding;
-    const std::uint64_t count = binding.missed();
-    const std::uint64_t before = std::exchange(record.binding_missed, count);
+    const port::Binding::Losses former = std::exchange(record.losses, binding.losses());
+    if (record.losses.too_long != former.too_long) {
+        dropped_.raise(services_, now, binding.local().port);
+        services_.log_refusal(ErrorCode::kGeneric,
+            std::string("the port of a raw subscription drops ") +
+                (binding.is_socket ? "datagrams that are too long for it; raise the port's mtu"
+                                   : "IP fragments; raise the MTU of the whole path, or use --port udp"));
+    }
+    const std::uint64_t count = record.losses.missed;
+    const std::uint64_t before = former.missed;
     if (const auto more = static_cast<std::int64_t>(count >= before ? count - before : count); more > 0) {
         record.missed.set_relaxed(record.missed.get_relaxed() + more);
         missed_.raise(services_, now, binding.local().port);

@@ -55,7 +55,7 @@ class RawStreams {
         std::int64_t overruns = 0;  ///< at the last look, as is the next
         std::int64_t dropped = 0;
         observe::Counter missed;
-        std::uint64_t binding_missed = 0;  ///< at the last look
+        port::Binding::Losses losses;  ///< at the last look
         Instant next_look;
         bool is_removing = false;
     };

@@ -121,6 +121,9 @@ int RawTraffic::send(Instant now, RawStream& stream) {
     }
     const std::size_t taken = count == 0 ? 0 : queue.send(now, std::span(packets_).first(count));
     outlet.on_sent(taken);
+    if (std::uint64_t& unsent = stream.transport->binding->unsent; unsent != 0) [[unlikely]] {
+        outlet.counters().dropped.increment_relaxed(static_cast<std::int64_t>(std::exchange(unsent, 0)));
+    }
     if (taken < count) [[unlikely]] {
         is_held_up_ = true;
         stream.waits_until = kWaitNotBegun;

@@ -137,6 +137,7 @@ Result<AddStep> ReceiveEndpoints::open_binding_of(PendingAdd& add, std::int32_t 
     bind.tos = add.tos(services_.options);
     bind.is_timed = add.params.timestamps.media_receive || add.params.is_raw;  // A later one may want it.
     bind.interface_query = add.found_by;
+    bind.is_raw = add.params.is_raw;
     return open_binding(services_, add, bind);
 }
 

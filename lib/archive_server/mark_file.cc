@@ -90,6 +90,10 @@ void MarkFile::touch(std::int64_t epoch_ms) {
     base::store_release<std::int64_t>(mapping_->bytes().data(), kActivityAt, epoch_ms);
 }
 
+std::int32_t MarkFile::activity_offset() {
+    return kActivityAt;
+}
+
 void MarkFile::set_archive_id(std::int64_t archive_id) {
     base::store_release<std::int64_t>(mapping_->bytes().data(), kArchiveIdAt, archive_id);
 }

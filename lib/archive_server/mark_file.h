@@ -40,6 +40,8 @@ class MarkFile {
 
     /// Shows that the owner lives; about once a second.
     void touch(std::int64_t epoch_ms);
+    /// Where the file has that time, as 8 bytes in the order of the machine.
+    [[nodiscard]] static std::int32_t activity_offset();
     void set_archive_id(std::int64_t archive_id);
     /// Enters an error into the error log. True: it is a new one.
     bool record(const Error& error, std::int64_t epoch_ms);

@@ -70,7 +70,10 @@ class TopicAnswering final : public Listing {
             }
         }
         for (const auto& [number, run] : topic_.runs()) {
-            if (number < state_.next_run && !run.is_deleted && (run.is_open() || run.latest_ms >= time_ms)) {
+            // The last run of a raw topic before that time may end with an outage that lasts beyond it.
+            const bool has_outage = topic_.is_raw() && number + 1 == state_.next_run && time_ns_ != INT64_MAX;
+            if (number < state_.next_run && !run.is_deleted &&
+                (run.is_open() || run.latest_ms >= time_ms || has_outage)) {
                 if (unentered_.size() == kOpenRunsMax) {
                     state_.next_run = number;
                 } else {

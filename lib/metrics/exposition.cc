@@ -59,7 +59,8 @@ std::string first_number(std::span<const std::byte> key) {
 }
 
 std::string stream_labels(const observe::CounterView& counter) {
-    const auto stream = layout::stream_of_counter(counter.type_id, counter.key);
+    // The counters of all streams have the same kind of key.
+    const auto stream = layout::stream_of_counter(layout::counter_type::kSenderPosition, counter.key);
     return !stream ? ""
                    : Exposition::label("channel", stream->channel) + "," +
                          Exposition::label("stream", std::to_string(stream->stream_id)) + "," +

@@ -43,9 +43,13 @@ class Binding {
     [[nodiscard]] virtual std::int32_t rcvbuf_length_default() const { return 0; }
     [[nodiscard]] virtual std::int32_t sndbuf_length_default() const { return 0; }
 
-    /// Returns how many packets have found the socket full, or the NIC, which counts those of all bindings.
-    /// The count may begin again. threads: the conductor.
-    [[nodiscard]] virtual std::uint64_t missed() const { return 0; }
+    /// Packets that have not reached the queue's caller. A NIC counts those of all bindings.
+    struct Losses {
+        std::uint64_t missed = 0;    ///< They found the socket or the NIC full. The count may begin again.
+        std::uint64_t too_long = 0;  ///< They were longer than the port allows, or were IP fragments.
+    };
+    /// threads: the conductor.
+    [[nodiscard]] virtual Losses losses() const { return {}; }
 
     /// What a port without a kernel below tells of this endpoint, for a counter's label; empty: nothing.
     [[nodiscard]] virtual std::string describe() const { return {}; }
@@ -57,6 +61,8 @@ class Binding {
     /// The port sets this when the only peer's host has refused a packet, or when the link is down. The agent
     /// clears it when it hears the peer. threads: its queue's.
     bool is_unreachable = false;
+    /// The port adds the packets that send() has taken, and then found no way for. threads: its queue's.
+    std::uint64_t unsent = 0;
     /// It is a kernel's socket, through which datagrams of one length pass together (lib/decisions/0031).
     bool is_socket = false;
 
@@ -82,6 +88,7 @@ struct BindRequest {
     /// How `interface` was found. A kernel port searches again when the machine loses that address.
     std::optional<InterfaceQuery> interface_query{};
     LinkRequest link{};
+    bool is_raw = false;  ///< Nothing repairs a loss, so the port drops no packet to spare other peers.
     /// Valid: the group is joined for this sender alone, but others' datagrams may come.
     IpAddress source{};
 };

@@ -23,6 +23,18 @@ def small_disk(test):
     return folder
 
 
+def freezable_disk(test):
+    """Returns a folder on a file system that `fsfreeze` can stop."""
+    need_own_namespace('mnt')
+    folder, image = tempfile.mkdtemp(dir=test.scratch), os.path.join(test.scratch, 'disk')
+    made = subprocess.run(f'truncate -s 400m {image} && mkfs.ext4 -q {image} && mount -o loop {image} {folder}', shell=True,
+                          capture_output=True, check=False)
+    if made.returncode != 0:
+        raise unittest.SkipTest('needs mkfs.ext4 and a loop device')
+    test.addCleanup(subprocess.run, ['umount', '--lazy', folder], check=True)
+    return folder
+
+
 def leave_room(disk, megabytes):
     size = shutil.disk_usage(disk).used + (megabytes << 20)
     subprocess.run(['mount', '-o', f'remount,size={size}', disk], check=True)

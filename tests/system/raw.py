@@ -115,10 +115,17 @@ class Sockets(SystemTest):
         if self.KIND == 'udp':
             self.assertEqual(reader.stdout, 'x' * 8972 + '\nend\n')
             self.assertEqual(self.total(DROPPED), 1)
-            self.await_trouble('raw_dropped')
         else:
             self.assertEqual(reader.stdout, 'end\n')
             await_that(lambda: self.total(7104) >= 2, "the port's count of dropped packets")
+        self.await_trouble('raw_dropped')
+
+    def test_a_message_without_a_route_is_counted(self):
+        self.open()
+        sender = self.start([FULMAR, 'pub', '--dir', self.ours.dir, '--channel', raw('10.78.0.1')], stdin=subprocess.PIPE)
+        sender.send('lost\n')
+        self.await_trouble('raw_dropped')
+        self.assertRegex(self.ours.fulmar('metrics').stdout, r'fulmar_raw_dropped_total{channel="[^"]*10.78.0.1.* 1\n')
 
     def test_a_source_is_the_only_sender(self):
         self.ip(self.venue, 'address', 'add', '10.77.0.9/24', 'dev', self.their_interface)
@@ -138,7 +145,7 @@ class Sockets(SystemTest):
         self.await_trouble('raw_overrun')
         reader.child.send_signal(signal.SIGCONT)
         await_that(lambda: 'has lost 36 datagrams' in reader.stderr and len(reader.stdout.splitlines()) == 64,
-                   'the gap', 30, reader)
+                   'a gap', 30, reader)
 
     def test_what_a_stopped_driver_misses_is_counted(self):
         self.open()
@@ -148,7 +155,7 @@ class Sockets(SystemTest):
         self.ours.child.send_signal(signal.SIGCONT)
         self.await_trouble('raw_missed')
         # A port also misses the kernel's own packets.
-        await_that(lambda: 20000 <= self.total(MISSED) + len(reader.stdout.splitlines()) < 20020, 'each datagram is accounted for')
+        await_that(lambda: 20000 <= self.total(MISSED) + len(reader.stdout.splitlines()) < 20020, 'all are accounted for')
 
     def test_a_killed_reader_leaves_nothing_behind(self):
         self.open()

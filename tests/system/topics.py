@@ -12,7 +12,7 @@ import threading
 from harness import FULMAR, await_that, file_sizes, json_lines, main, run, udp_port
 from harness.archive_rig import ARCHIVE, ArchiveTest
 from harness.driver_files import Cnc
-from harness.hindrances import leave_room, small_disk
+from harness.hindrances import freezable_disk, leave_room, small_disk
 
 CLIENT_HEARTBEAT = 11
 GOLDEN = os.path.join(os.path.dirname(__file__), '../golden/topics/archive.tar.xz')
@@ -82,9 +82,27 @@ class Topics(ArchiveTest):
             if end:
                 archive.child.send_signal(end)
                 archive.wait()
+                outage = now()
+        self.assertEqual(self.read('--from', outage).stderr.count('datagrams may be missing'), 1)
         read = self.read()
         self.assertEqual(list(dict.fromkeys(read.stdout.split())), ['first', 'second', 'third'])
         self.assertEqual(read.stderr.count('datagrams may be missing'), 2, read.stderr)
+
+    def test_an_archive_outlives_a_frozen_disk(self):
+        disk = freezable_disk(self)
+        driver = self.driver('--port', 'udp')
+        self.start([ARCHIVE, '--attach', self.dir, '--archive-dir', f'{disk}/archive', '--topic', 't']).await_line('ready in')
+
+        def heartbeat_ms():
+            return min(line['value'] for line in json_lines(driver.fulmar('stat', '--json').stdout)
+                       if line.get('type') == CLIENT_HEARTBEAT)
+        subprocess.run(['fsfreeze', '--freeze', disk], check=True)
+        try:
+            frozen_ms = heartbeat_ms()
+            await_that(lambda: heartbeat_ms() > frozen_ms + 3000, "the archive's heartbeats", 9)
+        finally:
+            subprocess.run(['fsfreeze', '--unfreeze', disk], check=True)
+        self.write('thawed\n')
 
     def test_a_reader_starts_at_a_time_or_a_cursor(self):
         self.archive('archive', None, '--topic', 't')
