@@ -1,7 +1,6 @@
 #include "tests/sim/sim_net.h"
 
 #include <algorithm>
-#include <cstring>
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -114,7 +113,8 @@ void SimNet::mend() {
 void SimNet::inject(
     const port::Endpoint& source, const port::Endpoint& to, std::span<const std::byte> bytes) {
     const auto length = std::min(bytes.size(), static_cast<std::size_t>(options_.payload_max));
-    fly(time_.now + options_.delay, source, to, bytes.data(), static_cast<std::uint32_t>(length));
+    fly(time_.now + options_.delay, host_of(to.ip), source,
+        {bytes.data(), static_cast<std::uint32_t>(length), nullptr, to});
 }
 
 std::uint32_t SimNet::take_buffer() {
@@ -130,11 +130,10 @@ std::uint32_t SimNet::take_buffer() {
     return buffer;
 }
 
-void SimNet::fly(Instant at, const port::Endpoint& source, const port::Endpoint& to, const std::byte* bytes,
-    std::uint32_t length) {
+void SimNet::fly(Instant at, int host, const port::Endpoint& source, const port::TxPacket& packet) {
     const auto buffer = take_buffer();
-    std::memcpy(bytes_of(buffer), bytes, length);
-    flights_.push_back({at, next_order_++, source, to, buffer, length});
+    std::copy_n(packet.bytes, packet.length, bytes_of(buffer));
+    flights_.push_back({at, next_order_++, host, source, packet.destination, buffer, packet.length});
     std::push_heap(flights_.begin(), flights_.end(), Later{});
 }
 
@@ -145,12 +144,18 @@ void SimNet::transmit(int from, const port::TxPacket& packet, const port::Endpoi
     if (observer_ != nullptr) {
         observer_->on_sent(from, source, packet.destination, bytes);
     }
-    const int to = host_of(packet.destination.ip);
-    if (to < 0) {
-        return;
+    if (options_.has_groups && packet.destination.ip.is_multicast()) {
+        for (int to = 0; to < options_.hosts; ++to) {
+            carry(from, to, packet, source);
+        }
+    } else if (const int to = host_of(packet.destination.ip); to >= 0) {
+        carry(from, to, packet, source);
     }
+}
+
+void SimNet::carry(int from, int to, const port::TxPacket& packet, const port::Endpoint& source) {
     if (to == from) {
-        fly(time_.now + kLoopbackDelay, source, packet.destination, packet.bytes, packet.length);
+        fly(time_.now + kLoopbackDelay, to, source, packet);
         return;
     }
     Link& path = link(from, to);
@@ -192,10 +197,10 @@ void SimNet::transmit(int from, const port::TxPacket& packet, const port::Endpoi
         path.last_arrival = at;
     }
     at = std::max(at, path.held_until);
-    fly(at, source, packet.destination, packet.bytes, packet.length);
+    fly(at, to, source, packet);
     if (decision.duplicate) {
         ++counts_[Count::duplicated];
-        fly(at + jitter(), source, packet.destination, packet.bytes, packet.length);
+        fly(at + jitter(), to, source, packet);
     }
 }
 
@@ -204,25 +209,42 @@ void SimNet::run() {
         std::pop_heap(flights_.begin(), flights_.end(), Later{});
         const Flight flight = flights_.back();
         flights_.pop_back();
-        const int host = host_of(flight.to.ip);
-        SimPort* port = host < 0 ? nullptr : ports_[static_cast<std::size_t>(host)];
-        SimBinding* binding = port == nullptr ? nullptr : port->find(flight.to.port);
-        if (binding == nullptr || !binding->accepts(flight.source)) {
-            if (port != nullptr) {
-                static_cast<SimQueue&>(port->queue(port::PacketPort::Role::kReceiver)).count_no_binding();
-            }
+        if (SimPort* port = flight.host < 0 ? nullptr : ports_[static_cast<std::size_t>(flight.host)]) {
+            land(*port, flight);
+        } else {
             give_back(flight.buffer);
-            continue;
         }
-        if (!binding->queue->deliver(*binding, flight.source, flight.buffer, flight.length)) {
-            ++counts_[Count::queue_full];
-            give_back(flight.buffer);
-            continue;
+    }
+}
+
+/// A group's packet reaches all its members on a host, or none of them.
+void SimNet::land(SimPort& port, const Flight& flight) {
+    port.find(flight.source, flight.to, takers_);
+    if (!std::ranges::all_of(
+            takers_, [this](const SimBinding* taker) { return taker->queue->has_room(takers_.size()); })) {
+        ++counts_[Count::queue_full];
+        give_back(flight.buffer);
+        return;
+    }
+    const std::span<const std::byte> bytes{bytes_of(flight.buffer), flight.length};
+    if (observer_ != nullptr) {
+        observer_->on_reached({flight.host, flight.order, flight.source, flight.to, bytes, takers_.size()});
+    }
+    if (takers_.empty()) {
+        static_cast<SimQueue&>(port.queue(port::PacketPort::Role::kReceiver)).count_no_binding();
+        give_back(flight.buffer);
+    }
+    for (SimBinding* taker : takers_) {
+        std::uint32_t buffer = flight.buffer;
+        if (taker != takers_.front()) {
+            buffer = take_buffer();
+            std::ranges::copy(bytes, bytes_of(buffer));
         }
+        taker->queue->deliver({taker, flight.source, buffer, flight.length, flight.order});
         trace_.add(
             TraceKind::kArrive, static_cast<std::uint64_t>(time_.now.ns), flight.length, flight.to.port);
         if (observer_ != nullptr) {
-            observer_->on_arrived(host, *binding->queue, {bytes_of(flight.buffer), flight.length});
+            observer_->on_arrived(flight.host, *taker->queue, bytes);
         }
     }
 }

@@ -19,6 +19,7 @@
 
 namespace fulmar::sim {
 
+class SimBinding;
 class SimPort;
 
 /// Sees every packet: at the sender before the network decides its fate, and where it arrived.
@@ -29,6 +30,19 @@ class PacketObserver {
         std::span<const std::byte> bytes) = 0;
     /// In the receiving queue; `queue` says which agent polls it.
     virtual void on_arrived(int host, port::PacketQueue& queue, std::span<const std::byte> bytes) = 0;
+
+    struct Arrival {
+        int host;
+        std::uint64_t id;
+        port::Endpoint source;
+        port::Endpoint to;
+        std::span<const std::byte> bytes;
+        std::size_t copies;  ///< Each binding that takes it has one. It may be 0.
+    };
+    /// A packet has reached a host's port, and no full queue has dropped it.
+    virtual void on_reached(const Arrival& /*arrival*/) {}
+    /// A queue gives one copy of that packet to its agent.
+    virtual void on_handed(int /*host*/, std::uint64_t /*id*/) {}
 };
 
 /// What a link does wrong at the moment.
@@ -54,8 +68,10 @@ class SimNet {
         double short_send = 0;  ///< probability that a burst is taken only in part
         Duration delay = microseconds(20);
         Duration jitter = microseconds(5);
-        bool has_sockets = false;     ///< Drivers then fill their datagrams, and send longer bursts.
-        std::size_t room = SIZE_MAX;  ///< A port takes at most so many packets of a burst.
+        bool has_sockets = false;      ///< Drivers then fill their datagrams, and send longer bursts.
+        std::size_t room = SIZE_MAX;   ///< A port takes at most so many packets of a burst.
+        bool has_groups = false;       ///< Ports join multicast groups, whose packets reach every host.
+        bool filters_sources = false;  ///< A binding that names a group's source gets no other's packets.
     };
 
     SimNet(const Options& options, std::uint64_t seed, const WorldTime& time, Trace& trace, Counts& counts);
@@ -127,6 +143,7 @@ class SimNet {
     struct Flight {
         Instant at;
         std::uint64_t order;
+        int host;  // -1: none has the address
         port::Endpoint source;
         port::Endpoint to;
         std::uint32_t buffer;
@@ -141,8 +158,9 @@ class SimNet {
     [[nodiscard]] int host_of(const port::IpAddress& ip) const;
     [[nodiscard]] Link& link(int from, int to);
     void transmit(int from, const port::TxPacket& packet, const port::Endpoint& source);
-    void fly(Instant at, const port::Endpoint& source, const port::Endpoint& to, const std::byte* bytes,
-        std::uint32_t length);
+    void carry(int from, int to, const port::TxPacket& packet, const port::Endpoint& source);
+    void fly(Instant at, int host, const port::Endpoint& source, const port::TxPacket& packet);
+    void land(SimPort& port, const Flight& flight);
     [[nodiscard]] std::uint32_t take_buffer();
     [[nodiscard]] std::byte* bytes_of(std::uint32_t buffer) {
         return chunks_[buffer / kChunkBuffers].get() + (buffer % kChunkBuffers) * stride_;
@@ -162,9 +180,10 @@ class SimNet {
     std::vector<std::uint32_t> free_buffers_;
     std::vector<Flight> flights_;  // a heap, earliest first
     std::uint64_t next_order_ = 0;
-    std::vector<Link> links_;         // from * hosts + to
-    std::vector<Bottleneck> inlets_;  // by host
-    std::vector<SimPort*> ports_;     // null: down
+    std::vector<Link> links_;          // from * hosts + to
+    std::vector<Bottleneck> inlets_;   // by host
+    std::vector<SimPort*> ports_;      // null: down
+    std::vector<SimBinding*> takers_;  // of the packet that lands
 };
 
 }  // namespace fulmar::sim

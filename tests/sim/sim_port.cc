@@ -10,6 +10,12 @@ SimBinding::~SimBinding() {
     port_.close(*this);
 }
 
+bool SimBinding::accepts(const port::Endpoint& source) const {
+    const bool is_filtered =
+        port_.net().options().filters_sources && source_ != port::IpAddress{} && source_ != source.ip;
+    return !is_filtered && (!remote_.valid() || remote_ == source);
+}
+
 SimQueue::~SimQueue() {
     for (const Waiting& packet : waiting_) {
         port_.net().give_back(packet.buffer);
@@ -47,6 +53,9 @@ std::size_t SimQueue::receive(Instant /*now*/, std::span<port::RxPacket> out) {
             port_.net().bytes_of(packet.buffer), packet.length, packet.source, packet.binding, nullptr};
         lent_.push_back(packet.buffer);
         stats_.rx_bytes += packet.length;
+        if (PacketObserver* observer = port_.net().observer_) {
+            observer->on_handed(port_.host(), packet.id);
+        }
         waiting_.pop_front();
     }
     stats_.rx_packets += filled;
@@ -63,13 +72,8 @@ void SimQueue::release(std::span<const port::RxPacket> packets) {
     }
 }
 
-bool SimQueue::deliver(
-    SimBinding& binding, const port::Endpoint& source, std::uint32_t buffer, std::uint32_t length) {
-    if (waiting_.size() + lent_.size() >= port_.net().options().queue_capacity) {
-        return false;
-    }
-    waiting_.push_back({&binding, source, buffer, length});
-    return true;
+bool SimQueue::has_room(std::size_t packets) const {
+    return waiting_.size() + lent_.size() + packets <= port_.net().options().queue_capacity;
 }
 
 std::size_t SimQueue::send(Instant /*now*/, std::span<const port::TxPacket> packets) {
@@ -117,7 +121,13 @@ Result<std::unique_ptr<port::Binding>> SimPort::open(const port::BindRequest& re
     const auto& wanted = request.local;
     const port::IpAddress own = SimNet::address_of(host_);
     if (wanted.ip.is_multicast()) {
-        return fail(ErrorCode::kNotSupported, "multicast is not supported on port " + name_);
+        if (!net_.options().has_groups) {
+            return fail(ErrorCode::kNotSupported, "multicast is not supported on port " + name_);
+        }
+        auto member = std::make_unique<SimBinding>(*this, request, wanted);
+        member->is_socket = net_.options().has_sockets;
+        members_.push_back(member.get());
+        return std::unique_ptr<port::Binding>(std::move(member));
     }
     if (wanted.valid() && !wanted.ip.is_any() && wanted.ip != own) {
         return fail(ErrorCode::kInvalidChannel, "address is not one of port " + name_);
@@ -136,16 +146,32 @@ Result<std::unique_ptr<port::Binding>> SimPort::open(const port::BindRequest& re
     return std::unique_ptr<port::Binding>(std::move(binding));
 }
 
-SimBinding* SimPort::find(std::uint16_t udp_port) const {
-    const auto found = bindings_.find(udp_port);
-    return found != bindings_.end() && found->second->queue != nullptr ? found->second : nullptr;
+void SimPort::find(
+    const port::Endpoint& source, const port::Endpoint& to, std::vector<SimBinding*>& takers) const {
+    takers.clear();
+    const auto offer = [&](SimBinding* binding) {
+        if (binding->queue != nullptr && binding->accepts(source)) {
+            takers.push_back(binding);
+        }
+    };
+    if (to.ip.is_multicast()) {
+        for (SimBinding* member : members_) {
+            if (member->local() == to) {
+                offer(member);
+            }
+        }
+    } else if (const auto found = bindings_.find(to.port); found != bindings_.end()) {
+        offer(found->second);
+    }
 }
 
 void SimPort::close(SimBinding& binding) {
     if (binding.queue != nullptr) {
         binding.queue->forget(binding);
     }
-    bindings_.erase(binding.local().port);
+    if (std::erase(members_, &binding) == 0) {
+        bindings_.erase(binding.local().port);
+    }
 }
 
 }  // namespace fulmar::sim

@@ -20,7 +20,7 @@ class SimQueue;
 class SimBinding final : public port::Binding {
   public:
     SimBinding(SimPort& port, const port::BindRequest& request, port::Endpoint local)
-        : port_(port), local_(local), remote_(request.remote) {}
+        : port_(port), local_(local), remote_(request.remote), source_(request.source) {}
     ~SimBinding() override;
     [[nodiscard]] port::Endpoint local() const override { return local_; }
     void move_remote(const port::Endpoint& remote) override {
@@ -28,9 +28,7 @@ class SimBinding final : public port::Binding {
             remote_ = remote;
         }
     }
-    [[nodiscard]] bool accepts(const port::Endpoint& source) const {
-        return !remote_.valid() || remote_ == source;
-    }
+    [[nodiscard]] bool accepts(const port::Endpoint& source) const;
 
     SimQueue* queue = nullptr;
 
@@ -38,6 +36,7 @@ class SimBinding final : public port::Binding {
     SimPort& port_;
     port::Endpoint local_;
     port::Endpoint remote_;
+    port::IpAddress source_;
 };
 
 class SimQueue final : public port::PacketQueue {
@@ -53,20 +52,20 @@ class SimQueue final : public port::PacketQueue {
     [[nodiscard]] bool lends_buffers() const override { return true; }
     [[nodiscard]] const port::QueueStats& stats() const override { return stats_; }
 
-    /// Takes the buffer over; false when there is no room.
-    [[nodiscard]] bool deliver(
-        SimBinding& binding, const port::Endpoint& source, std::uint32_t buffer, std::uint32_t length);
-    void forget(const SimBinding& binding);
-    void count_no_binding() { ++stats_.rx_no_binding; }
-
-  private:
     struct Waiting {
         SimBinding* binding;
         port::Endpoint source;
         std::uint32_t buffer;
         std::uint32_t length;
+        std::uint64_t id;
     };
+    [[nodiscard]] bool has_room(std::size_t packets) const;
+    /// Takes the buffer over.
+    void deliver(const Waiting& packet) { waiting_.push_back(packet); }
+    void forget(const SimBinding& binding);
+    void count_no_binding() { ++stats_.rx_no_binding; }
 
+  private:
     SimPort& port_;
     std::deque<Waiting> waiting_;
     std::vector<std::uint32_t> lent_;
@@ -87,7 +86,8 @@ class SimPort final : public port::PacketPort {
 
     [[nodiscard]] SimNet& net() { return net_; }
     [[nodiscard]] int host() const { return host_; }
-    [[nodiscard]] SimBinding* find(std::uint16_t udp_port) const;
+    /// Sets `takers` to the bindings that get such a packet.
+    void find(const port::Endpoint& source, const port::Endpoint& to, std::vector<SimBinding*>& takers) const;
     void close(SimBinding& binding);
     /// Its process died, or the cable was pulled for good.
     void disconnect() { connected_ = false; }
@@ -99,6 +99,7 @@ class SimPort final : public port::PacketPort {
     bool connected_ = true;
     std::string name_;
     std::map<std::uint16_t, SimBinding*> bindings_;
+    std::vector<SimBinding*> members_;  // of groups
     std::array<std::unique_ptr<SimQueue>, 2> queues_;
     std::uint16_t next_ephemeral_ = 49152;
 };

@@ -53,6 +53,7 @@ void SimProcess::connect() {
     options.keepalive_interval = milliseconds(5);
     options.resource_linger = milliseconds(100);
     options.own_thread = false;
+    options.lane = node_->lane();
     auto connected = Client::try_connect(options, {&node_->memory(), &node_->clock()});
     if (!connected) {
         return;
