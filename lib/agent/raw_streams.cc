@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/endpoint_table.h"
+#include "base/plant.h"
 #include "layout/counter_keys.h"
 
 namespace fulmar::agent {
@@ -179,7 +180,8 @@ void RawStreams::tell_receiver(ReceiverCommand::Kind kind, Record& record) {
 bool RawStreams::announce(const Record& record) {
     const RawStream& stream = record.stream;
     // SYNC(raw.phase): acquire; pairs with the release in RawTraffic::add.
-    if (stream.phase.load(std::memory_order_acquire) == RawStream::Phase::kNew) {
+    if (stream.phase.load(std::memory_order_acquire) == RawStream::Phase::kNew &&
+        !FULMAR_PLANTED(kRawAnsweredEarly)) {
         return false;
     }
     services_.events.send(layout::EventType::kSubscriptionReady,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/plant.h"
 #include "fulmar/raw_address.h"
 #include "wake/seat.h"
 
@@ -48,13 +49,17 @@ void RawTraffic::remove(RawStream& stream) {
     const ReceiveTransport& transport, const port::RxPacket& packet) {
     std::uint64_t listeners = 0;
     for (RawStream* stream : transport.raw_streams) {
-        if (stream->source != 0 && stream->source != packet.source.ip.to_v4()) {
+        if (stream->source != 0 && stream->source != packet.source.ip.to_v4() &&
+            !FULMAR_PLANTED(kRawAnySource)) {
             continue;
         }
         transport::RawImage& image = *stream->image;
         image.on_datagram({packet.bytes, packet.length}, reserved_value(*stream, packet));
         if (image.owes_mark() && !std::exchange(stream->is_owing, true)) [[unlikely]] {
             owing_.push_back(stream);
+        }
+        if (FULMAR_PLANTED(kRawLossShared) && image.owes_mark()) {
+            break;
         }
         if (image.log().is_heeded()) [[unlikely]] {
             listeners |= note_arrival(*stream);
@@ -84,7 +89,7 @@ std::uint64_t RawTraffic::note_arrival(const RawStream& stream) const {
 
 [[gnu::noinline]] int RawTraffic::poll(Instant now) {
     is_held_up_ = false;
-    int work = owing_.empty() ? 0 : mark_overruns();
+    int work = owing_.empty() || FULMAR_PLANTED(kRawMarkWaits) ? 0 : mark_overruns();
     for (RawStream* stream : outlets_) {
         work += send(now, *stream);
     }
@@ -120,7 +125,7 @@ int RawTraffic::send(Instant now, RawStream& stream) {
         stream.waits_until = {};
     }
     const std::size_t taken = count == 0 ? 0 : queue.send(now, std::span(packets_).first(count));
-    outlet.on_sent(taken);
+    outlet.on_sent(FULMAR_PLANTED(kRawUnsentForgotten) ? count : taken);
     if (std::uint64_t& unsent = stream.transport->binding->unsent; unsent != 0) [[unlikely]] {
         outlet.counters().dropped.increment_relaxed(static_cast<std::int64_t>(std::exchange(unsent, 0)));
     }

@@ -70,6 +70,22 @@ constexpr std::array kTransport{
     PlantRow{Plant::kLentFrameForgotten, "lent-frame-forgotten",
         "a frame that a handler has read from the device's buffer is not inserted"},
 };
+constexpr std::array kRaw{
+    PlantRow{Plant::kRawAnsweredEarly, "raw-answered-early",
+        "a subscription is answered before the receiver serves it"},
+    PlantRow{Plant::kRawOverrunUntold, "raw-overrun-untold", "an overrun gets no mark"},
+    PlantRow{Plant::kRawMarkWaits, "raw-mark-waits", "a mark is written only when another datagram comes"},
+    PlantRow{Plant::kRawMarkLate, "raw-mark-late", "a mark follows the next datagram"},
+    PlantRow{Plant::kRawMarkCountsOne, "raw-mark-counts-one",
+        "a mark counts one datagram, however many were lost"},
+    PlantRow{Plant::kRawOverwrites, "raw-overwrites", "a full ring overwrites what is unread"},
+    PlantRow{Plant::kRawLossShared, "raw-loss-shared",
+        "one reader's full ring drops the datagram for later readers too"},
+    PlantRow{Plant::kRawCut, "raw-cut", "a datagram that is too long is cut"},
+    PlantRow{Plant::kRawAnySource, "raw-any-source", "`source` admits every sender"},
+    PlantRow{Plant::kRawUnsentForgotten, "raw-unsent-forgotten",
+        "datagrams that the port did not take count as sent"},
+};
 constexpr std::array kSealed{
     PlantRow{
         Plant::kWindowMovedEarly, "window-moved-early", "a replay window moves before the tag is checked"},
@@ -309,7 +325,7 @@ constexpr std::array kTenants{
 static_assert(kTransport.size() + kSealed.size() + kArchive.size() + kRaft.size() + kCluster.size() -
                       kClusterShared + kLog.size() + kSequencer.size() + kTogether.size() - kTogetherShared +
                       kBugs.size() + kPauses.size() + kContainer.size() + kInboxes.size() + kTenants.size() +
-                      kOverload.size() ==
+                      kOverload.size() + kRaw.size() ==
                   static_cast<std::size_t>(Plant::kCount) - 1,
     "one row per plant");
 
@@ -352,6 +368,9 @@ std::span<const PlantRow> plants(std::string_view profile) {
     }
     if (profile == "transport-sealed") {
         return kSealed;
+    }
+    if (profile == "raw") {
+        return kRaw;
     }
     if (profile == "raft") {
         return kRaft;

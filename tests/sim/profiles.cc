@@ -17,6 +17,7 @@
 #include "tests/sim/overload/overload_world.h"
 #include "tests/sim/pauses/pauses_world.h"
 #include "tests/sim/raft_world.h"
+#include "tests/sim/raw/raw_world.h"
 #include "tests/sim/sequencer/sequencer_world.h"
 #include "tests/sim/site/site_world.h"
 #include "tests/sim/topics/topic_world.h"
@@ -164,6 +165,8 @@ RunResult run_sequencer(std::uint64_t seed, bool verbose, SealedCounts* sealed) 
 constexpr std::array kProfiles{
     Profile{"transport", "drivers, clients and a network", kCountNames, run_plain<run_transport>},
     sealed_profile<run_transport, kCountNames>("transport-sealed"),
+    Profile{"raw", "raw channels with slow readers and floods, beside an Aeron stream", raw::kCountNames,
+        raw::run_world},
     Profile{"archive", "an archive with its client, on a disk that lies", kArchiveNames, run_archive},
     Profile{"raft", "a cluster's consensus alone", kRaftCountNames, run_raft},
     Profile{"log", "a member's log and its write-ahead ring alone, on a disk that lies", kLogCountNames,
