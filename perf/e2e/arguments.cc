@@ -38,9 +38,11 @@ void add_common(drivers::Flags& app, Arguments& arguments) {
         ->excludes({"--dir"});
     app.add_option("--port", options.ports, "device of the inline driver, as fulmard --port");
     app.add_option("--hugepages", options.hugepages, "auto, on or off")->one_of({"auto", "on", "off"});
-    app.add_option("--channel", options.channel, "request channel; its endpoint is at pong or sub");
+    app.add_option("--channel", options.channel,
+        "request channel; its endpoint is at pong or sub; raw=true measures plain UDP");
     app.add_option("--stream", options.stream, "stream id of the requests")->capture_default_str();
-    app.add_option("--reply-channel", options.reply_channel, "default: ping's address, request port + 1");
+    app.add_option("--reply-channel", options.reply_channel,
+        "default: the address of ping or of a raw pub, request port + 1");
     app.add_option("--reply-stream", options.reply_stream, "default: stream + 1");
     app.add_option("--size", arguments.size, "body bytes, or a range such as 32-4096")->capture_default_str();
     app.add_option("--rate", arguments.rate, "messages per second, or max")->capture_default_str();
@@ -141,6 +143,13 @@ int run_link(Options& options, Test test) {
         return usage("--inline needs a --port, such as --port memif:server:/tmp/fulmar.sock");
     }
     fill_channels(options);
+    if (options.is_raw_channel && options.idle_streams > 0) {
+        return usage("--idle needs a channel without raw=true, as each raw subscription gets all datagrams");
+    }
+    if (options.is_raw_channel && options.channel.find("rcv-ts-offset") != std::string::npos) {
+        return usage(
+            "a raw channel's replies need the sender's address, so leave out the keys of receive times");
+    }
     return is_echo ? run_echo(options) : run_stream(options);
 }
 

@@ -6,8 +6,12 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
+#include <optional>
 #include <span>
 #include <vector>
+
+#include "fulmar/time.h"
 
 namespace fulmar::perf {
 
@@ -25,6 +29,37 @@ struct BodyHeader {
     std::uint64_t checksum = 0;
 };
 static_assert(sizeof(BodyHeader) == kBodyLengthMin);
+
+/// It is sent in place of a body, as a header with a length of 0.
+struct Mark {
+    enum Kind : std::uint8_t { kEnd = 1, kStart = 2 };
+
+    Kind kind = kEnd;
+    std::uint64_t sent = 0;  ///< the number of bodies before it
+
+    bool operator==(const Mark&) const = default;
+};
+
+/// Where a mark may be lost, it is repeated so often.
+inline constexpr Duration kMarkInterval = milliseconds(10);
+/// A reader that has the whole stream stays this long, so that its end reaches the sender.
+inline constexpr Duration kReaderFarewell = milliseconds(450);
+
+[[nodiscard]] inline BodyHeader body_of(Mark mark) {
+    return {.sequence = mark.sent, .reserved = mark.kind};
+}
+
+[[nodiscard]] inline std::optional<Mark> mark_in(std::span<const std::byte> body) {
+    BodyHeader header;
+    if (body.size() != sizeof header) {
+        return std::nullopt;
+    }
+    std::memcpy(&header, body.data(), sizeof header);
+    if (header.length != 0 || (header.reserved != Mark::kEnd && header.reserved != Mark::kStart)) {
+        return std::nullopt;
+    }
+    return Mark{static_cast<Mark::Kind>(header.reserved), header.sequence};
+}
 
 class BodyWriter {
   public:
@@ -48,9 +83,9 @@ struct BodyCounts {
     std::int64_t out_of_order = 0;
     std::int64_t corrupted = 0;
 
-    [[nodiscard]] bool clean() const {
-        return lost == 0 && duplicated == 0 && out_of_order == 0 && corrupted == 0;
-    }
+    /// What has arrived is whole and in order.
+    [[nodiscard]] bool intact() const { return duplicated == 0 && out_of_order == 0 && corrupted == 0; }
+    [[nodiscard]] bool clean() const { return lost == 0 && intact(); }
 };
 
 class BodyReader {

@@ -1,6 +1,9 @@
 #include "perf/e2e/channels.h"
 
+#include <charconv>
 #include <fmt/format.h>
+
+#include "config/raw_keys.h"
 
 namespace fulmar::perf {
 
@@ -48,19 +51,28 @@ bool is_requester(Role role) {
     return role == Role::kPing || role == Role::kPub;
 }
 
+int port_of(const std::string& endpoint) {
+    const std::size_t colon = endpoint.rfind(':');
+    int port = kDefaultRequestPort;  // The driver refuses a port that is no number.
+    if (colon != std::string::npos) {
+        (void)std::from_chars(endpoint.data() + colon + 1, endpoint.data() + endpoint.size(), port);
+    }
+    return port;
+}
+
+std::string reply_channel_at(const Options& options, std::string_view host) {
+    return fmt::format("aeron:udp?endpoint={}:{}{}", host, port_of(endpoint_of(options.channel)) + 1,
+        options.is_raw_channel ? "|raw=true" : "");
+}
+
+}  // namespace
+
 std::string endpoint_of(const std::string& channel) {
     const std::size_t at = channel.find(kUdpPrefix);
     return at == std::string::npos
                ? ""
                : parameter(std::string_view(channel).substr(at + kUdpPrefix.size()), "endpoint", '|');
 }
-
-int port_of(const std::string& endpoint) {
-    const std::size_t colon = endpoint.rfind(':');
-    return colon == std::string::npos ? kDefaultRequestPort : std::stoi(endpoint.substr(colon + 1));
-}
-
-}  // namespace
 
 void fill_channels(Options& options) {
     if (options.reply_stream == 0) {
@@ -75,13 +87,13 @@ void fill_channels(Options& options) {
                               : fmt::format("aeron:udp?endpoint={}:{}",
                                     is_requester(options.role) ? peer : own, kDefaultRequestPort);
     }
-    if (options.reply_channel.empty() && options.role == Role::kPing) {
+    options.is_raw_channel = config::is_raw_channel(options.channel);
+    if (options.reply_channel.empty() && is_requester(options.role)) {
         const std::string endpoint = endpoint_of(options.channel);
         options.reply_channel =
             endpoint.empty()
                 ? options.channel
-                : fmt::format("aeron:udp?endpoint={}:{}",
-                      ip.empty() ? endpoint.substr(0, endpoint.rfind(':')) : ip, port_of(endpoint) + 1);
+                : reply_channel_at(options, ip.empty() ? endpoint.substr(0, endpoint.rfind(':')) : ip);
     }
 }
 
@@ -93,8 +105,7 @@ std::string reply_channel_for(const Options& options, std::string_view source_id
     if (endpoint.empty()) {
         return options.channel;
     }
-    return fmt::format("aeron:udp?endpoint={}:{}", source_identity.substr(0, source_identity.rfind(':')),
-        port_of(endpoint) + 1);
+    return reply_channel_at(options, source_identity.substr(0, source_identity.rfind(':')));
 }
 
 }  // namespace fulmar::perf

@@ -11,6 +11,7 @@
 #include "perf/e2e/node.h"
 #include "perf/e2e/pacing.h"
 #include "perf/e2e/port_counters.h"
+#include "perf/e2e/raw_channel.h"
 
 namespace fulmar::perf {
 
@@ -76,6 +77,9 @@ class Ping {
     };
 
     bool connected(const IdleStreams& idle) {
+        if (options_.is_raw_channel) {
+            return exchange_start(node_, publication_, subscription_);
+        }
         const Instant give_up = Node::clock_now() + kConnectTimeout;
         while (!publication_.is_connected() || !subscription_.is_connected() || !idle.is_connected()) {
             node_.poll();
@@ -91,7 +95,7 @@ class Ping {
         Ping* ping;
         void operator()(std::span<const std::byte> body, const Header&) const {
             BodyHeader header;
-            if (ping->reader_.read(body, header)) {
+            if (!mark_in(body) && ping->reader_.read(body, header)) {
                 ping->rtt_.record(Node::clock_now().ns - header.sent_ns);
             }
         }
@@ -163,6 +167,10 @@ int run_ping(const Options& options, Node& node) {
     if (!publication) {
         return cannot_run(publication.error());
     }
+    if (options.size_max > static_cast<std::size_t>((*publication)->max_message_length())) {
+        return cannot_run({ErrorCode::kGeneric,
+            fmt::format("--size is at most {} on this channel", (*publication)->max_message_length())});
+    }
     const auto idle =
         IdleStreams::open(node.client(), options.idle_streams, options.channel, options.reply_channel);
     if (!idle) {
@@ -171,13 +179,52 @@ int run_ping(const Options& options, Node& node) {
     return Ping(options, node, **publication, **subscription).run(*idle);
 }
 
-/// Sends each message back on one reply publication per requester it currently hears; ends on SIGTERM or
-/// after
-/// --messages.
+bool has_more_to_echo(const Options& options, std::int64_t echoed) {
+    return !stop_requested() && (options.messages == 0 || echoed < options.messages + options.warmup);
+}
+
+int report_pong(const Options& options, const Node& node, Instant start, std::int64_t echoed) {
+    Figures figures;
+    figures.test = "echo";
+    figures.device = node.device();
+    figures.counts.messages = echoed;
+    figures.elapsed_s = static_cast<double>((Node::clock_now() - start).ns) / 1e9;
+    return report_link(figures, options, {{"role", "pong"}});
+}
+
+int run_raw_pong(const Options& options, Node& node, Subscription& subscription) {
+    RawReplies replies(options, node);
+    std::int64_t echoed = 0;
+    ControlledFragmentAssembler assembler([&](std::span<const std::byte> body, const Header& header) {
+        if (!replies.offer(body, header)) {
+            return ControlledAction::kAbort;
+        }
+        echoed += mark_in(body) ? 0 : 1;
+        return ControlledAction::kContinue;
+    });
+    const Instant start = Node::clock_now();
+    while (has_more_to_echo(options, echoed)) {
+        node.poll();
+        const int fragments = subscription.controlled_poll(assembler, kFragmentLimit);
+        if (fragments > 0) {
+            node.flush();
+        } else if (const Status followed = replies.follow(); !followed) {
+            return cannot_run(followed.error());
+        }
+        node.rest(fragments);
+    }
+    return report_pong(options, node, start, echoed);
+}
+
+/// Sends each message back on one reply publication per requester it currently hears. It ends on SIGTERM or
+/// after --messages.
 int run_pong(const Options& options, Node& node) {
     auto subscription = node.client().add_subscription(options.channel, options.stream);
     if (!subscription) {
         return cannot_run(subscription.error());
+    }
+    if (options.is_raw_channel) {
+        return run_raw_pong(options, node, **subscription);
     }
     std::unique_ptr<ExclusivePublication> reply;
     IdleStreams idle;
@@ -192,7 +239,7 @@ int run_pong(const Options& options, Node& node) {
     };
     ControlledFragmentAssembler assembler(send_back);
     const Instant start = Node::clock_now();
-    while (!stop_requested() && (options.messages == 0 || echoed < options.messages + options.warmup)) {
+    while (has_more_to_echo(options, echoed)) {
         node.poll();
         const auto images = (*subscription)->images();
         if (images.empty()) {
@@ -226,12 +273,7 @@ int run_pong(const Options& options, Node& node) {
     while (reply != nullptr && reply->is_connected() && node.now() < until) {
         node.poll();
     }
-    Figures figures;
-    figures.test = "echo";
-    figures.device = node.device();
-    figures.counts.messages = echoed;
-    figures.elapsed_s = static_cast<double>((Node::clock_now() - start).ns) / 1e9;
-    return report_link(figures, options, {{"role", "pong"}});
+    return report_pong(options, node, start, echoed);
 }
 
 }  // namespace

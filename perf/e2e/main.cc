@@ -130,7 +130,8 @@ int main(int argc, char** argv) {
     Arguments arguments;
     Options& options = arguments.options;
 
-    auto* raw = app.add_subcommand("raw", "the device alone: same wire length, no protocol");
+    auto* raw = app.add_subcommand(
+        "raw", "the device alone: same wire length, no protocol; with --port udp, a kernel socket");
     const auto* echo = add_echo(app, arguments);
     add_stream(app, arguments);
     auto* ipc = app.add_subcommand("ipc", "round trips or a stream between two processes through one driver");

@@ -68,6 +68,9 @@ Result<std::unique_ptr<Node>> Node::open(const Options& options, std::function<v
         driver.settings = options.settings;
         driver.settings.insert(
             driver.settings.begin(), {"timer-interval=100ms", "hugepages=" + options.hugepages});
+        if (options.is_raw_channel) {
+            driver.settings.insert(driver.settings.begin(), "allow-raw=true");
+        }
         driver.on_error = [](const Error& error) {
             fmt::print(stderr, "fulmar-perf: driver: {}\n", error.message);
         };

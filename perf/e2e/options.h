@@ -20,6 +20,7 @@ struct Options {
     std::vector<std::string> ports;  ///< of the inline driver, or the device of raw
     std::string hugepages = "auto";
     std::string channel;
+    bool is_raw_channel = false;  ///< it has raw=true
     std::int32_t stream = 1001;
     std::string reply_channel;
     std::int32_t reply_stream = 0;  ///< 0: stream + 1

@@ -7,9 +7,12 @@
 #include <thread>
 
 #include "config/port_spec.h"
+#include "config/raw_keys.h"
 #include "drivers/driver_runtime/port_factory.h"
+#include "perf/e2e/channels.h"
 #include "perf/e2e/node.h"
 #include "perf/e2e/raw_engine.h"
+#include "perf/e2e/raw_socket.h"
 #include "perf/e2e/report.h"
 #include "pmd_glue/eal.h"
 #include "pmd_glue/placement.h"
@@ -18,10 +21,9 @@ namespace fulmar::perf {
 
 namespace {
 
-/// Ethernet, IP, UDP and Aeron data header before a body, which is padded to frames of 32.
-std::uint32_t wire_length(std::size_t body) {
-    const std::size_t frame = (body + 32 + 31) / 32 * 32;
-    return static_cast<std::uint32_t>(kRawHeaderBytes + frame);
+/// Aeron's protocol puts a header before a body, and pads it to a multiple of 32. A raw channel adds nothing.
+std::size_t datagram_length(const Options& options, std::size_t body) {
+    return config::is_raw_channel(options.channel) ? body : (body + 32 + 31) / 32 * 32;
 }
 
 RawOptions::Role raw_role(Role role) {
@@ -52,7 +54,7 @@ Result<Opened> open_device(const Options& options) {
     }
     FULMAR_TRY(spec, config::parse_port_spec(options.ports.front()));
     if (spec.has_kernel_stack()) {
-        return fail(ErrorCode::kGeneric, "raw measures a poll-mode device; udp has a kernel below it");
+        return fail(ErrorCode::kGeneric, "raw measures kernel sockets only as --port udp, without options");
     }
     if (!spec.links.empty()) {
         return fail(ErrorCode::kGeneric, "raw measures one device, and a bond has several: name one of them");
@@ -99,6 +101,13 @@ int run_raw_test(const Options& options) {
             return 2;
         }
     }
+    if (options.ports.size() == 1 && options.ports.front() == "udp") {
+        Options datagrams = options;
+        datagrams.size_min = datagram_length(options, options.size_min);
+        datagrams.size_max = datagram_length(options, options.size_max);
+        fill_channels(datagrams);
+        return run_raw_socket(datagrams);
+    }
     auto opened = open_device(options);
     if (!opened) {
         fmt::print(stderr, "fulmar-perf: {}\n", opened.error().message);
@@ -108,7 +117,9 @@ int run_raw_test(const Options& options) {
     const StopFlag stop;
     RawOptions raw;
     raw.role = raw_role(options.role);
-    raw.frame_bytes = std::max(wire_length(options.size_max), kRawFrameBytesMin);
+    raw.frame_bytes =
+        std::max(static_cast<std::uint32_t>(kRawHeaderBytes + datagram_length(options, options.size_max)),
+            kRawFrameBytesMin);
     raw.messages = options.messages;
     raw.warmup = options.warmup;
     raw.duration_ns = static_cast<std::int64_t>(options.duration_s * 1e9);

@@ -1,8 +1,8 @@
 #include "perf/e2e/stream.h"
 
 #include <algorithm>
-#include <cstring>
 #include <fmt/format.h>
+#include <utility>
 #include <vector>
 
 #include "base/histogram.h"
@@ -14,6 +14,7 @@
 #include "perf/e2e/pacing.h"
 #include "perf/e2e/peer_timeout.h"
 #include "perf/e2e/port_counters.h"
+#include "perf/e2e/raw_channel.h"
 #include "wire/frame.h"
 
 namespace fulmar::perf {
@@ -24,17 +25,15 @@ namespace {
 constexpr int kFragmentsPerPoll = 2048;
 /// Bytes offered between two polls of the driver: a few bursts of packets, and less than a cache holds.
 constexpr std::size_t kBytesPerPoll = 64 * 1024;
-/// A reader that has the whole stream keeps its driver alive this long, so that its end reaches the sender.
-constexpr Duration kReaderFarewell = milliseconds(450);
-/// In place of a body: the stream ends here. Its sequence is the number of bodies sent.
-constexpr std::uint32_t kEndMark = 1;
 
 class Publisher {
   public:
-    Publisher(const Options& options, Node& node, ExclusivePublication& publication)
+    /// `replies` is null unless the channel is raw.
+    Publisher(const Options& options, Node& node, ExclusivePublication& publication, Subscription* replies)
         : options_(options),
           node_(node),
           publication_(publication),
+          replies_(replies),
           writer_(options.size_max, options.check),
           batch_writers_(options.batch > 1 ? static_cast<std::size_t>(options.batch) : 0, writer_),
           sizes_(2) {}
@@ -42,8 +41,8 @@ class Publisher {
     int run() {
         if (!connected()) {
             fmt::print(stderr,
-                "fulmar-perf: no subscriber on {} within 20 s; is sub running with the same --channel?\n",
-                options_.channel);
+                "fulmar-perf: no subscriber on {} within 20 s; is sub running with the same --channel{}?\n",
+                options_.channel, replies_ != nullptr ? ", and can it reach " + options_.reply_channel : "");
             return 1;
         }
         const Instant start = Node::clock_now();
@@ -69,6 +68,9 @@ class Publisher {
 
   private:
     bool connected() {
+        if (replies_ != nullptr) {
+            return exchange_start(node_, publication_, *replies_);
+        }
         const Instant give_up = Node::clock_now() + kConnectTimeout;
         while (!publication_.is_connected()) {
             node_.poll();
@@ -162,9 +164,11 @@ class Publisher {
 
     /// Offers the end mark and serves retransmits until the subscriber has taken leave.
     bool say_end() {
-        BodyHeader mark;
-        mark.sequence = sequence_;
-        mark.reserved = kEndMark;
+        const Mark end{Mark::kEnd, sequence_};
+        if (replies_ != nullptr) {
+            return exchange_mark(node_, publication_, *replies_, end, options_.timeout_s) || give_up();
+        }
+        const BodyHeader mark = body_of(end);
         PeerTimeout peer_timeout(options_.timeout_s);
         peer_timeout.renew(Node::clock_now());
         bool offered = false;
@@ -174,14 +178,18 @@ class Publisher {
                 offered = publication_.offer(std::as_bytes(std::span(&mark, 1))).is_ok();
             }
             if (peer_timeout.has_run_out(node_.now())) {
-                fmt::print(stderr,
-                    "fulmar-perf: the subscriber has not finished {} s after the last message was offered; "
-                    "--timeout waits longer\n",
-                    options_.timeout_s);
-                return false;
+                return give_up();
             }
         }
         return offered;
+    }
+
+    [[nodiscard]] bool give_up() const {
+        fmt::print(stderr,
+            "fulmar-perf: the subscriber has not finished {} s after the last message was offered; "
+            "--timeout waits longer\n",
+            options_.timeout_s);
+        return false;
     }
 
     std::size_t next_size() {
@@ -194,6 +202,7 @@ class Publisher {
     const Options& options_;
     Node& node_;
     ExclusivePublication& publication_;
+    Subscription* replies_;
     BodyWriter writer_;
     std::vector<BodyWriter> batch_writers_;  ///< one for each place in a batch
     std::vector<std::span<const std::byte>> batch_;
@@ -206,29 +215,43 @@ class Publisher {
 
 class Subscriber {
   public:
-    Subscriber(const Options& options, Node& node, Subscription& subscription)
+    Subscriber(const Options& options, Node& node)
         : options_(options),
           node_(node),
-          subscription_(subscription),
+          replies_(options, node),
           timed_(options.rate > 0),
           reader_(options.check) {}
 
     int run() {
+        SubscriptionHandlers handlers;
+        if (options_.is_raw_channel) {
+            handlers.on_available_image = [this](Image& image) {
+                image.on_gap([this](const Gap& gap) { overruns_ += gap.datagrams(); });
+            };
+        }
+        auto added = node_.client().add_subscription(options_.channel, options_.stream, std::move(handlers));
+        if (!added) {
+            return cannot_run(added.error());
+        }
+        subscription_ = std::move(*added);
         const double epoch = Node::epoch_s();
         Progress progress(Node::clock_now(), "messages received", options_.json);
         PeerTimeout peer_timeout(options_.timeout_s);
         while (!ended_ && !stop_requested() &&
                (options_.messages == 0 || reader_.counts().messages < options_.messages)) {
             node_.poll();
-            const int fragments = subscription_.poll(assembler_, kFragmentsPerPoll);
-            if (fragments > 0) {
+            const int fragments = subscription_->poll(assembler_, kFragmentsPerPoll);
+            if (const Status followed = replies_.follow(); !followed) {
+                return cannot_run(followed.error());
+            }
+            if (fragments > std::exchange(raw_marks_, 0)) {
                 last_ = node_.now();
                 started_ = started_ == Instant{} ? last_ : started_;
                 peer_timeout.renew(last_);
             } else if (started_ != Instant{} && peer_timeout.has_run_out(node_.now())) {
                 fmt::print(stderr, "fulmar-perf: no message for {} s, and {}\n", options_.timeout_s,
-                    subscription_.images().empty() ? "the stream has ended"
-                                                   : "the stream is still open; --timeout waits longer");
+                    subscription_->images().empty() ? "the stream has ended"
+                                                    : "the stream is still open; --timeout waits longer");
                 break;
             }
             node_.rest(fragments);
@@ -246,39 +269,54 @@ class Subscriber {
         figures.elapsed_s = static_cast<double>((last_ - started_).ns) / 1e9;
         figures.start_epoch_s = epoch;
         figures.counts = reader_.counts();
-        figures.pass = figures.counts.clean() && figures.counts.messages > 0;
+        // A raw channel repairs nothing, so its loss is a figure and no failure.
+        figures.pass = (options_.is_raw_channel ? figures.counts.intact() : figures.counts.clean()) &&
+                       figures.counts.messages > 0;
         figures.rtt = timed_ ? &latency_ : nullptr;
         figures.latency = "one_way_ns";
         extra.insert(extra.end(), {{"role", "sub"}, {"elapsed_s", figures.elapsed_s}});
+        if (options_.is_raw_channel) {
+            extra.push_back({"overruns", overruns_});
+        }
         return report_link(figures, options_, extra);
     }
 
   private:
     struct OnMessage {
         Subscriber* subscriber;
-        void operator()(std::span<const std::byte> body, const Header&) const {
-            subscriber->on_message(body);
+        void operator()(std::span<const std::byte> body, const Header& frame) const {
+            subscriber->on_message(body, frame);
         }
     };
 
-    void on_message(std::span<const std::byte> body) {
-        BodyHeader header;
-        if (body.size() == sizeof header) {
-            std::memcpy(&header, body.data(), sizeof header);
-            if (header.reserved == kEndMark && header.length == 0) {
-                reader_.finish(header.sequence);
-                ended_ = true;
-                return;
+    void on_message(std::span<const std::byte> body, const Header& frame) {
+        if (const auto mark = mark_in(body)) [[unlikely]] {
+            reader_.finish(mark->sent);
+            ended_ = ended_ || mark->kind == Mark::kEnd;
+            if (options_.is_raw_channel) {
+                ++raw_marks_;
+                (void)replies_.offer(body, frame);  // The publisher repeats it.
             }
+            return;
         }
+        BodyHeader header;
         if (reader_.read(body, header) && timed_) {
             latency_.record(Node::clock_now().ns - header.sent_ns);
         }
     }
 
     void farewell() {
-        subscription_.close();
         const Instant until = Node::clock_now() + kReaderFarewell;
+        const auto answer = [this](std::span<const std::byte> body, const Header& frame) {
+            if (const auto mark = mark_in(body); mark && mark->kind == Mark::kEnd) {
+                (void)replies_.offer(body, frame);
+            }
+        };
+        while (options_.is_raw_channel && node_.now() < until) {
+            node_.poll();
+            node_.rest(subscription_->poll(answer, kFragmentsPerPoll));
+        }
+        subscription_->close();
         do {
             node_.poll();
         } while (node_.now() < until && node_.driver() != nullptr);
@@ -286,7 +324,8 @@ class Subscriber {
 
     const Options& options_;
     Node& node_;
-    Subscription& subscription_;
+    std::unique_ptr<Subscription> subscription_;
+    RawReplies replies_;
     const bool timed_;  ///< at full rate a latency says how long the queues are
     BodyReader reader_;
     base::Histogram latency_;
@@ -294,6 +333,8 @@ class Subscriber {
     Instant started_;
     Instant last_;
     bool ended_ = false;
+    int raw_marks_ = 0;          ///< in this poll; they do not count as the stream's time
+    std::int64_t overruns_ = 0;  ///< datagrams that were lost because the ring was full
 };
 
 }  // namespace
@@ -308,13 +349,16 @@ int run_stream(const Options& options) {
         if (!publication) {
             return cannot_run(publication.error());
         }
-        return Publisher(options, **node, **publication).run();
+        if (!options.is_raw_channel) {
+            return Publisher(options, **node, **publication, nullptr).run();
+        }
+        const auto replies = (*node)->client().add_subscription(options.reply_channel, options.reply_stream);
+        if (!replies) {
+            return cannot_run(replies.error());
+        }
+        return Publisher(options, **node, **publication, replies->get()).run();
     }
-    auto subscription = (*node)->client().add_subscription(options.channel, options.stream);
-    if (!subscription) {
-        return cannot_run(subscription.error());
-    }
-    return Subscriber(options, **node, **subscription).run();
+    return Subscriber(options, **node).run();
 }
 
 }  // namespace fulmar::perf
