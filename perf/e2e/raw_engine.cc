@@ -361,10 +361,14 @@ class RawRun {
         for (int polls = 0; !ended; ++polls) {
             const auto count = queue_.receive(frames);
             if (count != 0) {
-                last_ns = now_ns();
-                first_ns = first_ns == 0 ? last_ns : first_ns;
+                const std::int64_t before = result.messages;
                 for (std::size_t i = 0; i < count; ++i) {
                     ended = take(frames[i], next_sequence, result) || ended;
+                }
+                // A kernel sends frames of its own on a new link, and they are no part of the stream's time.
+                if (result.messages != before) {
+                    last_ns = now_ns();
+                    first_ns = first_ns == 0 ? last_ns : first_ns;
                 }
                 queue_.release(std::span(frames).first(count));
                 ++result.bursts;
