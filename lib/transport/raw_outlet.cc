@@ -7,11 +7,10 @@
 namespace fulmar::transport {
 namespace {
 
-/// Invalid: the value is no address, as when it was left at 0 or holds a time.
-port::Endpoint endpoint_in(std::int64_t reserved_value) {
+/// False if the value was left at 0, or holds a time.
+bool is_address(std::int64_t reserved_value) {
     const RawAddress to = RawAddress::of(reserved_value);
-    const bool is_address = to.ip != 0 && to.port != 0 && to.reserved_value() == reserved_value;
-    return is_address ? port::Endpoint{port::IpAddress::from_v4(to.ip), to.port} : port::Endpoint{};
+    return to.ip != 0 && to.port != 0 && to.reserved_value() == reserved_value;
 }
 
 }  // namespace
@@ -36,10 +35,21 @@ std::size_t RawOutlet::gather(std::span<port::TxPacket, port::kBurstMax> out) {
         at += wire::align_frame(length);
         const std::int32_t payload = length - wire::kDataHeaderLength;
         const bool is_whole = (header.flags & wire::flag::kUnfragmented) == wire::flag::kUnfragmented;
-        const port::Endpoint to = destination_.valid() ? destination_ : endpoint_in(header.reserved_value);
-        if (is_data && is_whole && payload <= datagram_max_ && to.valid()) [[likely]] {
-            out[count] = {
-                frame + wire::kDataHeaderLength, static_cast<std::uint32_t>(payload), &binding_, to};
+        if (is_data && is_whole && payload <= datagram_max_ &&
+            (destination_.valid() || is_address(header.reserved_value))) [[likely]] {
+            // Field by field: the copy of a temporary would wait for the narrow stores that made it.
+            port::TxPacket& packet = out[count];
+            packet.bytes = frame + wire::kDataHeaderLength;
+            packet.length = static_cast<std::uint32_t>(payload);
+            packet.binding = &binding_;
+            packet.zeros = 0;
+            packet.is_to_socket = false;
+            if (destination_.valid()) {
+                packet.destination = destination_;
+            } else {
+                const RawAddress to = RawAddress::of(header.reserved_value);
+                packet.destination = {port::IpAddress::from_v4(to.ip), to.port};
+            }
             ends_[count++] = at;
         } else if (count > 0) {
             break;  // It would be counted twice if the port took only some.
