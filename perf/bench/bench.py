@@ -23,6 +23,7 @@ from typing import Any
 
 sys.dont_write_bytecode = True
 import peers  # noqa: E402
+import raw_channels  # noqa: E402
 import rows as catalogue  # noqa: E402
 import sealed  # noqa: E402
 import wires  # noqa: E402
@@ -174,8 +175,10 @@ def rows_here(options: argparse.Namespace) -> tuple[Programs, list[Row]]:
     rows = []
     if len(os.sched_getaffinity(0)) > 1:  # two that poll on one core would wait for each other
         rows += catalogue.device_rows(programs, wires.memif(here), wires.memif(here, is_as_card=True))
+        rows += raw_channels.rows(programs, wires.memif(here), loopback)
         if wires.can_make_veth():
             rows += catalogue.second_device_rows(programs, wires.veth(here, 'af_xdp'))
+            rows += raw_channels.rows(programs, wires.veth(here, 'af_xdp'), wires.veth(here, 'udp'))
         rows += sealed.link_rows(programs, wires.memif(here), (here, here))
     return programs, rows + socket_rows(programs, loopback, (here, here)) + rows_of_one_machine(programs)
 
@@ -190,6 +193,7 @@ def rows_between_hosts(options: argparse.Namespace) -> tuple[Programs, list[Row]
     if options.port:
         cards = wires.cards(hosts, (options.port[0], options.port[-1]))
         rows = catalogue.device_rows(programs, cards) + sealed.link_rows(programs, cards, hosts)
+        rows += raw_channels.rows(programs, cards, wires.sockets(hosts, addresses))
     return programs, rows + socket_rows(programs, wires.sockets(hosts, addresses), hosts) + rows_of_one_machine(programs)
 
 

@@ -70,13 +70,14 @@ def _channel(address: str, port: int) -> str:
 
 
 def inline(programs: Programs, wire: Wire, test: str, roles: tuple[str, str], arguments: Sequence[str],
-           own: tuple[Sequence[str], Sequence[str]] = ((), ())) -> Side:
-    """Two processes, each with its driver inside or with the device alone. `own` are further arguments of each."""
+           own: tuple[Sequence[str], Sequence[str]] = ((), ()), keys: str = '') -> Side:
+    """Two processes, each with its driver inside or with the device alone. `own` are further arguments of each.
+    `keys` end both channels."""
     def run() -> Figures:
         with wire.ends() as (first, other):
-            both = ['--inline', '--channel', _channel(other.address, REQUESTS), *arguments]
-            if roles == ECHO and first.port == 'udp':
-                both += ['--reply-channel', _channel(first.address, REPLIES)]
+            both = ['--inline', '--channel', _channel(other.address, REQUESTS) + keys, *arguments]
+            if first.port == 'udp':
+                both += ['--reply-channel', _channel(first.address, REPLIES) + keys]
             return programs.measure(
                 [test, f'--role={roles[0]}', '--port', first.port, *both, *own[0], '--duration', str(programs.seconds)],
                 [test, f'--role={roles[1]}', '--port', other.port, *both, *own[1]], (first.host, other.host))

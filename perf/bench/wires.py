@@ -63,7 +63,15 @@ def can_make_veth() -> bool:
 
 
 def veth(here: Host, device: str) -> Wire:
-    """Two network namespaces, which go afterwards, for devices that take an interface from the kernel."""
+    """Two network namespaces, which go afterwards, for devices that take an interface from the kernel.
+    With the device `udp`, the kernel keeps the interfaces and gets their addresses."""
+    def end(space: str, interface: str, number: int) -> End:
+        found = _end(here.within(space), f'{device}:{interface}', number)
+        if device != 'udp':
+            return found
+        here.ask('ip', '-n', space, 'address', 'add', f'{found.address}/24', 'dev', interface)
+        return dataclasses.replace(found, port=device)
+
     @contextlib.contextmanager
     def ends() -> Iterator[Ends]:
         spaces = [f'fulmar-bench-{side}-{os.getpid()}' for side in 'ab']
@@ -76,8 +84,7 @@ def veth(here: Host, device: str) -> Wire:
                      'peer', 'name', interfaces[1], 'netns', spaces[1])
             for space, interface in zip(spaces, interfaces):
                 here.ask('ip', '-n', space, 'link', 'set', interface, 'up')
-            yield (_end(here.within(spaces[0]), f'{device}:{interfaces[0]}', 2),
-                   _end(here.within(spaces[1]), f'{device}:{interfaces[1]}', 1))
+            yield end(spaces[0], interfaces[0], 2), end(spaces[1], interfaces[1], 1)
     return Wire(f'{device} on veth', ends)
 
 
