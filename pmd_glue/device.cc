@@ -151,7 +151,8 @@ Status Device::create(const DeviceSpec& spec, const DeviceOptions& options) {
         info_.kernel_senders = true;
     }
     info_.carries_checksums = !is_memif() && spec.kind != Kind::kRing && spec.kind != Kind::kNull;
-    info_.kernel_senders = info_.kernel_senders || spec.kind == Kind::kTap;
+    info_.kernel_senders =
+        info_.kernel_senders || spec.kind == Kind::kTap || vdev.name.starts_with("net_af_");
     if (!has_vdev_driver(vdev.name)) {
         const std::string driver = vdev.name.substr(
             0, std::min(vdev.name.find(kVdevTag), vdev.name.find_last_not_of("0123456789") + 1));
@@ -178,7 +179,8 @@ Status Device::create(const DeviceSpec& spec, const DeviceOptions& options) {
 /// An af_packet device opens its sockets here, and an af_xdp device with its queues.
 int Device::probe() {
     DeviceSockets sockets(AF_PACKET);
-    const int result = probe_vdev(vdev_name_, vdev_arguments_);
+    const int result = probe_vdev(vdev_name_, vdev_arguments_,
+        kind_ == Kind::kAfPacket && sockets.has_other_in_fanout(tapped_interface_));
     if (kind_ == Kind::kAfPacket) {
         sockets.find();
         sockets_ = std::move(sockets);

@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <linux/if_packet.h>
 #include <linux/if_xdp.h>
+#include <net/if.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include <utility>
@@ -37,6 +38,16 @@ std::vector<DeviceSockets::Socket> DeviceSockets::all() const {
         }
     }
     return found;
+}
+
+bool DeviceSockets::has_other_in_fanout(const std::string& interface) const {
+    return std::ranges::any_of(others_, [index = ::if_nametoindex(interface.c_str())](const Socket& socket) {
+        sockaddr_ll bound{};
+        socklen_t length = sizeof bound;
+        return ::getsockname(socket.fd, reinterpret_cast<sockaddr*>(&bound), &length) == 0 &&
+               std::cmp_equal(bound.sll_ifindex, index) &&
+               socket_option<int>(socket.fd, SOL_PACKET, PACKET_FANOUT) != 0;
+    });
 }
 
 void DeviceSockets::find() {

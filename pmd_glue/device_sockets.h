@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 namespace fulmar::pmd_glue {
@@ -13,6 +14,8 @@ class DeviceSockets {
   public:
     /// Make it before the device opens its sockets. `family` is AF_XDP or AF_PACKET.
     explicit DeviceSockets(int family) : family_(family), others_(all()) {}
+    /// Returns whether an earlier packet socket on that interface is in a fanout group.
+    [[nodiscard]] bool has_other_in_fanout(const std::string& interface) const;
     /// Call it after the device has opened them.
     void find();
     /// Returns how many packets have found a ring full since the last call.

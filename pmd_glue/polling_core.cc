@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <map>
 #include <mutex>
 #include <utility>
 
@@ -17,10 +18,16 @@ struct Withheld {
     int cores = 0;
     cpu_set_t cpus{};
     cpu_set_t polled{};  ///< the processors of its polling threads
+    bool had_spare_cpus = false;
+    struct Masks {
+        cpu_set_t own;
+        cpu_set_t given;
+    };
+    std::map<pid_t, Masks> threads;
 };
 Withheld withheld;
 
-/// change: returns a thread's new processors for its present ones.
+/// change: returns a thread's new processors for its id and its present ones.
 template <class Change>
 void change_all_threads(Change&& change) {
     std::error_code unreadable;
@@ -29,7 +36,7 @@ void change_all_threads(Change&& change) {
         const auto thread = static_cast<pid_t>(std::strtol(task->path().filename().c_str(), nullptr, 10));
         cpu_set_t allowed;
         if (::sched_getaffinity(thread, sizeof allowed, &allowed) == 0) {
-            allowed = change(allowed);
+            allowed = change(thread, allowed);
             (void)::sched_setaffinity(thread, sizeof allowed, &allowed);
         }
     }
@@ -43,11 +50,12 @@ std::optional<cpu_set_t> without(cpu_set_t allowed, const cpu_set_t& core) {
     return CPU_COUNT(&allowed) > 0 ? std::optional(allowed) : std::nullopt;
 }
 
-/// A new thread would otherwise inherit the processor of the polling thread that starts it.
-void set_spare_cpus(const cpu_set_t& cpus) {
+/// A new thread would otherwise inherit the processor of the polling thread that starts it. A size
+/// of 0 lets it inherit again.
+void set_spare_cpus(const cpu_set_t& cpus, std::size_t size = sizeof(cpu_set_t)) {
     pthread_attr_t defaults;
     if (::pthread_getattr_default_np(&defaults) == 0) {
-        (void)::pthread_attr_setaffinity_np(&defaults, sizeof cpus, &cpus);
+        (void)::pthread_attr_setaffinity_np(&defaults, size, &cpus);
         (void)::pthread_setattr_default_np(&defaults);
         (void)::pthread_attr_destroy(&defaults);
     }
@@ -71,8 +79,8 @@ Result<int> choose_cpu(std::string_view wish, std::vector<CpuInfo> usable, int n
     FULMAR_TRY(plan, plan_placement(request, usable));
     if (plan.assignments.front().cpu < 0) {
         return fail(ErrorCode::kGeneric,
-            "cpu=auto finds no free core beside the one that the system needs: name a processor, or leave "
-            "`cpu` out");
+            "cpu=auto finds no free core beside the one that the system needs, among those that this thread may "
+            "use and no other program of Fulmar has: name a processor, or pin no thread");
     }
     return plan.assignments.front().cpu;
 }
@@ -163,18 +171,26 @@ PollingCore::~PollingCore() {
     if (cpu_ < 0 || --withheld.cores > 0) {
         return;
     }
-    if (const auto spare = spare_cpus()) {
-        cpu_set_t all;
-        CPU_OR(&all, &*spare, &withheld.cpus);
-        set_spare_cpus(all);
-        change_all_threads([&](const cpu_set_t& own) { return CPU_EQUAL(&own, &*spare) ? all : own; });
-    }
+    const auto spare = spare_cpus();
+    cpu_set_t all = spare.value_or(before_);
+    CPU_OR(&all, &all, &withheld.cpus);
+    set_spare_cpus(all, withheld.had_spare_cpus ? sizeof all : 0);
+    // A thread that has chosen other processors meanwhile keeps those.
+    change_all_threads([&](pid_t thread, const cpu_set_t& own) {
+        if (const auto known = withheld.threads.find(thread); known != withheld.threads.end()) {
+            return CPU_EQUAL(&own, &known->second.given) ? known->second.own : own;
+        }
+        return spare && CPU_EQUAL(&own, &*spare) ? all : own;
+    });
+    withheld.threads.clear();
     withheld.cpus = withheld.polled = {};
 }
 
 void PollingCore::move_threads_off(const cpu_set_t& core) const {
     const std::scoped_lock lock(withheld.mutex);
-    ++withheld.cores;
+    if (++withheld.cores == 1) {
+        withheld.had_spare_cpus = spare_cpus().has_value();
+    }
     const cpu_set_t usual = spare_cpus().value_or(before_);
     if (const auto spare = without(usual, core)) {
         set_spare_cpus(*spare);
@@ -183,9 +199,17 @@ void PollingCore::move_threads_off(const cpu_set_t& core) const {
         CPU_OR(&withheld.cpus, &withheld.cpus, &taken);
     }
     // A thread that has only this core moves too, as DPDK's own do on a small machine, unless it polls.
-    change_all_threads([&](const cpu_set_t& own) {
+    change_all_threads([&](pid_t thread, const cpu_set_t& own) {
         const bool polls = !without(own, withheld.polled);
-        return without(own, core).value_or(polls ? own : without(usual, core).value_or(own));
+        const cpu_set_t given = without(own, core).value_or(polls ? own : without(usual, core).value_or(own));
+        // A thread that began during a pin has the spare processors, and will get all of them.
+        const auto known = withheld.threads.find(thread);
+        if (known != withheld.threads.end() && !polls) {
+            known->second = {CPU_EQUAL(&own, &known->second.given) ? known->second.own : own, given};
+        } else if (withheld.cores == 1) {
+            withheld.threads[thread] = {own, given};
+        }
+        return given;
     });
     CPU_SET(static_cast<std::size_t>(cpu_), &withheld.polled);
 }

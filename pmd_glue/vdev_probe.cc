@@ -1,5 +1,6 @@
 #include "pmd_glue/vdev_probe.h"
 
+#include <cerrno>
 #include <cstdlib>
 #include <functional>
 #include <rte_bus_vdev.h>
@@ -39,11 +40,13 @@ bool has_vdev_driver(const std::string& name) {
     return is_known;
 }
 
-int probe_vdev(const std::string& name, const std::string& arguments) {
-    int result = 0;
+int probe_vdev(const std::string& name, const std::string& arguments, bool is_fanout_taken) {
+    int result = -EBUSY;
     // rte_eal_hotplug_add() takes no more than 128 bytes of arguments.
     const auto probe = [&] { result = ::rte_vdev_init(name.c_str(), arguments.c_str()); };
-    probe();
+    if (!is_fanout_taken) {
+        probe();
+    }
     // af_packet joins the fanout group `getpid() ^ interface`, which another interface may have already.
     // source: rte_pmd_init_internals
     for (int tried = 0; result != 0 && name.starts_with("net_af_packet") && tried < kOtherIdsTried; ++tried) {

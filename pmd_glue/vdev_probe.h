@@ -10,6 +10,8 @@ namespace fulmar::pmd_glue {
 [[nodiscard]] bool has_vdev_driver(const std::string& name);
 
 /// Returns what rte_vdev_init() does.
-[[nodiscard]] int probe_vdev(const std::string& name, const std::string& arguments);
+/// is_fanout_taken: this process reads an af_packet device's interface already, and the two would split its
+/// frames.
+[[nodiscard]] int probe_vdev(const std::string& name, const std::string& arguments, bool is_fanout_taken);
 
 }  // namespace fulmar::pmd_glue

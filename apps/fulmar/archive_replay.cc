@@ -111,7 +111,14 @@ struct Printed {
 Status print_all(ArchiveSession& session, const ReplayOptions& options, Printed& printed) {
     const auto end = std::make_shared<ReplayEnd>();
     SubscriptionHandlers handlers;
-    handlers.on_available_image = [](Image& image) { image.expect_overruns(); };
+    handlers.on_available_image = [](Image& image) {
+        image.expect_overruns();
+        image.on_gap([](const Gap& gap) {
+            fmt::print(stderr,
+                "fulmar archive replay: {} datagrams are missing at position {}, because the archive was a whole term behind its feed\n",
+                gap.datagrams(), gap.position);
+        });
+    };
     handlers.on_unavailable_image = [end](Image& image) { end->tell(image); };
     const std::string& channel = options.channel.empty() ? session.own_channel() : options.channel;
     FULMAR_TRY(subscription,

@@ -1,5 +1,6 @@
 /// Writes the heartbeat of an archive's mark file on a thread of its own. A store to the mapped file would
-/// block the archive while its file system is frozen, and the driver would then time it out.
+/// block the archive while its file system is frozen, and the driver would then time it out. An error
+/// that is entered into that file meanwhile still blocks it.
 /// threads: one caller.
 #pragma once
 

@@ -49,7 +49,8 @@ void DpdkPort::add_dpdk_counters(const pmd_glue::DeviceStats& device, port::Stat
     out.add(types::kDpdkChecksumFailures, "dpdk checksum failures",
         total(&Net::rx_ip_checksum_bad) + total(&Net::rx_udp_checksum_bad));
     out.add(types::kDpdkFragments, "dpdk fragments", total(&Net::rx_fragments));
-    losses_->too_long.store(total(&Net::rx_fragments), std::memory_order_relaxed);
+    // The kernel joins fragments for af_packet, and then cuts them to the device's frames.
+    losses_->too_long.store(total(&Net::rx_fragments) + total(&Net::rx_truncated), std::memory_order_relaxed);
     out.add(types::kDpdkUnsupportedEtherType, "dpdk unsupported ethernet types",
         total(&Net::rx_other_ether_type));
     out.add(types::kDpdkUnsupported, "dpdk unsupported protocols", total(&Net::rx_other_protocol));

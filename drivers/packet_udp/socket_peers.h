@@ -24,9 +24,9 @@ struct SocketPeer {
     /// The kernel rounds a packet's memory up to a power of two, and adds at most this.  units: bytes
     static constexpr std::size_t kPacketOverhead = 1024;
 
-    /// Returns whether a packet may go to the kernel, and notes it if so.
-    [[nodiscard]] bool admit(std::size_t length) {
-        if (resolution == Resolution::kAsking) {
+    /// Returns whether a packet may go to the kernel, and notes it if so. A raw one always may.
+    [[nodiscard]] bool admit(std::size_t length, bool is_raw = false) {
+        if (resolution == Resolution::kAsking && !is_raw) {
             return false;
         }
         resolution = resolution == Resolution::kFailed ? Resolution::kAsking : resolution;

@@ -86,8 +86,9 @@ std::size_t TxBurst::gather(Instant now, std::span<const port::TxPacket> packets
     count_ = 0;
     std::size_t total = 0;
     for (; total < std::min(packets.size(), port::kBurstMax) && packets[total].binding == &binding; ++total) {
-        if (!binding.peers().at(now, packets[total].destination).admit(packets[total].length) &&
-            !binding.is_raw()) {
+        if (!binding.peers()
+                 .at(now, packets[total].destination)
+                 .admit(packets[total].length, binding.is_raw())) {
             message_of_[total] = kDropped;
             continue;
         }

@@ -34,7 +34,7 @@ Status choose_link(const ConductorServices& services, PendingAdd& add) {
                 is_receiving(add)
                     ? "a raw subscription takes anybody's datagrams, and this driver requires encrypted links"
                     : "a raw publication sends to any address without a handshake") +
-                ": use a fulmard that was started with --allow-raw, or in C++ add allow-raw=true to the settings of the driver inside");
+                ": start fulmard with --allow-raw, an archive with --driver allow-raw=true, or the driver inside a C++ program with that setting");
     }
     if (params.ats == true && services.link_mode != LinkMode::kRequire) {
         return fail(ErrorCode::kNotSupported,

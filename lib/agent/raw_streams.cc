@@ -234,8 +234,9 @@ void RawStreams::show_missed(Instant now, Record& record) {
         dropped_.raise(services_, now, binding.local().port);
         services_.log_refusal(ErrorCode::kGeneric,
             std::string("the port of a raw subscription drops ") +
-                (binding.is_socket ? "datagrams that are too long for it; raise the port's mtu"
-                                   : "IP fragments; raise the MTU of the whole path, or use --port udp"));
+                (binding.is_socket
+                        ? "datagrams that are too long for it; raise the port's mtu"
+                        : "IP fragments or cut packets, which may be of its feed; raise the MTU of the whole path, or use --port udp"));
     }
     const std::uint64_t count = record.losses.missed;
     const std::uint64_t before = former.missed;

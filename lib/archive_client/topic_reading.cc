@@ -174,7 +174,7 @@ void TopicReading::finish(Tracks::iterator entry, const RunFacts& run) {
         tracks_.insert(std::move(node));
         return;
     }
-    if (config::is_raw_channel(link_.topic().summary.channel)) {
+    if (run.state != RunState::kWhole && config::is_raw_channel(link_.topic().summary.channel)) {
         tell({GapCause::kNotRecorded, run.session_id, track.position, 0,
             link_.about(
                 std::string("datagrams may be missing, because ") + why_missing(GapCause::kNotRecorded))});

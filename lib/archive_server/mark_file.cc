@@ -34,7 +34,7 @@ Status MarkFile::refuse_if_active(
     }
     const std::byte* head = (*mapping)->bytes().data();
     const auto read = [head]() -> std::optional<std::int64_t> {
-        // SYNC(mark_file.activity): acquire; pairs with touch() of the owner.
+        // SYNC(mark_file.activity): acquire; pairs with the owner's last store.
         const auto activity = base::load_acquire<std::int64_t>(head, kActivityAt);
         return activity > 0 ? std::optional(activity) : std::nullopt;
     };
@@ -82,12 +82,8 @@ MarkFile::MarkFile(std::unique_ptr<port::Mapping> mapping, std::int32_t error_bu
       errors_(mapping_->bytes().subspan(kMarkHeaderLength, static_cast<std::size_t>(error_buffer_length))) {}
 
 MarkFile::~MarkFile() {
-    touch(-1);
-}
-
-void MarkFile::touch(std::int64_t epoch_ms) {
     // SYNC(mark_file.activity): release.
-    base::store_release<std::int64_t>(mapping_->bytes().data(), kActivityAt, epoch_ms);
+    base::store_release<std::int64_t>(mapping_->bytes().data(), kActivityAt, -1);
 }
 
 std::int32_t MarkFile::activity_offset() {

@@ -38,9 +38,8 @@ class MarkFile {
     /// Says that it is nobody's any more.
     ~MarkFile();
 
-    /// Shows that the owner lives; about once a second.
-    void touch(std::int64_t epoch_ms);
-    /// Where the file has that time, as 8 bytes in the order of the machine.
+    /// The owner shows that it lives by writing its time there about once a second, in milliseconds and as 8
+    /// bytes.
     [[nodiscard]] static std::int32_t activity_offset();
     void set_archive_id(std::int64_t archive_id);
     /// Enters an error into the error log. True: it is a new one.

@@ -6,6 +6,7 @@
 #include "archive_server/channels.h"
 #include "archive_server/listings.h"
 #include "config/channel_uri.h"
+#include "config/raw_keys.h"
 #include "config/text.h"
 #include "fulmar/sbe/dispatch.h"
 #include "port/peer_rule.h"
@@ -445,6 +446,10 @@ void Requests::handle(ControlSession& session, const sbe::Decoder<UpdateChannelR
     if (!channel) {
         context_.sessions.error(asker, ArchiveErrorCode::kGeneric, channel.error().message);
         return;
+    }
+    if (channel->is_raw != config::is_raw_channel(recording.stripped_channel)) {
+        return context_.sessions.error(asker, ArchiveErrorCode::kGeneric,
+            "a recording cannot become raw or stop being raw: keep its key `raw` as it is");
     }
     recording.original_channel = request.data<"channel">();
     recording.stripped_channel = std::move(channel->stripped);

@@ -71,7 +71,7 @@ class TopicAnswering final : public Listing {
         }
         for (const auto& [number, run] : topic_.runs()) {
             // The last run of a raw topic before that time may end with an outage that lasts beyond it.
-            const bool has_outage = topic_.is_raw() && number + 1 == state_.next_run && time_ns_ != INT64_MAX;
+            const bool has_outage = number + 1 == state_.next_run && topic_.is_raw(run);
             if (number < state_.next_run && !run.is_deleted &&
                 (run.is_open() || run.latest_ms >= time_ms || has_outage)) {
                 if (unentered_.size() == kOpenRunsMax) {

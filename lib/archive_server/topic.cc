@@ -56,7 +56,6 @@ Topic::Topic(const TopicParts& parts, const std::string& name, TopicNote& note)
 
 void Topic::configure(const TopicSettings* settings) {
     settings_ = settings != nullptr ? std::optional(*settings) : std::nullopt;
-    is_raw_ = settings_ && config::is_raw_channel(settings_->channel);
     std::optional<StreamNote> stream;
     if (settings_) {
         stream = {settings_->channel, settings_->stream_id.value_or(note_.own_stream_id),
@@ -264,6 +263,16 @@ const TopicRun* Topic::look_at(std::int64_t number) {
 bool Topic::has_recording(std::int64_t recording_id) const {
     return std::ranges::any_of(
         note_.runs, [&](const auto& entry) { return entry.second.recording_id == recording_id; });
+}
+
+bool Topic::is_raw() const {
+    return settings_ && config::is_raw_channel(settings_->channel);
+}
+
+bool Topic::is_raw(const TopicRun& run) const {
+    const Catalog& catalog = context_.catalog.catalog();
+    const std::size_t index = catalog.find(run.recording_id);
+    return index != catalog.size() && config::is_raw_channel(catalog.at(index).stripped_channel);
 }
 
 TopicSummary Topic::short_summary() const {

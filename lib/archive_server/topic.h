@@ -32,7 +32,8 @@ class Topic final : public LastingRecording {
 
     [[nodiscard]] std::uint64_t id() const { return note_.id; }
     [[nodiscard]] std::int64_t version() const { return version_; }
-    [[nodiscard]] bool is_raw() const { return is_raw_; }
+    [[nodiscard]] bool is_raw() const;
+    [[nodiscard]] bool is_raw(const TopicRun& run) const;
     /// Runs from this number on are not durable yet.
     [[nodiscard]] std::int64_t run_count() const { return shown_; }
     [[nodiscard]] std::size_t open_count() const { return open_.size(); }
@@ -79,7 +80,6 @@ class Topic final : public LastingRecording {
     std::int64_t shown_;
     std::int64_t version_ = 0;
     bool was_configured_ = false;
-    bool is_raw_ = false;
     std::int64_t room_ = 0;                // for the runs that were open when the last one began
     Instant unsettled_at_;                 // when a run was last about to begin
     Instant deaf_at_;                      // when it last had no subscription

@@ -219,7 +219,9 @@ ReplaySession::Run ReplaySession::next_run(Piece& piece, std::int64_t window) {
         const auto length = static_cast<std::size_t>(wire::align_frame(header.frame_length));
         run.first = run.first != 0 ? run.first : static_cast<std::int64_t>(length);
         // The mark of an overrun goes out as it is, with the messages around it.
-        if (header.type == wire::FrameType::kPad && !(init_.keeps_overruns && wire::is_overrun(frame))) {
+        if (header.type == wire::FrameType::kPad &&
+            !(init_.keeps_overruns && header.frame_length == wire::kDataHeaderLength &&
+                wire::is_overrun(frame))) {
             if (at == piece.begin) {
                 run.padding = static_cast<std::int64_t>(length);
             }

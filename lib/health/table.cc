@@ -492,7 +492,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "make the reader faster, or raise its channel's `term-length`"},
     {Kind::kRawDropped, "raw_dropped", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
         "a raw channel on UDP port {port} drops messages that are too long, or that cannot reach their destination",
-        "see <errors> for the channel and its limit"},
+        "see <errors> for the cause"},
     {Kind::kRawMissed, "raw_missed", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
         "raw subscriptions, such as one on UDP port {port}, may lose datagrams without a gap, because the NIC or a socket is full",
         "give the driver a core of its own, and on kernel sockets raise `so-rcvbuf` and `net.core.rmem_max`"},

@@ -154,6 +154,7 @@ class Topics(ArchiveTest):
         await_that(lambda: 'raw_overrun' in run([FULMAR, 'top', '--once', '--json', '--dir', self.dir]).stdout, 'the overrun')
         archive.child.send_signal(signal.SIGCONT)
         await_that(lambda: '6 datagrams' in self.verb('replay', '--topic', 't').stderr, 'the recorded gap')
+        self.assertIn('6 datagrams are missing', self.verb('replay', '0').stderr)
         feed.sendto(b'last', address)
         cursor, told = '', []
         while b'last' not in told:

@@ -47,7 +47,8 @@ class FeedRig : public Rig {
         };
     }
     /// Returns all that a reader is told up to the message "after". `cursors` gets the cursor behind each.
-    std::vector<std::string> read(const TopicStart& start, int gaps_that_throw = 0) {
+    std::vector<std::string> read(
+        const TopicStart& start, int gaps_that_throw = 0, const char* archive = "aeron:ipc") {
         std::vector<std::string> told;
         std::unique_ptr<TopicReader> reader;
         const auto note = [&](std::string line) {
@@ -56,6 +57,8 @@ class FeedRig : public Rig {
         };
         TopicOptions topic;
         topic.is_live = true;
+        topic.archive.control_request_channel = archive;
+        topic.archive.control_response_channel = session_options(archive).control_response_channel;
         topic.on_error = [](const Error& error) { FAIL_CHECK(error.message); };
         topic.events.on_gap = [&](const Gap& gap) {
             if (gaps_that_throw-- > 0) {
@@ -112,6 +115,7 @@ TEST_CASE("raw topic: an overrun is told once and in its place, from any cursor"
               std::vector(expected.end() - static_cast<std::ptrdiff_t>(left), expected.end()));
     }
     CHECK(rig.read(TopicStart::beginning(), 2) == expected);
+    CHECK(rig.read(TopicStart::beginning(), 0, kControlChannel) == expected);
 }
 
 TEST_CASE("raw topic: a writer is refused") {
@@ -137,6 +141,7 @@ TEST_CASE("raw topic: only a local client has a raw channel recorded, and nobody
         local.start_recording(std::string(kFeed) + "|sourc=10.77.0.9", kStream, SourceLocation::kRemote));
     REQUIRE(local.start_recording(kFeed, kStream, SourceLocation::kLocal));
     REQUIRE(rig.run_until([&] { return rig.has_signal(RecordingSignal::kStart); }));
+    CHECK_FALSE(remote->update_channel(0, "aeron:ipc"));
     const auto replay = local.start_replay(0, kFeed, kStream, {});
     REQUIRE_FALSE(replay);
     CHECK(replay.error().message.find("raw") != std::string::npos);

@@ -199,5 +199,29 @@ TEST_CASE("a pinned thread claims its core until it ends or lets go") {
     CHECK(CPU_EQUAL(&before, &after));
 }
 
+TEST_CASE("a pin gives each other thread its own processors back") {
+    const cpu_set_t all = own_cpus();
+    const int own = ::sched_getcpu();
+    cpu_set_t only{};
+    CPU_SET(static_cast<std::size_t>(own), &only);
+    for (int cpu = 0; cpu < CPU_SETSIZE; ++cpu) {
+        if (!CPU_ISSET(static_cast<std::size_t>(cpu), &all)) {
+            continue;
+        }
+        REQUIRE(::sched_setaffinity(0, sizeof only, &only) == 0);
+        std::jthread([&] {
+            REQUIRE(::sched_setaffinity(0, sizeof all, &all) == 0);
+            CHECK(pin_thread(cpu));
+        }).join();
+        const cpu_set_t kept = own_cpus();
+        CHECK(CPU_EQUAL(&kept, &only));
+        std::jthread([&] {
+            const cpu_set_t inherited = own_cpus();
+            CHECK(CPU_EQUAL(&inherited, &only));
+        }).join();
+    }
+    REQUIRE(::sched_setaffinity(0, sizeof all, &all) == 0);
+}
+
 }  // namespace
 }  // namespace fulmar::public_ring_test
