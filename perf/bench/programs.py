@@ -39,7 +39,8 @@ class Programs:
 
             if other_end:
                 begun = start(other, other_end)
-                time.sleep(0.3)  # its device has to be there; what is sent before is sent again
+                # Its device has to be there. Only a bare stream does not repeat what it sent before that.
+                time.sleep(1.2 if list(other_end[:2]) == ['raw', '--role=sub'] else 0.3)
             measuring = start(first, arguments)
             figures = self._figures(begun if '--role=sub' in other_end else measuring)
         return figures
