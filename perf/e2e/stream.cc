@@ -15,6 +15,7 @@
 #include "perf/e2e/peer_timeout.h"
 #include "perf/e2e/port_counters.h"
 #include "perf/e2e/raw_channel.h"
+#include "port/packet_port.h"
 #include "wire/frame.h"
 
 namespace fulmar::perf {
@@ -90,7 +91,10 @@ class Publisher {
         const auto target =
             options_.messages > 0 ? static_cast<std::uint64_t>(options_.messages) : UINT64_MAX;
         const std::size_t frame_max = options_.size_max + wire::kDataHeaderLength;
-        const int offers_per_poll = std::max(1, static_cast<int>(kBytesPerPoll / frame_max));
+        // A poll sends one burst of a raw channel's messages. More would wait, and leave the cache meanwhile.
+        const std::size_t offers_max = options_.is_raw_channel ? port::kBurstMax : kBytesPerPoll;
+        const auto offers_per_poll =
+            static_cast<int>(std::clamp<std::size_t>(kBytesPerPoll / frame_max, 1, offers_max));
         std::size_t size = next_size();
         while (sequence_ < target && node_.now() < end && !stop_requested()) {
             node_.poll();
