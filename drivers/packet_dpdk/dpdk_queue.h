@@ -55,6 +55,8 @@ class DpdkQueue final : public port::PacketQueue {
     void release(std::span<const port::RxPacket> packets) override;
     [[nodiscard]] std::int64_t received_at(const port::RxPacket& packet) const override;
     std::size_t send(Instant now, std::span<const port::TxPacket> packets) override;
+    void collect(Bytes bytes) override;
+    void send_collected() override;
     [[nodiscard]] bool resolve(Instant now, port::Endpoint remote) override;
     [[nodiscard]] bool lends_buffers() const override { return true; }
     [[nodiscard]] const port::QueueStats& stats() const override { return stats_; }
@@ -105,6 +107,7 @@ class DpdkQueue final : public port::PacketQueue {
     [[nodiscard]] std::size_t send_burst(Instant now, std::span<const port::TxPacket> packets);
     inline void add_payload(
         const port::TxPacket& packet, rte_mbuf& buffer, std::byte* frame, pmd_glue::PayloadViews::View view);
+    inline void transmit_built();
     void transmit(std::span<rte_mbuf*> buffers);
     [[nodiscard]] std::size_t burst(std::span<rte_mbuf*> buffers);
     [[nodiscard]] bool place(
@@ -167,6 +170,12 @@ class DpdkQueue final : public port::PacketQueue {
     std::vector<std::uint32_t> joined_;
 
     pmd_glue::PayloadViews views_;  ///< empty unless the device copies on transmit
+
+    // Built, and not yet offered to the device. Outside send() there are some only while it collects.
+    std::array<rte_mbuf*, kBurst> built_{};
+    std::size_t built_count_ = 0;
+    bool is_collecting_ = false;
+    bool may_borrow_ = true;
 
     // Built, taken from the caller and not yet taken by the device; goes out before anything else.
     std::array<rte_mbuf*, kBurst> waiting_{};

@@ -2,6 +2,7 @@
 #include <cstring>
 #include <rte_ethdev.h>
 #include <rte_mbuf.h>
+#include <utility>
 
 #include "base/statistic.h"
 #include "drivers/packet_dpdk/dpdk_queue.h"
@@ -77,7 +78,8 @@ std::span<const std::byte> payload_of(const port::TxPacket& packet) {
     rte_mbuf* const buffer = own_flow_.buffer;
     const auto& binding = *static_cast<const DpdkBinding*>(packet.binding);
     // Only a binding that was added is removed before it ends.
-    if (buffer == nullptr || sends_by_other_ || !link_up_ || binding.index == DpdkBinding::kNoIndex ||
+    if (buffer == nullptr || is_collecting_ || sends_by_other_ || !link_up_ ||
+        binding.index == DpdkBinding::kNoIndex ||
         !stack_.keep_headers(
             binding.source(), packet.destination, own_flow_.headers, rte_pktmbuf_mtod(buffer, std::byte*))) {
         return send_burst(now, {&packet, 1});
@@ -104,13 +106,16 @@ std::size_t DpdkQueue::send(Instant now, std::span<const port::TxPacket> packets
     if (packets.empty()) {
         return 0;
     }
+    const auto wanted = std::min(kBurst, packets.size());
+    // The device may take nothing, and only one burst can wait here.
+    if (built_count_ + wanted > kBurst) {
+        transmit_built();
+    }
     if (waiting_count_ != 0) [[unlikely]] {
         flush_waiting();
     }
-    std::array<rte_mbuf*, kBurst> buffers;
-    const auto wanted = std::min(kBurst, packets.size());
-    if (waiting_count_ != 0 || !link_up_ ||
-        !pmd_glue::take_buffers(pool_, std::span(buffers).first(wanted))) {
+    const auto buffers = std::span(built_).subspan(built_count_, wanted);
+    if (waiting_count_ != 0 || !link_up_ || !pmd_glue::take_buffers(pool_, buffers)) {
         count(stats_.tx_rejected, packets.size());
         packets.front().binding->is_unreachable = !link_up_;
         return 0;
@@ -119,22 +124,41 @@ std::size_t DpdkQueue::send(Instant now, std::span<const port::TxPacket> packets
     std::uint64_t bytes = 0;
     for (std::size_t i = 0; i < wanted; ++i) {
         // A buffer that got no packet serves for the next one.
-        if (place(now, packets[i], *buffers[ready], views_.at(ready))) {
+        if (place(now, packets[i], *buffers[ready], views_.at(may_borrow_ ? built_count_ + ready : kBurst))) {
             ++ready;
         }
         bytes += packets[i].length;
     }
+    built_count_ += ready;
     if (ready != wanted) {
-        pmd_glue::give_back_buffers(pool_, std::span(buffers).subspan(ready, wanted - ready));
+        pmd_glue::give_back_buffers(pool_, buffers.subspan(ready));
         mirror_drops();
         run_stack(now);
     }
     count(stats_.tx_packets, wanted);
     count(stats_.tx_bytes, bytes);
-    if (ready != 0) {
-        transmit(std::span(buffers).first(ready));
+    if (!is_collecting_ || ready != wanted) {
+        transmit_built();
     }
     return wanted;
+}
+
+void DpdkQueue::collect(Bytes bytes) {
+    is_collecting_ = true;
+    may_borrow_ = bytes == Bytes::kStay;
+    own_flow_.binding = nullptr;  // So a lone packet needs no check of its own.
+}
+
+void DpdkQueue::send_collected() {
+    is_collecting_ = false;
+    may_borrow_ = true;
+    transmit_built();
+}
+
+inline void DpdkQueue::transmit_built() {
+    if (built_count_ != 0) {
+        transmit(std::span(built_).first(std::exchange(built_count_, 0)));
+    }
 }
 
 /// Writes one packet into a buffer; false if it goes another way or nowhere.

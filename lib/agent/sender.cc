@@ -237,7 +237,14 @@ inline int Sender::turn_in_crowd(Instant now, transport::NetworkPublication& pub
     if (publication.is_quiet(now)) {
         return 0;
     }
+    const bool is_of_client = !publication.options().is_of_service;
+    if (is_of_client) {
+        collected_.before_turn(*Transport::of(*publication.options().binding).queue);
+    }
     const int sent = transmit(now, publication);
+    if (is_of_client && sent > 0) {
+        collected_.on_sent();
+    }
     // It rests at once, so that a NAK which is read later in this cycle wakes it again.
     if (const Instant next = end_turn(now, publication); next > now) {
         rest(now, publication, next);
@@ -245,17 +252,29 @@ inline int Sender::turn_in_crowd(Instant now, transport::NetworkPublication& pub
     return sent;
 }
 
+template <class Read>
+inline int Sender::serve_rounds(Instant now, Read&& read) {
+    const auto turn = [&](auto& publication) { return turn_in_crowd(now, publication); };
+    const auto flush_and_read = [&] {
+        collected_.flush();
+        return read();
+    };
+    const int work = repeat_long_turns([&] {
+        const int packets = crowd_.serve(publications_.active(), turn, flush_and_read);
+        collected_.flush();
+        return packets;
+    });
+    collected_.end_cycle();
+    return work;
+}
+
 [[gnu::noinline]] int Sender::flush_crowd() {
-    const auto turn = [this](auto& publication) { return turn_in_crowd(last_poll_, publication); };
-    return repeat_long_turns([&] { return crowd_.serve(publications_.active(), turn, [] { return 0; }); });
+    return serve_rounds(last_poll_, [] { return 0; });
 }
 
 [[gnu::noinline]] int Sender::serve_crowd(Instant now, Receiver* neighbour) {
-    const auto turn = [&](auto& publication) { return turn_in_crowd(now, publication); };
-    const auto read = [&] {
-        return read_backlog(now) + (neighbour != nullptr ? neighbour->read_backlog(now) : 0);
-    };
-    return repeat_long_turns([&] { return crowd_.serve(publications_.active(), turn, read); });
+    return serve_rounds(
+        now, [&] { return read_backlog(now) + (neighbour != nullptr ? neighbour->read_backlog(now) : 0); });
 }
 
 inline void Sender::rest(Instant now, transport::NetworkPublication& publication, Instant until) {

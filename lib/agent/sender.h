@@ -12,6 +12,7 @@
 #include "agent/agent_commands.h"
 #include "agent/call_routes.h"
 #include "agent/channel_endpoint.h"
+#include "agent/collected_sends.h"
 #include "agent/crowd.h"
 #include "agent/producer_search.h"
 #include "agent/sweep.h"
@@ -110,6 +111,8 @@ class Sender {
     int transmit(Instant now, transport::NetworkPublication& publication);
     int serve_crowd(Instant now, Receiver* neighbour);
     int flush_crowd();
+    template <class Read>
+    int serve_rounds(Instant now, Read&& read);
     int turn_in_crowd(Instant now, transport::NetworkPublication& publication);
     void answer_bell();
     void rest(Instant now, transport::NetworkPublication& publication, Instant until);
@@ -148,6 +151,7 @@ class Sender {
     transport::Schedule<transport::NetworkPublication> publications_;
     std::vector<std::pair<transport::NetworkPublication*, Instant>> at_rest_;  ///< of one duty cycle
     Crowd<transport::NetworkPublication> crowd_{context_.crowd, kClientPacketsMax};
+    CollectedSends collected_;
     ProducerSearch producers_;
     transport::NetworkPublication* expected_ = nullptr;
     std::vector<SendChannelEndpoint*> multi_destination_;  ///< endpoints

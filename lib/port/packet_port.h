@@ -152,6 +152,13 @@ class PacketQueue {
     /// A packet taken may still be lost, as on any wire.
     virtual std::size_t send(Instant now, std::span<const TxPacket> packets) = 0;
 
+    /// Whether the bytes of sent packets stay valid until send_collected(). Those of 64 or fewer need not.
+    enum class Bytes : std::uint8_t { kStay, kPass };
+    /// From now on the queue may keep what send() takes, and give it to the device in one burst.
+    /// The caller must call send_collected() before it receives, or ends its turn.
+    virtual void collect(Bytes /*bytes*/) {}
+    virtual void send_collected() {}
+
     /// True once a packet to `remote` would not wait for address resolution; asks if it is unknown.
     [[nodiscard]] virtual bool resolve(Instant now, Endpoint remote) {
         (void)now;

@@ -27,6 +27,8 @@ class SealedQueue final : public port::PacketQueue {
     void release(std::span<const port::RxPacket> packets) override;
     [[nodiscard]] std::int64_t received_at(const port::RxPacket& packet) const override;
     std::size_t send(Instant now, std::span<const port::TxPacket> packets) override;
+    void collect(Bytes /*bytes*/) override { inner_.collect(Bytes::kPass); }
+    void send_collected() override { inner_.send_collected(); }
     [[nodiscard]] bool resolve(Instant now, port::Endpoint remote) override {
         return inner_.resolve(now, remote);
     }
