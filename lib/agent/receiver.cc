@@ -159,15 +159,35 @@ inline void Receiver::on_packet(Instant now, const port::RxPacket& packet) {
     transport::Image* image = transport.expected.image;
     if (image == nullptr || packet.peer != transport.expected.peer ||
         !image->is_next(packet.bytes, packet.length)) {
-        return on_datagram(now, transport, packet);
+        return on_unexpected(now, transport, packet);
     }
-    FULMAR_SIM_ASSERT(!image->released_by_receiver.load(), "no transport expects a released image");
+    on_next(now, transport, *image, packet);
+}
+
+[[gnu::always_inline]] inline void Receiver::on_next(
+    Instant now, ReceiveTransport& transport, transport::Image& image, const port::RxPacket& packet) {
+    FULMAR_SIM_ASSERT(!image.released_by_receiver.load(), "no transport expects a released image");
     transport.on_heard(now);
-    images_.wake(*image);
-    image->on_next(now, origin_of(transport, packet), packet.bytes, static_cast<std::int32_t>(packet.length));
-    if (image->log().is_heeded()) [[unlikely]] {
-        note_arrival(*image, packet);
+    images_.wake(image);
+    image.on_next(now, origin_of(transport, packet), packet.bytes, static_cast<std::int32_t>(packet.length));
+    if (image.log().is_heeded()) [[unlikely]] {
+        note_arrival(image, packet);
     }
+}
+
+/// The packets of many senders alternate at one address, and each is usually its session's next.
+[[gnu::noinline]] void Receiver::on_unexpected(
+    Instant now, ReceiveTransport& transport, const port::RxPacket& packet) {
+    if (packet.length >= wire::kDataHeaderLength) {
+        const Recent& recent = recent_of(base::load_le<std::int32_t>(packet.bytes, wire::field::kSessionId));
+        if (recent.transport == &transport && recent.peer == packet.peer &&
+            recent.image->is_next(packet.bytes, packet.length)) {
+            transport.expected.image = recent.image;
+            transport.expected.peer = packet.peer;
+            return on_next(now, transport, *recent.image, packet);
+        }
+    }
+    on_datagram(now, transport, packet);
 }
 
 void Receiver::end_quiet() {
@@ -367,6 +387,7 @@ void Receiver::on_data(Instant now, ReceiveTransport& transport, const port::RxP
         } else if (!is_heartbeat(packet)) {
             transport.expected.image = &image;
             transport.expected.peer = packet.peer;
+            recent_of(session_id) = {&transport, &image, packet.peer};
         }
         images_.wake(image);
         image.on_data(

@@ -102,6 +102,18 @@ class Receiver {
     int transmit(Instant now, transport::Image& image);
     void execute(Instant now, const ReceiverCommand& command);
     std::size_t send(Instant now, std::span<const port::TxPacket> packets);
+    void on_unexpected(Instant now, ReceiveTransport& transport, const port::RxPacket& packet);
+    void on_next(
+        Instant now, ReceiveTransport& transport, transport::Image& image, const port::RxPacket& packet);
+    /// A transport's `expected` image, for each of many sessions.
+    struct Recent {
+        const ReceiveTransport* transport = nullptr;
+        transport::Image* image = nullptr;
+        const LinkPeer* peer = nullptr;
+    };
+    [[nodiscard]] Recent& recent_of(std::int32_t session_id) {
+        return recent_[static_cast<std::uint32_t>(session_id) % recent_.size()];
+    }
     void on_data(Instant now, ReceiveTransport& transport, const port::RxPacket& packet);
     void note_arrival(const transport::Image& image, const port::RxPacket& packet);
     void on_setup(Instant now, ReceiveTransport& transport, const port::RxPacket& packet);
@@ -148,6 +160,7 @@ class Receiver {
     Instant last_poll_;
     PendingSetups pending_setups_;
     Sweep setup_requests_;
+    std::array<Recent, 256> recent_{};
     Instant next_refusal_report_;
     RawTraffic raw_{context_.arrivals, context_.bells, context_.clock};
 };

@@ -102,6 +102,8 @@ void Receiver::add_transport(Instant now, ReceiveTransport& transport) {
 }
 
 void Receiver::remove_transport(ReceiveTransport& transport) {
+    std::ranges::replace_if(
+        recent_, [&](const Recent& each) { return each.transport == &transport; }, Recent{});
     ReceiveChannelEndpoint& endpoint = receive_endpoint_of(transport);
     FULMAR_SIM_ASSERT(
         std::ranges::count(endpoint.polled, &transport) == 1, "only a transport that was added is removed");
@@ -212,6 +214,9 @@ void Receiver::remove_image(ReceiveChannelEndpoint& endpoint, transport::Image& 
         if (transport->expected.image == &image) {
             transport->expected = {};
         }
+    }
+    if (Recent& recent = recent_of(image.session_id()); recent.image == &image) {
+        recent = {};
     }
     images_.remove(image);
     crowd_.remove(image);
