@@ -45,7 +45,7 @@ Conductor::Conductor(ConductorContext context)
       send_endpoints_(services_),
       receive_endpoints_(
           services_, *context_.image_requests, static_cast<std::int64_t>(services_.prng.next())),
-      network_publications_(services_, subscriber_links_),
+      network_publications_(services_, subscriber_links_, subscriptions_),
       ipc_publications_(services_, subscriber_links_, subscriptions_),
       publication_links_(services_),
       images_(services_, subscriber_links_, subscriptions_, *context_.losses, *context_.loss_report),

@@ -146,14 +146,15 @@ struct SubscriptionState {
         return params.is_ipc() && !publication.params.is_raw && stream_id == publication.stream_id &&
                wants_session(publication.session_id);
     }
-    /// As a spy.
     [[nodiscard]] bool wants(const NetworkPublicationState& publication) const {
+        return spies_on_stream_of(publication) && wants_session(publication.session_id);
+    }
+    [[nodiscard]] bool spies_on_stream_of(const NetworkPublicationState& publication) const {
         const ChannelEndpoint& channel_endpoint = *publication.endpoint;
         const auto& tags = params.tags;
         const bool is_meant = (tags && tags->channel && tags->channel == channel_endpoint.identity.tag) ||
                               spied_channel == channel_endpoint.canonical;
-        return params.is_spy && is_meant && stream_id == publication.stream_id &&
-               wants_session(publication.session_id);
+        return params.is_spy && is_meant && stream_id == publication.stream_id;
     }
 };
 

@@ -267,6 +267,18 @@ void NetworkPublications::advance(NetworkPublicationState& publication, Instant 
     }
 }
 
+/// A member does not fill a feed for which nobody asks.
+void NetworkPublications::show_askers(const NetworkPublicationState& publication) const {
+    if (publication.core->options().is_of_service &&
+        publication.params.control_mode == config::ControlMode::kDynamic) {
+        std::int64_t count = publication.endpoint->destination_count.get_relaxed();
+        for (const SubscriptionState* each : subscriptions_.candidates_for(publication)) {
+            count += each->spies_on_stream_of(publication) ? 1 : 0;
+        }
+        publication.core->log().set_askers(static_cast<std::int32_t>(count));
+    }
+}
+
 bool NetworkPublications::are_mostly_idle() const {
     return !publications_.empty() && std::ranges::all_of(publications_, [](const auto& each) {
         return each->core->options().may_pause && each->core->is_connected();
@@ -279,6 +291,7 @@ int NetworkPublications::reap(Instant now) {
         NetworkPublicationState& publication = *publications_[i];
         services_.report_space(publication.log, publication.core->lacks_space());
         advance(publication, now);
+        show_askers(publication);
         const auto state = publication.core->state();
         if (!publication.announced_end &&
             (state == NetworkPublication::State::kLinger || state == NetworkPublication::State::kDone)) {

@@ -14,14 +14,16 @@
 #include "agent/publication_index.h"
 #include "agent/publisher_limits.h"
 #include "agent/subscriber_links.h"
+#include "agent/subscriptions.h"
 #include "agent/turns.h"
 
 namespace fulmar::agent {
 
 class NetworkPublications {
   public:
-    NetworkPublications(ConductorServices& services, SubscriberLinks& spies)
-        : services_(services), spies_(spies) {}
+    NetworkPublications(
+        ConductorServices& services, SubscriberLinks& spies, const Subscriptions& subscriptions)
+        : services_(services), spies_(spies), subscriptions_(subscriptions) {}
 
     [[nodiscard]] std::size_t size() const { return publications_.size(); }
     [[nodiscard]] auto of_stream(std::int32_t stream_id) const { return index_.by_stream.of(stream_id); }
@@ -73,10 +75,12 @@ class NetworkPublications {
     [[nodiscard]] transport::NetworkPublicationOptions options_of(
         const NetworkPublicationState& publication, const PendingAdd& add) const;
     void advance(NetworkPublicationState& publication, Instant now);
+    void show_askers(const NetworkPublicationState& publication) const;
     void tell_sender(NetworkPublicationState& publication, SenderCommand::Kind kind);
 
     ConductorServices& services_;
     SubscriberLinks& spies_;
+    const Subscriptions& subscriptions_;
     std::vector<std::unique_ptr<NetworkPublicationState>> publications_;
     PublicationIndex<NetworkPublicationState> index_;
     Index<const SendChannelEndpoint*, NetworkPublicationState> by_endpoint_;

@@ -196,6 +196,8 @@ enum class Plant : int {
     kNoReserve,           ///< a replica gets no session beyond `max-sessions`
     kSilenceForgotten,    ///< each leader gives a silent gateway the whole timeout
     kLimitPerGateway,     ///< a limit on a shared name misses the numbered names
+    // feeds
+    kFeedResumesStale,  ///< a feed that nobody reads gets padding, and goes on when a reader comes
     kCount,
 };
 

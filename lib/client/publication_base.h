@@ -65,6 +65,8 @@ class PublicationBase {
     [[nodiscard]] std::int32_t max_message_length() const { return init_.log.message_max(); }
     /// Longest message that goes out as one frame, and longest claim.  units: bytes
     [[nodiscard]] std::int32_t max_payload_length() const { return init_.log.payload_max(); }
+    /// It is for the feeds of a cluster's members; see layout::LogBuffer::askers.
+    [[nodiscard]] std::int32_t askers() const { return init_.log.askers(); }
     /// Each message leaves as one plain UDP datagram.
     [[nodiscard]] bool is_raw() const { return init_.log.is_raw(); }
     [[nodiscard]] std::int64_t max_possible_position() const {

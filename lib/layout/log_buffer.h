@@ -4,6 +4,7 @@
 /// `_acquire`/`_release`.  source: Aeron log buffer descriptor.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -68,6 +69,8 @@ inline constexpr std::size_t kFrameListeners = 4040;
 inline constexpr std::size_t kRoomListeners = 4048;
 // i32, ours: the longest message of a raw publication; 0 in any other log
 inline constexpr std::size_t kDatagramMax = 4056;
+// i32, ours: 1 + the number of those who ask for the stream of a service; 0: the driver does not say
+inline constexpr std::size_t kAskers = 4060;
 }  // namespace log_field
 
 enum class LogType : std::uint8_t { kConcurrentPublication = 0, kExclusivePublication = 1, kImage = 2 };
@@ -212,6 +215,14 @@ class LogBuffer {
     }
     void set_end_of_stream_position(std::int64_t position) const {
         base::store_release<std::int64_t>(metadata_, log_field::kEndOfStreamPosition, position);
+    }
+    /// Returns how many receivers and spies ask for a dynamic publication's channel and stream, whichever
+    /// session they want, or -1 if the driver does not say. relaxed: a hint, which guards no data.
+    [[nodiscard]] std::int32_t askers() const {
+        return std::max(base::load_relaxed<std::int32_t>(metadata_, log_field::kAskers), 0) - 1;
+    }
+    void set_askers(std::int32_t count) const {
+        base::store_relaxed<std::int32_t>(metadata_, log_field::kAskers, count + 1);
     }
     [[nodiscard]] std::int32_t active_transport_count() const {
         return base::load_acquire<std::int32_t>(metadata_, log_field::kActiveTransportCount);

@@ -2,7 +2,8 @@
 /// in the log. The feed never passes the commit position, and waits for no reader.
 ///
 /// A feed that falls far behind restarts at the current commit position. Readers fill the gap from replays
-/// (feed_replays.h).
+/// (feed_replays.h). A feed for which nobody has asked during a whole term ends, and an empty stream of
+/// another session keeps its address. The feed restarts when a reader asks there (lib/decisions/0161).
 /// threads: the member's thread. Nothing is allocated per message.
 /// errors: error() is set for good if the log cannot be read. If the driver refuses a stream, that goes to
 /// on_error, and the stream is requested again.
@@ -44,6 +45,7 @@ class FeedPublisher {
     [[nodiscard]] std::int64_t read_until() const { return is_begun_ ? reader_->position() : INT64_MAX; }
     /// How many times the feed has started.
     [[nodiscard]] std::uint64_t begins() const { return begins_; }
+    [[nodiscard]] bool is_dormant() const { return is_dormant_; }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
   private:
@@ -53,6 +55,9 @@ class FeedPublisher {
     void begin(Instant now, std::int64_t commit);
     void end(Instant now);
     void poll_requests(Instant now);
+    /// Returns whether the feed stays dormant.
+    [[nodiscard]] bool poll_dormant();
+    [[nodiscard]] bool is_unread();
     void retry_later(Instant now, const Error& why);
     [[nodiscard]] bool publish(std::span<const std::byte> message, std::int64_t end);
     void advance_spy();
@@ -64,6 +69,9 @@ class FeedPublisher {
     std::unique_ptr<cluster::LogReader> reader_;
     client::Requested<ExclusivePublication> publication_;
     client::Requested<Subscription> spy_;
+    client::Requested<ExclusivePublication> stand_in_;
+    bool is_dormant_ = false;
+    std::int64_t asked_at_ = 0;  ///< the feed's position when it last may have had a reader
     bool is_begun_ = false;
     bool is_misaligned_ = false;  ///< The feed's position differs from the log's.
     Instant next_begin_;
