@@ -19,8 +19,6 @@ constexpr std::size_t kTimeAt = kBlockAt + sbe::offset_of<Batch, "time">;
 constexpr std::size_t kStampEnd = kTimeAt + sizeof(std::int64_t);
 constexpr std::size_t kSourceAt = kBlockAt + sbe::offset_of<Batch, "source">;
 
-/// A busy writer gets at most one Progress in this time.
-constexpr Duration kProgressInterval = milliseconds(1);
 constexpr Duration kRemovalInterval = milliseconds(5);
 constexpr Duration kDisputeInterval = milliseconds(1);
 /// An idle log gets a Tick this often.
@@ -61,7 +59,9 @@ cluster::ClientSessions::Session* Leader::open_session(cluster::SessionId id) {
 bool Leader::admit(std::span<const std::byte> message, const LinkPeer& peer) {
     using cluster::Right;
     if (cluster::is_tenant(&peer)) {
-        return admit_tenant(message, peer);
+        // A member that does not lead yet may not have applied the tenant's opening.
+        const auto opening = sbe::Decoder<Opened>::decode(message);
+        return order_ && tenants_.admit(message, peer) && (!opening || admit_open_id(*opening, peer));
     }
     if (sbe::Decoder<Standby>::decode(message)) {
         return cluster::has_right(&peer, Right::kReplica);  // Its heartbeat's answer says why not.
@@ -78,7 +78,7 @@ bool Leader::admit(std::span<const std::byte> message, const LinkPeer& peer) {
 
 bool Leader::admit_opening(const sbe::Decoder<Opened>& opening, const LinkPeer& peer) {
     if (!cluster::has_right(&peer, cluster::Right::kWrite)) {
-        refuse_opening(opening.get<"clusterSessionId">(), opening.get<"openId">(),
+        refuse_opening(sessions_, opening.get<"clusterSessionId">(), opening.get<"openId">(),
             cluster::explain_role(peer, cluster::Right::kWrite));
         return false;
     }
@@ -96,7 +96,8 @@ bool Leader::admit_open_id(const sbe::Decoder<Opened>& opening, const LinkPeer& 
     };
     const SourceState* source = applied_.find(opening.data<"name">());
     if (source != nullptr && std::ranges::any_of(source->writers, is_anothers)) {
-        refuse_opening(session, open_id, "that writer belongs to another peer: open the name with a new id");
+        refuse_opening(
+            sessions_, session, open_id, "that writer belongs to another peer: open the name with a new id");
         return false;
     }
     return true;
@@ -124,7 +125,7 @@ ControlledAction Leader::back_pressure(std::span<const std::byte> message, Insta
         const auto batch = sbe::Decoder<BatchRequest>::decode(message);
         const SourceState* source = batch ? applied_.find(batch->get<"source">()) : nullptr;
         if (source != nullptr && source->has_session(session->id)) {
-            send_progress(session->id, *source, /*is_left=*/true);
+            progress_.send(session->id, *source, /*is_left=*/true);
             stalls_.on_batch_waiting(source->id);
         }
     }
@@ -200,13 +201,14 @@ ControlledAction Leader::on_opening(std::span<const std::byte> message) {
         const std::string why =
             "the order already has 65,535 names, which is its limit: use a name that it has";
         // After kNameTaken, a gateway that shares its name would try other numbers.
-        picks_name(tail) ? refuse_opening(session->id, opening->get<"openId">(), why)
+        picks_name(tail) ? refuse_opening(sessions_, session->id, opening->get<"openId">(), why)
                          : deny(session->id, opening->get<"openId">(), {DenialCause::kNameTaken, why});
         return refuse();
     }
     if (source == nullptr && session->is_tenant) {
-        if (const auto action = limit_tenants_names(*session, opening->get<"openId">())) {
-            return *action;
+        if (const auto action =
+                tenants_.limit_names(*session, opening->get<"openId">(), order_->names_opening())) {
+            return *action == ControlledAction::kContinue ? refuse() : *action;
         }
     }
     auto denial = openings_.judge(
@@ -225,7 +227,7 @@ ControlledAction Leader::on_opening(std::span<const std::byte> message) {
         if (admitted.error().code == ErrorCode::kResourceTemporarilyUnavailable) {
             deny(session->id, opening->get<"openId">(), {DenialCause::kTooEarly, admitted.error().message});
         } else {
-            refuse_opening(session->id, opening->get<"openId">(), admitted.error().message);
+            refuse_opening(sessions_, session->id, opening->get<"openId">(), admitted.error().message);
         }
         return refuse();
     }
@@ -364,13 +366,7 @@ int Leader::poll(Instant now, const cluster::Leadership& leadership) {
     if (latency_.wants_commit(applied_.index())) [[unlikely]] {
         latency_.on_commit(applied_.index(), now);
     }
-    if (now >= postponed_due_) {
-        schedule_postponed();
-    }
-    if (!scheduled_.empty() && now >= progress_due_) {
-        progress_due_ = now + kProgressInterval;
-        send_scheduled_progress();
-    }
+    progress_.poll(now);
     if (now >= removal_due_) {
         removal_due_ = now + kRemovalInterval;
         remove_disconnected();
@@ -379,9 +375,7 @@ int Leader::poll(Instant now, const cluster::Leadership& leadership) {
         feeds_.check(now, applied_);
         observe_latency(now);
         absences_.clear();
-        if (now >= tenants_due_) {
-            find_tenants_troubles();
-        }
+        tenants_.watch(now);
     }
     admission_.poll(now);
     if (now >= warnings_due_) {
@@ -406,7 +400,7 @@ Instant Leader::next_due(Instant now) const {
     if (!order_) {
         return Instant::never();
     }
-    Instant due = earlier(eager_.next_due(), scheduled_.empty() ? postponed_due_ : progress_due_);
+    Instant due = earlier(eager_.next_due(), progress_.next_due());
     if (has_left_) {
         due = earlier(due, admission_.next_due());
     }
@@ -419,9 +413,6 @@ Instant Leader::next_due(Instant now) const {
 
 void Leader::begin_leading(Instant now) {
     order_.emplace(applied_);
-    scheduled_.clear();
-    postponed_.clear();
-    owed_.clear();
     reports_.clear();
     admission_.on_elected(now);
     admission_.queues().on_turn([this](SourceId gateway) {
@@ -443,10 +434,7 @@ void Leader::begin_leading(Instant now) {
             sessions_.open_stream(replica.session);
         }
     }
-    // Writers resend from the point that the applied order has reached.
-    for (const SourceState& source : applied_.sources()) {
-        broadcast_progress(source);
-    }
+    progress_.on_elected(now);
 }
 
 bool Leader::append_gone(const SourceState& source, GoneReason reason) {

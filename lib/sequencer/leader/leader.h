@@ -25,6 +25,7 @@
 #include "sequencer/leader/eager_replicas.h"
 #include "sequencer/leader/openings.h"
 #include "sequencer/leader/options.h"
+#include "sequencer/leader/progress_sender.h"
 #include "sequencer/leader/replica_reports.h"
 #include "sequencer/leader/status/dispute_warnings.h"
 #include "sequencer/leader/status/feed_watch.h"
@@ -32,11 +33,10 @@
 #include "sequencer/leader/status/loop_watch.h"
 #include "sequencer/leader/status/replica_roster.h"
 #include "sequencer/leader/status/stall_watch.h"
+#include "sequencer/leader/tenant_rules.h"
 #include "sequencer/order/leader_order.h"
 
 namespace fulmar::sequencer {
-
-class InboxRouter;
 
 class Leader {
   public:
@@ -98,9 +98,9 @@ class Leader {
     void set_history(const cluster::History& history) { history_ = &history; }
 
     /// A gateway that gets receipts from there needs a Progress only now and then.
-    void set_inboxes(const InboxRouter& inboxes) { inboxes_ = &inboxes; }
+    void set_inboxes(const InboxRouter& inboxes) { progress_.set_inboxes(inboxes); }
     /// Call this when a gateway may have given up its receipts.
-    void hasten_progress() { postponed_due_ = {}; }
+    void hasten_progress() { progress_.hasten(); }
 
     /// The applications' rules decide whose outputs are taken.
     void set_claims(const Claims& claims) {
@@ -166,7 +166,7 @@ class Leader {
     /// Returns the troubles of applications and gateways that only a leader knows.
     [[nodiscard]] health::Troubles troubles() const;
     /// One for each ordinary gateway that has a name with a connected tenant's prefix.
-    [[nodiscard]] const health::Troubles& tenants_troubles() const { return tenants_troubles_; }
+    [[nodiscard]] const health::Troubles& tenants_troubles() const { return tenants_.troubles(); }
     /// The source's last message in the log, committed or not. A follower knows only what it has applied.
     [[nodiscard]] std::uint64_t last_taken(const SourceState& source) const {
         return order_ ? order_->next(source.id) - 1 : source.sequence;
@@ -264,6 +264,9 @@ class Leader {
     /// Checks a replica's application, or the one that a gateway names in `tail`. The gateway is told its id.
     [[nodiscard]] Status admit_application(
         const sbe::Decoder<Opened>& opening, std::span<const std::byte> tail);
+    /// The same for a tenant, which learns of no other application.
+    [[nodiscard]] Status admit_tenants_application(
+        const sbe::Decoder<Opened>& opening, std::span<const std::byte> tail);
     /// An empty name stands for the only application.
     /// errors: kResourceTemporarilyUnavailable while the cluster has none at all.
     [[nodiscard]] Result<SourceId> find_recipient(std::string_view name) const;
@@ -287,20 +290,6 @@ class Leader {
     [[nodiscard]] std::string pick_name(
         std::string_view stem, std::uint64_t open_id, std::span<const std::byte> principal) const;
 
-    // ---- leader_tenants.cc
-
-    void find_tenants_troubles();
-    [[nodiscard]] bool admit_tenant(std::span<const std::byte> message, const LinkPeer& tenant);
-    /// Ends the session, and returns false, unless the source is one of its tenant's gateways.
-    [[nodiscard]] bool admit_tenants_source(Session& session, SourceId id);
-    [[nodiscard]] bool admit_tenants_opening(const sbe::Decoder<Opened>& opening, const LinkPeer& tenant);
-    /// Returns nothing if the session's tenant may have one more name.
-    [[nodiscard]] std::optional<ControlledAction> limit_tenants_names(
-        const Session& session, std::uint64_t open_id);
-    /// It takes the place of admit_application().
-    [[nodiscard]] Status admit_tenants_application(
-        const sbe::Decoder<Opened>& opening, std::span<const std::byte> tail);
-
     // ---- leader_versions.cc
     [[nodiscard]] ControlledAction on_acts_as(std::span<const std::byte> message);
     /// Whether what this replica says of its state may go into the log.
@@ -313,19 +302,6 @@ class Leader {
     void answer_opening(
         cluster::SessionId session, std::uint64_t open_id, const SourceState& source, std::int64_t position);
     void deny(cluster::SessionId session, std::uint64_t open_id, const WriterDenial& denial);
-    /// The writer ends with EndReason::kRefused, unless a Denial has preceded this.
-    void refuse_opening(cluster::SessionId session, std::uint64_t open_id, std::string_view reason);
-    /// The source's writers get a Progress at each interval, until all its messages are applied.
-    void schedule_progress(SourceId source);
-    /// Schedules a Progress for a batch that was taken, or postpones it.
-    void acknowledge(SourceId source);
-    /// Returns false if the source gets no receipts, or is held.
-    [[nodiscard]] bool postpone_progress(SourceId source);
-    void schedule_postponed();
-    void send_scheduled_progress();
-    /// Sends a Progress to each of the source's writers.
-    void broadcast_progress(const SourceState& source);
-    void send_progress(cluster::SessionId session, const SourceState& source, bool is_left = false);
 
     const LeaderOptions& options_;
     cluster::ClientSessions& sessions_;
@@ -333,23 +309,17 @@ class Leader {
     const OrderState& applied_;
     const cluster::History* history_ = nullptr;
     const Claims* claims_ = nullptr;
-    const InboxRouter* inboxes_ = nullptr;
     bool is_superseded_ = false;
     bool is_suspended_ = false;
     bool owes_tick_ = false;            ///< An entry without an index waits for its Tick.
     bool has_left_ = false;             ///< A message has stayed in its stream since the last poll.
     std::uint64_t ticked_records_ = 0;  ///< So many records of commands have their Tick.
     std::optional<LeaderOrder> order_;  ///< only while this member leads
-    std::vector<SourceId> scheduled_;   ///< the sources whose writers are owed a Progress
-    std::vector<SourceId> postponed_;   ///< those that join them at postponed_due_
-    struct Owed {
-        bool is_scheduled = false;
-        bool is_postponed = false;
-    };
-    std::vector<Owed> owed_;  ///< by source
     ReplicaReports reports_;
     ReplicaRoster roster_;
     AdmissionControl admission_;
+    ProgressSender progress_{{sessions_, log_, applied_, order_, admission_}};
+    TenantRules tenants_{sessions_, applied_};
     DisputeWarnings dispute_warnings_;
     StallWatch stalls_;
     FeedWatch feeds_;
@@ -361,12 +331,8 @@ class Leader {
     std::vector<std::byte> picked_;  ///< what with_picked_name() has returned
     ReplicaInstructions instructions_;
     Instant now_;  ///< of the last poll
-    Instant progress_due_;
-    Instant postponed_due_ = Instant::never();
     Instant removal_due_;
     Instant warnings_due_;
-    Instant tenants_due_;
-    health::Troubles tenants_troubles_;
     Counts counts_;
 };
 

@@ -170,9 +170,36 @@ health::Troubles Leader::troubles() const {
     }
     if (is_leading()) {
         admission_.add_troubles(found, now_);
-        found.insert(found.end(), tenants_troubles_.begin(), tenants_troubles_.end());
+        found.insert(found.end(), tenants_.troubles().begin(), tenants_.troubles().end());
     }
     return found;
+}
+
+/// A gateway that names no application is told the only one, since it may not write to everybody.
+Status Leader::admit_tenants_application(
+    const sbe::Decoder<Opened>& opening, std::span<const std::byte> tail) {
+    const auto wish = sbe::Decoder<OpenFor>::decode(tail);
+    const std::string_view step = opening.data<"replica">();
+    if (wish ? wish->get<"afterEpoch">() != 0
+             : step == gateway_step::kConfirm || step == gateway_step::kReturn) {
+        return Done{};  // It knows its application.
+    }
+    const std::string_view name = wish ? wish->data<"application">() : std::string_view();
+    if (name == kEveryApplication) {
+        return fail(ErrorCode::kGeneric, "a tenant may not write to everybody: name its application");
+    }
+    const Result<SourceId> application = find_recipient(name);
+    if (application) {
+        tell_recipient(opening.get<"clusterSessionId">(), *application);
+        return Done{};
+    }
+    if (application.error().code == ErrorCode::kResourceTemporarilyUnavailable) {
+        return Unexpected{application.error()};
+    }
+    return fail(ErrorCode::kGeneric, (name.empty() ? "the cluster has several applications"
+                                                   : "the cluster has no application '" +
+                                                         base::printable(name.substr(0, kNameMax)) + "'") +
+                                         ": ask its operator which one to name");
 }
 
 }  // namespace fulmar::sequencer

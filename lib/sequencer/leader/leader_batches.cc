@@ -185,7 +185,7 @@ inline ControlledAction Leader::append_requests(const Request& batch, std::span<
     while (count > 0) {
         const AdmissionControl::Allowance allowed = admission_.allowance(gateway, to, count, now_);
         if (allowed.is_newly_held) {
-            schedule_progress(gateway.id);
+            progress_.schedule(gateway.id);
         }
         if (allowed.count == 0) {
             return allowed.is_shut_out ? refuse_in_log(batch, gateway, RefusalReason::kShutOut)
@@ -216,14 +216,13 @@ inline bool Leader::append_part(std::span<const std::byte> batch, SourceId sourc
         return false;
     }
     order_->on_taken(source, count);
-    acknowledge(source);
+    progress_.acknowledge(source);
     ++counts_.batches;
     return true;
 }
 
 ControlledAction Leader::ask_to_resend(SourceId source) {
-    schedule_progress(source);
-    progress_due_ = {};
+    progress_.schedule_at_once(source);
     return ControlledAction::kContinue;
 }
 
@@ -252,7 +251,7 @@ ControlledAction Leader::refuse_non_writer(const Request& batch, const SourceSta
                 ", which this session has not opened");
     } else if (session->egress->is_clear()) {
         // A fenced writer learns the current epoch from this, and stops by itself.
-        send_progress(id, *source);
+        progress_.send(id, *source);
     }
     return refuse();
 }
@@ -278,7 +277,7 @@ ControlledAction Leader::refuse_in_log(
     if (source.kind == SourceKind::kGroup) {
         order_->copies(source.id).begin(order_->next(source.id) - 1);
     }
-    schedule_progress(source.id);
+    progress_.schedule(source.id);
     return refuse();
 }
 

@@ -1,7 +1,7 @@
 sequencer_leader_sources = files(
     'control/acceptances.cc', 'admission_control.cc', 'status/application_health.cc', 'application_listing.cc',
     'control/control_requests.cc', 'status/dispute_warnings.cc', 'feed_publisher.cc', 'feed_replays.cc',
-    'application_queues.cc', 'work_budget.cc', 'gateway_limits.cc', 'recent_inboxes.cc', 'inbox_router.cc', 'leader_names.cc', 'leader_tenants.cc',
+    'application_queues.cc', 'work_budget.cc', 'gateway_limits.cc', 'recent_inboxes.cc', 'inbox_router.cc', 'leader_names.cc', 'progress_sender.cc', 'tenant_rules.cc',
     'leader.cc', 'leader_batches.cc', 'leader_replies.cc', 'leader_applications.cc', 'status/loop_watch.cc', 'eager_replicas.cc',
     'status/monitor.cc', 'status/monitor_retention.cc', 'openings.cc', 'control/operator_commands.cc', 'order_layer.cc',
     'status/placements.cc', 'status/replica_places.cc',

@@ -120,4 +120,12 @@ WriterDenial Openings::replaced(std::string_view replica) {
                                          "' and has replaced this one; give each one its own --replica"};
 }
 
+void refuse_opening(cluster::ClientSessions& sessions, cluster::SessionId session, std::uint64_t open_id,
+    std::string_view reason) {
+    sessions.post<OpenRefusal>(session, [&](auto& refusal) {
+        refusal.template set<"clusterSessionId">(session).template set<"openId">(open_id);
+        refusal.template data<"reason">(reason);
+    });
+}
+
 }  // namespace fulmar::sequencer

@@ -15,6 +15,7 @@
 #include <string_view>
 
 #include "cluster/history.h"
+#include "cluster_member/client_sessions.h"
 #include "cluster_member/options.h"
 #include "fulmar/sbe/decoder.h"
 #include "sequencer/order/order_state.h"
@@ -54,5 +55,9 @@ class Openings {
     /// replicas, it ends the newer one.
     std::deque<std::uint64_t> replaced_;
 };
+
+/// The writer ends with EndReason::kRefused, unless a Denial has preceded this.
+void refuse_opening(cluster::ClientSessions& sessions, cluster::SessionId session, std::uint64_t open_id,
+    std::string_view reason);
 
 }  // namespace fulmar::sequencer

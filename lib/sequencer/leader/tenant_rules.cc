@@ -1,13 +1,12 @@
-// What a sequencer's leader takes from a tenant (lib/decisions/0138). No refusal here tells of another's
-// gateway, or lists the applications.
+#include "sequencer/leader/tenant_rules.h"
+
 #include <algorithm>
+#include <set>
 #include <string>
 
-#include "base/printable.h"
 #include "cluster_member/tenants.h"
-#include "sequencer/leader/leader.h"
+#include "sequencer/leader/openings.h"
 #include "sequencer/order/batch.h"
-#include "sequencer/order/everybody.h"
 #include "sequencer/order/inbox_schema.h"
 
 namespace fulmar::sequencer {
@@ -32,18 +31,17 @@ bool is_request_to_application(
 
 }  // namespace
 
-bool Leader::admit_tenant(std::span<const std::byte> message, const LinkPeer& tenant) {
-    if (!order_) {
-        return false;  // This member may not have applied the tenant's opening yet.
-    }
+bool TenantRules::admit(std::span<const std::byte> message, const LinkPeer& tenant) {
     const auto session_of = [&](const auto& request) {
-        Session* session = open_session(request.template get<"clusterSessionId">());
-        return session != nullptr && sessions_.admit(*session, &tenant, cluster::Right::kSession) ? session
-                                                                                                  : nullptr;
+        Session* session = sessions_.find(request.template get<"clusterSessionId">());
+        return session != nullptr && !session->is_ending &&
+                       sessions_.admit(*session, &tenant, cluster::Right::kSession)
+                   ? session
+                   : nullptr;
     };
-    if (const auto batch = Request::decode(message)) [[likely]] {
+    if (const auto batch = sbe::Decoder<BatchRequest>::decode(message)) [[likely]] {
         Session* session = session_of(*batch);
-        if (session == nullptr || !admit_tenants_source(*session, batch->get<"source">())) {
+        if (session == nullptr || !admit_source(*session, batch->get<"source">())) {
             return false;
         }
         if (!is_request_to_application(*batch, message, applied_)) {
@@ -55,18 +53,18 @@ bool Leader::admit_tenant(std::span<const std::byte> message, const LinkPeer& te
     // A gateway repeats the other requests, so their answers need not pile up for one that reads none.
     if (const auto opening = sbe::Decoder<Opened>::decode(message)) {
         const Session* session = session_of(*opening);
-        return session != nullptr && session->egress->has_room() && admit_tenants_opening(*opening, tenant);
+        return session != nullptr && session->egress->has_room() && admit_opening(*opening, tenant);
     }
     const auto is_about_own_gateway = [&](const auto& decoded) {
         Session* session = decoded ? session_of(*decoded) : nullptr;
         return session != nullptr && session->egress->has_room() &&
-               admit_tenants_source(*session, decoded->template get<"source">());
+               admit_source(*session, decoded->template get<"source">());
     };
     return is_about_own_gateway(sbe::Decoder<WantInbox>::decode(message)) ||
            is_about_own_gateway(sbe::Decoder<Recipient>::decode(message));
 }
 
-bool Leader::admit_tenants_source(Session& session, SourceId id) {
+bool TenantRules::admit_source(Session& session, SourceId id) {
     const SourceState* source = applied_.find(id);
     if (source != nullptr && cluster::is_mark_of(session.owner, source->principal)) {
         return true;
@@ -76,35 +74,39 @@ bool Leader::admit_tenants_source(Session& session, SourceId id) {
     return false;
 }
 
-bool Leader::admit_tenants_opening(const sbe::Decoder<Opened>& opening, const LinkPeer& tenant) {
+bool TenantRules::admit_opening(const sbe::Decoder<Opened>& opening, const LinkPeer& tenant) {
     const bool is_gateway = opening.get<"kind">() == SourceKind::kGateway;
     if (is_gateway && cluster::is_tenants_name(tenant.name, opening.data<"name">())) {
-        return admit_open_id(opening, tenant);
+        return true;
     }
-    refuse_opening(opening.get<"clusterSessionId">(), opening.get<"openId">(),
+    refuse_opening(sessions_, opening.get<"clusterSessionId">(), opening.get<"openId">(),
         is_gateway ? cluster::explain_tenant_names(tenant.name)
                    : cluster::explain_role(tenant, cluster::Right::kReplica));
     return false;
 }
 
-std::optional<ControlledAction> Leader::limit_tenants_names(const Session& session, std::uint64_t open_id) {
+std::optional<ControlledAction> TenantRules::limit_names(
+    const Session& session, std::uint64_t open_id, std::size_t opening) {
     const auto names = static_cast<std::size_t>(std::ranges::count_if(applied_.sources(),
         [&session](const SourceState& each) { return cluster::is_mark_of(session.owner, each.principal); }));
-    if (names + order_->names_opening() < cluster::kTenantNamesMax) {
+    if (names + opening < cluster::kTenantNamesMax) {
         return std::nullopt;
     }
     if (names < cluster::kTenantNamesMax) {
         return ControlledAction::kAbort;  // The openings in the log may be its last ones.
     }
-    refuse_opening(session.id, open_id,
+    refuse_opening(sessions_, session.id, open_id,
         session.owner + " has used " + std::to_string(cluster::kTenantNamesMax) +
             " names, which is a tenant's limit, and closed ones still count: open one of those again, or ask the cluster's operator to add another tenant");
-    return refuse();
+    return ControlledAction::kContinue;
 }
 
-void Leader::find_tenants_troubles() {
-    tenants_due_ = now_ + seconds(1);
-    tenants_troubles_.clear();
+void TenantRules::watch(Instant now) {
+    if (now < due_) {
+        return;
+    }
+    due_ = now + seconds(1);
+    troubles_.clear();
     const std::set<std::string> tenants = sessions_.tenants();
     if (tenants.empty()) {
         return;
@@ -116,37 +118,10 @@ void Leader::find_tenants_troubles() {
         }
         const auto tenant = tenants.lower_bound(source.name.substr(0, source.name.find('.') + 1));
         if (tenant != tenants.end() && cluster::is_tenants_name(*tenant, source.name)) {
-            tenants_troubles_.push_back(
+            troubles_.push_back(
                 health::Trouble{health::Kind::kTenantsNameHeld, source.name}.with("tenant", *tenant));
         }
     }
-}
-
-/// A gateway that names no application is told the only one, since it may not write to everybody.
-Status Leader::admit_tenants_application(
-    const sbe::Decoder<Opened>& opening, std::span<const std::byte> tail) {
-    const auto wish = sbe::Decoder<OpenFor>::decode(tail);
-    const std::string_view step = opening.data<"replica">();
-    if (wish ? wish->get<"afterEpoch">() != 0
-             : step == gateway_step::kConfirm || step == gateway_step::kReturn) {
-        return Done{};  // It knows its application.
-    }
-    const std::string_view name = wish ? wish->data<"application">() : std::string_view();
-    if (name == kEveryApplication) {
-        return fail(ErrorCode::kGeneric, "a tenant may not write to everybody: name its application");
-    }
-    const Result<SourceId> application = find_recipient(name);
-    if (application) {
-        tell_recipient(opening.get<"clusterSessionId">(), *application);
-        return Done{};
-    }
-    if (application.error().code == ErrorCode::kResourceTemporarilyUnavailable) {
-        return Unexpected{application.error()};
-    }
-    return fail(ErrorCode::kGeneric, (name.empty() ? "the cluster has several applications"
-                                                   : "the cluster has no application '" +
-                                                         base::printable(name.substr(0, kNameMax)) + "'") +
-                                         ": ask its operator which one to name");
 }
 
 }  // namespace fulmar::sequencer
