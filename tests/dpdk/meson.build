@@ -6,14 +6,14 @@ port_peer = executable('port_peer', 'port_peer.cc',
 dpdk_test_env = environment({'FULMAR_PORT_PEER': port_peer.full_path()})
 dpdk_test_deps = [unit_dep, packet_dpdk_dep, pmd_glue_dep, frame_queue_dep, fmt_dep]
 dpdk_tests = executable('dpdk_test', 'placement_test.cc', 'machine_test.cc', 'device_test.cc', 'memif_test.cc', 'queues_test.cc',
-    'adoption_test.cc', include_directories: lib_inc, dependencies: dpdk_test_deps)
-foreach name : ['placement', 'machine', 'device', 'drivers', 'memif', 'queues', 'reset', 'adoption']
+    'adoption_test.cc', 'bursts_test.cc', include_directories: lib_inc, dependencies: [dpdk_test_deps, agent_test_deps, client_dep])
+foreach name : ['placement', 'machine', 'device', 'drivers', 'memif', 'queues', 'reset', 'adoption', 'bursts']
     # These two replace functions of DPDK.
     program = name in ['drivers', 'reset'] ? executable('dpdk_' + name + '_test', name + '_test.cc',
         include_directories: lib_inc, dependencies: dpdk_test_deps) : dpdk_tests
     cases = '--source-file=*/' + name + '_test.cc'
     test('dpdk_' + name, program, args: cases,
-        suite: 'dpdk', protocol: 'exitcode', timeout: 600, is_parallel: name in ['machine', 'adoption'],
+        suite: 'dpdk', protocol: 'exitcode', timeout: 600, is_parallel: name in ['machine', 'adoption', 'bursts'],
         env: dpdk_test_env, depends: port_peer)
     if name == 'memif'
         test('dpdk_memif_hugepages', program, args: cases,
