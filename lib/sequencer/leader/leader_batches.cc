@@ -80,7 +80,7 @@ ControlledAction Leader::on_eager_batch(std::span<const std::byte> message, bool
     return on_batch(batch, is_suspended, now, true);
 }
 
-inline ControlledAction Leader::check_batch(
+[[gnu::always_inline]] inline ControlledAction Leader::check_batch(
     const Request& batch, std::span<const std::byte> message, const SourceState* source, bool is_eager) {
     using Numbers = LeaderOrder::Verdict;
     using Admission = AdmissionControl::Verdict;
@@ -117,7 +117,7 @@ inline ControlledAction Leader::check_batch(
     return append_batch(batch, message, *source, FULMAR_PLANTED(kOverlapNotCut) ? 0 : judged.known, is_eager);
 }
 
-inline ControlledAction Leader::append_batch(const Request& batch, std::span<const std::byte> message,
+[[gnu::always_inline]] inline ControlledAction Leader::append_batch(const Request& batch, std::span<const std::byte> message,
     const SourceState& source, std::uint16_t known, bool is_eager) {
     const bool is_replica = source.kind != SourceKind::kGateway;
     const std::uint64_t sequence = batch.get<"sequence">();
@@ -179,7 +179,7 @@ inline ControlledAction Leader::append_batch(const Request& batch, std::span<con
     return ControlledAction::kContinue;
 }
 
-inline ControlledAction Leader::append_requests(const Request& batch, std::span<const std::byte> message,
+[[gnu::always_inline]] inline ControlledAction Leader::append_requests(const Request& batch, std::span<const std::byte> message,
     const SourceState& gateway, std::span<const std::byte> messages, std::uint16_t count) {
     const SourceId to = first_recipient(message);
     while (count > 0) {
@@ -206,7 +206,7 @@ inline ControlledAction Leader::append_requests(const Request& batch, std::span<
     return ControlledAction::kContinue;
 }
 
-inline bool Leader::append_part(std::span<const std::byte> batch, SourceId source,
+[[gnu::always_inline]] inline bool Leader::append_part(std::span<const std::byte> batch, SourceId source,
     std::span<const std::byte> messages, std::uint16_t count) {
     std::array<std::byte, kBatchHeader> head;
     std::copy_n(batch.begin(), head.size(), head.begin());
