@@ -25,6 +25,18 @@ std::int64_t abandoned_by(const NetworkPublicationState& publication) {
     return publication.params.linger == Duration{} ? 0 : publication.core->backlog().bytes;
 }
 
+/// Returns whether it is a member's feed, or the stream that stands in for one.
+bool is_feed(const std::unique_ptr<NetworkPublicationState>& publication) {
+    return publication->core->options().is_of_service &&
+           publication->params.control_mode == config::ControlMode::kDynamic;
+}
+
+/// A reader may wait for a feed's count of askers, so that count does not wait for the feed's turn. Feeds
+/// come first in the list, where each call of reap() finds them.
+void put_feeds_first(std::vector<std::unique_ptr<NetworkPublicationState>>& publications) {
+    std::partition(publications.begin(), publications.end(), is_feed);
+}
+
 /// A socket gets as many datagrams as the kernel joins, even if each one is sealed.
 std::int32_t usual_burst(const port::Binding& binding, std::int32_t mtu) {
     constexpr std::int32_t kDeviceBurst = 16;
@@ -195,6 +207,9 @@ Result<NetworkPublicationState*> NetworkPublications::create(PendingAdd& add, Se
     command.publication = publication.core.get();
     services_.to_sender.send(command);
     publications_.push_back(std::move(owned));
+    if (is_feed(publications_.back())) {
+        put_feeds_first(publications_);
+    }
     index_.add(publication, &endpoint);
     by_endpoint_.add(&endpoint, publication);
     if (const auto& tags = publication.params.tags; tags && tags->entity) {
@@ -269,14 +284,11 @@ void NetworkPublications::advance(NetworkPublicationState& publication, Instant 
 
 /// A member does not fill a feed for which nobody asks.
 void NetworkPublications::show_askers(const NetworkPublicationState& publication) const {
-    if (publication.core->options().is_of_service &&
-        publication.params.control_mode == config::ControlMode::kDynamic) {
-        std::int64_t count = publication.endpoint->destination_count.get_relaxed();
-        for (const SubscriptionState* each : subscriptions_.candidates_for(publication)) {
-            count += each->spies_on_stream_of(publication) ? 1 : 0;
-        }
-        publication.core->log().set_askers(static_cast<std::int32_t>(count));
+    std::int64_t count = publication.endpoint->destination_count.get_relaxed();
+    for (const SubscriptionState* each : subscriptions_.candidates_for(publication)) {
+        count += each->spies_on_stream_of(publication) ? 1 : 0;
     }
+    publication.core->log().set_askers(static_cast<std::int32_t>(count));
 }
 
 bool NetworkPublications::are_mostly_idle() const {
@@ -286,12 +298,14 @@ bool NetworkPublications::are_mostly_idle() const {
 }
 
 int NetworkPublications::reap(Instant now) {
+    for (std::size_t i = 0; i < publications_.size() && is_feed(publications_[i]); ++i) {
+        show_askers(*publications_[i]);
+    }
     int work = 0;
     turns_.take(now, publications_, [&](std::size_t i) {
         NetworkPublicationState& publication = *publications_[i];
         services_.report_space(publication.log, publication.core->lacks_space());
         advance(publication, now);
-        show_askers(publication);
         const auto state = publication.core->state();
         if (!publication.announced_end &&
             (state == NetworkPublication::State::kLinger || state == NetworkPublication::State::kDone)) {
@@ -319,7 +333,11 @@ int NetworkPublications::reap(Instant now) {
         index_.remove(publication);
         by_endpoint_.remove(publication);
         by_tag_.remove(publication);
+        const bool was_feed = is_feed(publications_[i]);
         Turns::erase(publications_, i);
+        if (was_feed) {
+            put_feeds_first(publications_);
+        }
         ++work;
     });
     return work;

@@ -8,7 +8,7 @@ unit_groups += {
         'deps': agent_test_deps,
     },
     'agent threads': {
-        'files': files('fast_path_test.cc', 'page_supplier_test.cc', 'raw_test.cc', 'sleep_test.cc', 'threads_test.cc'),
+        'files': files('askers_test.cc', 'fast_path_test.cc', 'page_supplier_test.cc', 'raw_test.cc', 'sleep_test.cc', 'threads_test.cc'),
         'deps': agent_test_deps + [client_dep, client_runtime_dep, packet_udp_dep],
     },
 }

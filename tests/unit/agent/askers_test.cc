@@ -1,0 +1,109 @@
+// The driver tells a member how many readers ask for its feed.
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "config/aliases.h"
+#include "sleep_world.h"
+
+namespace fulmar::agent {
+namespace {
+
+const std::string kAskedChannel = "aeron:udp?control=10.77.0.1:40200|control-mode=dynamic";
+const std::string kOfService = "|alias=" + std::string(config::kServiceAlias);
+/// A sleeping conductor looks every 10 ms.
+constexpr Duration kAskersShown = milliseconds(11);
+
+/// A member's feed of session 7 on one driver, and a reader's program on each of two drivers.
+struct AskedFeed {
+    explicit AskedFeed(SleepWorld::Threading threading = SleepWorld::Threading::kShared)
+        : near(site.add_driver(threading)),
+          member(site.add_program(near)),
+          local(site.add_program(near)),
+          remote(site.add_program(site.add_driver(threading))) {}
+
+    std::unique_ptr<ExclusivePublication> publish(const std::string& channel, std::int32_t stream = kStream) {
+        return member.client->add_exclusive_publication(channel, stream).value();
+    }
+    void begin() {
+        feed = publish(kAskedChannel + "|session-id=7|linger=0" + kOfService);
+        (void)until_askers(0);
+    }
+    /// Both kinds of readers want another session.
+    std::unique_ptr<Subscription> receive() {
+        return remote.client
+            ->add_subscription(kAskedChannel + "|endpoint=10.77.0.2:40201|session-id=8", kStream)
+            .value();
+    }
+    std::unique_ptr<Subscription> spy(std::int32_t stream = kStream) {
+        return local.client->add_subscription("aeron-spy:" + kAskedChannel + "|session-id=8", stream).value();
+    }
+    Duration until_askers(std::int32_t count) {
+        return site.run_until([&] { return feed->askers() == count; });
+    }
+
+    SleepWorld site;
+    DriverCore& near;
+    SleepWorld::Program& member;
+    SleepWorld::Program& local;
+    SleepWorld::Program& remote;
+    std::unique_ptr<ExclusivePublication> feed;
+};
+
+TEST_CASE("askers: receivers and spies count while they are there, whichever session they want") {
+    AskedFeed asked;
+    asked.begin();
+    auto receiver = asked.receive();
+    (void)asked.until_askers(1);
+    auto spy = asked.spy();
+    (void)asked.until_askers(2);
+    CHECK_FALSE(spy->is_connected());
+    receiver.reset();
+    (void)asked.until_askers(1);
+    spy.reset();
+    (void)asked.until_askers(0);
+}
+
+TEST_CASE("askers: subscribers of another stream, of another channel or by IPC do not count") {
+    AskedFeed asked;
+    asked.begin();
+    const auto other_stream = asked.spy(kStream + 1);
+    const auto other_channel = asked.local.client->add_subscription("aeron-spy:" + kUdp, kStream).value();
+    const auto by_ipc = asked.local.client->add_subscription(kIpc, kStream).value();
+    asked.site.run_for(kAskersShown * 2);
+    CHECK(asked.feed->askers() == 0);
+}
+
+TEST_CASE("askers: only a dynamic publication of a service has a count") {
+    AskedFeed asked;
+    const auto plain = asked.publish(kAskedChannel);
+    const auto unicast = asked.publish(kUdp + kOfService);
+    const auto spy = asked.spy();
+    asked.site.run_for(kAskersShown * 2);
+    CHECK(plain->askers() == -1);
+    CHECK(unicast->askers() == -1);
+}
+
+TEST_CASE("askers: a sleeping driver shows a reader at its next look, however many streams it has") {
+    using enum SleepWorld::Threading;
+    for (const SleepWorld::Threading threading : {kInline, kShared, kDedicated}) {
+        AskedFeed asked(threading);
+        auto earlier_feed = asked.publish(kAskedChannel + "|session-id=6|linger=0" + kOfService);
+        std::vector<std::unique_ptr<ExclusivePublication>> others;
+        for (std::int32_t stream = 1; stream <= 60; ++stream) {
+            others.push_back(asked.publish(kUdp, stream));
+        }
+        asked.begin();
+        earlier_feed.reset();
+        for (int round = 0; round < 8; ++round) {
+            asked.site.run_for(microseconds(23'700 + 1'300 * round));
+            auto reader = round % 2 == 0 ? asked.receive() : asked.spy();
+            CHECK(asked.until_askers(1).ns <= kAskersShown.ns);
+            reader.reset();
+            (void)asked.until_askers(0);
+        }
+    }
+}
+
+}  // namespace
+}  // namespace fulmar::agent
