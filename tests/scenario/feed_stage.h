@@ -131,6 +131,7 @@ class FeedMember final : public sim::Actor {
     std::int64_t commit_max = INT64_MAX;
     raft::MemberId leader = raft::kNobody;
     std::vector<std::string> errors;
+    std::vector<std::int64_t> ends;  ///< where each message of the script ends in its log
     std::unique_ptr<sequencer::FeedPublisher> feed;
     std::unique_ptr<sequencer::FeedReplays> replays;
 
@@ -148,6 +149,7 @@ class FeedMember final : public sim::Actor {
     int write() {
         int messages = 0;
         while (written_ < wanted && messages < written_at_once && log_.source->offer(scripted(written_))) {
+            ends.push_back(log_.source->position());
             ++written_;
             ++messages;
         }
@@ -213,6 +215,11 @@ class FeedAudience final : public sim::Actor {
     }
 
     [[nodiscard]] Client& client() { return *client_; }
+    /// Closes its subscriptions and its client. It must not be polled again.
+    void close() {
+        reader.reset();
+        client_.reset();
+    }
 
     int messages_max = 64;
     bool is_held = false;    ///< its client goes on, and it does not read
@@ -222,6 +229,8 @@ class FeedAudience final : public sim::Actor {
     Duration longest_pause{};
     std::int64_t first_position = 0;  ///< behind it the script is known to begin
     std::unique_ptr<sequencer::FeedReader> reader;
+    /// Is called after each message of the script, with its end.
+    std::function<void(std::int64_t)> on_read = [](std::int64_t) {};
 
   private:
     struct Thrown {};
@@ -236,6 +245,7 @@ class FeedAudience final : public sim::Actor {
         if (!sbe::Decoder<cluster::NewLeadershipTermEvent>::decode(message)) {
             const std::vector<std::byte> expected = scripted(read++);
             wrong += std::equal(message.begin(), message.end(), expected.begin(), expected.end()) ? 0 : 1;
+            on_read(position);
         }
         return true;
     }
@@ -251,14 +261,27 @@ class FeedAudience final : public sim::Actor {
 
 class FeedStage {
   public:
+    /// What the simulator's profile `feeds` chooses otherwise than the scenarios.
+    struct Setting {
+        std::uint64_t seed = 1;
+        int other_machines = 1;  ///< These have no member.
+        sim::Threading threading = sim::Threading::kShared;
+        sim::Scheduler::Pace pace{microseconds(2), microseconds(200)};
+        bool verbose = false;
+    };
+
     /// `silence`: how long streams outlive it.
     explicit FeedStage(int members, std::int32_t term_length = 4 * 1024 * 1024,
         Duration silence = milliseconds(60), std::optional<Duration> timer_interval = {})
-        : verdict_(time_, false),
-          plan_(sim::base_plan(1)),
-          net_({.hosts = members + 1}, 1, time_, trace_, counts),
-          scheduler_(1, time_, net_) {
-        for (int i = 0; i <= members; ++i) {
+        : FeedStage(Setting{}, members, term_length, silence, timer_interval) {}
+    FeedStage(const Setting& setting, int members, std::int32_t term_length, Duration silence,
+        std::optional<Duration> timer_interval = {})
+        : pace_(setting.pace),
+          verdict_(time_, setting.verbose),
+          plan_(sim::base_plan(setting.seed)),
+          net_({.hosts = members + setting.other_machines}, setting.seed, time_, trace_, counts),
+          scheduler_(setting.seed, time_, net_) {
+        for (int i = 0; i < members + setting.other_machines; ++i) {
             sim::NodeOptions node;
             node.driver = plan_.driver;
             node.driver.timer_interval = timer_interval.value_or(plan_.driver.timer_interval);
@@ -270,8 +293,8 @@ class FeedStage {
                 node.driver.status_message_timeout = usual.status_message_timeout;
             }
             node.clock_origin = seconds(1 + i);
-            node.threading = sim::Threading::kShared;
-            node.pace = {.busy = microseconds(2), .idle_max = microseconds(200)};
+            node.threading = setting.threading;
+            node.pace = pace_;
             node.seed = 1'000 * (static_cast<std::uint64_t>(i) + 1);
             nodes_.push_back(std::make_unique<sim::Node>(i, node, time_, scheduler_, net_, verdict_, counts));
             nodes_.back()->start();
@@ -288,7 +311,7 @@ class FeedStage {
             options.id = i;
             member_list.push_back(
                 std::make_unique<FeedMember>(*nodes_[static_cast<std::size_t>(i)], options));
-            member_ids_.push_back(scheduler_.add(*member_list.back(), kPace));
+            member_ids_.push_back(scheduler_.add(*member_list.back(), pace_));
         }
     }
 
@@ -305,8 +328,19 @@ class FeedStage {
                 .spares_leader = spares_leader,
                 .prefers_leader = prefers_leader},
             reader_seed));
-        audience_ids_.push_back(scheduler_.add(*audiences_.back(), kPace));
+        audience_ids_.push_back(scheduler_.add(*audiences_.back(), pace_));
         return *audiences_.back();
+    }
+    /// The reader ends for good. One that is killed leaves its subscriptions to its driver.
+    void dismiss(FeedAudience& audience, bool is_killed = false) {
+        for (std::size_t i = 0; i < audiences_.size(); ++i) {
+            if (audiences_[i].get() == &audience) {
+                scheduler_.pause(audience_ids_[i], Instant::never());
+            }
+        }
+        if (!is_killed) {
+            audience.close();
+        }
     }
     void write(std::uint64_t messages) {
         for (const auto& member : member_list) {
@@ -317,8 +351,12 @@ class FeedStage {
     [[nodiscard]] const std::string& endpoints() const { return endpoints_; }
     /// Returns the machine that has no member.
     [[nodiscard]] sim::Node& last_node() { return *nodes_.back(); }
+    [[nodiscard]] sim::Node& node(std::size_t index) { return *nodes_[index]; }
+    [[nodiscard]] sim::Verdict& verdict() { return verdict_; }
+    [[nodiscard]] const sim::Trace& trace() const { return trace_; }
+    [[nodiscard]] std::uint64_t steps() const { return scheduler_.steps(); }
     /// Runs a process that ends before the stage does, and after its last run.
-    void add(sim::Actor& process) { (void)scheduler_.add(process, kPace); }
+    void add(sim::Actor& process) { (void)scheduler_.add(process, pace_); }
     [[nodiscard]] sim::SimNet& net() { return net_; }
     [[nodiscard]] Instant now() const { return time_.now; }
 
@@ -359,8 +397,7 @@ class FeedStage {
     }
 
   private:
-    static constexpr sim::Scheduler::Pace kPace{microseconds(2), microseconds(200)};
-
+    const sim::Scheduler::Pace pace_;
     sim::WorldTime time_;
     sim::Trace trace_;
 

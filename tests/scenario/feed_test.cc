@@ -1,6 +1,7 @@
 // The committed log as feeds of several members, and readers that follow it whatever becomes of them.
 #include <array>
 
+#include "client/requested.h"
 #include "cluster/used_log.h"
 #include "tests/scenario/feed_stage.h"
 
@@ -11,6 +12,7 @@ namespace {
 
 constexpr std::uint64_t kMany = 20'000;  ///< messages, of ten megabytes
 constexpr std::int32_t kShortTerm = 256 * 1024;
+constexpr std::uint64_t kOverShortTerm = 600;  ///< messages
 
 void require_all_read(FeedStage& stage, FeedAudience& audience, std::uint64_t messages) {
     const bool was_read = stage.run_until([&] { return audience.read >= messages; }, seconds(20));
@@ -60,6 +62,15 @@ Duration outage_of_feed(FeedStage& stage, Duration length) {
     };
     (void)stage.run_until(look, length);
     return outage + (stage.now() - moved_at);
+}
+
+/// Writes a multiple of ten messages at a pace that each feed keeps.
+void write_slowly(FeedStage& stage, std::uint64_t messages) {
+    for (std::uint64_t i = 0; i < messages; i += 10) {
+        stage.write(10);
+        stage.run_for(microseconds(500));
+    }
+    stage.run_for(milliseconds(10));
 }
 
 /// Bytes that each machine has sent.
@@ -354,6 +365,117 @@ TEST_CASE("feed: it ends where the log is committed, and begins anew when it is 
     CHECK(member.feed->begins() == 2);
     stage.write(1'000);
     require_all_read(stage, audience, 2'000);
+}
+
+TEST_CASE("feed: it ends after a term without a reader, and begins at the log's end when one comes") {
+    FeedStage stage(1, kShortTerm);
+    FeedMember& member = stage.member(0);
+    stage.run_for(milliseconds(20));
+    write_slowly(stage, kOverShortTerm / 2);
+    CHECK_FALSE(member.feed->is_dormant());
+    write_slowly(stage, kOverShortTerm / 2);
+    REQUIRE(member.feed->is_dormant());
+    CHECK(member.feed->position() == -1);
+
+    std::size_t machine = 1;
+    SUBCASE("over the network") {}
+    SUBCASE("on the member's driver") {
+        machine = 0;
+    }
+    FeedAudience& audience = stage.listen_at(machine);
+    REQUIRE(stage.run_until([&] { return member.feed->begins() == 2; }, milliseconds(10)));
+    CHECK(member.feed->position() == member.log().store->end());
+    write_slowly(stage, 2 * kOverShortTerm);
+    require_all_read(stage, audience, 3 * kOverShortTerm);
+    CHECK(audience.reader->is_live());
+    CHECK(member.feed->begins() == 2);
+
+    stage.dismiss(audience);
+    stage.run_for(milliseconds(100));  // Its driver tells the member.
+    write_slowly(stage, kOverShortTerm);
+    CHECK(member.feed->is_dormant());
+}
+
+TEST_CASE("feed: a dormant feed joins a merged image whose other feed is behind it") {
+    FeedStage stage(3, kShortTerm);
+    const auto elect = [&](raft::MemberId leader) {
+        for (const auto& member : stage.member_list) {
+            member->leader = leader;
+        }
+    };
+    elect(0);
+    FeedAudience& audience = stage.listen(0, true);
+    stage.run_for(milliseconds(20));
+    write_slowly(stage, 10);
+    stage.run_for(milliseconds(300));  // The reader has left the leader's feed.
+    write_slowly(stage, kOverShortTerm);
+    REQUIRE(stage.member(0).feed->is_dormant());
+
+    // The reader learns of the next leader from the last message that the followers publish.
+    elect(1);
+    stage.member(0).wanted += 100;
+    stage.run_for(milliseconds(10));
+    stage.write(1);
+    REQUIRE(stage.run_until([&] { return stage.member(0).feed->begins() == 2; }, milliseconds(10)));
+    stage.member(0).wanted += 1;  // The reader sees a gap, and asks member 0 for it too.
+    stage.run_for(milliseconds(10));
+    CHECK(audience.read == kOverShortTerm + 11);
+    stage.member(2).wanted += 101;
+    require_all_read(stage, audience, kOverShortTerm + 112);
+    CHECK(audience.reader->counts().left_behind == 0);
+}
+
+TEST_CASE("feed: one that begins anew because it is far behind does not forget its readers") {
+    FeedStage stage(1, kShortTerm, seconds(10));
+    FeedMember& member = stage.member(0);
+    FeedAudience& audience = stage.listen();
+    stage.run_for(milliseconds(1'500));  // By then the reader's driver asks only once a second.
+    audience.is_held = true;
+    member.commit_max = member.log().store->end();
+    write_slowly(stage, kOverShortTerm);
+    member.commit_max = INT64_MAX;
+    REQUIRE(stage.run_until([&] { return member.feed->begins() == 2; }, milliseconds(100)));
+    write_slowly(stage, kOverShortTerm);
+    CHECK_FALSE(member.feed->is_dormant());
+    CHECK(member.feed->begins() == 2);
+    audience.is_held = false;
+    require_all_read(stage, audience, 2 * kOverShortTerm);
+}
+
+TEST_CASE("feed: one that is far behind and has no reader does not begin anew") {
+    FeedStage stage(1, kShortTerm);
+    FeedMember& member = stage.member(0);
+    stage.run_for(milliseconds(300));
+    member.commit_max = member.log().store->end();
+    write_slowly(stage, kOverShortTerm);
+    member.commit_max = INT64_MAX;
+    stage.run_for(milliseconds(100));
+    CHECK(member.feed->is_dormant());
+    CHECK(member.feed->begins() == 1);
+}
+
+TEST_CASE("feed: a plain subscription that names no session wakes a dormant feed, and gets new messages") {
+    FeedStage stage(1, kShortTerm);
+    FeedAudience& host = stage.listen();
+    host.is_held = true;  // Only its client is used.
+    stage.run_for(milliseconds(20));
+    write_slowly(stage, kOverShortTerm);
+    REQUIRE(stage.member(0).feed->is_dormant());
+    client::Requested<Subscription> plain;
+    const std::string channel = "aeron:udp?control-mode=dynamic|endpoint=" + endpoint_of(1, 0) +
+                                "|control=" + stage.member(0).options().members[0].feed;
+    REQUIRE(plain.ask(host.client(), channel, sequencer::kFeedStreamId));
+    stage.run_for(milliseconds(20));
+    REQUIRE(plain.look());
+    REQUIRE(plain.get() != nullptr);
+    stage.write(1);
+    stage.run_for(milliseconds(5));
+    std::vector<std::byte> got;
+    const auto keep = [&](std::span<const std::byte> bytes, const Header&) {
+        got.insert(got.end(), bytes.begin(), bytes.end());
+    };
+    CHECK(plain->poll(keep, 10) == 1);
+    CHECK(got == scripted(kOverShortTerm));
 }
 
 TEST_CASE("feed: a log that begins later is told, when no member has more") {

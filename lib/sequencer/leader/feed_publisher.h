@@ -2,8 +2,9 @@
 /// in the log. The feed never passes the commit position, and waits for no reader.
 ///
 /// A feed that falls far behind restarts at the current commit position. Readers fill the gap from replays
-/// (feed_replays.h). A feed for which nobody has asked during a whole term ends, and an empty stream of
-/// another session keeps its address. The feed restarts when a reader asks there (lib/decisions/0161).
+/// (feed_replays.h). A feed without readers ends after a whole term, or in place of such a restart. An empty
+/// stream of another session keeps its address, and the feed restarts when a reader asks there
+/// (lib/decisions/0161).
 /// threads: the member's thread. Nothing is allocated per message.
 /// errors: error() is set for good if the log cannot be read. If the driver refuses a stream, that goes to
 /// on_error, and the stream is requested again.
@@ -54,9 +55,12 @@ class FeedPublisher {
 
     void begin(Instant now, std::int64_t commit);
     void end(Instant now);
+    /// Ends the feed. Returns whether another stream was requested to keep its address.
+    [[nodiscard]] bool hand_to_stand_in(Instant now);
     void poll_requests(Instant now);
     /// Returns whether the feed stays dormant.
     [[nodiscard]] bool poll_dormant();
+    [[nodiscard]] bool is_alone() const;
     [[nodiscard]] bool is_unread();
     void retry_later(Instant now, const Error& why);
     [[nodiscard]] bool publish(std::span<const std::byte> message, std::int64_t end);
