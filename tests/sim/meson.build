@@ -48,6 +48,10 @@ sim_raw = static_library('sim_raw', 'raw/raw_account.cc', 'raw/raw_lives.cc', 'r
     include_directories: [lib_inc, root_inc],
     dependencies: sim_deps,
     override_options: lightly_optimized)
+sim_feeds = static_library('sim_feeds', 'feeds/feeds_oracle.cc', 'feeds/feeds_world.cc', 'feeds/requirements.cc',
+    include_directories: [lib_inc, root_inc],
+    dependencies: [sim_deps, doctest_dep],
+    override_options: lightly_optimized)
 sim_site = static_library('sim_site',
     'site/cluster.cc', 'site/cluster_changes.cc', 'site/computer.cc', 'site/desk.cc', 'site/desk_draws.cc', 'site/disk.cc',
     'site/oracle_deploy.cc', 'site/oracle_step.cc', 'site/program.cc', 'site/remembered.cc', 'site/run.cc', 'site/session.cc',
@@ -67,7 +71,7 @@ endforeach
 simulate = executable('simulate', 'main.cc', 'plants.cc', 'profiles.cc', 'runner.cc', 'version.cc',
     cpp_args: '-DFULMAR_PLANT',
     link_whole: sim_planted,
-    link_with: [sim_worlds, sim_raw, sim_profiles, sim_site, sim_planted_site, embedded_lib],
+    link_with: [sim_worlds, sim_raw, sim_feeds, sim_profiles, sim_site, sim_planted_site, embedded_lib],
     dependencies: [sim_world_dep, cluster_services_dep, flags_dep, site_core_deps],
     override_options: lightly_optimized)
 test('sim planted objects', find_program('python3'),
@@ -78,6 +82,8 @@ test('sim transport', simulate, args: ['--profile', 'transport', '--seed', '1', 
     suite: 'sim', timeout: 180)
 test('sim raw', simulate, args: ['--profile', 'raw', '--seed', '1', '--count', '100'], suite: 'sim', timeout: 180)
 test('sim raw_plants', simulate, args: ['--profile', 'raw', '--check-plants'], suite: 'sim', timeout: 180)
+test('sim feeds', simulate, args: ['--profile', 'feeds', '--seed', '1', '--count', '100'], suite: 'sim', timeout: 300)
+test('sim feeds_plants', simulate, args: ['--profile', 'feeds', '--check-plants'], suite: 'sim', timeout: 180)
 test('sim archive', simulate, args: ['--profile', 'archive', '--seed', '401', '--count', '200'],
     suite: 'sim', timeout: 180)
 test('sim raft', simulate, args: ['--profile', 'raft', '--seed', '1', '--count', '300'], suite: 'sim', timeout: 180)
@@ -104,12 +110,12 @@ endforeach
 test('sim sealed_plants', simulate, args: ['--profile', 'transport-sealed', '--check-plants'], suite: 'sim', timeout: 300)
 # The same simulator without the planted libraries. It runs the shipped objects, so --plant has no effect on it.
 simulate_shipped = executable('simulate_shipped', objects: simulate.extract_all_objects(recursive: false),
-    link_with: [sim_worlds, sim_raw, sim_profiles, sim_site],
+    link_with: [sim_worlds, sim_raw, sim_feeds, sim_profiles, sim_site],
     dependencies: [sim_world_dep, cluster_services_dep, flags_dep, site_core_dep, quick_link_dep])
 # These have about a quarter of the seeds above.
 foreach profile, seeds : {'transport': '25', 'transport-sealed': '3', 'archive': '50', 'raft': '75', 'log': '50', 'cluster': '12',
     'cluster-sealed': '1', 'container': '50', 'sequencer': '3', 'sequencer-sealed': '1', 'history': '3', 'together': '3', 'bugs': '4',
-    'pauses': '4', 'inboxes': '2', 'gateways-small': '1', 'overload': '5', 'site': '5', 'raw': '25'}
+    'pauses': '4', 'inboxes': '2', 'gateways-small': '1', 'overload': '5', 'site': '5', 'raw': '25', 'feeds': '10'}
     test('sim shipped ' + profile, simulate_shipped, args: ['--profile', profile, '--seed', '1', '--count', seeds],
         suite: ['sim', 'sim-shipped'], timeout: 300)
 endforeach

@@ -86,6 +86,10 @@ constexpr std::array kRaw{
     PlantRow{Plant::kRawUnsentForgotten, "raw-unsent-forgotten",
         "datagrams that the port did not take count as sent"},
 };
+constexpr std::array kFeeds{
+    PlantRow{Plant::kFeedResumesStale, "feed-resumes-stale",
+        "a feed that nobody reads gets padding, and goes on when a reader comes"},
+};
 constexpr std::array kSealed{
     PlantRow{
         Plant::kWindowMovedEarly, "window-moved-early", "a replay window moves before the tag is checked"},
@@ -325,7 +329,7 @@ constexpr std::array kTenants{
 static_assert(kTransport.size() + kSealed.size() + kArchive.size() + kRaft.size() + kCluster.size() -
                       kClusterShared + kLog.size() + kSequencer.size() + kTogether.size() - kTogetherShared +
                       kBugs.size() + kPauses.size() + kContainer.size() + kInboxes.size() + kTenants.size() +
-                      kOverload.size() + kRaw.size() ==
+                      kOverload.size() + kRaw.size() + kFeeds.size() ==
                   static_cast<std::size_t>(Plant::kCount) - 1,
     "one row per plant");
 
@@ -371,6 +375,9 @@ std::span<const PlantRow> plants(std::string_view profile) {
     }
     if (profile == "raw") {
         return kRaw;
+    }
+    if (profile == "feeds") {
+        return kFeeds;
     }
     if (profile == "raft") {
         return kRaft;

@@ -10,6 +10,7 @@
 #include "tests/sim/bugs/bugs_counts.h"
 #include "tests/sim/cluster_world.h"
 #include "tests/sim/container/container_world.h"
+#include "tests/sim/feeds/feeds_world.h"
 #include "tests/sim/history/history_world.h"
 #include "tests/sim/inboxes/gateways_world.h"
 #include "tests/sim/inboxes/inbox_world.h"
@@ -167,6 +168,8 @@ constexpr std::array kProfiles{
     sealed_profile<run_transport, kCountNames>("transport-sealed"),
     Profile{"raw", "raw channels with slow readers and floods, beside an Aeron stream", raw::kCountNames,
         raw::run_world},
+    Profile{"feeds", "members' feeds that end and begin anew as readers come and go", feeds::kCountNames,
+        feeds::run_world},
     Profile{"archive", "an archive with its client, on a disk that lies", kArchiveNames, run_archive},
     Profile{"raft", "a cluster's consensus alone", kRaftCountNames, run_raft},
     Profile{"log", "a member's log and its write-ahead ring alone, on a disk that lies", kLogCountNames,
