@@ -9,10 +9,15 @@
 namespace fulmar::agent {
 namespace {
 
-const std::string kAskedChannel = "aeron:udp?control=10.77.0.1:40200|control-mode=dynamic";
-const std::string kOfService = "|alias=" + std::string(config::kServiceAlias);
 /// A sleeping conductor looks every 10 ms.
 constexpr Duration kAskersShown = milliseconds(11);
+
+std::string asked_channel() {
+    return "aeron:udp?control=10.77.0.1:40200|control-mode=dynamic";
+}
+std::string of_service() {
+    return "|alias=" + std::string(config::kServiceAlias);
+}
 
 /// A member's feed of session 7 on one driver, and a reader's program on each of two drivers.
 struct AskedFeed {
@@ -26,17 +31,18 @@ struct AskedFeed {
         return member.client->add_exclusive_publication(channel, stream).value();
     }
     void begin() {
-        feed = publish(kAskedChannel + "|session-id=7|linger=0" + kOfService);
+        feed = publish(asked_channel() + "|session-id=7|linger=0" + of_service());
         (void)until_askers(0);
     }
     /// Both kinds of readers want another session.
     std::unique_ptr<Subscription> receive() {
         return remote.client
-            ->add_subscription(kAskedChannel + "|endpoint=10.77.0.2:40201|session-id=8", kStream)
+            ->add_subscription(asked_channel() + "|endpoint=10.77.0.2:40201|session-id=8", kStream)
             .value();
     }
     std::unique_ptr<Subscription> spy(std::int32_t stream = kStream) {
-        return local.client->add_subscription("aeron-spy:" + kAskedChannel + "|session-id=8", stream).value();
+        return local.client->add_subscription("aeron-spy:" + asked_channel() + "|session-id=8", stream)
+            .value();
     }
     Duration until_askers(std::int32_t count) {
         return site.run_until([&] { return feed->askers() == count; });
@@ -76,8 +82,8 @@ TEST_CASE("askers: subscribers of another stream, of another channel or by IPC d
 
 TEST_CASE("askers: only a dynamic publication of a service has a count") {
     AskedFeed asked;
-    const auto plain = asked.publish(kAskedChannel);
-    const auto unicast = asked.publish(kUdp + kOfService);
+    const auto plain = asked.publish(asked_channel());
+    const auto unicast = asked.publish(kUdp + of_service());
     const auto spy = asked.spy();
     asked.site.run_for(kAskersShown * 2);
     CHECK(plain->askers() == -1);
@@ -88,7 +94,7 @@ TEST_CASE("askers: a sleeping driver shows a reader at its next look, however ma
     using enum SleepWorld::Threading;
     for (const SleepWorld::Threading threading : {kInline, kShared, kDedicated}) {
         AskedFeed asked(threading);
-        auto earlier_feed = asked.publish(kAskedChannel + "|session-id=6|linger=0" + kOfService);
+        auto earlier_feed = asked.publish(asked_channel() + "|session-id=6|linger=0" + of_service());
         std::vector<std::unique_ptr<ExclusivePublication>> others;
         for (std::int32_t stream = 1; stream <= 60; ++stream) {
             others.push_back(asked.publish(kUdp, stream));
