@@ -25,18 +25,6 @@ std::int64_t abandoned_by(const NetworkPublicationState& publication) {
     return publication.params.linger == Duration{} ? 0 : publication.core->backlog().bytes;
 }
 
-/// Returns whether it is a member's feed, or the stream that stands in for one.
-bool is_feed(const std::unique_ptr<NetworkPublicationState>& publication) {
-    return publication->core->options().is_of_service &&
-           publication->params.control_mode == config::ControlMode::kDynamic;
-}
-
-/// A reader may wait for a feed's count of askers, so that count does not wait for the feed's turn. Feeds
-/// come first in the list, where each call of reap() finds them.
-void put_feeds_first(std::vector<std::unique_ptr<NetworkPublicationState>>& publications) {
-    std::partition(publications.begin(), publications.end(), is_feed);
-}
-
 /// A socket gets as many datagrams as the kernel joins, even if each one is sealed.
 std::int32_t usual_burst(const port::Binding& binding, std::int32_t mtu) {
     constexpr std::int32_t kDeviceBurst = 16;
@@ -207,8 +195,8 @@ Result<NetworkPublicationState*> NetworkPublications::create(PendingAdd& add, Se
     command.publication = publication.core.get();
     services_.to_sender.send(command);
     publications_.push_back(std::move(owned));
-    if (is_feed(publications_.back())) {
-        put_feeds_first(publications_);
+    if (core_options.is_of_service && publication.params.control_mode == config::ControlMode::kDynamic) {
+        feeds_.push_back(&publication);
     }
     index_.add(publication, &endpoint);
     by_endpoint_.add(&endpoint, publication);
@@ -298,8 +286,8 @@ bool NetworkPublications::are_mostly_idle() const {
 }
 
 int NetworkPublications::reap(Instant now) {
-    for (std::size_t i = 0; i < publications_.size() && is_feed(publications_[i]); ++i) {
-        show_askers(*publications_[i]);
+    for (const NetworkPublicationState* feed : feeds_) {
+        show_askers(*feed);
     }
     int work = 0;
     turns_.take(now, publications_, [&](std::size_t i) {
@@ -333,11 +321,8 @@ int NetworkPublications::reap(Instant now) {
         index_.remove(publication);
         by_endpoint_.remove(publication);
         by_tag_.remove(publication);
-        const bool was_feed = is_feed(publications_[i]);
+        std::erase(feeds_, &publication);
         Turns::erase(publications_, i);
-        if (was_feed) {
-            put_feeds_first(publications_);
-        }
         ++work;
     });
     return work;

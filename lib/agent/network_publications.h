@@ -82,6 +82,9 @@ class NetworkPublications {
     SubscriberLinks& spies_;
     const Subscriptions& subscriptions_;
     std::vector<std::unique_ptr<NetworkPublicationState>> publications_;
+    /// Members' feeds and their stand-ins. A reader may wait for their count of askers, so they take no
+    /// turns.
+    std::vector<const NetworkPublicationState*> feeds_;
     PublicationIndex<NetworkPublicationState> index_;
     Index<const SendChannelEndpoint*, NetworkPublicationState> by_endpoint_;
     Index<std::int64_t, NetworkPublicationState> by_tag_;

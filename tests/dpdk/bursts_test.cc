@@ -18,7 +18,8 @@ constexpr int kStreams = 40;
 
 /// Sees the bursts of a device, which takes only `room` packets of each.
 struct Doorbell {
-    static std::uint16_t ring(std::uint16_t, std::uint16_t, rte_mbuf** buffers, std::uint16_t count, void* self) {
+    static std::uint16_t ring(
+        std::uint16_t, std::uint16_t, rte_mbuf** buffers, std::uint16_t count, void* self) {
         auto& bell = *static_cast<Doorbell*>(self);
         const auto taken = std::span(buffers, std::min(count, bell.room));
         const std::size_t before = bell.packets;

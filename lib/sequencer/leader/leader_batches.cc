@@ -117,8 +117,8 @@ ControlledAction Leader::on_eager_batch(std::span<const std::byte> message, bool
     return append_batch(batch, message, *source, FULMAR_PLANTED(kOverlapNotCut) ? 0 : judged.known, is_eager);
 }
 
-[[gnu::always_inline]] inline ControlledAction Leader::append_batch(const Request& batch, std::span<const std::byte> message,
-    const SourceState& source, std::uint16_t known, bool is_eager) {
+[[gnu::always_inline]] inline ControlledAction Leader::append_batch(const Request& batch,
+    std::span<const std::byte> message, const SourceState& source, std::uint16_t known, bool is_eager) {
     const bool is_replica = source.kind != SourceKind::kGateway;
     const std::uint64_t sequence = batch.get<"sequence">();
     const std::uint16_t count = batch.get<"count">();
@@ -179,8 +179,9 @@ ControlledAction Leader::on_eager_batch(std::span<const std::byte> message, bool
     return ControlledAction::kContinue;
 }
 
-[[gnu::always_inline]] inline ControlledAction Leader::append_requests(const Request& batch, std::span<const std::byte> message,
-    const SourceState& gateway, std::span<const std::byte> messages, std::uint16_t count) {
+[[gnu::always_inline]] inline ControlledAction Leader::append_requests(const Request& batch,
+    std::span<const std::byte> message, const SourceState& gateway, std::span<const std::byte> messages,
+    std::uint16_t count) {
     const SourceId to = first_recipient(message);
     while (count > 0) {
         const AdmissionControl::Allowance allowed = admission_.allowance(gateway, to, count, now_);
