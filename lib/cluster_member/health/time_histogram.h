@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
 
@@ -82,7 +83,11 @@ class TimeCounts {
     using Counts = std::array<std::int64_t, Buckets::kBounds.size()>;
 
     void record(Duration time, const SamplePace& pace) {
-        ++counts_[Buckets::index_of(time)];
+        const std::size_t bucket = Buckets::index_of(time);
+        ++counts_[bucket];
+        ++count_;
+        begin_ = std::min(begin_, bucket);
+        end_ = std::max(end_, bucket + 1);
         sum_ns_ += static_cast<std::uint64_t>(time.ns);
         if (time > pace.interval() * 2) [[unlikely]] {
             record_missed(time.ns, pace.interval());
@@ -90,21 +95,16 @@ class TimeCounts {
     }
     /// Removes the samples of an earlier copy.
     void subtract(const TimeCounts& older) {
-        for (std::size_t bucket = 0; bucket < counts_.size(); ++bucket) {
+        for (std::size_t bucket = older.begin_; bucket < older.end_; ++bucket) {
             counts_[bucket] -= older.counts_[bucket];
         }
+        count_ -= older.count_;
         sum_ns_ -= older.sum_ns_;
     }
 
     /// These are not cumulative.
     [[nodiscard]] const Counts& counts() const { return counts_; }
-    [[nodiscard]] std::int64_t count() const {
-        std::int64_t all = 0;
-        for (const std::int64_t in_bucket : counts_) {
-            all += in_bucket;
-        }
-        return all;
-    }
+    [[nodiscard]] std::int64_t count() const { return count_; }
     /// It wraps around to zero, which Prometheus takes for a restart.
     [[nodiscard]] Duration sum() const { return {static_cast<std::int64_t>(sum_ns_ & INT64_MAX)}; }
 
@@ -115,11 +115,12 @@ class TimeCounts {
     [[nodiscard]] std::array<Duration, N> quantiles(const std::array<double, N>& shares) const {
         std::array<Duration, N> times{};
         const auto all = static_cast<double>(count());
-        std::size_t bucket = 0;
+        std::size_t bucket = begin_;
         std::int64_t before = 0;
         for (std::size_t i = 0; i < N && all > 0; ++i) {
             const double rank = shares[i] * all;
-            while (static_cast<double>(before + counts_[bucket]) < rank) {
+            for (const auto wanted = static_cast<std::int64_t>(std::ceil(rank));
+                 before + counts_[bucket] < wanted;) {
                 before += counts_[bucket++];
             }
             const std::int64_t low = bucket == 0 ? 1 : Buckets::kBounds[bucket - 1];
@@ -143,10 +144,16 @@ class TimeCounts {
             counts_[bucket] += within - counted;
             counted = within;
         }
+        count_ += counted;
+        begin_ = std::min(begin_, Buckets::index_of(Duration{step}));
         sum_ns_ += static_cast<std::uint64_t>(step) * static_cast<std::uint64_t>(missed * (missed + 1) / 2);
     }
 
     Counts counts_{};
+    std::int64_t count_ = 0;
+    // The buckets outside this range are empty.
+    std::size_t begin_ = Buckets::kBounds.size();
+    std::size_t end_ = 0;
     std::uint64_t sum_ns_ = 0;
 };
 

@@ -1,6 +1,7 @@
 // The fine buckets of a histogram, and its quantiles.
 #include <array>
 #include <cstdlib>
+#include <numeric>
 
 #include <doctest/doctest.h>
 
@@ -45,6 +46,18 @@ TEST_CASE("time counts: the quantiles are those of what is left after a subtract
     CHECK(std::abs(found[0].ns - 500'000) < 2'000);
     CHECK(std::abs(found[1].ns - 900'000) < 2'000);
     CHECK(std::abs(found[2].ns - 990'000) < 50'000);
+}
+
+TEST_CASE("time counts: the samples that a stall has missed count in the total and in the quantiles") {
+    SamplePace pace;
+    for (int ms = 0; ms < 200; ++ms) {
+        pace.on_begin(Instant{} + milliseconds(ms));
+    }
+    TimeCounts<FineBuckets> counts;
+    counts.record(seconds(1), pace);
+    CHECK(counts.count() > 900);
+    CHECK(counts.count() == std::accumulate(counts.counts().begin(), counts.counts().end(), std::int64_t{0}));
+    CHECK(std::abs(counts.quantiles(std::array{0.1})[0].ns - 100'000'000) < 7'000'000);
 }
 
 TEST_CASE("time counts: a time beyond the last bound counts as that bound") {
