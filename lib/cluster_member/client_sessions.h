@@ -150,6 +150,8 @@ class ClientSessions {
     }
 
     int poll(Instant now) { return now < next_check_ && due_.empty() && unopened_.empty() ? 0 : work(now); }
+    /// Whether the next poll looks for silent sessions.
+    [[nodiscard]] bool is_check_due(Instant now) const { return now >= next_check_; }
     /// Nothing wakes the member when a slow client makes room in its stream.
     [[nodiscard]] Instant next_due(Instant now) const {
         return due_.empty() ? Instant::never() : now + milliseconds(1);

@@ -134,8 +134,16 @@ class Layer : public StateLayer {
     /// Returns when a timer of the layer next needs a duty cycle. Timers that may be late by
     /// base::kSteadyLook are left out.
     [[nodiscard]] virtual Instant next_due(Instant /*now*/) const { return Instant::never(); }
-    /// Updates the layer's counters. This is the last of the chores.
+    /// Updates the layer's counters. This is the last of the chores, unless the member takes slices.
     virtual void update_counters(Instant /*now*/) {}
+    /// Tells whether the member calls take_slice() from now on. At first it does not.
+    virtual void set_slicing(bool /*is_slicing*/) {}
+    /// Does a few thousand instructions of the periodic work, which includes that of update_counters().
+    /// Returns false if nothing is left. A member that polls often calls this between its rounds of chores.
+    virtual bool take_slice(Instant now) {
+        update_counters(now);
+        return false;
+    }
     /// Returns the layer's troubles, which the member's status lists with its own.
     [[nodiscard]] virtual health::Troubles troubles() const { return {}; }
     /// Returns further troubles, which the status does not list because tools derive them. Each may still be

@@ -42,6 +42,7 @@
 #include "cluster_member/operator_desk.h"
 #include "cluster_member/options.h"
 #include "cluster_member/requests/request_router.h"
+#include "cluster_member/slice_schedule.h"
 #include "cluster_member/snapshot_keeper.h"
 #include "cluster_member/succession.h"
 #include "cluster_member/vote_keeper.h"
@@ -76,10 +77,15 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     Member(const Member&) = delete;
     Member& operator=(const Member&) = delete;
 
-    int poll(Instant now);
+    /// has_driver_worked: a driver in this thread has just done work. Periodic work then prefers a later
+    /// poll.
+    int poll(Instant now, bool has_driver_worked = false);
     /// For an owner that sleeps. The last poll before a sleep must follow look_at_everything() and find no
     /// work. The member then needs no poll before next_due(), unless its client or its storage has news.
-    void look_at_everything() { chores_.hurry(now_); }
+    void look_at_everything() {
+        chores_.hurry(now_);
+        may_sleep_ = true;
+    }
     [[nodiscard]] Instant next_due() const;
     /// The messages that have ended the sleep go before the chores.
     void on_woken(Instant now) { chores_.postpone(now); }
@@ -138,10 +144,10 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     // member.cc: one turn. A function that returns an int returns the work that it did.
     int move_messages();
     int move_messages_with_chores();
+    int begin_chores(Duration cycle, bool is_busy);
     int do_chores();
     int do_chores_after_messages();
     int attend_external();
-    void watch_health();
     void watch_members();
     void watch_other_clusters();
     int take_log(bool polls_files);
@@ -155,6 +161,17 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     void on_visit(Visit& visit);
     void check_errors();
     void fail(const Error& error);
+
+    // member_slices.cc
+    void take_slice();
+    bool watch_health();
+    void gather_health();
+    bool step_towards_cause();
+    bool answer_question();
+    [[nodiscard]] bool prepare_answer(bool is_status) override;
+
+    // member_rest.cc
+    [[nodiscard]] bool is_steady() const;
 
     // member_leading.cc
     void obey(const raft::Order& order);
@@ -235,6 +252,9 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     const std::function<void()> flush_;
     Instant now_;
     ChoreSchedule chores_;
+    SliceSchedule slices_;
+    bool is_slicing_ = false;  // Otherwise the chores do all periodic work that is due.
+    bool may_sleep_ = false;   // after the next poll
     base::TurnTimer turn_;
 
     // The consensus and its log
@@ -253,6 +273,8 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     SnapshotKeeper snapshots_;
     bool is_state_held_ = false;  // by a snapshot; valid while messages are applied
 
+    enum class HealthStep : std::uint8_t { kLook, kPublish, kCause };
+    HealthStep health_step_ = HealthStep::kLook;
     HealthWatch health_;
     DriverWatch driver_watch_{client_.counters(), options_.ingress_stream_id};
     ViewExchange views_{options_, node_, links_};
@@ -277,6 +299,9 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
 
     // Operators
     OperatorDesk desk_;
+    bool has_question_ = false;  // It waits for a slice.
+    bool may_answer_ = false;    // in this slice
+    Instant cause_fresh_until_{};
     MemberCounters counters_;
     bool is_shutdown_asked_ = false;
 

@@ -116,7 +116,8 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
     current.set_snapshot_age(clock_ns());
     encode_health(answer, current, is_apart());
     answer.data<"directory">(client_.dir());
-    find_cause();
+    while (!(is_slicing_ && now_ < cause_fresh_until_) && !step_towards_cause()) {
+    }
     health::Troubles troubles = own_troubles();
     if (node_.role() == raft::Role::kLeader) {
         add_followers_troubles(troubles);

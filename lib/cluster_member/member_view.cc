@@ -59,7 +59,6 @@ void mark_if_beyond_branch(
 }  // namespace
 
 void Member::find_cause() {
-    driver_watch_.search();
     driver_watch_.watch_ingress(now_, node_.log_end());
     health::Troubles troubles = own_troubles();
     health::Troubles unseen;
@@ -135,8 +134,10 @@ void Member::add_followers_troubles(health::Troubles& troubles) const {
 }
 
 std::string Member::certificate_name(raft::MemberId member) const {
-    return member == options_.id ? client::own_link_name(client_.counters())
-                                 : std::string(links_.name_of(member));
+    if (member != options_.id) {
+        return std::string(links_.name_of(member));
+    }
+    return options_.link_mode == layout::LinkMode::kOff ? "" : client::own_link_name(client_.counters());
 }
 
 void Member::on_members(sbe::Encoder<MembersAnswer>& answer) {

@@ -4,7 +4,7 @@ cluster_member_sources = files(
     'log_appender_records.cc',
     'log_follower.cc', 'log_publisher.cc', 'log_replay.cc', 'log_streams.cc', 'member.cc', 'member_counters.cc',
     'member_leading.cc', 'member_opening.cc', 'member_operators.cc', 'member_rest.cc', 'member_snapshots.cc', 'member_view.cc',
-    'member_zones.cc', 'standby_copy.cc',
+    'member_slices.cc', 'member_zones.cc', 'standby_copy.cc',
     'membership_steps.cc', 'operator_desk.cc', 'peers.cc', 'pending_reads.cc', 'snapshot_fetch.cc', 'snapshot_keeper.cc',
     'snapshot_keeper_fetch.cc', 'snapshot_keeper_purge.cc', 'subscription_group.cc', 'succession.cc', 'tenants.cc',
     'health/backup_health.cc', 'health/cause_watch.cc', 'health/health_counters.cc', 'health/health_watch.cc',

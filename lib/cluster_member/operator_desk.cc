@@ -41,9 +41,13 @@ int OperatorDesk::poll(Instant now, OperatorHandler& handler) {
         return 0;
     }
     int work = unsent_.empty() ? 0 : send_unsent();
-    work += requests_->poll(
-        [&](std::span<const std::byte> message, const Header& /*header*/) { take(message, now, handler); },
-        kRequestsMax);
+    const auto on_request = [&](std::span<const std::byte> message, const Header& /*header*/) {
+        take(message, now, handler);
+    };
+    for (int left = kRequestsMax;
+         answer_waiting(now, handler) && left > 0 && requests_->poll(on_request, 1) > 0; --left) {
+        ++work;
+    }
     return work + commands_.poll(now, handler) + questions_.poll(now, handler) + server_.poll(now, handler);
 }
 
@@ -57,8 +61,16 @@ void OperatorDesk::take(std::span<const std::byte> message, Instant now, Operato
     const bool is_for_leader =
         sbe::Decoder<ForLeader>::decode(message.subspan(request->encoded_length())).has_value();
     if (!is_for_leader || !questions_.take(question)) {
-        send(encoder_.status(handler, question, now));
+        waiting_ = question;
     }
+}
+
+bool OperatorDesk::answer_waiting(Instant now, OperatorHandler& handler) {
+    if (waiting_ && OperatorAnswers::prepare(handler, waiting_->verb, waiting_->argument)) {
+        send(encoder_.status(handler, *waiting_, now));
+        waiting_.reset();
+    }
+    return !waiting_;
 }
 
 void OperatorDesk::send(std::span<const std::byte> answer) {

@@ -37,6 +37,8 @@ class OperatorDesk {
     [[nodiscard]] bool is_listening() const { return requests_ != nullptr && answers_ != nullptr; }
     void check(const Status& status);
     void take(std::span<const std::byte> message, Instant now, OperatorHandler& handler);
+    /// Returns false if the question still waits.
+    bool answer_waiting(Instant now, OperatorHandler& handler);
     void send(std::span<const std::byte> answer);
     /// Returns false if the stream is full.
     [[nodiscard]] bool offer(std::span<const std::byte> answer);
@@ -44,6 +46,7 @@ class OperatorDesk {
 
     client::Requested<Subscription> requests_;
     client::Requested<ExclusivePublication> answers_;
+    std::optional<OperatorQuestion> waiting_;  // Later requests stay in their stream meanwhile.
     std::deque<std::vector<std::byte>> unsent_;
     OperatorAnswers encoder_;
     OperatorCommands commands_;

@@ -11,6 +11,7 @@ namespace fulmar::cluster {
 namespace {
 
 constexpr int kCountersInSearchMax = 1024;
+constexpr int kCountersInCallMax = 64;
 constexpr Duration kIngressWatchInterval = seconds(1);
 /// A log without clients' messages grows by its ticks and sessions in that time.  units: bytes
 constexpr std::int64_t kIdleGrowthMax = 512;
@@ -58,16 +59,23 @@ void DriverWatch::watch_ingress(Instant now, std::int64_t log_end) {
     });
 }
 
-void DriverWatch::search() {
-    std::erase_if(found_, [this](std::int32_t id) { return !is_of_interest(id); });
-    for (int left = kCountersInSearchMax; left > 0; --left, ++next_) {
+bool DriverWatch::search() {
+    if (searched_ >= kCountersInSearchMax) {
+        std::erase_if(found_, [this](std::int32_t id) { return !is_of_interest(id); });
+        searched_ = 0;
+        return false;
+    }
+    searched_ += kCountersInCallMax;
+    for (int left = kCountersInCallMax; left > 0; --left, ++next_) {
         if (is_of_interest(next_)) {
             found_.insert(next_);
         } else if (next_ >= counters_.capacity() || is_unused(counters_, next_)) {
             next_ = 0;
-            return;
+            searched_ = kCountersInSearchMax;
+            break;
         }
     }
+    return true;
 }
 
 std::string DriverWatch::ports() const {

@@ -20,8 +20,9 @@ class DriverWatch {
     DriverWatch(const CountersReader& counters, std::int32_t ingress_stream_id)
         : counters_(counters), ingress_stream_id_(ingress_stream_id) {}
 
-    /// Looks for new counters of interest. A driver may have many thousands, so one call reads only a part.
-    void search();
+    /// Looks for new counters of interest. A driver may have many thousands, so one search reads only a
+    /// part, and takes several calls. Returns false, without reading any, when a search has ended.
+    bool search();
     /// While the driver loses long packets, finds out whether they are a client's, and whether other clients
     /// still write to the log. It then reads all counters once a second.
     void watch_ingress(Instant now, std::int64_t log_end);
@@ -43,6 +44,7 @@ class DriverWatch {
     bool is_ingress_stuck_ = false;
     std::set<std::int32_t> found_;
     std::int32_t next_ = 0;
+    int searched_ = 0;  // counters, in this search
 };
 
 }  // namespace fulmar::cluster

@@ -204,22 +204,27 @@ Status MemberComparison::check_alike(raft::MemberId member) const {
             " with the settings of the others, and with an empty directory if it is new");
 }
 
-void MemberComparison::poll(Instant now) {
+bool MemberComparison::take_slice(Instant now) {
     if (now >= introduce_at_) {
         introduce_at_ = now + kIntroduceInterval;
         for (const MemberAddress& member : options_.members) {
             introduce(member.id);
         }
-    }
-    if (now >= request_at_) {
+    } else if (now >= request_at_) {
         request_at_ = now + kHashInterval;
         request_hashes();
-    }
-    if (now >= look_at_) {
+    } else if (now >= look_at_) {
         look_at_ = now + kLookInterval;
         judge();
         find_differences(now);
-    } else if (node_.membership_position() != judged_membership_) {
+    } else {
+        return false;
+    }
+    return true;
+}
+
+void MemberComparison::watch_membership() {
+    if (node_.membership_position() != judged_membership_) {
         judge();  // A new voter may complete a quorum that differs from this member.
     }
 }

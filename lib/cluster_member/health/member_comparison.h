@@ -37,7 +37,10 @@ class MemberComparison {
     /// Returns false if the message is not part of the comparison.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
 
-    void poll(Instant now);
+    /// Does one of the periodic jobs. Returns false if none is due.
+    bool take_slice(Instant now);
+    /// Call this with the chores.
+    void watch_membership();
     /// MemberOptions::members has changed.
     void on_members();
 

@@ -2,6 +2,11 @@
 
 namespace fulmar::cluster {
 
+bool OperatorAnswers::prepare(OperatorHandler& handler, OperatorVerb verb, std::int32_t argument) {
+    return handler.prepare_answer(
+        verb == OperatorVerb::kStatus && argument != kAskForZones && argument != kAskForMembers);
+}
+
 std::span<const std::byte> OperatorAnswers::status(
     OperatorHandler& handler, const OperatorQuestion& question, Instant now) {
     const std::int64_t id = question.correlation_id;

@@ -21,6 +21,8 @@ class OperatorAnswers {
     /// The layer may be null. It outlives this object.
     explicit OperatorAnswers(Layer* layer) : layer_(layer) {}
 
+    /// Returns false if status() has to wait for a later poll.
+    [[nodiscard]] static bool prepare(OperatorHandler& handler, OperatorVerb verb, std::int32_t argument);
     /// Returns the status that is asked for, or a refusal.
     [[nodiscard]] std::span<const std::byte> status(
         OperatorHandler& handler, const OperatorQuestion& question, Instant now);

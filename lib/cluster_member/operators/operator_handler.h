@@ -23,6 +23,8 @@ namespace fulmar::cluster {
 
 class OperatorHandler {
   public:
+    /// Returns false if the answer has to wait for a later poll. `is_status`: on_status() will give it.
+    [[nodiscard]] virtual bool prepare_answer(bool is_status) = 0;
     virtual void on_status(sbe::Encoder<StatusAnswer>& answer) = 0;
     virtual void on_members(sbe::Encoder<MembersAnswer>& answer) = 0;
     virtual void on_zones(sbe::Encoder<ZonesAnswer>& answer) = 0;

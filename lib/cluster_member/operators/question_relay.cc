@@ -65,11 +65,18 @@ int QuestionRelay::poll(Instant now, OperatorHandler& handler) {
     for (auto each = relayed_.begin(); each != relayed_.end();) {
         auto& [member, relayed] = *each;
         if (relayed.answer.empty()) {
+            if (!OperatorAnswers::prepare(handler, relayed.question.verb, relayed.question.argument)) {
+                ++each;
+                continue;
+            }
             const auto answer = node_.role() == raft::Role::kLeader
                                     ? answers_.status(handler, relayed.question, now)
                                     : refusal(relayed.question);
             relayed.answer.assign(answer.begin(), answer.end());
             relayed.deadline = now + kLeadersAnswerWithin;
+            ++work;
+            ++each;
+            continue;  // The next poll sends it, which keeps this turn short.
         }
         work += send_pieces(member, relayed);
         const bool is_over = relayed.sent == relayed.answer.size() || now >= relayed.deadline;

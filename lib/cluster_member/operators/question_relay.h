@@ -38,7 +38,7 @@ class QuestionRelay {
   private:
     static constexpr std::size_t kWaitingMax = 32;
 
-    /// A follower's question at its leader. It is answered with the next chores, and then sent in pieces.
+    /// A follower's question at its leader. The answer is sent in pieces.
     struct Relayed {
         OperatorQuestion question;
         std::vector<std::byte> answer{};

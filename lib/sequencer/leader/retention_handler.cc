@@ -37,6 +37,28 @@ int RetentionHandler::poll(Instant now) {
     return snapshots_.poll(now);
 }
 
+void RetentionHandler::set_slicing(bool is_slicing) {
+    is_slicing_ = is_slicing;
+    while (!is_slicing && !heard_.empty()) {
+        answer_next_heard();
+    }
+}
+
+bool RetentionHandler::take_slice(Instant now) {
+    if (!heard_.empty()) {
+        answer_next_heard();
+        return true;
+    }
+    // While a registration waits, only poll() plans, because the registration comes first.
+    if (!waiting_.empty() || !retention_.is_plan_near(now)) {
+        return false;
+    }
+    now_ = now;
+    switches_.poll(now);
+    retention_.plan_ahead(now);
+    return true;
+}
+
 void RetentionHandler::on_visit(cluster::Visit& visit) {
     if (const auto canary = sbe::Decoder<CanaryRequest>::decode(visit.request())) {
         return visit.require(cluster::Right::kReplica) ? answer_canary(canary_of(*canary), visit) : void();
@@ -48,9 +70,22 @@ void RetentionHandler::on_visit(cluster::Visit& visit) {
     const Principal principal = principal_of(visit);
     Waiting request{*std::move(heartbeat), {principal.begin(), principal.end()}, visit.defer(),
         waiting_.size() < kWaitingMax ? now_ + kRegistrationTimeout : now_};
+    if (is_slicing_ && waiting_.size() + heard_.size() < kWaitingMax) {
+        heard_.push_back(std::move(request));
+    } else {
+        answer_or_keep(std::move(request));
+    }
+}
+
+void RetentionHandler::answer_or_keep(Waiting&& request) {
     if (!answer(request)) {
         waiting_.push_back(std::move(request));
     }
+}
+
+void RetentionHandler::answer_next_heard() {
+    answer_or_keep(std::move(heard_.front()));
+    heard_.pop_front();
 }
 
 /// Without an authenticator all clients are alike.

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstddef>
+#include <deque>
 #include <optional>
 #include <vector>
 
@@ -31,6 +32,9 @@ class RetentionHandler final : private RetentionHost, private SnapshotLedger {
 
     /// Call it with the chores. Returns the work done.
     int poll(Instant now);
+    // These two are as in cluster::Layer.
+    void set_slicing(bool is_slicing);
+    bool take_slice(Instant now);
     /// Takes a request of AttendSchema.
     void on_visit(cluster::Visit& visit);
     /// The member must keep the log from here on. It counts only at the level Level::kHistory.
@@ -60,6 +64,8 @@ class RetentionHandler final : private RetentionHost, private SnapshotLedger {
     void refer_to_leader(cluster::VisitReply reply) const;
     /// Returns whether the request has been answered.
     [[nodiscard]] bool answer(Waiting& request);
+    void answer_or_keep(Waiting&& request);
+    void answer_next_heard();
 
     // RetentionHost
     [[nodiscard]] const cluster::History& history() const override;
@@ -105,6 +111,8 @@ class RetentionHandler final : private RetentionHost, private SnapshotLedger {
     Retention retention_;
     ApplicationSnapshots snapshots_;
     std::vector<Waiting> waiting_;
+    std::deque<Waiting> heard_;  // Each of these heartbeats waits for a slice.
+    bool is_slicing_ = false;
     Instant now_;
     CanaryRoster canaries_;
     SwitchHandler switches_{member_, leader_, retention_};

@@ -190,20 +190,27 @@ class SequencerLayer final : public OrderLayer {
         int work = replays_.poll(now, feed_limit());
         work += places_.poll(now);
         work += retention_handler_.poll(now);
+        leader_.set_suspended(member_.state.is_suspended());
         return work;
     }
 
     void update_counters(Instant now) override {
-        leader_.set_suspended(member_.state.is_suspended());
         if (monitor_.is_due(now, leads())) {
-            leader_.set_superseded(member_.health.health().is_superseded);
-
-            retention_handler_.canaries().forget_silent(now);
-            monitor_.update(now, {leads(), member_.state.is_suspended(), log_extent(), &claims(),
-                                     retention_handler_.canaries().all(),
-                                     has_rules() ? &retention_handler_.switches() : nullptr,
-                                     inboxes_.gateways(), inboxes_.backlogs_dropped(), places_.gaps()});
+            monitor_.update(now, prepare_monitor(now));
         }
+    }
+
+    void set_slicing(bool is_slicing) override { retention_handler_.set_slicing(is_slicing); }
+
+    bool take_slice(Instant now) override {
+        if (retention_handler_.take_slice(now)) {
+            return true;
+        }
+        if (!monitor_.is_due(now, leads())) {
+            return false;
+        }
+        monitor_.take_step(now, prepare_monitor(now));
+        return true;
     }
 
     [[nodiscard]] health::Troubles troubles() const override {
@@ -269,6 +276,14 @@ class SequencerLayer final : public OrderLayer {
     void on_opened(
         const sbe::Decoder<Opened>& entry, const SourceState* source, std::int64_t position) override {
         leader_.on_opened(entry.get<"clusterSessionId">(), entry.get<"openId">(), source, position);
+    }
+
+    [[nodiscard]] Monitor::Facts prepare_monitor(Instant now) {
+        leader_.set_superseded(member_.health.health().is_superseded);
+        retention_handler_.canaries().forget_silent(now);
+        return {leads(), member_.state.is_suspended(), log_extent(), &claims(),
+            retention_handler_.canaries().all(), has_rules() ? &retention_handler_.switches() : nullptr,
+            inboxes_.gateways(), inboxes_.backlogs_dropped(), places_.gaps()};
     }
 
     /// Only a planted bug uses this.

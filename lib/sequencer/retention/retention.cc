@@ -16,6 +16,7 @@ namespace {
 /// The plan is made again after this time, after each change of the claims, and after this share of the
 /// limit.
 constexpr Duration kPlanInterval = milliseconds(200);
+constexpr Duration kPlanAhead = milliseconds(3);
 constexpr std::int64_t kPlansInLimit = 32;
 /// A release of less than this share of the limit waits for the interval.
 constexpr std::int64_t kReleasesInLimit = 16;
@@ -77,6 +78,19 @@ void Retention::poll(Instant now) {
                                            : LogPressure::kNone;
 }
 
+bool Retention::is_plan_near(Instant now) const {
+    return now + kPlanAhead >= plan_due_ && is_active();
+}
+
+void Retention::plan_ahead(Instant now) {
+    if (has_fresh_limits_) {
+        plan_due_ = now;
+        return poll(now);
+    }
+    limits_ = host_.limits();
+    has_fresh_limits_ = true;
+}
+
 void Retention::follow_leadership() {
     const std::optional<std::int64_t> term = host_.leading_term();
     if (term == term_) {
@@ -97,7 +111,9 @@ bool Retention::knows_replicas() const {
 }
 
 void Retention::plan() {
-    limits_ = host_.limits();
+    if (!std::exchange(has_fresh_limits_, false)) {
+        limits_ = host_.limits();
+    }
     replicas_.forget_silent(now_);
     asks_.keep(claims_);
     old_replicas_.observe(order_);

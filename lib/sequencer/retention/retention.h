@@ -77,6 +77,10 @@ class Retention {
 
     /// Call this with the chores, on every member.
     void poll(Instant now);
+    /// Whether the next periodic plan is so near that plan_ahead() should make it.
+    [[nodiscard]] bool is_plan_near(Instant now) const;
+    /// Takes one of the two steps of that plan. The chores then need not make it.
+    void plan_ahead(Instant now);
 
     [[nodiscard]] bool is_active() const { return host_.history().level >= cluster::Level::kHistory; }
     [[nodiscard]] const RetentionView& view() const { return view_; }
@@ -176,6 +180,7 @@ class Retention {
     LogPressure pressure_ = LogPressure::kNone;
     std::int64_t first_time_ns_ = 0;  ///< the earliest time seen; an upgraded log does not record its start
     Instant plan_due_;
+    bool has_fresh_limits_ = false;  // plan_ahead() has read them for the next plan.
     std::int64_t plan_due_position_ = 0;
     std::uint64_t planned_changes_ = 0;
 

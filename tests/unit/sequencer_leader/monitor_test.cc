@@ -35,6 +35,11 @@ class Monitored : public LeaderScene {
             }
         }
     }
+    /// Returns whether the update has further steps.
+    bool take_step() {
+        monitor_.take_step(now(), facts);
+        return monitor_.is_due(now(), facts.leads);
+    }
     /// The value of the one counter with this type and name.
     std::int64_t value(std::int32_t type_id, std::string_view name = "") {
         std::vector<std::int64_t> values;
@@ -86,6 +91,26 @@ TEST_CASE("monitor: different names get different counters") {
     CHECK(name_in_counter(stem) == stem);
     CHECK(name_in_counter(stem + "a").size() == kNameInKeyMax);
     CHECK(name_in_counter(stem + "a") != name_in_counter(stem + "b"));
+}
+
+TEST_CASE("monitor: an update in steps counts each gateway once, and begins again when the lead is lost") {
+    Monitored at;
+    for (int i = 0; i < 40; ++i) {
+        (void)at.open("gate-" + std::to_string(i));
+    }
+    int steps = 1;
+    for (; at.take_step(); ++steps) {
+        CHECK(at.value(kGatewaysOpen) == 1);
+    }
+    CHECK(steps > 3);
+    CHECK(at.value(kGatewaysOpen) == 41);
+
+    REQUIRE(at.take_step());
+    at.facts.leads = false;
+    while (at.take_step()) {
+    }
+    CHECK(at.value(kInputs) == -1);
+    CHECK(at.value(kGatewaysOpen) == -1);
 }
 
 TEST_CASE("monitor: an application that goes away shows, and so does each refused message") {

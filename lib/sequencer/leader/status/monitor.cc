@@ -16,6 +16,9 @@ namespace fulmar::sequencer {
 namespace {
 
 constexpr std::int64_t kNotKnownHere = -1;
+/// A source without counters takes an effort of 1. An application has a step of its own.
+constexpr int kEffortOfStep = 96;
+constexpr int kEffortOfGateway = 5;
 
 template <class T>
 std::int64_t counter_value(const std::optional<T>& value) {
@@ -58,10 +61,36 @@ void Monitor::set(Subject& subject, std::int32_t type_id, std::string_view label
 }
 
 void Monitor::update(Instant now, const Facts& facts) {
-    update_due_ = now + kUpdateInterval;
-    leads_ = facts.leads;
+    do {
+        take_step(now, facts);
+    } while (pass_.step != Step::kTotals);
+}
+
+void Monitor::take_step(Instant now, const Facts& facts) {
+    if (std::exchange(leads_, facts.leads) != facts.leads) {
+        pass_ = {};
+    }
     claims_ = facts.claims;
     switches_ = facts.switches;
+    if (pass_.step == Step::kTotals) {
+        update_due_ = now + kUpdateInterval;
+        update_totals(now, facts);
+        pass_.step = begin_latencies(now) ? Step::kLatencies : Step::kSources;
+        return;
+    }
+    if (pass_.step == Step::kLatencies) {
+        pass_.step = update_next_latency(now) ? Step::kLatencies : Step::kSources;
+        return;
+    }
+    if (!leads_) {
+        update_as_follower();
+    } else if (!update_sources(now, facts.log)) {
+        return;
+    }
+    troubles_ = std::exchange(pass_, {}).troubles;
+}
+
+void Monitor::update_totals(Instant now, const Facts& facts) {
     std::int64_t from = facts.log.end;
     for (const SourceState& source : applied_.applications()) {
         from = std::min(from, needed_from(source, facts.log).value_or(from));
@@ -71,10 +100,9 @@ void Monitor::update(Instant now, const Facts& facts) {
         static_cast<std::int64_t>(leader_.counts().refused_in_log));
     set(totals_, counter_type::kLogNeeded, "log needed", facts.log.end - from);
     set(totals_, counter_type::kLogAllowed, "log allowed", facts.log.allowed);
-    troubles_.clear();
     if (const auto old =
             old_snapshot(facts.log.end - from, facts.log.retention == nullptr ? facts.log.allowed : -1)) {
-        troubles_.push_back(*old);
+        pass_.troubles.push_back(*old);
     }
     update_inputs(now, facts);
     update_inboxes(facts);
@@ -82,12 +110,6 @@ void Monitor::update(Instant now, const Facts& facts) {
         update_retention(*facts.log.retention);
     }
     update_canaries(facts.canaries.first(leads_ ? facts.canaries.size() : 0));
-    update_latencies(now);
-    if (leads_) {
-        update_sources(now, facts.log);
-    } else {
-        update_as_follower();
-    }
 }
 
 void Monitor::update_inputs(Instant now, const Facts& facts) {
@@ -148,25 +170,29 @@ void Monitor::update_canaries(std::span<const CanaryRoster::Entry> canaries) {
     }
 }
 
-void Monitor::update_sources(Instant now, const LogExtent& log) {
-    std::size_t applications = 0;
-    std::size_t gateways = 0;
-    std::int64_t gone = 0;
-    std::int64_t not_shown = 0;
-    for (const SourceState& source : applied_.sources()) {
+bool Monitor::update_sources(Instant now, const LogExtent& log) {
+    const std::span<const SourceState> sources = applied_.sources();
+    for (int effort = 0; pass_.sources < sources.size(); ++effort) {
+        const SourceState& source = sources[pass_.sources];
+        if (effort >= kEffortOfStep || (effort > 0 && source.kind != SourceKind::kGateway)) {
+            return false;
+        }
+        ++pass_.sources;
         if (forget_if_retired(source)) {
             continue;
         }
         const bool is_gateway = source.kind == SourceKind::kGateway;
         if (is_gateway) {
-            gone += source.is_gone ? 1 : 0;
+            pass_.gone += source.is_gone ? 1 : 0;
         } else if (log.retention == nullptr) {
             warnings_.check_log(source, log);
         }
-        if (is_gateway ? ++gateways > kGatewaysShownMax : ++applications > kApplicationsShownMax) {
-            ++not_shown;
+        if (is_gateway ? ++pass_.gateways > kGatewaysShownMax
+                       : ++pass_.applications > kApplicationsShownMax) {
+            ++pass_.not_shown;
             continue;
         }
+        effort += is_gateway ? kEffortOfGateway : kEffortOfStep;
         Subject& subject = subject_of(source);
         if (is_gateway) {
             const GatewayState state = source.is_halted                     ? GatewayState::kHalted
@@ -178,7 +204,8 @@ void Monitor::update_sources(Instant now, const LogExtent& log) {
             update_application(now, subject, source, log);
         }
     }
-    set_totals(static_cast<std::int64_t>(gateways) - gone, gone, not_shown);
+    set_totals(static_cast<std::int64_t>(pass_.gateways) - pass_.gone, pass_.gone, pass_.not_shown);
+    return true;
 }
 
 void Monitor::update_as_follower() {
@@ -280,7 +307,7 @@ void Monitor::update_application(
     const std::size_t last_of = subject.peak.look(health.live, health.standbys, now);
     show_if_ever_set(counter_type::kLastOfReplicas, "last of replicas", static_cast<std::int64_t>(last_of));
     if (last_of > 0) {
-        troubles_.push_back(
+        pass_.troubles.push_back(
             health::Trouble{health::Kind::kLastReplica, application.name}.with("replicas", last_of));
     }
     show(counter_type::kReplicasLive, "replicas live", health.live);

@@ -47,9 +47,15 @@ class Monitor {
           leader_(leader),
           warnings_(options, applied, leader) {}
 
-    /// An update is due at each interval, and at once after a change of leadership.
-    [[nodiscard]] bool is_due(Instant now, bool leads) const { return now >= update_due_ || leads != leads_; }
+    /// An update is due at each interval, and at once after a change of leadership. It stays due until its
+    /// last step.
+    [[nodiscard]] bool is_due(Instant now, bool leads) const {
+        return now >= update_due_ || leads != leads_ || pass_.step != Step::kTotals;
+    }
+    /// Takes all steps that are left of an update.
     void update(Instant now, const Facts& facts);
+    /// A step takes a few thousand instructions, however many sources there are.
+    void take_step(Instant now, const Facts& facts);
     /// Returns the troubles that the last update has found.
     [[nodiscard]] const health::Troubles& troubles() const { return troubles_; }
 
@@ -63,13 +69,31 @@ class Monitor {
         ReplicaPeak peak;
     };
 
+    enum class Step : std::uint8_t { kTotals, kLatencies, kSources };
+    /// How far an update has come, and what it has found.
+    struct Pass {
+        Step step = Step::kTotals;
+        SourceId sampled = 0;  ///< the last application whose latency was looked at
+        std::size_t latencies = 0;
+        std::size_t sources = 0;
+        std::size_t applications = 0;
+        std::size_t gateways = 0;
+        std::int64_t gone = 0;
+        std::int64_t not_shown = 0;
+        health::Troubles troubles{};
+    };
+
+    void update_totals(Instant now, const Facts& facts);
     void update_inputs(Instant now, const Facts& facts);
     void update_inboxes(const Facts& facts);
     void update_retention(const RetentionView& view);
     void update_canaries(std::span<const CanaryRoster::Entry> canaries);
-    void update_sources(Instant now, const LogExtent& log);
+    /// Updates the next few sources. Returns true after the last.
+    [[nodiscard]] bool update_sources(Instant now, const LogExtent& log);
     /// A member that does not lead has none of these counters.
-    void update_latencies(Instant now);
+    [[nodiscard]] bool begin_latencies(Instant now);
+    /// Returns false if no application is left.
+    [[nodiscard]] bool update_next_latency(Instant now);
     void set_latency(Subject& subject, const LatencySampler::Summary& summary);
     /// Sets the values that only a leader knows to -1, and shows the problems that the log reveals.
     void update_as_follower();
@@ -91,6 +115,7 @@ class Monitor {
     ServiceWarnings warnings_;
     const Claims* claims_ = nullptr;
     const SwitchHandler* switches_ = nullptr;
+    Pass pass_;
     health::Troubles troubles_;
     Subject totals_;
     std::map<SourceId, Subject> sources_;

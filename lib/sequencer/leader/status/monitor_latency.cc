@@ -18,30 +18,38 @@ constexpr std::array<std::string_view, kLatencyFigures> kLatencyFigureLabels{
 
 }  // namespace
 
-void Monitor::update_latencies(Instant now) {
+bool Monitor::begin_latencies(Instant now) {
     if (!leads_) {
         latencies_.clear();
-        return;
     }
-    if (now < latencies_due_) {
-        return;
+    if (!leads_ || now < latencies_due_) {
+        return false;
     }
     latencies_due_ = now + kLatencyUpdateInterval;
-    std::size_t shown = 0;
+    return true;
+}
+
+bool Monitor::update_next_latency(Instant now) {
     for (const SourceState& application : applied_.applications()) {
+        if (application.id <= pass_.sampled) {
+            continue;
+        }
+        pass_.sampled = application.id;
         const auto summary =
-            shown < kApplicationsShownMax ? leader_.latency_of(application, now) : std::nullopt;
+            pass_.latencies < kApplicationsShownMax ? leader_.latency_of(application, now) : std::nullopt;
         if (!summary) {
             latencies_.erase(application.id);
             continue;
         }
-        ++shown;
+        ++pass_.latencies;
         Subject& subject = latencies_[application.id];
         if (subject.name.empty()) {
             subject.name = name_in_counter(application.name);
         }
         set_latency(subject, *summary);
+        return true;
     }
+    return false;
 }
 
 void Monitor::set_latency(Subject& subject, const LatencySampler::Summary& summary) {

@@ -1,0 +1,51 @@
+// Which duty cycles of a member take a slice, and which do the chores.
+#include "cluster_member/slice_schedule.h"
+
+#include <doctest/doctest.h>
+
+#include "cluster_member/chore_schedule.h"
+
+namespace fulmar::cluster::test {
+
+TEST_CASE("slice schedule: after the chores, free duty cycles take slices until none is left") {
+    const Instant start = Instant{} + seconds(1);
+    SliceSchedule slices;
+    CHECK(!slices.is_due(start, true));
+    slices.on_chores(start);
+    for (Instant now = start; now < start + milliseconds(2); now = now + microseconds(100)) {
+        CHECK(!slices.is_due(now, false));
+        CHECK(slices.is_due(now, true));
+        slices.on_slice(now);
+    }
+    slices.on_none_left();
+    CHECK(!slices.is_due(start + seconds(1), true));
+}
+
+TEST_CASE(
+    "slice schedule: a member that is never free waits once, and then takes a slice in each duty cycle") {
+    const Instant start = Instant{} + seconds(1);
+    SliceSchedule slices;
+    slices.on_chores(start);
+    slices.on_chores(start + microseconds(250));
+    CHECK(!slices.is_due(start + microseconds(499), false));
+    for (int us = 500; us < 510; ++us) {
+        CHECK(slices.is_due(start + microseconds(us), false));
+        slices.on_slice(start + microseconds(us));
+    }
+}
+
+TEST_CASE("chore schedule: chores yield four duty cycles at most, and no more while they find work") {
+    const Instant now = Instant{} + seconds(1);
+    ChoreSchedule chores;
+    chores.on_done(now, 0);
+    for (int i = 0; i < 4; ++i) {
+        REQUIRE(chores.may_yield());
+        chores.yield(now);
+        CHECK(chores.is_due(now));
+    }
+    CHECK(!chores.may_yield());
+    chores.on_done(now, 1);
+    CHECK(!chores.may_yield());
+}
+
+}  // namespace fulmar::cluster::test
