@@ -54,8 +54,8 @@ class MemberHost {
         member_ = std::make_unique<cluster::Member>(std::move(init), ports, opening_);
     }
 
-    void poll() {
-        member_->poll(clock_.now());
+    void poll(bool has_driver_worked = false) {
+        member_->poll(clock_.now(), has_driver_worked);
         if (const auto& error = member_->error()) {
             value_of(Result<int>(Unexpected{*error}));
         }
@@ -108,13 +108,11 @@ class MemberHost {
 #endif
 
 FULMAR_MEASURED inline void measured_leader(agent::DriverCore& driver, Instant now, MemberHost& member) {
-    driver.poll_inline(now);
-    member.poll();
+    member.poll(driver.poll_inline(now) > 0);
 }
 FULMAR_MEASURED inline void measured_other_member(
     agent::DriverCore& driver, Instant now, MemberHost& member) {
-    driver.poll_inline(now);
-    member.poll();
+    member.poll(driver.poll_inline(now) > 0);
 }
 
 /// All members of a cluster, on the machine's first drivers.

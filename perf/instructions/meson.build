@@ -10,6 +10,12 @@ gated_paths_exe = executable('gated_paths', 'batch_calls.cc', 'gates_main.cc', '
     cpp_args: counted_build_args,
     include_directories: [lib_inc, root_inc],
     dependencies: [agent_dep, client_dep, memory_map_dep, heap_memory_map_dep, packet_loop_dep])
+# The turns of a sequencer's parties in their steady state.
+steady_turns_exe = executable('steady_turns', 'steady_turns.cc',
+    cpp_args: counted_build_args,
+    include_directories: [lib_inc, root_inc],
+    dependencies: [agent_dep, backup_dep, client_dep, operator_client_dep, cluster_services_dep, sequencer_runtime_dep, memory_map_dep,
+        heap_memory_map_dep, packet_loop_dep, storage_memory_dep])
 # The example exchange compares its state.
 comparison_calls_exe = executable('comparison_calls', 'comparison_calls.cc', dependencies: [exchange_dep, sequencer_application_dep])
 # A sanitizer's own instructions would be counted, and cannot run below callgrind.
@@ -19,6 +25,8 @@ if get_option('b_sanitize') == 'none'
     test('instructions', find_program('python3'), args: [files('count.py'), hot_paths_exe, recording_calls_exe],
         suite: 'perf', timeout: 300)
     test('instruction gates', find_program('python3'), args: ['-B', files('gates.py'), gated_paths_exe],
+        suite: 'perf', timeout: 300)
+    test('instructions of the longest turns', find_program('python3'), args: ['-B', files('steady_turns.py'), steady_turns_exe],
         suite: 'perf', timeout: 300)
     test('instructions of a comparison', find_program('python3'), args: ['-B', files('comparison.py'), comparison_calls_exe],
         suite: 'perf', timeout: 300)
