@@ -34,6 +34,21 @@ TEST_CASE(
     }
 }
 
+TEST_CASE("slice schedule: slow duty cycles and slices that never end leave the work to the chores") {
+    const Instant start = Instant{} + seconds(1);
+    SliceSchedule slices;
+    CHECK(slices.keeps_up(start, microseconds(5)));
+    CHECK(!slices.keeps_up(start, microseconds(250)));
+    for (Instant now = start; now < start + milliseconds(10); now = now + microseconds(100)) {
+        CHECK(slices.keeps_up(now, microseconds(100)));
+        slices.on_chores(now);
+        slices.on_slice(now);
+    }
+    CHECK(!slices.keeps_up(start + milliseconds(10), microseconds(100)));
+    slices.on_none_left();
+    CHECK(slices.keeps_up(start + milliseconds(10), microseconds(100)));
+}
+
 TEST_CASE("chore schedule: chores yield four duty cycles at most, and no more while they find work") {
     const Instant now = Instant{} + seconds(1);
     ChoreSchedule chores;

@@ -56,8 +56,8 @@ void describe_application(Entry& entry, const SourceState& application, const St
 }
 
 /// Adds the sources from the id `first` on that fit into `room` bytes. The answer names the first one that is
-/// left out.
-void add_sources(
+/// left out. Inlining its calls shortens the turn that answers.
+[[gnu::flatten]] void add_sources(
     sbe::Encoder<SequencerAnswer>& answer, const StatusView& view, SourceId first, std::size_t room) {
     const OrderState& applied = view.applied;
     const Leader& leader = view.leader;
