@@ -64,7 +64,8 @@ def functions_of(program: str, numbers: list[int]) -> dict[int, collections.Coun
         found[number] = collections.Counter[str]()
         for name, instructions in re.findall(r'^cfn=(.*)\ncalls=.*\n\S+ (\d+)', part, re.M):
             if not re.search(r'\b(turn_row|turn_column|party_turn|take_turn)\b', name):
-                found[number][name.replace('(anonymous namespace)::', '').replace('fulmar::', '').partition('(')[0]] += int(instructions)
+                short = re.sub(r'\(anonymous namespace\)::|fulmar::', '', name).partition('(')[0]
+                found[number][short] += int(instructions)
     return found
 
 
