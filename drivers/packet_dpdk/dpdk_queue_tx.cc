@@ -132,12 +132,13 @@ std::size_t DpdkQueue::send(Instant now, std::span<const port::TxPacket> packets
     built_count_ += ready;
     if (ready != wanted) {
         pmd_glue::give_back_buffers(pool_, buffers.subspan(ready));
+        transmit_built();  // The stack's frames must not take the room in which a rest waits.
         mirror_drops();
         run_stack(now);
     }
     count(stats_.tx_packets, wanted);
     count(stats_.tx_bytes, bytes);
-    if (!is_collecting_ || ready != wanted) {
+    if (!is_collecting_) {
         transmit_built();
     }
     return wanted;

@@ -102,6 +102,8 @@ class CallRoutes::Route final : public port::PacketQueue {
         }
         return taken;
     }
+    void collect(Bytes bytes) override { direct_.collect(bytes); }
+    void send_collected() override { direct_.send_collected(); }
     void add(port::Binding& binding) override { direct_.add(binding); }
     void remove(port::Binding& binding) override { direct_.remove(binding); }
     std::size_t receive(Instant now, std::span<port::RxPacket> out) override {

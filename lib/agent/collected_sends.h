@@ -1,5 +1,5 @@
 /// Lets the streams of one turn share the bursts of their queues. Each burst costs a NIC a write over PCIe.
-/// The first stream sends at once, so a lone message waits for nothing.
+/// The first stream with new data sends at once, so a lone message waits for nothing.
 /// threads: the sender.
 #pragma once
 

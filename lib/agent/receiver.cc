@@ -180,8 +180,8 @@ inline void Receiver::on_packet(Instant now, const port::RxPacket& packet) {
     Instant now, ReceiveTransport& transport, const port::RxPacket& packet) {
     if (packet.length >= wire::kDataHeaderLength) {
         const Recent& recent = recent_of(base::load_le<std::int32_t>(packet.bytes, wire::field::kSessionId));
-        if (recent.transport == &transport && recent.peer == packet.peer &&
-            recent.image->is_next(packet.bytes, packet.length)) {
+        if (recent.image != transport.expected.image && recent.transport == &transport &&
+            recent.peer == packet.peer && recent.image->is_next(packet.bytes, packet.length)) {
             transport.expected.image = recent.image;
             transport.expected.peer = packet.peer;
             return on_next(now, transport, *recent.image, packet);

@@ -241,8 +241,9 @@ inline int Sender::turn_in_crowd(Instant now, transport::NetworkPublication& pub
     if (is_of_client) {
         collected_.before_turn(*Transport::of(*publication.options().binding).queue);
     }
+    const std::int64_t position = publication.sender_position();
     const int sent = transmit(now, publication);
-    if (is_of_client && sent > 0) {
+    if (is_of_client && !batch_.empty() && publication.sender_position() != position) {
         collected_.on_sent();
     }
     // It rests at once, so that a NAK which is read later in this cycle wakes it again.

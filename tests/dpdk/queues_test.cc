@@ -107,6 +107,51 @@ constexpr std::pair<Queues, Queues> kPairings[] = {
 
 }  // namespace
 
+TEST_CASE("dpdk queues: collected packets keep their bytes, whether a memif borrows or copies them") {
+    using Bytes = port::PacketQueue::Bytes;
+    const Ends ends(Queues::kOne, Queues::kOne);
+    port::PacketQueue& in = ends.server->queue(Role::kReceiver);
+    port::PacketQueue& out = ends.client->queue(Role::kSender);
+    const port::Endpoint to{kQueuesServerIp, 4000};
+    const auto target = ends.server->open({.local = to}).value();
+    const auto source = ends.client->open({}).value();
+    in.add(*target);
+    out.add(*source);
+    std::vector<std::string> got;
+    const auto poll_until = [&](const auto& is_done) {
+        for (const Instant deadline = test::monotonic_now() + seconds(20); !is_done();) {
+            REQUIRE(test::monotonic_now() < deadline);
+            for (port::PacketQueue* queue : {&in, &out}) {
+                std::array<port::RxPacket, 8> packets;
+                const auto some = std::span(packets).first(queue->receive(test::monotonic_now(), packets));
+                for (const port::RxPacket& packet : some) {
+                    got.emplace_back(reinterpret_cast<const char*>(packet.bytes), packet.length);
+                }
+                queue->release(some);
+            }
+        }
+    };
+    poll_until([&] { return out.resolve(test::monotonic_now(), to); });
+    const std::vector<std::string> sent{std::string(300, 'a'), std::string(400, 'b'), std::string(500, 'c')};
+    for (const Bytes bytes : {Bytes::kStay, Bytes::kPass}) {
+        std::string reused(500, ' ');
+        got.clear();
+        out.collect(bytes);
+        for (const std::string& text : sent) {
+            std::ranges::copy(text, reused.begin());
+            const port::TxPacket packet{
+                std::as_bytes(std::span(bytes == Bytes::kStay ? text : reused)).data(),
+                static_cast<std::uint32_t>(text.size()), source.get(), to};
+            REQUIRE(out.send(test::monotonic_now(), {&packet, 1}) == 1);
+        }
+        out.send_collected();
+        poll_until([&] { return got.size() == sent.size(); });
+        CHECK(got == sent);
+    }
+    in.remove(*target);
+    out.remove(*source);
+}
+
 TEST_CASE("dpdk queues: whatever queues two ends have, datagrams come to the binding and back") {
     for (const auto& pairing : kPairings) {
         const Queues server_has = pairing.first;

@@ -39,7 +39,7 @@ int RemoteStatus::poll(Instant now, OperatorHandler& handler) {
     for (auto visitor = visitors_.begin(); visitor != visitors_.end();) {
         work += visitor->egress->poll();
         if (visitor->question && visitor->egress->is_connected() && visitor->egress->is_clear() &&
-            (!is_question(visitor->question->verb) ||
+            (!is_question(visitor->question->verb) || !visitor->question->role_refusal.empty() ||
                 OperatorAnswers::prepare(handler, visitor->question->verb, visitor->question->member_id))) {
             answer(*visitor, *std::exchange(visitor->question, std::nullopt), now, handler);
             ++work;

@@ -54,7 +54,7 @@ class Monitor {
     }
     /// Takes all steps that are left of an update.
     void update(Instant now, const Facts& facts);
-    /// A step takes a few thousand instructions, however many sources there are.
+    /// A leader's step takes a few thousand instructions. A follower's visits all sources.
     void take_step(Instant now, const Facts& facts);
     /// Returns the troubles that the last update has found.
     [[nodiscard]] const health::Troubles& troubles() const { return troubles_; }
