@@ -22,6 +22,7 @@ import time
 from typing import Any
 
 sys.dont_write_bytecode = True
+import own_core  # noqa: E402
 import peers  # noqa: E402
 import raw_channels  # noqa: E402
 import rows as catalogue  # noqa: E402
@@ -180,6 +181,7 @@ def rows_here(options: argparse.Namespace) -> tuple[Programs, list[Row]]:
             rows += catalogue.second_device_rows(programs, wires.veth(here, 'af_xdp'))
             rows += raw_channels.rows(programs, wires.veth(here, 'af_xdp'), wires.veth(here, 'udp'))
         rows += sealed.link_rows(programs, wires.memif(here), (here, here))
+        rows += own_core.rows(programs)
     return programs, rows + socket_rows(programs, loopback, (here, here)) + rows_of_one_machine(programs)
 
 

@@ -10,7 +10,10 @@ from programs import Figures
 PERCENTILES = {'p50': 50.0, 'p90': 90.0, 'p99': 99.0, 'p999': 99.9, 'p9999': 99.99}
 # What a side may say about its machine's load, each with its heading and its form.
 LOADS = {'leader_ns_per_message': ("the leader's time", '{:,.0f} ns'), 'idle_percent': ('idle', '{:.0f} %'),
-         'trips': ('trips', '{:.2f}'), 'lost_percent': ('lost', '{:.1f} %')}
+         'trips': ('trips', '{:.2f}'), 'lost_percent': ('lost', '{:.1f} %'),
+         'subject_ns_per_message': ('its time', '{:,.0f} ns'), 'subject_busy_percent': ('busy', '{:.0f} %'),
+         'others_busy_percent': ('others busy', '{:.0f} %'), 'storage_ns_per_message': ('storage', '{:,.0f} ns'),
+         'log_mb_per_s': ('log', '{:,.0f} MB/s')}
 COLOURS = ('#0b6e99', '#c0562b', '#6b7f2a', '#8a4f9e', '#b8860b', '#2f8f83')
 WIDTH, HEIGHT, LEFT, BOTTOM = 560, 220, 60, 28
 STYLE = '''body{font:15px/1.5 system-ui,sans-serif;max-width:76em;margin:2em auto;padding:0 1em;color:#222;background:#fff}

@@ -15,7 +15,7 @@ TIMES = {'p50': 'p50', 'p99': 'p99', 'p999': 'p99.9', 'p9999': 'p99.99'}
 FIGURES = {**TIMES, 'rate': 'messages', 'pause': 'longest pause', **{name: heading for name, (heading, _) in LOADS.items()}}
 COLUMNS = ('row', 'side', 'figure', *FIGURES.values(), 'stolen', 'runs')
 # The text between the two comments is written here.
-BLOCK = re.compile(r'(<!-- scripts/bench: (?P<subject>[a-z ]+) -->\n)(?P<text>.*?)(<!-- end -->\n)', re.DOTALL)
+BLOCK = re.compile(r'(<!-- scripts/bench: (?P<subject>[a-z -]+) -->\n)(?P<text>.*?)(<!-- end -->\n)', re.DOTALL)
 
 ROUND_TRIP = '{p50}, and {p999} at p99.9'
 ONE_ANSWER = 'sequencer: one message and its answer at a time'
@@ -32,6 +32,9 @@ SUMMARY = {
     'requests of 32 B through that sequencer, without syncs, with a core for the members and one for the clients':
         ('sequencer: 4,000 at a time on two threads', '32 B', '{rate}'),
     'the same with 288 B': ('sequencer: 4,000 at a time on two threads', '288 B', '{rate}'),
+    'requests and answers of 288 B through a leader with a core of its own; the other parties are played, and no log is written':
+        ('own-core: the leader', 'full frames', '{rate}'),
+    'the same from 32 gateways that send one message in a packet': ('own-core: the leader', '32 gateways', '{rate}'),
     'requests of 144 to 431 B through five processes on sockets, synced, with default settings':
         ('separate processes: five processes at the highest rate', 'quorum', '{rate}'),
     'an order to the exchange as six processes, synced': ('separate processes: 200 orders/s, quorum', 'Fulmar', ROUND_TRIP),

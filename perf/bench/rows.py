@@ -51,7 +51,7 @@ def perf(*arguments: str) -> str:
     return ' '.join(['fulmar-perf', *arguments])
 
 
-def _of_one_run(run: Callable[[], tuple[Figures, Figures]]) -> tuple[Side, Side]:
+def of_one_run(run: Callable[[], tuple[Figures, Figures]]) -> tuple[Side, Side]:
     """Two sides of a program that measures its own floor."""
     floors: list[Figures] = []
 
@@ -195,7 +195,7 @@ def archive_rows(programs: Programs) -> list[Row]:
             recorded = {'rate_msgs_per_s': found['record_msgs_s'], 'rate_target': 'max'}
             return recorded, {**recorded, 'rate_msgs_per_s': found['record_msgs_s'] / found['ratio']}
         return Row('archive', f'recording 288 B with --sync {sync}', perf(*arguments), False,
-                   dict(zip((FULMAR, 'a plain writer'), _of_one_run(run))), is_quick=sync == 'batch')
+                   dict(zip((FULMAR, 'a plain writer'), of_one_run(run))), is_quick=sync == 'batch')
     return [row('none'), row('batch')]
 
 
@@ -275,7 +275,7 @@ def separate_process_rows(programs: Programs) -> list[Row]:
                     {**paced, 'rtt_ns': found['rows'][0]['chain_ns']})
         return Row('separate processes', f'{rate:,} orders/s, {durability}',
                    ' '.join(['scripts/lab separate-processes', *arguments]), True,
-                   dict(zip((FULMAR, 'a bare chain of relays'), _of_one_run(run))), is_quick=rate == 200,
+                   dict(zip((FULMAR, 'a bare chain of relays'), of_one_run(run))), is_quick=rate == 200,
                    picture='separate-processes' if (durability, rate) == ('memory', 200) else None)
     return [row(durability, rate) for durability, rate in (('memory', 200), ('quorum', 200), ('quorum', 4000))]
 

@@ -31,6 +31,7 @@ struct ClusterOptions {
     bool has_commands = false;  ///< a cluster's commands are measured before, for comparison
     double limit_us = 0;        ///< then looks for the highest rate whose p99.9 is below; 0: does not
     bool has_trace = false;     ///< lone requests are traced after each measurement
+    bool has_floor = false;     ///< plain arithmetic is timed after the last measurement
     bool has_flood = false;     ///< what one gateway's flood does to another's messages is measured instead
     std::vector<std::string> reads;  ///< `feed` or `inbox`, each measured in turn; none: the feed
 };

@@ -14,6 +14,7 @@
 #include "perf/e2e/ipc.h"
 #include "perf/e2e/node.h"
 #include "perf/e2e/options.h"
+#include "perf/e2e/own_core/own_core.h"
 #include "perf/e2e/raw.h"
 #include "perf/e2e/scale.h"
 #include "perf/e2e/sequencer.h"
@@ -64,7 +65,7 @@ void add_deployed(fulmar::drivers::Flags& sequencer, fulmar::perf::DeployedOptio
         .add_option("--cluster", options.cluster,
             "measure the cluster of this file, or of this folder of `fulmar init`; the messages stay in its log and backups")
         ->type_name("FILE")
-        ->excludes({"--ingress", "--members", "--durability", "--commands", "--replay", "--flood",
+        ->excludes({"--ingress", "--members", "--durability", "--commands", "--replay", "--flood", "--floor",
             "--followers", "--hdr", "--messages"});
     sequencer
         .add_option(
@@ -215,6 +216,10 @@ int main(int argc, char** argv) {
         ->needs("--members")
         ->excludes({"--apart", "--beside", "--eager", "--flood", "--replay"});
     sequencer
+        ->add_flag("--floor", cluster_options.has_floor,
+            "then time plain arithmetic that is as long as the median round trip; its tail is the machine's")
+        ->excludes({"--flood", "--replay", "--limit"});
+    sequencer
         ->add_option("--reads", cluster_options.reads,
             "what the members send to the gateway: feed or inbox; inbox,feed measures one after the other [feed]")
         ->delimiter(',')
@@ -224,6 +229,8 @@ int main(int argc, char** argv) {
     add_deployed(*sequencer, deployed);
     fulmar::perf::ScaleOptions scale_options;
     const auto* scale = add_scale(app, scale_options);
+    fulmar::perf::own_core::Settings own_core_settings;
+    const auto* own_core = add_verb(app, own_core_settings);
     if (const auto status = app.parse(argc, argv)) {
         return *status;
     }
@@ -237,6 +244,10 @@ int main(int argc, char** argv) {
         }
         fulmar::perf::watch_signals();
         return run_scale(scale_options);
+    }
+    if (*own_core) {
+        fulmar::perf::watch_signals();
+        return run(own_core_settings);
     }
     if (*archive) {
         fulmar::perf::watch_signals();

@@ -6,6 +6,7 @@ import xml.dom.minidom
 
 from bench import measure, median_of, rows_of_one_machine
 from hosts import Failed, Host, through_ssh
+from own_core import rows as own_core_rows
 from page import duration, page, power_of_ten
 from programs import Programs
 from published import BLOCK, SUMMARY, publish
@@ -108,7 +109,7 @@ with tempfile.TemporaryDirectory() as folder:
 here = Host(pathlib.Path(__file__).resolve().parents[2])
 programs = Programs(here, 1, None)
 catalogue = device_rows(programs, memif(here), memif(here, is_as_card=True)) + rows_of_one_machine(programs)
-catalogue += raw_rows(programs, memif(here), memif(here))
+catalogue += raw_rows(programs, memif(here), memif(here)) + own_core_rows(programs)
 assert {each.subject for each in catalogue} <= {block[1] for block in BLOCK.findall((here.top / 'perf/README.md').read_text())}
 assert {(title, side) for title, side, _ in SUMMARY.values()} <= \
     {(f'{each.subject}: {each.name}', side) for each in catalogue for side in each.sides}

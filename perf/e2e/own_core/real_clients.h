@@ -1,0 +1,18 @@
+/// A gateway and a replica of the product, as parties of a run.
+/// threads: the thread of their core.
+#pragma once
+
+#include "perf/e2e/own_core/core.h"
+#include "perf/e2e/own_core/machines.h"
+
+namespace fulmar::perf::own_core {
+
+inline constexpr const char* kApplicationName = "echo";
+/// So many requests are on their way at most. No party can then fall so far behind that it must read a file.
+inline constexpr std::uint64_t kOpenRequests = 4000;
+
+/// Each adds its party to the core, and returns when that party is ready.
+Status add_real_gateway(Run& run, Core& core, Link& link);
+Status add_real_replica(Run& run, Core& core, Link& link);
+
+}  // namespace fulmar::perf::own_core
