@@ -63,6 +63,14 @@ drivers::NodeOptions member_options(const Run& run, int id) {
 
 }  // namespace
 
+std::uint64_t open_requests(const Settings& settings) {
+    // A member holds an eighth of a term in memory for its readers. A ninth leaves a margin.
+    const auto bytes = static_cast<std::size_t>(cluster::MemberOptions().log_term_length) / 9;
+    const std::size_t frame =
+        base::align_up<std::size_t>(kFrameOverhead + message_length(settings), wire::kFrameAlignment);
+    return std::min<std::uint64_t>(4000, bytes / frame / (settings.omits_answers ? 1 : 2));
+}
+
 std::string member_host(int member) {
     return fmt::format("10.99.{}.1", member);
 }

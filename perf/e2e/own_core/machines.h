@@ -8,16 +8,25 @@
 #include "drivers/node_runtime/node.h"
 #include "perf/e2e/own_core/core.h"
 #include "perf/e2e/own_core/log_tap.h"
+#include "sequencer/order/batch.h"
+#include "wire/frame.h"
 
 namespace fulmar::perf::own_core {
 
 inline constexpr int kIngressPort = 20'000;
 inline constexpr int kFeedPort = kIngressPort + 4;
+inline constexpr std::size_t kFrameOverhead = wire::kDataHeaderLength + sequencer::kBatchHeader;
 
+/// Returns the room that a request or an answer takes in its batch.
+[[nodiscard]] inline std::size_t message_length(const Settings& settings) {
+    return sequencer::length_in_batch(static_cast<std::size_t>(settings.size));
+}
 /// A cluster of one member leaves more of the second core to a gateway's or a replica's load.
 [[nodiscard]] inline int member_count(const Settings& settings) {
     return settings.is_member() ? 3 : 1;
 }
+/// Returns how many requests may be on their way. No party then falls so far behind that it must read a file.
+[[nodiscard]] std::uint64_t open_requests(const Settings& settings);
 /// These return both addresses of the link between a member and its clients.
 [[nodiscard]] std::string member_host(int member);
 [[nodiscard]] std::string client_host(int member);

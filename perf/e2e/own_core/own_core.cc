@@ -13,7 +13,6 @@
 #include "perf/e2e/own_core/real_clients.h"
 #include "perf/e2e/report.h"
 #include "pmd_glue/placement.h"
-#include "sequencer/order/batch.h"
 
 namespace fulmar::perf::own_core {
 namespace {
@@ -109,7 +108,7 @@ Status measure(Run& run, int cpu, clockid_t others_clock, nlohmann::ordered_json
     // Memory is slow at its first use, so the load first fills each term of the log.
     const std::uint64_t filling = std::uint64_t{4} *
                                   static_cast<std::uint64_t>(cluster::MemberOptions().log_term_length) /
-                                  sequencer::length_in_batch(static_cast<std::size_t>(settings.size));
+                                  message_length(settings);
     FULMAR_TRY_VOID(core.await(
         "the warm-up had ended", [&] { return run.subject.index >= filling; }, seconds(60)));
 
@@ -215,11 +214,8 @@ drivers::Flags* add_verb(drivers::Flags& app, Settings& settings) {
 }
 
 int run(const Settings& settings) {
-    constexpr std::size_t kFrameHeader = 32;
     const auto refuse = [](const char* why) { return cannot_run({ErrorCode::kGeneric, why}); };
-    if (kFrameHeader + sequencer::kBatchHeader +
-            sequencer::length_in_batch(static_cast<std::size_t>(settings.size)) >
-        static_cast<std::size_t>(settings.mtu)) {
+    if (kFrameOverhead + message_length(settings) > static_cast<std::size_t>(settings.mtu)) {
         return refuse("a message must fit into one frame: lower --size, or raise --mtu");
     }
     if (!settings.is_member() && !settings.logs.empty()) {

@@ -14,11 +14,9 @@ namespace {
 /// The application opens before all other writers, so it gets the first id.
 constexpr std::uint16_t kApplicationId = 1;
 constexpr int kBatchesInTurn = 64;
-constexpr std::size_t kFrameOverhead = wire::kDataHeaderLength + sequencer::kBatchHeader;
 
 std::size_t messages_in_frame(const Settings& settings) {
-    return (static_cast<std::size_t>(settings.mtu) - kFrameOverhead) /
-           sequencer::length_in_batch(static_cast<std::size_t>(settings.size));
+    return (static_cast<std::size_t>(settings.mtu) - kFrameOverhead) / message_length(settings);
 }
 
 /// Number 0 is the application. A writer reaches a played leader by IPC, which saves a device.
@@ -35,7 +33,7 @@ Result<std::unique_ptr<PlayedWriter>> open_writer(const Settings& settings, Link
             fmt::format("aeron:udp?endpoint={}:{}|term-length=1m", member_host(0), kIngressPort);
         options.egress = fmt::format("aeron:udp?endpoint={}:30000|term-length=1m", client_host(0));
         if (number > 0 && settings.gateways > 0) {  // With this MTU, no two frames share a packet.
-            const std::size_t frame = kFrameOverhead + sequencer::length_in_batch(options.size);
+            const std::size_t frame = kFrameOverhead + message_length(settings);
             options.ingress +=
                 fmt::format("|mtu={}", base::align_up<std::size_t>(frame, wire::kFrameAlignment));
         }
@@ -61,7 +59,7 @@ class PlayedGateways final : public Party {
             return work;
         }
         const std::uint64_t done = (index - first_index_) / (run_.settings.omits_answers ? 1 : 2);
-        for (int i = 0; i < kBatchesInTurn && sent_ < done + kOpenRequests;
+        for (int i = 0; i < kBatchesInTurn && sent_ < done + open_max_;
              ++i, next_ = (next_ + 1) % writers.size()) {
             if (writers[next_]->send(batch_)) {
                 sent_ += batch_.size();
@@ -91,6 +89,7 @@ class PlayedGateways final : public Party {
   private:
     const Run& run_;
     const std::vector<PlayedWriter::Message> batch_;
+    const std::uint64_t open_max_ = open_requests(run_.settings);
     std::size_t next_ = 0;
     std::uint64_t first_index_ = 0;  // of the load
     std::uint64_t sent_ = 0;

@@ -25,7 +25,7 @@ class RealGateway final : public Party {
     int poll(Instant now) override {
         constexpr int kSendsInTurn = 256;
         int work = 0;
-        for (; work < kSendsInTurn && sent_ - done_ < kOpenRequests && run_.phase < Phase::kDraining &&
+        for (; work < kSendsInTurn && sent_ - done_ < open_max_ && run_.phase < Phase::kDraining &&
                gateway_->send(body_).is_ok();
              ++work, ++sent_) {
             if (run_.settings.gateways > 0) {
@@ -49,6 +49,7 @@ class RealGateway final : public Party {
     Link& link_;
     const std::unique_ptr<Gateway> gateway_;
     const std::vector<std::byte> body_;
+    const std::uint64_t open_max_ = open_requests(run_.settings);
     const Gateway::Handler on_message_ = [this](const Sequenced& message) {
         index_ = message.index;
         done_ +=

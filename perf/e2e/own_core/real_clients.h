@@ -8,8 +8,6 @@
 namespace fulmar::perf::own_core {
 
 inline constexpr const char* kApplicationName = "echo";
-/// So many requests are on their way at most. No party can then fall so far behind that it must read a file.
-inline constexpr std::uint64_t kOpenRequests = 4000;
 
 /// Each adds its party to the core, and returns when that party is ready.
 Status add_real_gateway(Run& run, Core& core, Link& link);
