@@ -18,21 +18,23 @@ class LogTap final : public port::Storage {
         : files_(std::move(files)), writes_(writes) {}
 
     bool submit(port::StorageRequest& request) override {
-        if (request.op == Op::kCreate) {
-            const File file = created_[request.token] = file_named(request.name);
-            request.length = writes_.drops && file.kind == Kind::kSegment ? 0 : request.length;
-        }
-        const File file = request.op == Op::kWrite ? open_[request.file] : File{};
+        const File file = request.name.empty() ? open_[request.file] : file_named(request.name);
+        const bool is_write = request.op == Op::kWrite;
         const std::uint64_t offset = request.offset;
         const auto data = request.data;
-        if (writes_.drops && (file.kind != Kind::kOther || request.op == Op::kSync)) {
-            dropped_.push_back({.op = request.op, .token = request.token, .file = request.file});
+        if (request.op == Op::kCreate) {
+            created_[request.token] = file;
+        }
+        if (writes_.drops && is_droppable(request.op, file)) {
+            dropped_.push_back({.op = request.op,
+                .token = request.token,
+                .file = request.op == Op::kCreate ? port::FileHandle{--last_handle_} : request.file});
         } else if (!files_->submit(request)) {
             return false;
         }
-        if (file.kind == Kind::kSegment) {
+        if (is_write && file.kind == Kind::kSegment) {
             on_block(file.base + static_cast<std::int64_t>(offset), data);
-        } else if (file.kind == Kind::kSidecar) {
+        } else if (is_write && file.kind == Kind::kSidecar) {
             on_checksums(file.base, offset, data);
         }
         return true;
@@ -62,12 +64,18 @@ class LogTap final : public port::Storage {
     /// One checksum in so many bytes is computed again. More would add to the subject's time.
     static constexpr std::int64_t kSampleInterval = 8 << 20;
 
+    static bool is_droppable(Op op, const File& file) {
+        return file.kind == Kind::kOther ? op == Op::kSync || op == Op::kSyncDirectory
+                                         : op != Op::kOpen && op != Op::kRead;
+    }
+
     static File file_named(std::string_view name) {
         if (const auto sidecar = archive::parse_sidecar_name(name)) {
             return {Kind::kSidecar, sidecar->base};
         }
-        // A new segment has a further suffix.
-        if (const auto segment = archive::parse_segment_name(name.substr(0, name.rfind('.')))) {
+        // A segment has a further suffix while it is new.
+        const std::size_t end = name.find('.') + archive::kSegmentSuffix.size();
+        if (const auto segment = archive::parse_segment_name(name.substr(0, end))) {
             return {Kind::kSegment, segment->base};
         }
         return {name.starts_with(cluster::kRingFileName) ? Kind::kRing : Kind::kOther};
@@ -122,6 +130,7 @@ class LogTap final : public port::Storage {
     std::vector<port::StorageCompletion> dropped_;
     std::span<const std::byte> recent_;  // the log's memory that ends at `stored`
     std::int64_t sample_at_ = 0;
+    std::uint32_t last_handle_ = UINT32_MAX;  // of a file that was not created
 };
 
 }  // namespace

@@ -18,7 +18,7 @@ struct LogWrites {
     /// The tap computes a sample of those checksums again, and counts the outcomes.
     std::int64_t right_sums = 0;
     std::int64_t wrong_sums = 0;
-    bool drops = false;  ///< All syncs and the writes of the log complete at once, and do nothing.
+    bool drops = false;  ///< Syncs and changes of the log's files complete at once, and do nothing.
                          /// If it is set, it gets each block of whole frames.
     std::function<void(std::span<const std::byte>)> on_frames;
 };
