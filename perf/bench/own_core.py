@@ -3,7 +3,7 @@ from __future__ import annotations
 
 import functools
 
-from programs import Figures, Programs
+from programs import PERF, Figures, Programs
 from rows import Ratio, Row, members, of_one_run, perf
 
 SUBJECT = 'own-core'
@@ -22,7 +22,7 @@ def _tail(programs: Programs) -> Row:
     command = members(programs, 'sequencer', 3, 'memif', 'memory', '--size', '288', '--floor')
 
     def run() -> tuple[Figures, Figures]:
-        trips, floor = programs.run_series([programs.here.program('perf/e2e/fulmar-perf'), *command, '--json'], False)
+        trips, floor = programs.run_series([programs.here.program(PERF), *command, '--json'], False)
         return trips, floor
     request, floor = 'a request and its answer', 'plain arithmetic'
     return Row(f'{SUBJECT} tail', 'a lone request of 288 B', perf(*command), True, dict(zip((request, floor), of_one_run(run))),

@@ -217,7 +217,7 @@ int main(int argc, char** argv) {
         ->excludes({"--apart", "--beside", "--eager", "--flood", "--replay"});
     sequencer
         ->add_flag("--floor", cluster_options.has_floor,
-            "then time plain arithmetic that is as long as the median round trip; its tail is the machine's")
+            "then time plain arithmetic as long as the median round trip; its tail is the machine's")
         ->excludes({"--flood", "--replay", "--limit"});
     sequencer
         ->add_option("--reads", cluster_options.reads,

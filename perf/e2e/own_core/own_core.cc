@@ -95,8 +95,8 @@ Status measure(Run& run, int cpu, clockid_t others_clock, nlohmann::ordered_json
     Core core(run, run.subject);
     core.on_idle = [] { (void)::sched_yield(); };
     FULMAR_TRY_VOID(start_subject(run, core));
-    FULMAR_TRY_VOID(
-        pmd_glue::pin_this_thread(cpu));  // The threads that it has started stay on the other core.
+    // The threads that the subject has started stay on the other core.
+    FULMAR_TRY_VOID(pmd_glue::pin_this_thread(cpu));
     core.on_idle = {};
     if (!settings.is_member()) {
         // A client is faster than its load. After a pause, its turns are as full as at its own highest rate.
@@ -171,7 +171,7 @@ void print(const Settings& settings, const nlohmann::ordered_json& figures) {
     fmt::print(
         "{:.2f} million ordered messages a second, which make {:.0f} MB/s of log\n"
         "the {} takes {:.0f} ns for a message, and is busy for {:.0f} % of the time\n"
-        "the played parties are busy for {:.0f} %, and storage threads on their core take {:.0f} ns for a message\n"
+        "the played parties are busy for {:.0f} %, and the storage's threads take {:.0f} ns a message\n"
         "every member has checksummed, stored and committed every byte\n",
         of("rate_msgs_per_s") / 1e6, of("log_mb_per_s"), settings.subject, of("subject_ns_per_message"),
         of("subject_busy_percent"), of("others_busy_percent"), of("storage_ns_per_message"));
@@ -191,7 +191,8 @@ drivers::Flags* add_verb(drivers::Flags& app, Settings& settings) {
     verb->add_flag(
         "--no-answers", settings.omits_answers, "the requests go to everybody, and no application answers");
     verb->add_option("--logs", settings.logs,
-            "a member writes its log into this folder, and deletes it at the end; by default the writes are dropped")
+            "a member writes its log into this folder, and deletes it at the end; "
+            "by default the writes are dropped")
         ->existing_directory();
     verb->add_option("--durability", settings.durability, "of the members")
         ->one_of({"quorum", "all", "memory"})
@@ -208,8 +209,9 @@ drivers::Flags* add_verb(drivers::Flags& app, Settings& settings) {
         ->capture_default_str();
     verb->add_flag("--json", settings.json, "one JSON object on stdout");
     verb->footer(
-        "Requests and answers both count as messages. The subject bounds the rate only if it is busy all the time.\n"
-        "The run fails unless every member has checksummed, stored and committed every byte, and every answer has come.");
+        "Requests and answers both count as messages. The subject bounds the rate only if it is always busy.\n"
+        "The run fails unless every member has checksummed, stored and committed every byte,\n"
+        "and every answer has come.");
     return verb;
 }
 
