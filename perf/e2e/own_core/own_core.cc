@@ -209,7 +209,7 @@ drivers::Flags* add_verb(drivers::Flags& app, Settings& settings) {
         ->capture_default_str();
     verb->add_flag("--json", settings.json, "one JSON object on stdout");
     verb->footer(
-        "Requests and answers both count as messages. The subject bounds the rate only if it is always busy.\n"
+        "Requests and answers both count as messages. Only a subject that is always busy bounds the rate.\n"
         "The run fails unless every member has checksummed, stored and committed every byte,\n"
         "and every answer has come.");
     return verb;
