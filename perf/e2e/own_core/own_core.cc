@@ -172,7 +172,7 @@ void print(const Settings& settings, const nlohmann::ordered_json& figures) {
         "{:.2f} million ordered messages a second, which make {:.0f} MB/s of log\n"
         "the {} takes {:.0f} ns for a message, and is busy for {:.0f} % of the time\n"
         "the played parties are busy for {:.0f} %, and the storage's threads take {:.0f} ns a message\n"
-        "every member has checksummed, stored and committed every byte\n",
+        "every member has checksummed and committed every byte, and has handed it to its storage\n",
         of("rate_msgs_per_s") / 1e6, of("log_mb_per_s"), settings.subject, of("subject_ns_per_message"),
         of("subject_busy_percent"), of("others_busy_percent"), of("storage_ns_per_message"));
 }
@@ -210,7 +210,7 @@ drivers::Flags* add_verb(drivers::Flags& app, Settings& settings) {
     verb->add_flag("--json", settings.json, "one JSON object on stdout");
     verb->footer(
         "Requests and answers both count as messages. Only a subject that is always busy bounds the rate.\n"
-        "The run fails unless every member has checksummed, stored and committed every byte,\n"
+        "The run fails unless every member has checksummed, committed and passed to its storage every byte,\n"
         "and every answer has come.");
     return verb;
 }
