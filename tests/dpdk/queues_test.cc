@@ -113,8 +113,8 @@ TEST_CASE("dpdk queues: collected packets keep their bytes, whether a memif borr
     port::PacketQueue& in = ends.server->queue(Role::kReceiver);
     port::PacketQueue& out = ends.client->queue(Role::kSender);
     const port::Endpoint to{kQueuesServerIp, 4000};
-    const auto target = ends.server->open({.local = to}).value();
-    const auto source = ends.client->open({}).value();
+    const auto target = ends.server->open(port::BindRequest{.local = to}).value();
+    const auto source = ends.client->open(port::BindRequest{}).value();
     in.add(*target);
     out.add(*source);
     std::vector<std::string> got;
