@@ -71,6 +71,7 @@ struct PublicationState {
 struct NetworkPublicationState : PublicationState {
     SendChannelEndpoint* endpoint = nullptr;
     std::unique_ptr<transport::NetworkPublication> core;
+    bool is_feed = false;        ///< a member's feed, or its stand-in
     bool announced_end = false;  ///< spies heard ON_UNAVAILABLE_IMAGE
     bool is_end_told = false;    ///< to the sender, which may rest
     bool removing = false;       ///< the sender was told; waiting for released_by_sender

@@ -195,7 +195,9 @@ Result<NetworkPublicationState*> NetworkPublications::create(PendingAdd& add, Se
     command.publication = publication.core.get();
     services_.to_sender.send(command);
     publications_.push_back(std::move(owned));
-    if (core_options.is_of_service && publication.params.control_mode == config::ControlMode::kDynamic) {
+    publication.is_feed =
+        core_options.is_of_service && publication.params.control_mode == config::ControlMode::kDynamic;
+    if (publication.is_feed) {
         feeds_.push_back(&publication);
     }
     index_.add(publication, &endpoint);

@@ -64,7 +64,8 @@ bool SubscriberLinks::try_add(SubscriptionState& subscription, const SubscribedS
         services_.free_counter(position.id());
         return false;
     }
-    Link& link = links_.add({&subscription, stream, position, subscription.tether});
+    const Tether tether = stream.may_wait_for(subscription.client_id) ? subscription.tether : Tether::kActive;
+    Link& link = links_.add({&subscription, stream, position, tether});
     by_stream_.add(stream.key(), link);
     by_subscription_.add(&subscription, link);
     if (link.tether != Tether::kTethered) {

@@ -90,6 +90,31 @@ TEST_CASE("askers: only a dynamic publication of a service has a count") {
     CHECK(unicast->askers() == -1);
 }
 
+TEST_CASE("askers: a feed drops a tethered spy that reads nothing, unless the spy is the member's") {
+    for (const bool is_members : {false, true}) {
+        CAPTURE(is_members);
+        AskedFeed asked;
+        asked.feed = asked.publish(asked_channel() + "|term-length=64k|fc=free|ssc=true" + of_service() +
+                                   "|untethered-window-limit-timeout=40ms|untethered-linger-timeout=0");
+        const auto spy_of = [&](const SleepWorld::Program& program) {
+            return program.client->add_subscription("aeron-spy:" + asked_channel() + "|tether=true", kStream)
+                .value();
+        };
+        const auto reading = spy_of(asked.local);
+        const auto stalled = spy_of(is_members ? asked.member : asked.local);
+        (void)asked.site.run_until([&] { return reading->is_connected() && stalled->is_connected(); });
+        const std::vector<std::byte> message(1000);
+        int received = 0;
+        for (int round = 0; round < 300; ++round) {
+            (void)asked.feed->offer(message);
+            asked.site.run_for(milliseconds(1));
+            received += reading->poll([](std::span<const std::byte>, const Header&) {}, 10);
+        }
+        // A term holds about 60 of these messages.
+        CHECK((received > 100) == !is_members);
+    }
+}
+
 TEST_CASE("askers: a sleeping driver shows a reader at its next look, however many streams it has") {
     using enum SleepWorld::Threading;
     for (const SleepWorld::Threading threading : {kInline, kShared, kDedicated}) {
