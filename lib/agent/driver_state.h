@@ -76,7 +76,7 @@ struct NetworkPublicationState : PublicationState {
     bool is_end_told = false;    ///< to the sender, which may rest
     bool removing = false;       ///< the sender was told; waiting for released_by_sender
 
-    [[nodiscard]] bool takes_readers() const { return core->takes_spies(); }
+    [[nodiscard]] bool takes_readers() const { return core->takes_spies() && !core->options().is_hidden; }
 };
 
 struct IpcPublicationState : PublicationState {

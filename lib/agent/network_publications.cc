@@ -233,6 +233,8 @@ transport::NetworkPublicationOptions NetworkPublications::options_of(
     options.heartbeat_interval = defaults.heartbeat_interval;
     options.may_pause = add.params.alias == config::kIdleAlias;
     options.is_of_service = add.params.alias == config::kServiceAlias && !FULMAR_PLANTED(kLongMemberTurn);
+    options.is_hidden = options.is_of_service && add.params.control_mode == config::ControlMode::kDynamic &&
+                        add.params.session_id == config::kStandInSessionId;
     options.connection_timeout = defaults.publication_connection_timeout;
     options.unblock_timeout = defaults.publication_unblock_timeout;
     options.linger_timeout = add.params.linger.value_or(defaults.publication_linger_timeout);

@@ -19,6 +19,9 @@ inline constexpr std::string_view kServiceAlias = "fulmar-service";
 /// The subscription merges the feeds of several members. One that is silent for a second does not count as
 /// an active transport (lib/decisions/0149).
 inline constexpr std::string_view kFeedAlias = "fulmar-feed";
+/// A service's dynamic publication of this session is a feed's stand-in. It keeps the address open and has no
+/// readers (lib/decisions/0161).
+inline constexpr std::int32_t kStandInSessionId = 7108;
 /// The stream is a replay for a topic's reader. An archive has a separate limit for those.
 inline constexpr std::string_view kTopicReplayAlias = "topic-reader";
 /// Topics' readers and writers get the archive's answers on this stream, whose channel is the user's.

@@ -48,6 +48,7 @@ struct NetworkPublicationOptions {
     bool group = false;
     /// Of a group that its slowest receiver holds back; nothing: the fastest decides.
     std::optional<GroupFlowControl::Options> group_flow_control;
+    bool is_hidden = false;          ///< sends no SETUP, so nobody gets an image of it
     bool requests_response = false;  ///< its SETUP asks for a stream of answers
     bool is_response = false;        ///< answers: goes to whoever asks for its SETUP
     /// The subscription that waits for answers, or the image that is answered.

@@ -1,4 +1,5 @@
 // How a sequencer's leader answers a writer's opening.
+#include "base/plant.h"
 #include "sequencer/leader/leader.h"
 #include "sequencer/order/inbox_schema.h"
 

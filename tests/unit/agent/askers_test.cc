@@ -90,6 +90,25 @@ TEST_CASE("askers: only a dynamic publication of a service has a count") {
     CHECK(unicast->askers() == -1);
 }
 
+TEST_CASE("askers: a stand-in counts subscribers of any session, and none gets an image of it") {
+    AskedFeed asked;
+    asked.feed = asked.publish(
+        asked_channel() + "|session-id=" + std::to_string(config::kStandInSessionId) + of_service());
+    const auto receiver =
+        asked.remote.client->add_subscription(asked_channel() + "|endpoint=10.77.0.2:40201", kStream).value();
+    const auto spy = asked.local.client->add_subscription("aeron-spy:" + asked_channel(), kStream).value();
+    (void)asked.until_askers(2);
+    asked.site.run_for(milliseconds(300));
+    CHECK(receiver->has_no_images());
+    CHECK(spy->has_no_images());
+
+    const auto stand_in = std::move(asked.feed);
+    asked.feed = asked.publish(asked_channel() + "|session-id=7" + of_service());
+    const Duration wait =
+        asked.site.run_until([&] { return receiver->is_connected() && spy->is_connected(); });
+    CHECK(wait.ns <= kAskersShown.ns);
+}
+
 TEST_CASE("askers: a feed drops a tethered spy that reads nothing, unless the spy is the member's") {
     for (const bool is_members : {false, true}) {
         CAPTURE(is_members);
