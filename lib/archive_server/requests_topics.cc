@@ -96,11 +96,6 @@ class TopicAnswering final : public Listing {
                 search_.reset();
                 continue;
             }
-            if (!run->is_open() && run->latest_ms < time_ns_ / 1'000'000) {
-                (state_.runs[unentered_.back()] = *run).entry = std::max(run->end, run->entry);
-                search_.reset();
-                continue;
-            }
             const auto found = time_ns_ == INT64_MIN
                                    ? TimeLookups::Position{run->start}
                                    : times_.position_at(run->recording_id, time_ns_, search_);
