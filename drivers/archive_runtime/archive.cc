@@ -303,7 +303,8 @@ Status RunningArchive::open_mark() {
     mark_ = std::move(mark);
     if (const std::string path = directory + "/" + archive::kMarkFileName;
         !heartbeat_.emplace(path).is_open()) {
-        return fail(ErrorCode::kGeneric, "cannot open " + path + ": " + std::strerror(errno));
+        return fail(
+            ErrorCode::kGeneric, "cannot open " + path + ": " + std::generic_category().message(errno));
     }
     heartbeat_->beat(clock_.epoch_ms());  // Its thread starts here, before any thread is pinned.
     return write_mark_link(options_.archive_dir, directory);
