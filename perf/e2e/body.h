@@ -83,7 +83,7 @@ struct BodyCounts {
     std::int64_t out_of_order = 0;
     std::int64_t corrupted = 0;
 
-    /// What has arrived is whole and in order.
+    /// Returns whether no message was duplicated, reordered or corrupted.
     [[nodiscard]] bool intact() const { return duplicated == 0 && out_of_order == 0 && corrupted == 0; }
     [[nodiscard]] bool clean() const { return lost == 0 && intact(); }
 };

@@ -66,7 +66,7 @@ class SocketPair {
         }
         return std::span(received_).first(count);
     }
-    /// Of the first datagram that was received last.
+    /// Returns the source address of the first datagram in the latest batch.
     [[nodiscard]] std::uint32_t sender() const { return ntohl(senders_[0].sin_addr.s_addr); }
 
     /// A datagram that the kernel refuses is lost, and the other end counts it.

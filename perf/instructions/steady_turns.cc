@@ -63,7 +63,7 @@ void warm_up(SteadySite& site) {
             site.pass_request();
         }
     }
-    // What the longer steps have let gather is done.
+    // These rounds finish the work that has queued up during the longer steps.
     for (int round = 0; round < kRequestInterval; ++round) {
         site.take_round(kStep);
     }
