@@ -5,7 +5,7 @@ backup_sources = files(
     'new_file.cc', 'piece_messages.cc', 'piece_scan.cc', 'piece_writer.cc', 'prune.cc', 'prune_plan.cc', 'rule_search.cc', 'sha256.cc',
     'snapshot_copy.cc', 'verification.cc')
 restore_sources = files(
-    'restore.cc', 'restore_blocks.cc', 'restore_cut.cc', 'restore_plan.cc', 'restore_room.cc', 'restore_survey.cc',
+    'later_limits.cc', 'restore.cc', 'restore_blocks.cc', 'restore_cut.cc', 'restore_plan.cc', 'restore_room.cc', 'restore_survey.cc',
     'restore_tail.cc')
 backup_lib = static_library('fulmar_backup', backup_sources, restore_sources,
     include_directories: lib_inc,

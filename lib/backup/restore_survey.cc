@@ -1,6 +1,7 @@
 #include "backup/restore_survey.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace fulmar::backup {
@@ -45,6 +46,9 @@ RestoreSurvey::RestoreSurvey(archive::StorageHub& hub, const Catalog& catalog, R
 void RestoreSurvey::poll() {
     if (is_done_) {
         return;
+    }
+    if (later_limits_) {
+        return read_later_limits();
     }
     if (last_piece_ != nullptr) {
         return read_last_piece();
@@ -122,12 +126,22 @@ void RestoreSurvey::read_last_piece() {
 }
 
 void RestoreSurvey::look_at_next_gap() {
-    is_done_ = gaps_.empty();
-    if (!is_done_) {
+    if (!gaps_.empty()) {
         after_gap_ = std::make_unique<sequencer::MemberOrder>();
         snapshot_ = std::make_unique<cluster::SnapshotInput>(hub_,
             catalog_.member_snapshot_from(gaps_.back().end.position)->file.name,
             [this](std::span<const std::byte> record) { return load_order_record(*after_gap_, record); });
+    } else if (plan_.cluster.is_sequencer) {
+        later_limits_.emplace(hub_, catalog_, plan_.cut.place.position, search_->state().claims().limits());
+    } else {
+        is_done_ = true;
+    }
+}
+
+void RestoreSurvey::read_later_limits() {
+    is_done_ = later_limits_->poll();
+    if (is_done_) {
+        std::ranges::move(later_limits_->warnings(), std::back_inserter(plan_.warnings));
     }
 }
 

@@ -1,5 +1,6 @@
 /// Reads as much of a backup as it takes to plan a restore: a member's snapshot, and the log from there to
-/// the cut. After each later gap it reads the member's snapshot too. It writes nothing.
+/// the cut. After each later gap it reads the member's snapshot too, and at last the limits that hold at the
+/// backup's end. It writes nothing.
 /// threads: one owner, which polls the hub too.  errors: error(), one line.
 #pragma once
 
@@ -9,6 +10,7 @@
 
 #include "backup/backup_reader.h"
 #include "backup/file_read.h"
+#include "backup/later_limits.h"
 #include "backup/restore_cut.h"
 #include "backup/restore_plan.h"
 #include "cluster/snapshot_input.h"
@@ -38,6 +40,7 @@ class RestoreSurvey {
     void read_last_piece();
     void look_at_next_gap();
     void read_after_gap();
+    void read_later_limits();
     void fail(Error error);
 
     archive::StorageHub& hub_;
@@ -53,6 +56,7 @@ class RestoreSurvey {
     std::unique_ptr<FileRead> last_piece_;               // It names the backup if that began after the cut.
     std::vector<Gap> gaps_;                              // after the cut; the last is being looked at
     std::unique_ptr<sequencer::MemberOrder> after_gap_;  // snapshot_ loads it
+    std::optional<LaterLimits> later_limits_;
     std::optional<Error> error_;
     bool is_done_ = false;
 };
