@@ -1,14 +1,14 @@
 // fulmar cluster takeover: lets a standby zone go on without the zone that has the votes
 // (lib/decisions/0155).
 //
-// It keeps no record of its own. The hosts' marks and logs say how far an earlier run has come.
+// operator_client/zone_takeover.h chooses each step. This file carries the steps out, and talks to the
+// operator.
 #include <csignal>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <iostream>
 #include <nlohmann/json.hpp>
 #include <poll.h>
-#include <tuple>
 #include <unistd.h>
 
 #include "apps/fulmar/cluster/member_troubles.h"
@@ -20,7 +20,6 @@
 #include "apps/fulmar/site/machine/serving.h"
 #include "apps/fulmar/status/service_watch.h"
 #include "base/utc_text.h"
-#include "cluster/used_log.h"
 #include "cluster_client/endpoints.h"
 #include "config/text.h"
 #include "drivers/flags/number_flags.h"
@@ -28,6 +27,10 @@
 
 namespace fulmar::cli {
 namespace {
+
+using operator_client::TakeoverChoice;
+using operator_client::TakeoverPlan;
+using operator_client::TakeoverView;
 
 struct TakeoverOptions {
     StatusOptions line{.common = {}, .login = {.timeout_s = 600}};
@@ -63,10 +66,6 @@ void take_hang_up_for_stop() {
     }
 }
 
-bool has_member(const site::HostLog& log, int id) {
-    return std::ranges::count(log.voters, id) + std::ranges::count(log.learners, id) > 0;
-}
-
 class Takeover {
   public:
     Takeover(const TakeoverOptions& options, const CLI::App& verb, const std::string& cluster)
@@ -86,42 +85,25 @@ class Takeover {
     }
 
   private:
-    using Host = ZoneHosts::Host;
     using Step = site::TakeoverStep;
     static constexpr const char* kFinishOrAbort =
         "; run the command again to finish the takeover, or add --abort to undo it";
     static constexpr const char* kFinish = "; run the command again to finish the takeover";
 
     Result<std::string> carry_out();
-    Result<std::string> abort();
-    Status recover();
-    Result<std::string> finish();
+    Status look();
+    Status take(const TakeoverChoice& choice);
+    void show(const TakeoverPlan& plan);
+    Result<std::string> undo(const TakeoverChoice& choice);
+    Result<std::string> finish(const TakeoverChoice& choice);
     Status await_service(const std::string& members, std::size_t voters);
-
-    [[nodiscard]] Result<Host*> best() const;
-    [[nodiscard]] std::optional<cluster::TakeoverMark> mark() const;
-    /// The hosts that answer have most votes, as they do after a recovery.
-    [[nodiscard]] bool has_votes(const site::HostLog& log) const;
-    [[nodiscard]] Status check_chosen_member();
-    [[nodiscard]] Status check_given_up(const site::HostLog& log) const;
-    [[nodiscard]] Status check_not_replaced(const Host& survivor) const;
-    [[nodiscard]] Status check_silent_voters(const Host& survivor) const;
-    [[nodiscard]] bool is_missed(int member) const {
-        return !hosts_.is_far(member) && hosts_.near(member) == nullptr &&
-               std::ranges::count(options_.given_up, member) == 0;
-    }
-    [[nodiscard]] Step plan(const Host& survivor);
     void say(const std::string& text) const;
-    Status take(const std::string& text, const Step& step, const std::vector<Host*>& hosts) {
-        say(text);
-        return hosts_.take(step, hosts);
-    }
 
     const TakeoverOptions& options_;
     const CLI::App& verb_;
     ZoneHosts hosts_;
     std::vector<cluster_client::MemberEndpoint> listed_;
-    bool has_stopped_ = false;
+    TakeoverView view_;
     const char* way_on_ = "";  // after a failure
     nlohmann::ordered_json result_ = nlohmann::ordered_json::object();
 };
@@ -132,122 +114,66 @@ void Takeover::say(const std::string& text) const {
     (void)std::fflush(stdout);
 }
 
-std::optional<cluster::TakeoverMark> Takeover::mark() const {
-    return std::ranges::max(hosts_.near(), {}, [](const Host* host) { return host->seen->mark; })->seen->mark;
-}
-
-Result<ZoneHosts::Host*> Takeover::best() const {
-    const auto rank = [marked = mark()](const Host* host) {
-        const site::HostLog log = host->seen->log.value_or(site::HostLog{});
-        const bool is_recovered = marked && cluster::is_term_after_cut(marked->term, log.term);
-        return std::tuple(host->seen->log.has_value(), is_recovered, log.can_start, log.term, log.end);
-    };
-    Host* const host = std::ranges::max(hosts_.near(), {}, rank);
-    if (!host->seen->log) {
-        return fail(ErrorCode::kGeneric,
-            fmt::format("no member of the zone has a usable log ({}: {}): restore the backup instead",
-                host->machine, host->seen->why_no_log));
+Status Takeover::look() {
+    FULMAR_TRY(listed, cluster_client::parse_endpoints(options_.line.login.addresses.members));
+    listed_ = std::move(listed);
+    for (const std::string& machine : options_.machines) {
+        FULMAR_TRY_VOID(site::check_machine(machine));
+        hosts_.add(machine, std::nullopt);
     }
-    return host;
-}
-
-bool Takeover::has_votes(const site::HostLog& log) const {
-    return 2 * std::ranges::count_if(log.voters, [this](int id) { return hosts_.near(id) != nullptr; }) >
-           std::ssize(log.voters);
-}
-
-/// Two recoveries of one history would be two clusters.
-Status Takeover::check_chosen_member() {
-    const auto marked = mark();
-    Host* const survivor = marked ? hosts_.near(marked->survivor) : nullptr;
-    if (survivor != nullptr && !survivor->seen->log && !options_.is_dry_run) {
-        FULMAR_TRY_VOID(hosts_.take({Step::Kind::kStop}, {survivor}));  // That finishes a move of its files.
+    for (const auto& [id, endpoint] : listed_) {
+        hosts_.add(site::host_in(endpoint), id);
+        view_.listed.push_back(id);
     }
-    if (!marked || (survivor != nullptr && survivor->seen->log) ||
-        std::ranges::count(options_.given_up, marked->survivor) > 0) {
-        return Done{};
-    }
-    return fail(ErrorCode::kGeneric,
-        fmt::format(
-            "an earlier run may have recovered member {0}, whose log cannot be read now: bring its host back or "
-            "name it by --ssh, or keep it switched off and add --give-up {0}",
-            marked->survivor));
-}
-
-Status Takeover::check_given_up(const site::HostLog& log) const {
-    for (const int id : options_.given_up) {
-        if (!has_member(log, id) &&
-            std::ranges::count(listed_, id, &cluster_client::MemberEndpoint::member_id) == 0) {
-            return fail(ErrorCode::kGeneric,
-                fmt::format("--give-up names {}, which is no member: the cluster file lists the ids", id));
+    view_.given_up = options_.given_up;
+    view_.wish = options_.aborts       ? TakeoverView::Wish::kAbort
+                 : options_.is_dry_run ? TakeoverView::Wish::kDryRun
+                                       : TakeoverView::Wish::kTakeOver;
+    say("looking at the hosts");
+    FULMAR_TRY_VOID(hosts_.find(options_.given_up));
+    hosts_.describe(view_);
+    for (const ZoneHosts::Host& host : hosts_.all()) {
+        if (!host.seen && (!host.listed || view_.is_missed(*host.listed))) {
+            say(fmt::format("  {} is left as it is: {}", host.machine, host.seen.error().message));
         }
     }
     return Done{};
 }
 
-/// An old zone has votes in its own log. A learner's log may only be catching up with an earlier takeover.
-Status Takeover::check_not_replaced(const Host& survivor) const {
-    if (std::ranges::none_of(
-            survivor.seen->log->voters, [this](int id) { return hosts_.near(id) != nullptr; })) {
-        return Done{};
+Status Takeover::take(const TakeoverChoice& choice) {
+    if (choice.stage != TakeoverView::Stage::kSettled) {
+        way_on_ = kFinishOrAbort;
+        say(choice.step.kind == Step::Kind::kStop ? "stopping the zone's members"
+            : choice.step.kind == Step::Kind::kMark
+                ? "marking the members"
+                : fmt::format("recovering the log of member {}", choice.members.front()));
     }
-    for (const Host& host : hosts_.all()) {
-        if (host.seen && host.seen->log && hosts_.is_far(host.seen->id) && host.seen->log->branch > 0 &&
-            cluster::is_term_after_cut(survivor.seen->log->term, host.seen->log->term)) {
-            return fail(ErrorCode::kGeneric,
-                fmt::format(
-                    "zone '{}' has taken over from this one, as the log on {} shows: bring this zone back as its standby, and use `fulmar cluster move`",
-                    host.seen->zone, host.machine));
-        }
-    }
+    FULMAR_TRY_VOID(hosts_.take(choice.step, choice.members));
+    hosts_.describe(view_);
+    view_.stage = choice.stage;
     return Done{};
 }
 
-/// The zone may serve already, although ssh reaches only some of its hosts.
-Status Takeover::check_silent_voters(const Host& survivor) const {
-    std::vector<int> silent = survivor.seen->log->voters;
-    const bool votes = std::ranges::count(silent, survivor.seen->id) > 0;
-    std::erase_if(silent, [this](int id) { return !is_missed(id); });
-    if (!votes || silent.empty()) {
-        return Done{};
-    }
-    return fail(ErrorCode::kGeneric,
-        fmt::format(
-            "the zone may serve already, because its voters {0} cannot be reached: name their hosts by --ssh, or switch them off and add --give-up {0}",
-            fmt::join(silent, ",")));
-}
-
-site::TakeoverStep Takeover::plan(const Host& survivor) {
-    const site::HostLog& log = *survivor.seen->log;
-    Step step{.kind = Step::Kind::kRecover, .mark = {log.term, survivor.seen->id}};
-    for (const auto* ids : {&log.voters, &log.learners}) {
-        for (const int id : *ids) {
-            if (id != survivor.seen->id) {
-                (std::ranges::count(log.keepable, id) > 0 && hosts_.near(id) != nullptr ? step.kept
-                                                                                        : step.lost)
-                    .push_back(id);
-            }
-        }
-    }
-    std::ranges::sort(step.kept);
-    std::ranges::sort(step.lost);
-    say(fmt::format("member {} on {} has the best log{}", survivor.seen->id, survivor.machine,
+void Takeover::show(const TakeoverPlan& plan) {
+    const site::HostLog& log = plan.log;
+    say(fmt::format("member {} on {} has the best log{}", plan.survivor,
+        view_.find_near(plan.survivor)->machine,
         log.is_older ? "; it was catching up, and lacks the snapshots for its newer part" : ""));
     say(fmt::format("  all messages after index {} of {} are lost, even if they were answered", log.index,
         base::utc_text(log.time_ns)));
-    if (!step.kept.empty()) {
+    if (!plan.kept.empty()) {
         say(fmt::format(
-            "  these members keep their logs, and become voters: {}", fmt::join(step.kept, ", ")));
+            "  these members keep their logs, and become voters: {}", fmt::join(plan.kept, ", ")));
     }
-    say(fmt::format("  these members are given up: {}", fmt::join(step.lost, ", ")));
-    for (const int id : step.lost) {
-        for (const Host& host : hosts_.all()) {
-            if (host.seen && host.seen->id == id && host.seen->runs && hosts_.near(id) == nullptr) {
+    say(fmt::format("  these members are given up: {}", fmt::join(plan.lost, ", ")));
+    for (const int id : plan.lost) {
+        for (const ZoneHosts::Host& host : hosts_.all()) {
+            if (host.seen && host.seen->id == id && host.seen->runs && view_.find_near(id) == nullptr) {
                 say(fmt::format("  member {} still runs on {}: stop it{}", id, host.machine,
-                    hosts_.is_far(id) ? ", or use `fulmar cluster move` if its zone works" : ""));
+                    view_.is_far(id) ? ", or use `fulmar cluster move` if its zone works" : ""));
             }
         }
-        if (is_missed(id)) {
+        if (view_.is_missed(id)) {
             say(fmt::format(
                 "  member {} may be of this zone, and cannot be reached: to keep it, bring its host back or name it by --ssh",
                 id));
@@ -257,47 +183,21 @@ site::TakeoverStep Takeover::plan(const Host& survivor) {
         say(fmt::format(
             "  the application {} cannot start, because that member has no snapshot of it", name));
     }
-    result_.update({{"member", survivor.seen->id}, {"kept", step.kept}, {"given_up", step.lost},
+    result_.update({{"member", plan.survivor}, {"kept", plan.kept}, {"given_up", plan.lost},
         {"last_index", log.index}, {"last_time", base::utc_text(log.time_ns)}, {"lost_behind", log.end},
         {"lost_applications", log.lost_applications}});
-    return step;
 }
 
-Result<std::string> Takeover::abort() {
-    const auto marked = mark();
-    const auto newest = best();
-    if (newest && (marked ? cluster::is_term_after_cut(marked->term, (*newest)->seen->log->term)
-                          : has_votes(*(*newest)->seen->log))) {
-        return fail(ErrorCode::kGeneric,
-            "the zone has the votes already, and that cannot be undone: run the command without --abort");
-    }
+Result<std::string> Takeover::undo(const TakeoverChoice& choice) {
     way_on_ = "; run the command with --abort again";
-    FULMAR_TRY_VOID(take("starting the members as they were", {Step::Kind::kAbort}, hosts_.near()));
+    say("starting the members as they were");
+    FULMAR_TRY_VOID(hosts_.take(choice.step, choice.members));
     way_on_ = "";
-    return fmt::format("zone '{}' has not taken over, and is a standby again", options_.zone);
-}
-
-Status Takeover::recover() {
-    way_on_ = kFinishOrAbort;
-    has_stopped_ = true;
-    FULMAR_TRY_VOID(take("stopping the zone's members", {Step::Kind::kStop}, hosts_.near()));
-    FULMAR_TRY(survivor, best());
-    if (has_votes(*survivor->seen->log)) {
-        return Done{};
-    }
-    const site::HostLog agreed = *survivor->seen->log;
-    const Step step = plan(*survivor);
-    if (!options_.is_agreed && !operator_agrees()) {
-        FULMAR_TRY(undone, abort());
+    std::string undone = fmt::format("zone '{}' has not taken over, and is a standby again", options_.zone);
+    if (!options_.aborts) {
         return fail(ErrorCode::kGeneric, undone + ", because the answer was not yes; a script gives --yes");
     }
-    FULMAR_TRY_VOID(
-        take("marking the members", {.kind = Step::Kind::kMark, .mark = step.mark}, hosts_.near()));
-    if (const auto again = best(); !again || *again != survivor || survivor->seen->log->end != agreed.end) {
-        return fail(ErrorCode::kGeneric,
-            "a log has changed meanwhile, because somebody has started or recovered a member");
-    }
-    return take(fmt::format("recovering the log of member {}", survivor->seen->id), step, {survivor});
+    return undone;
 }
 
 Status Takeover::await_service(const std::string& members, std::size_t voters) {
@@ -312,7 +212,7 @@ Status Takeover::await_service(const std::string& members, std::size_t voters) {
     for (std::string told;;) {
         FULMAR_TRY(view, watch->look());
         // The old zone may still serve while this one starts.
-        const bool is_far = view.member && hosts_.is_far((*view.member)->get<"memberId">());
+        const bool is_far = view.member && view_.is_far((*view.member)->get<"memberId">());
         std::string lack = is_far ? "a member of another zone answers: see `fulmar status`"
                            : view.verdict.is_stopped()
                                ? words_for(view.verdict.cause->trouble, view.reader).text
@@ -344,30 +244,21 @@ Status Takeover::await_service(const std::string& members, std::size_t voters) {
     }
 }
 
-Result<std::string> Takeover::finish() {
-    FULMAR_TRY(survivor, best());
-    const site::HostLog log = *survivor->seen->log;
-    const bool has_begun = has_stopped_ || mark();
-    std::vector<Host*> members;
+Result<std::string> Takeover::finish(const TakeoverChoice& choice) {
+    const site::HostLog& log = choice.plan.log;
+    const bool has_begun = choice.step.kind == Step::Kind::kJoin;
     std::vector<cluster_client::MemberEndpoint> addresses;
-    for (Host* host : hosts_.near()) {
-        const int id = host->seen->id;
-        if (has_member(log, id)) {
-            const auto known = std::ranges::find(listed_, id, &cluster_client::MemberEndpoint::member_id);
-            addresses.push_back({id, known != listed_.end() ? known->endpoint : host->seen->address});
-            members.push_back(host);
-        }
+    for (const int id : choice.members) {
+        const auto known = std::ranges::find(listed_, id, &cluster_client::MemberEndpoint::member_id);
+        addresses.push_back({id, known != listed_.end() ? known->endpoint : view_.find_near(id)->address});
     }
     way_on_ = kFinish;
     if (has_begun) {
-        FULMAR_TRY_VOID(take("starting the members", {Step::Kind::kJoin}, members));
-    } else if (std::ranges::none_of(members, [](const Host* host) { return host->seen->runs; })) {
-        way_on_ = "";
-        return fail(ErrorCode::kGeneric,
-            "the zone has the votes already, and its members are stopped: start them, unless another zone has taken over");
+        say("starting the members");
+        FULMAR_TRY_VOID(hosts_.take(choice.step, choice.members));
     }
     say("waiting for the applications");
-    FULMAR_TRY_VOID(await_service(cluster_client::endpoints_text(addresses), members.size()));
+    FULMAR_TRY_VOID(await_service(cluster_client::endpoints_text(addresses), addresses.size()));
     if (log.branch == 0) {
         return fmt::format("zone '{}' serves, and has needed no takeover", options_.zone);
     }
@@ -379,41 +270,29 @@ Result<std::string> Takeover::finish() {
 }
 
 Result<std::string> Takeover::carry_out() {
-    FULMAR_TRY(listed, cluster_client::parse_endpoints(options_.line.login.addresses.members));
-    listed_ = std::move(listed);
-    for (const std::string& machine : options_.machines) {
-        FULMAR_TRY_VOID(site::check_machine(machine));
-        hosts_.add(machine, std::nullopt);
-    }
-    for (const auto& [id, endpoint] : listed_) {
-        hosts_.add(site::host_in(endpoint), id);
-    }
-    say("looking at the hosts");
-    FULMAR_TRY_VOID(hosts_.find(options_.given_up));
-    for (const Host& host : hosts_.all()) {
-        if (!host.seen && (!host.listed || is_missed(*host.listed))) {
-            say(fmt::format("  {} is left as it is: {}", host.machine, host.seen.error().message));
+    using enum TakeoverChoice::Kind;
+    FULMAR_TRY_VOID(look());
+    for (;;) {
+        const TakeoverChoice choice = next_takeover_step(view_);
+        if (options_.is_dry_run && choice.kind != kRefuse) {
+            choice.kind == kAsk ? show(choice.plan) : say("the zone has the votes already");
+            return std::string("nothing was changed");
+        }
+        switch (choice.kind) {
+            case kRefuse: return fail(ErrorCode::kGeneric, choice.refusal);
+            case kUndo: return undo(choice);
+            case kServe: return finish(choice);
+            case kTake: FULMAR_TRY_VOID(take(choice)); break;
+            case kAsk:
+                show(choice.plan);
+                if (options_.is_agreed || operator_agrees()) {
+                    view_.agreed = choice.plan;
+                } else {
+                    view_.wish = TakeoverView::Wish::kAbort;
+                }
+                break;
         }
     }
-    FULMAR_TRY_VOID(check_chosen_member());
-    if (options_.aborts) {
-        return abort();
-    }
-    // A crash may have left a directory that can be read only after kStop.
-    const auto newest = best();
-    const bool is_recovered = newest && has_votes(*(*newest)->seen->log);
-    if (newest) {
-        FULMAR_TRY_VOID(check_not_replaced(**newest));
-        FULMAR_TRY_VOID(is_recovered ? Done{} : check_silent_voters(**newest));
-        FULMAR_TRY_VOID(is_recovered ? Done{} : check_given_up(*(*newest)->seen->log));
-    }
-    if (options_.is_dry_run) {
-        FULMAR_TRY_VOID(newest);
-        is_recovered ? say("the zone has the votes already") : void(plan(**newest));
-        return std::string("nothing was changed");
-    }
-    FULMAR_TRY_VOID(is_recovered ? Done{} : recover());
-    return finish();
 }
 
 }  // namespace

@@ -96,9 +96,23 @@ Status ZoneHosts::find(const std::vector<int>& left_out) {
     return Done{};
 }
 
-Status ZoneHosts::take(site::TakeoverStep step, const std::vector<Host*>& hosts) {
-    for (Host* host : hosts) {
-        host->listed = host->seen->id;
+void ZoneHosts::describe(operator_client::TakeoverView& view) const {
+    view.near.clear();
+    view.far.clear();
+    for (const Host* host : near_) {
+        view.near.push_back({*host->seen, host->machine});
+    }
+    for (const Host& host : all_) {
+        if (host.seen && !is_near(host)) {
+            view.far.push_back({*host.seen, host.machine});
+        }
+    }
+}
+
+Status ZoneHosts::take(site::TakeoverStep step, const std::vector<int>& members) {
+    std::vector<Host*> hosts;
+    for (const int id : members) {
+        hosts.emplace_back(near(id))->listed = id;
     }
     FULMAR_TRY_VOID(ask(std::move(step), hosts, [](const Host&) { return true; }));
     for (const Host* host : hosts) {

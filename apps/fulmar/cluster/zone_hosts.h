@@ -29,17 +29,17 @@ class ZoneHosts {
     /// Looks at all machines. It does not wait long for those that are known to be of other zones.
     /// The members in `left_out` do not count as near.  errors: no other host of the zone answers.
     [[nodiscard]] Status find(const std::vector<int>& left_out);
-    /// Takes the step on these hosts side by side.  errors: that of the first host that has failed.
-    [[nodiscard]] Status take(site::TakeoverStep step, const std::vector<Host*>& hosts);
+    /// Takes the step on these members' hosts side by side.  errors: that of the first host that has failed.
+    [[nodiscard]] Status take(site::TakeoverStep step, const std::vector<int>& members);
 
-    /// Those of the zone that answer, by id.
-    [[nodiscard]] const std::vector<Host*>& near() const { return near_; }
-    /// Returns null if no host of the zone has that member.
-    [[nodiscard]] Host* near(int member) const;
-    [[nodiscard]] bool is_far(int member) const;
+    /// Puts what the hosts have last said into the view.
+    void describe(operator_client::TakeoverView& view) const;
     [[nodiscard]] const std::list<Host>& all() const { return all_; }
 
   private:
+    /// Returns null if no host of the zone has that member.
+    [[nodiscard]] Host* near(int member) const;
+    [[nodiscard]] bool is_far(int member) const;
     [[nodiscard]] Status ask(site::TakeoverStep step, std::vector<Host*> hosts,
         const std::function<bool(const Host&)>& is_awaited);
     [[nodiscard]] bool is_near(const Host& host) const;
@@ -47,7 +47,7 @@ class ZoneHosts {
     const std::string cluster_;
     const std::string zone_;
     std::list<Host> all_;
-    std::vector<Host*> near_;
+    std::vector<Host*> near_;  ///< those of the zone that answer, by id
 };
 
 }  // namespace fulmar::cli
