@@ -50,7 +50,8 @@ Result<std::unique_ptr<Follower>> Follower::join(Client& client, FollowerOptions
 }
 
 Result<std::unique_ptr<Follower>> drivers::join_checked(Client& client, FollowerOptions options,
-    EndReason& reason, std::unique_ptr<sequencer::SnapshotChecker> checker, bool awaits_vote) {
+    EndReason& reason, std::unique_ptr<sequencer::SnapshotChecker> checker, bool awaits_vote,
+    std::unique_ptr<sequencer::SnapshotStore> quick_starts) {
     reason = EndReason::kInvalidOptions;
     if (options.canary && !options.snapshots.empty()) {
         return fail(ErrorCode::kGeneric,
@@ -65,7 +66,8 @@ Result<std::unique_ptr<Follower>> drivers::join_checked(Client& client, Follower
         return fail(ErrorCode::kGeneric,
             "snapshot_interval must be positive; leave `snapshots` empty to keep none on this machine");
     }
-    std::unique_ptr<sequencer::SnapshotStore> snapshots = drivers::SnapshotFolder::temporary();
+    std::unique_ptr<sequencer::SnapshotStore> snapshots =
+        quick_starts ? std::move(quick_starts) : drivers::SnapshotFolder::temporary();
     if (!options.snapshots.empty()) {
         reason = EndReason::kSnapshotUnusable;
         FULMAR_TRY(folder, drivers::SnapshotFolder::lock(options.snapshots));

@@ -26,8 +26,10 @@ class ProcessChecker final : public sequencer::SnapshotChecker {
 
 /// These are Follower::join() and replay() with a checker, which may be null.
 /// awaits_vote: the standby writes once the member whose driver it uses has a vote.
+/// quick_starts: the store of a follower whose options name no folder, or null.
 [[nodiscard]] Result<std::unique_ptr<Follower>> join_checked(Client& client, FollowerOptions options,
-    EndReason& reason, std::unique_ptr<sequencer::SnapshotChecker> checker, bool awaits_vote = false);
+    EndReason& reason, std::unique_ptr<sequencer::SnapshotChecker> checker, bool awaits_vote = false,
+    std::unique_ptr<sequencer::SnapshotStore> quick_starts = nullptr);
 [[nodiscard]] ReplayOutcome replay_checked(std::string_view group, std::uint32_t version,
     Application& application, const ReplayOptions& options, sequencer::SnapshotChecker* checker,
     std::string* migration = nullptr, const std::function<bool()>& gives_up = {});

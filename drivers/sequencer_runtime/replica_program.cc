@@ -6,6 +6,7 @@
 #include "drivers/output/escapes.h"
 #include "drivers/output/output.h"
 #include "drivers/sequencer_runtime/process_checker.h"
+#include "drivers/sequencer_runtime/snapshot_folder.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -13,6 +14,19 @@ namespace {
 int print_failure(const Error& error) {
     print_error_line(error.message);
     return 1;
+}
+
+/// Returns null unless the replica has use for its unit's folder. It also runs without one.
+std::unique_ptr<SnapshotFolder> quick_start_folder(const FollowerOptions& options, std::uint32_t version) {
+    if (!options.snapshots.empty() || options.from_start || options.canary) {
+        return nullptr;
+    }
+    auto folder = SnapshotFolder::of_unit(version);
+    if (!folder) {
+        print_error_line("the replica takes no quick-start snapshots: " + folder.error().message);
+        return nullptr;
+    }
+    return *std::move(folder);
 }
 
 /// Stands for an application whose constructor has thrown, so that its replica tells the leader.
@@ -144,8 +158,9 @@ std::optional<int> ReplicaProgram::start(Instant now) {
         return is_connected ? std::nullopt : leave(print_failure(is_connected.error()));
     }
     EndReason refusal = EndReason::kNone;
-    auto follower = join_checked(
-        *client_.get(), std::move(follower_options_), refusal, flags_->checker(), flags_->awaits_vote());
+    auto quick_starts = quick_start_folder(follower_options_, options_.version);
+    auto follower = join_checked(*client_.get(), std::move(follower_options_), refusal, flags_->checker(),
+        flags_->awaits_vote(), std::move(quick_starts));
     if (!follower) {
         return leave(print_failure(follower.error()));
     }

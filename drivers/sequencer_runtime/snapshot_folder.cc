@@ -91,6 +91,19 @@ Result<std::unique_ptr<SnapshotFolder>> SnapshotFolder::lock(std::string_view gi
     return folder;
 }
 
+Result<std::unique_ptr<SnapshotFolder>> SnapshotFolder::of_unit(std::uint32_t version) {
+    // source: systemd.exec(5). Colons separate several directories.
+    const char* const variable = ::secure_getenv("STATE_DIRECTORY");
+    const std::string_view all = variable != nullptr ? variable : "";
+    const std::filesystem::path state = all.substr(0, all.find(':'));
+    if (!state.filename().string().starts_with("fulmar-replica-")) {
+        return std::unique_ptr<SnapshotFolder>();
+    }
+    FULMAR_TRY(folder, lock((state / ("quick-start.v" + std::to_string(version))).string()));
+    folder->is_for_quick_starts_ = true;
+    return folder;
+}
+
 std::unique_ptr<SnapshotFolder> SnapshotFolder::temporary() {
     // /tmp is the last choice, because it is often kept in memory.
     const char* chosen = ::secure_getenv("TMPDIR");
@@ -125,7 +138,9 @@ Result<std::shared_ptr<sequencer::SnapshotFile>> SnapshotFolder::open(const std:
 
 void SnapshotFolder::set_aside(const std::string& name) {
     // A file that cannot be renamed is found unusable again at the next start.
-    (void)std::rename(path_of(name).c_str(), path_of(name + std::string(kUnusable)).c_str());
+    (void)(is_for_quick_starts_
+               ? ::unlink(path_of(name).c_str())
+               : std::rename(path_of(name).c_str(), path_of(name + std::string(kUnusable)).c_str()));
 }
 
 void SnapshotFolder::store(

@@ -24,6 +24,9 @@ class SnapshotFolder final : public sequencer::SnapshotStore {
     /// Creates the folder if it is missing, locks it, and removes the unfinished files of dead processes.
     /// errors: the folder cannot be created or written, or another process uses it.
     [[nodiscard]] static Result<std::unique_ptr<SnapshotFolder>> lock(std::string_view given);
+    /// Returns the folder for the quick starts of a replica that `deploy` has installed, or else null. It
+    /// lies in the unit's StateDirectory.  errors: those of lock().
+    [[nodiscard]] static Result<std::unique_ptr<SnapshotFolder>> of_unit(std::uint32_t version);
     /// Returns a store without a folder. Its files have no names, and lie in TMPDIR or else in /var/tmp.
     [[nodiscard]] static std::unique_ptr<SnapshotFolder> temporary();
 
@@ -35,6 +38,7 @@ class SnapshotFolder final : public sequencer::SnapshotStore {
 
     [[nodiscard]] Result<std::shared_ptr<sequencer::SnapshotFile>> create() override;
     [[nodiscard]] bool has_folder() const override { return fd_.is_open(); }
+    [[nodiscard]] bool is_for_quick_starts() const override { return is_for_quick_starts_; }
     /// The lowest index comes first.
     [[nodiscard]] std::vector<std::string> names() const override;
     [[nodiscard]] std::string path_of(const std::string& name) const override { return path_ + "/" + name; }
@@ -58,6 +62,7 @@ class SnapshotFolder final : public sequencer::SnapshotStore {
 
     const std::string path_;
     const Descriptor fd_;
+    bool is_for_quick_starts_ = false;
     std::uint64_t created_ = 0;
     std::thread writer_;
     std::atomic<bool> is_busy_{false};

@@ -5,6 +5,7 @@
 
 #include "agent/receive_endpoints.h"
 #include "agent/send_endpoints.h"
+#include "layout/link_notice.h"
 #include "secure/links.h"
 
 namespace fulmar::agent {
@@ -122,9 +123,9 @@ void LinkCounters::show(Instant now, const secure::LinkReport& report) {
     }
     denials_.set_release(static_cast<std::int64_t>(report.denials));
     open_handshakes_.set_release(static_cast<std::int64_t>(report.open_handshakes));
-    if (!report.heard_notice.empty()) {
-        relabel(heard_notice_, report.heard_notice);
-        heard_notice_.set_release(1);
+    if (!report.heard_notice.empty() &&
+        std::exchange(shown_notice_, report.heard_notice) != report.heard_notice) {
+        show_notice(report.heard_notice);
     }
     if (!report.unlinked.empty()) {
         show_unlinked(now, report.unlinked);
@@ -134,6 +135,17 @@ void LinkCounters::show(Instant now, const secure::LinkReport& report) {
             on_notice_(line);
         }
     }
+}
+
+void LinkCounters::show_notice(std::string_view notice) {
+    services_.free_counters(heard_histories_);
+    const std::string label = std::string(layout::kLinkLabelStart) + "history in a denial";
+    for (const layout::NoticedHistory& each : layout::decode_link_notice(notice)) {
+        const auto key = std::as_bytes(std::span(&each, 1));
+        heard_histories_.push_back(
+            services_.allocate_counter({layout::counter_type::kLinkHeardHistory, key, label, 0, -1}).id());
+    }
+    heard_notice_.set_release(1);
 }
 
 void LinkCounters::show_refusal(const std::string& line) {

@@ -8,6 +8,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "agent/conductor_services.h"
 #include "layout/link_counters.h"
@@ -49,6 +50,7 @@ class LinkCounters {
     void show_unlinked(Instant now, const std::map<port::Endpoint, std::string>& lines);
     void show_refused_address(Instant now, const std::string& address, const std::string& line);
     void show_refusal(const std::string& line);
+    void show_notice(std::string_view notice);
     observe::Counter allocate(std::int32_t type, std::string_view label, std::int64_t registration_id = 0);
     void relabel(const observe::Counter& counter, std::string_view label);
 
@@ -70,7 +72,9 @@ class LinkCounters {
     observe::Counter denials_;
     observe::Counter open_handshakes_;
     observe::Counter heard_notice_;
-    std::string own_notice_;  // that the keeper does not have yet
+    std::string shown_notice_;
+    std::vector<std::int32_t> heard_histories_;  // the ids of its counters
+    std::string own_notice_;                     // that the keeper does not have yet
     observe::Counter expiry_;
     observe::Counter peer_expiry_;
     observe::Counter due_;

@@ -152,6 +152,7 @@ enum class Plant : int {
     kCatchUpErases,        ///< a permanent learner replaces its log with a snapshot at once
     kLastStartRemoved,     ///< a permanent learner removes snapshots before it has newer ones
     kMarkIgnored,          ///< a member that is marked for a takeover follows the old zone
+    kRivalIgnored,         ///< two recoveries of one history both go on serving
     kPromotedWithoutLog,   ///< a member is promoted without the log and the snapshots that claims cover
     kDivergedKept,         ///< the snapshot of a replica that has diverged is kept
     kHistoryUnchecked,     ///< a reader goes on although its state is of another history
@@ -168,6 +169,7 @@ enum class Plant : int {
     kUncheckedOffered,     ///< a snapshot that no fresh instance has loaded counts as checked
     kWrittenTwice,         ///< an output is written again after going back to the former version
     kQuickestHandsOver,    ///< a hand-over takes the state of the quickest replica
+    kStandbyHandsOver,     ///< a hand-over does not wait for a writer that catches up
     kEarlierTrusted,       ///< a snapshot is trusted because its replica has diverged only later
     kTakenInLaterTerm,     ///< an eager replica's output is sent to a later leader, which takes it
     kUncommittedSnapshot,  ///< an eager replica takes a snapshot of an index that is not committed

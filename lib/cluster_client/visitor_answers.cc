@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "client/link_state.h"
+#include "cluster/history_notice.h"
 #include "cluster/member_record_schema.h"
 #include "cluster_client/visitor_core.h"
 
@@ -137,6 +138,14 @@ void Visitor::Core::on_notice(std::int32_t member, std::span<const std::byte> by
         }
     }
     known_->survey.on_notice(member, bytes, listed, now_);
+    // The program's list may lack members, and it needs those when the listed ones are down.
+    const auto notice = sbe::Decoder<cluster::HistoryNotice>::decode(bytes);
+    if (notice && known_->members.empty() && !known_->survey.shuns(member)) {
+        const auto alike = parse_endpoints(notice->data<"alike">());
+        for (const MemberEndpoint& other : alike ? *alike : std::vector<MemberEndpoint>()) {
+            known_->note(other, options_.members);
+        }
+    }
 }
 
 void Visitor::Core::survey() {

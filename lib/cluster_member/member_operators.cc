@@ -259,7 +259,9 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
             return node_.transfer(member);
         case OperatorVerb::kSnapshot: return append_action(ClusterAction::kSnapshot);
         case OperatorVerb::kSuspend: return append_action(ClusterAction::kSuspend);
-        case OperatorVerb::kResume: return append_action(ClusterAction::kResume);
+        case OperatorVerb::kResume:
+            FULMAR_TRY_VOID(membership_.supersession.check_resumable());
+            return append_action(ClusterAction::kResume);
         case OperatorVerb::kUpgrade: return membership_.levels.upgrade();
         case OperatorVerb::kReplace: return membership_.commands.replace(member);
         case OperatorVerb::kAdd: return on_add(member, {}, {});  // It is refused, since it has no address.

@@ -43,6 +43,12 @@ void Member::watch_standby() {
     };
     facts.has_similar_zones =
         is_serving() && settings.knows_zones() && std::ranges::any_of(health().peers, is_misspelt);
+    // A member that a takeover has given up returns as a learner.
+    const auto could_vote = [&](const PeerHealth& peer) {
+        return peer.standing == Standing::kPermanentLearner && settings.zone_of(peer.id) == options_.zone;
+    };
+    facts.has_learner_in_zone = !options_.zone.empty() && health().voters < 3 && is_serving() &&
+                                health().voters + std::ranges::count_if(health().peers, could_vote) >= 3;
 }
 
 /// A recovery has given up members of another zone, and no member of another zone has come since.

@@ -80,6 +80,7 @@ class MemberJudge {
         if (of_.is_superseded) {
             add(Kind::kSuperseded)
                 .with("export", export_advice(of_.superseded_at))
+                .when("rival", of_.has_rival && !of_.addresses.empty())
                 .when("second", of_.superseded_at < 0);
         } else if (of_.is_suspended) {
             add(Kind::kSuspended);

@@ -151,6 +151,7 @@ struct MemberHealth {
     /// Another cluster has taken this one's place (supersession.h).
     bool is_superseded = false;
     std::int64_t superseded_at = 0;  ///< where the two logs part; negative if this cluster was founded second
+    bool has_rival = false;          ///< That other cluster was recovered from the same history as this one.
     bool has_differences = false;
     bool is_new = false;  ///< Its log has no membership yet.
     bool may_found = true;
@@ -212,8 +213,10 @@ struct MemberHealth {
     std::vector<ZoneHealth> zones{};
     bool has_lost_standby = false;   ///< This member leads the only zone that a takeover has left.
     bool has_similar_zones = false;  ///< This member leads, and two zones' names differ only in case.
-    bool waits_for_room = false;     ///< See StandbyCopy.
-    bool awaits_takeover = false;    ///< See MarkKeeper.
+    /// This member leads fewer than three voters, and its zone has the learners to make them three.
+    bool has_learner_in_zone = false;
+    bool waits_for_room = false;   ///< See StandbyCopy.
+    bool awaits_takeover = false;  ///< See MarkKeeper.
     /// A backup's claim is from before the last recovery or restore.
     bool has_inherited_backup = false;
 
@@ -280,6 +283,13 @@ struct HealthFact {
 
 inline void add_free_space(health::Trouble& trouble, const MemberHealth& of) {
     trouble.with("free", of.disk_free < 0 ? "" : base::size_text(of.disk_free));
+}
+inline void add_zones_learner(health::Trouble& trouble, const MemberHealth& of) {
+    for (const ZoneHealth& zone : of.zones) {
+        if (std::ranges::count(zone.voters, of.id) > 0 && !zone.learners.empty()) {
+            trouble.with("member", zone.learners.front());
+        }
+    }
 }
 inline void add_session_limit(health::Trouble& trouble, const MemberHealth& of) {
     trouble.with("limit", of.sessions_full_at);
@@ -369,6 +379,10 @@ inline constexpr auto kHealthFacts = std::to_array<HealthFact>({
     {&MemberHealth::awaits_takeover, 7569, "Cluster awaits takeover", "fulmar_cluster_awaits_takeover",
         "1 while a member is marked for a takeover, and has not joined the new history.",
         {.trouble = health::Kind::kAwaitsTakeover}},
+    {&MemberHealth::has_learner_in_zone, 7573, "Cluster learner in zone",
+        "fulmar_cluster_learner_in_serving_zone",
+        "1 while a leader bears no failure, and its zone has learners that could vote.",
+        {.trouble = health::Kind::kLearnerInServingZone, .add_figures = add_zones_learner}},
     {&MemberHealth::container, 7572, "Cluster container", "fulmar_cluster_container",
         "The state of a member's Java container. It is `fine` on a member with other services.",
         {.states = kContainerStateNames,

@@ -26,9 +26,12 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kSuperseded, "superseded", kCritical, kCluster, "fulmar_cluster_superseded",
         "FulmarClusterSuperseded",
         "[[{?second}this cluster was founded by a member of an older one|"
+        "{?rival}another cluster was recovered from the same history|"
         "{?export}another cluster was recovered from this one|"
         "another cluster has taken its place]], so {it} has suspended itself",
-        "[[{export}restart its members with empty directories, and follow the other leader's status; to "
+        "[[{?rival}run <cluster resume> in the one that is to stay; in the other, {export}restart the members "
+        "with empty directories|"
+        "{export}restart its members with empty directories, and follow the other leader's status; to "
         "keep this cluster instead, stop the other one, move its directories aside, and run <cluster "
         "resume>|<cluster status> says what to do]]"},
     {Kind::kNeedsRecovery, "needs_recovery", kCritical, kCluster, "fulmar_cluster_needs_recovery",
@@ -66,6 +69,10 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarClusterCannotBearFailure", "the next failure of a member stops {it}",
         "[[{?removed}<cluster status> says how to take the removed members in|"
         "{?root}<cluster status> shows who is missing]]"},
+    {Kind::kLearnerInServingZone, "learner_in_serving_zone", kWarning, kCluster, "fulmar_troubles",
+        "FulmarTroubleLasts",
+        "the next failure of a voter stops {it}, and [[member {member}|a member]] of the serving zone has no vote",
+        "give it one with [[<cluster promote {member}>|`fulmar cluster promote ID`]]"},
     {Kind::kVoterLeaving, "voter_leaving", kWarning, kCluster, "fulmar_cluster_leaving_voter",
         "FulmarClusterVoterLeaving", "member {member} loses its vote as soon as the other voters answer",
         "start them, or withdraw that with <cluster promote {member}>"},
@@ -117,6 +124,7 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kZoneNotReady, "zone_not_ready", kWarning, kCluster, "fulmar_zone_not_ready", "FulmarZoneNotReady",
         "zone {subject} could not take over[[, because {lack}]][[{?silent}, and it is {time} behind]]",
         "[[{?silent}check the line to it, and start its members that are down|"
+        "{?slow}see what slows that replica, or run it on a quicker machine|"
         "{?no_replica}start its replicas that have ended, or start a standby replica on the driver of one of its members|"
         "{?logins}deploy again, or give all members the same `credentials-file` and reload them|"
         "{?behind}check the line to it, and its members' disks|"
@@ -265,6 +273,11 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kHandingOver, "handing_over", kNotice, kApplication, "fulmar_sequencer_handing_over",
         "FulmarHandOverSlow", "{it} is handing over to [[version {version}|another version]]",
         "<sequencer switch {subject} --cancel> ends that"},
+    {Kind::kHandOverDoubted, "hand_over_doubted", kCritical, kApplication, "fulmar_troubles",
+        "FulmarTroubleLasts",
+        "{it} may have a wrong state, because [[its writer '{replica}'|a late writer]] had another one at the "
+        "hand-over[[ after index {index}]]",
+        "check the state, and restore the backup to that index if it is wrong; <sequencer continue {subject}> accepts it"},
     {Kind::kHalted, "halted", kWarning, kApplication, "fulmar_sequencer_application_state",
         "FulmarApplicationHalted", "{it} is halted, so gateways' messages get no answer from it",
         "to go on, [[{?standby}let a standby write with <sequencer promote {subject}>|"
@@ -281,7 +294,8 @@ constexpr auto kTable = std::to_array<KindRow>({
         "see whether its replicas hang or have died, and start another one"},
     {Kind::kAway, "away", kCritical, kApplication, "fulmar_sequencer_application_state",
         "FulmarApplicationAway", "{it} has no live replica",
-        "[[{?spare}its replicas have diverged after loading a snapshot that may lack state, so let them begin "
+        "[[wait until its replica '{recovering}' has caught up|"
+        "{?spare}its replicas have diverged after loading a snapshot that may lack state, so let them begin "
         "earlier with <sequencer snapshot {subject} --drop {snapshot}>|"
         "<sequencer continue {subject}> accepts the order and lets the diverged ones write; if their snapshot "
         "lacks state too, withdraw it instead with <sequencer snapshot {subject} --drop {snapshot}>|"
@@ -290,7 +304,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{?unswitched}start the build that ran during its last switch, which then takes the snapshot that the "
         "others wait for|"
         "start one, or go back with <sequencer switch {subject} --to {former}>|start one]]"
-        "[[{?mild}; no gateway waits for it|, or do without its answers by <sequencer halt {subject}>]]"},
+        "[[{?mild}; no gateway waits for it|{?recovering}|, or do without its answers by <sequencer halt {subject}>]]"},
     {Kind::kHeld, "held", kCritical, kApplication, "fulmar_sequencer_application_state",
         "FulmarApplicationHeld", "{it} is held because its replicas disagree",
         "[[the diverged replicas agree with each other, so first end replica {outvoted} unless its state is "
@@ -322,6 +336,14 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kLastReplica, "last_replica", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} has only one of its {replicas} replicas left",
         "start another; if one is enough, this ends after a day, or with the next leader"},
+    {Kind::kReplicaBehind, "replica_behind", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
+        "[[replica '{replica}' of {it}|{it} has a replica that]] stays [[{time}|seconds]] or more behind the "
+        "quickest one, so answers would wait if that one failed",
+        "see what slows it, or run it on a quicker machine"},
+    {Kind::kSlowRecovery, "slow_recovery", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
+        "[[replica '{replica}' of {it}|{it} has a replica that]] would need [[about {time}|long]] after a restart",
+        "<sequencer snapshot {subject}> shortens that once; to keep it short, [[{?no_folder}start the replica with --snapshots, and ]]"
+        "[[{?no_folder}run a second writer|{?alone}run a second writer|make its snapshots quicker]], or raise `sequencer.recovery-time`"},
     {Kind::kCanaryDiffers, "canary_differs", kNotice, kApplication, "fulmar_sequencer_canary_differences", "",
         "{it} has a canary that differs", "<sequencer status> says where"},
     {Kind::kNeedsSnapshot, "needs_snapshot", kWarning, kApplication, "fulmar_sequencer_log_needed_bytes",

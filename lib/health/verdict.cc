@@ -161,6 +161,7 @@ bool explains(const Trouble& cause, const Trouble& other) {
         case kSnapshotFailing:
             return other.kind == kSnapshotFailing && cause.figures.contains("at") &&
                    !other.figures.contains("at");
+        case kReplicaBehind: return other.kind == kZoneNotReady && other.figures.contains("slow");
         case kRemoved: return other.kind == kNoSpareVoter;
         case kDiskAtReserve: return is_one_of(other, {kDiskLow, kRetentionShortened});
         case kLogFull:

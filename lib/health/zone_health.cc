@@ -31,6 +31,10 @@ std::string ZoneHealth::lack_text() const {
         case ZoneLack::kSnapshots: return "none of its members holds every snapshot";
         case ZoneLack::kLogins: return "it lacks some of the leader's logins";
         case ZoneLack::kLog: return "it is behind";
+        case ZoneLack::kSlowReplica:
+            return "its replica of " +
+                   (application.empty() ? "a required application" : "'" + application + "'") +
+                   " stays behind";
         case ZoneLack::kReplica:
             return "it has no live replica of " +
                    (application.empty() ? "a required application" : "'" + application + "'");
@@ -50,6 +54,7 @@ health::Troubles troubles_of(const ZoneHealth& zone) {
                             .when("logins", zone.lack == ZoneLack::kLogins)
                             .when("behind", zone.lack == ZoneLack::kLog)
                             .with("application", zone.lack == ZoneLack::kReplica ? zone.application : "")
+                            .when("slow", zone.lack == ZoneLack::kSlowReplica)
                             .when("no_replica", zone.lack == ZoneLack::kReplica));
     }
     return found;

@@ -32,11 +32,12 @@ inline constexpr std::size_t kZoneNameMax = 40;
 /// The first thing that keeps a zone from taking over. The numbers are in counters.
 enum class ZoneLack : std::uint8_t {
     kNone = 0,
-    kMembers = 1,    ///< No majority of its members answers.
-    kSnapshots = 2,  ///< No member that answers holds every listed snapshot.
-    kReplica = 3,    ///< A required application has no live replica there.
-    kLogins = 4,     ///< A member lacks one of the leader's logins.
-    kLog = 5,        ///< It is behind.
+    kMembers = 1,      ///< No majority of its members answers.
+    kSnapshots = 2,    ///< No member that answers holds every listed snapshot.
+    kReplica = 3,      ///< A required application has no live replica there.
+    kLogins = 4,       ///< A member lacks one of the leader's logins.
+    kLog = 5,          ///< It is behind.
+    kSlowReplica = 6,  ///< Its replicas of a required application stay seconds behind.
 };
 
 /// How far a takeover could use a member's directory.
@@ -51,6 +52,7 @@ struct ZoneReplica {
     std::string name;
     std::int32_t member = 0;
     bool is_standby = false;
+    bool is_behind = false;
 };
 
 struct ZoneHealth {
@@ -64,7 +66,7 @@ struct ZoneHealth {
     /// From the leader to its farthest member that answers.
     std::optional<Duration> round_trip{};
     ZoneLack lack = ZoneLack::kNone;
-    std::string application{};  ///< the one of ZoneLack::kReplica; counters do not have it
+    std::string application{};  ///< the one of kReplica or kSlowReplica; counters do not have it
     std::vector<ZoneReplica> standbys{};
     /// This leader has seen them, and no replica of their application is live beside their member now.
     std::vector<ZoneReplica> gone{};

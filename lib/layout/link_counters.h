@@ -41,9 +41,10 @@ inline constexpr std::int32_t kLinkDenials = 7512;
 inline constexpr std::int32_t kLinkHandshakesOpen = 7513;
 /// A client adds this one. From then on the driver tells its label to each peer that it denies.
 inline constexpr std::int32_t kLinkOwnNotice = 7514;
-/// It is 1 once a member that denies this driver has told it a notice. The label is then `links: ` and that
-/// text.
+/// It is 1 once a member that denies this driver has told it a notice.
 inline constexpr std::int32_t kLinkHeardNotice = 7515;
+/// One for each history in that notice. Its key is a NoticedHistory (link_notice.h).
+inline constexpr std::int32_t kLinkHeardHistory = 7516;
 /// The renewal_due_at() of those two, in seconds since 1970. Older drivers lack both.
 inline constexpr std::int32_t kLinkCertificateDue = 7518;
 inline constexpr std::int32_t kLinkPeerCertificateDue = 7519;

@@ -28,7 +28,8 @@ CounterValues& subject_of(const observe::CounterView& counter, MemberReading& me
         return (type == sequencer::counter_type::kGatewayState ? member.gateways : member.applications)[name];
     }
     if ((type >= sequencer::counter_type::kAnswerLoop && type <= sequencer::counter_type::kLastOfReplicas) ||
-        type == sequencer::counter_type::kIsOverloaded) {
+        type == sequencer::counter_type::kIsOverloaded ||
+        (type >= sequencer::counter_type::kRecoveryMs && type <= sequencer::counter_type::kHandOverDoubted)) {
         return member
             .applications[std::string(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey))];
     }

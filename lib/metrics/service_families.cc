@@ -24,7 +24,8 @@ constexpr std::array kGatewayStates{"open"sv, "gone"sv, "halted"sv, "no_feed"sv}
 constexpr std::array kClaimStates{"fine"sv, "half"sv, "four_fifths"sv, "lost"sv, "full"sv};
 constexpr std::array kBackupClaimStates{"fine"sv, "half"sv, "four_fifths"sv, "lost"sv};
 constexpr std::array kSnapshotsStates{"fine"sv, "failing"sv, "unusable"sv, "disputed"sv, "doubted"sv};
-constexpr std::array kZoneLacks{"none"sv, "members"sv, "snapshots"sv, "replica"sv, "logins"sv, "log"sv};
+constexpr std::array kZoneLacks{
+    "none"sv, "members"sv, "snapshots"sv, "replica"sv, "logins"sv, "log"sv, "slow_replica"sv};
 
 constexpr Typed per_member(
     std::int32_t type, Family::Kind kind, std::string_view name, std::string_view help, double unit = 1) {
@@ -99,6 +100,14 @@ constexpr std::array kListedFamilies{
         "How long a backup that seems to have stopped has not reported.", kNanoseconds),
     source_gauge(of_sequencer::kLastOfReplicas, "fulmar_sequencer_application_last_of_replicas",
         "The replicas that an application has had while only one of them is left, or else 0."),
+    source_gauge(of_sequencer::kRecoveryMs, "fulmar_sequencer_recovery_seconds",
+        "How long an application's slowest replica would need after a restart.", kMilliseconds),
+    source_gauge(of_sequencer::kRecoversSlowly, "fulmar_sequencer_recovers_slowly",
+        "1 while a replica would repeat more than six times `sequencer.recovery-time` of work after a restart."),
+    source_gauge(of_sequencer::kReplicaBehindMs, "fulmar_sequencer_replica_behind_seconds",
+        "How far a replica stays behind its application's quickest one, or 0.", kMilliseconds),
+    source_gauge(of_sequencer::kHandOverDoubted, "fulmar_sequencer_hand_over_doubted",
+        "1 if a writer has found another state than the one that the last hand-over has passed on."),
     member_gauge(of_service::kPeerSigns, "fulmar_cluster_peer_signs",
         "Sum of what another member reports: 1 low disk, 2 lost ingress, 4 durability memory, 8 sought by clients, 16 service stopped, 32 leader stalled, 64 feed full, 128 shared memory full."),
     member_gauge(of_service::kCause, "fulmar_cluster_cause_age_seconds",

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/units.h"
 #include "metrics/families.h"
 #include "metrics/member_reading.h"
 #include "sequencer/leader/status/counters.h"
@@ -76,6 +77,24 @@ SourceRow application_row(
     }
     if (values.is_set(of_source::kIsOnlyEager)) {
         add_trouble(row, {health::Kind::kOnlyEager, name}, look);
+    }
+    const auto time_of = [&number](std::int32_t type) {
+        return base::duration_text(
+            milliseconds(static_cast<std::int64_t>(std::min<std::uint64_t>(number(type), INT32_MAX))));
+    };
+    if (values.is_set(of_source::kReplicaBehindMs)) {
+        add_trouble(row,
+            health::Trouble{health::Kind::kReplicaBehind, name}.with(
+                "time", time_of(of_source::kReplicaBehindMs)),
+            look);
+    }
+    if (values.is_set(of_source::kRecoversSlowly)) {
+        add_trouble(row,
+            health::Trouble{health::Kind::kSlowRecovery, name}.with("time", time_of(of_source::kRecoveryMs)),
+            look);
+    }
+    if (values.is_set(of_source::kHandOverDoubted)) {
+        add_trouble(row, {health::Kind::kHandOverDoubted, name}, look);
     }
     if (const std::uint64_t had = number(of_source::kLastOfReplicas); had > 0) {
         add_trouble(row, health::Trouble{health::Kind::kLastReplica, name}.with("replicas", had), look);

@@ -4,7 +4,7 @@
 It obeys ExecStart, Type=notify, User, Group, UMask, Environment, EnvironmentFile, StateDirectory, StateDirectoryMode,
 WorkingDirectory, Restart, RestartSec, RestartPreventExitStatus and SuccessExitStatus.
 
-usage: service.py UNIT PID_FILE"""
+usage: service.py UNIT PID_FILE | --show Environment UNIT | --show EnvironmentFiles UNIT"""
 import fcntl
 import grp
 import os
@@ -64,6 +64,8 @@ class Service:
 
     def environment(self):
         environment = {'PATH': '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin'}
+        if folders := self.words('StateDirectory'):
+            environment['STATE_DIRECTORY'] = ':'.join(f'/var/lib/{name}' for name in folders)
         environment.update(pair.split('=', 1) for pair in self.words('Environment'))
         for file in self.values.get('EnvironmentFile', []):
             environment.update(re.findall(r'^(\w+)="?(.*?)"?$', pathlib.Path(file).read_text(), re.M))
@@ -162,5 +164,13 @@ def start(name, pid_path):
             sys.exit(f'Job for {name}.service failed. See /run/journal for details.')
 
 
+def show(name, unit):
+    service = Service(unit)
+    if name == 'Environment':
+        print('Environment=' + ' '.join(f'"{word}"' if ' ' in word else word for word in service.words('Environment')))
+    for file in service.values.get('EnvironmentFile', []) if name == 'EnvironmentFiles' else []:
+        print(f'EnvironmentFiles={file} (ignore_errors=no)')
+
+
 if __name__ == '__main__':
-    start(*sys.argv[1:])
+    show(*sys.argv[2:]) if sys.argv[1] == '--show' else start(*sys.argv[1:])

@@ -14,7 +14,7 @@ nlohmann::ordered_json troubles_json(const health::Troubles& troubles, const hea
     using enum health::Kind;
     std::set unadvised{kNoSpareVoter, kUnreachable, kCatchingUp, kMemberBehind, kMayFoundAlone, kStarting,
         kApplicationBehind, kInputsHeld, kCanaryDiffers, kPeersRefused, kLastReplica, kBackupSilent, kLimited,
-        kOverloaded};
+        kOverloaded, kReplicaBehind, kSlowRecovery, kLearnerInServingZone};
     if (reader.verb == "sequencer status") {
         unadvised.insert(kEvenVoters);
     }

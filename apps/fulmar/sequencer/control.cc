@@ -18,6 +18,7 @@
 #include "apps/fulmar/sequencer/verbs.h"
 #include "apps/fulmar/stored/order_notes.h"
 #include "apps/fulmar/stream_options.h"
+#include "base/printable.h"
 #include "cluster_client/connector.h"
 #include "config/text.h"
 #include "operator_client/sequencer_calls.h"
@@ -185,9 +186,21 @@ nlohmann::ordered_json warn_of_unchecked(ControlOptions& options) {
     return warning;
 }
 
+/// Repeats the command while the leader waits for a writer that makes progress.
+CallResult<ControlOutcome> give_after_writer(ControlOptions& options, ControlVerb verb) {
+    for (;;) {
+        FULMAR_TRY(outcome, give_command(options, verb));
+        if (outcome.awaited.empty()) {
+            return outcome;
+        }
+        fmt::print(
+            stderr, "fulmar sequencer switch: waiting, because {}\n", base::printable(outcome.awaited));
+    }
+}
+
 /// Asks for the way first, so that the operator knows whether gateways are about to wait.
 Status switch_version(ControlOptions& options, bool is_dry_run) {
-    FULMAR_TRY(plan, give_command(options, ControlVerb::kPlanSwitch));
+    FULMAR_TRY(plan, give_after_writer(options, ControlVerb::kPlanSwitch));
     if (!plan.way) {
         return Done{};
     }
@@ -201,7 +214,7 @@ Status switch_version(ControlOptions& options, bool is_dry_run) {
             planned.version, options.login.timeout().ns / seconds(1).ns);
     }
     if (switches) {
-        FULMAR_TRY_VOID(give_command(options, ControlVerb::kSwitch));
+        FULMAR_TRY_VOID(give_after_writer(options, ControlVerb::kSwitch));
     }
     const std::string how(sequencer::to_string(way));
     std::string text = way == SwitchWay::kAlreadyActive
@@ -252,8 +265,12 @@ Run run_control(std::shared_ptr<ControlOptions> options, ControlVerb asked, std:
         if (!done) {
             return report(name, done.error());
         }
-        print_outcome(
-            options->common, done->explanation.empty() ? outcome_text(options->command) : done->explanation);
+        const bool warns = asked == ControlVerb::kLimit && !done->explanation.empty();
+        if (warns) {
+            (void)report(name, {ErrorCode::kGeneric, "warning: " + done->explanation});
+        }
+        print_outcome(options->common,
+            done->explanation.empty() || warns ? outcome_text(options->command) : done->explanation);
         return kExitPass;
     };
 }
@@ -324,7 +341,7 @@ Run add_sequencer_limit(CLI::App& sequencer) {
     verb->footer(
         "Messages beyond the rate wait in their gateway, which refuses requests that would be answered too late.\n"
         "All gateways under the name share the rate. The limit is in the log, so it outlasts new openings,\n"
-        "elections and restarts. `fulmar status` lists the limits.");
+        "elections and restarts. It may be given before the name has opened. `fulmar status` lists the limits.");
     return run_control(std::move(options), ControlVerb::kLimit, "limit");
 }
 
@@ -414,7 +431,8 @@ Run add_sequencer_switch(CLI::App& sequencer) {
         "It switches in place if all running replicas can act as both versions, and nothing pauses. Otherwise\n"
         "they hand a snapshot over to replicas that were started with --await-switch. Gateways wait meanwhile,\n"
         "and the leader cancels the hand-over after --timeout. If the active version is parked, the switch\n"
-        "takes effect there. If it has written nothing, you can go back even though it cannot start.");
+        "takes effect there. If it has written nothing, you can go back even though it cannot start. If the only\n"
+        "writer is catching up, the command waits for as long as that one makes progress.");
     return [options, to, dry_run, cancel,
                run_cancel = run_control(options, ControlVerb::kCancelSwitch, "switch")]() -> int {
         if (cancel->count() > 0) {

@@ -105,6 +105,7 @@ nlohmann::ordered_json source_json(const SourceStatus& source, const OrderStatus
     if (source.is_group) {
         entry["snapshot_age_ns"] =
             source.snapshot_age ? nlohmann::ordered_json(source.snapshot_age->ns) : nullptr;
+        entry["recovery_ns"] = source.recovery ? nlohmann::ordered_json(source.recovery->ns) : nullptr;
         entry["log_kept_from"] = or_null(source.kept_from);
         entry["log_lost"] = source.log_claim == sequencer::LogClaim::kLost;
     }
@@ -187,6 +188,9 @@ std::string summary_of(const SourceStatus& application) {
     parts.push_back(application.snapshot_age
                         ? fmt::format("snapshot {} old", base::duration_text(*application.snapshot_age))
                         : "no snapshot");
+    if (application.recovery >= seconds(1)) {
+        parts.push_back("a restart takes about " + base::duration_text(*application.recovery));
+    }
     return fmt::format("{}", fmt::join(parts, "; "));
 }
 

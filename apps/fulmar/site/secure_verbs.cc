@@ -245,10 +245,17 @@ std::string Deployment::tenant_advice() {
     const auto dir = ring.dir_of(options_.name);
     const auto facts = dir ? ring.certificate_in(*dir) : std::nullopt;
     const std::string name = facts ? facts->subject.name : options_.name;
+    const std::string label = name.substr(0, name.find('.'));
+    const std::string limits =
+        label == options_.name
+            ? ""
+            : fmt::format(
+                  "The limits of '{}' do not hold for it, so give them again by `fulmar sequencer limit {}` before you hand out the key. ",
+                  options_.name, label);
     return fmt::format(
-        ". Its gateways' names must begin with '{}.'. Upgrade first: older drivers reject a file `roles` that names tenants, and the log needs `fulmar cluster upgrade`{}",
-        name.substr(0, name.find('.')),
-        site_ ? "" : ". Then give the members their changed `roles`, and set `secure` to require");
+        ". Its gateways' names must begin with '{0}.'. {2}Upgrade first: older drivers reject a file `roles` that names tenants, and the log needs `fulmar cluster upgrade`{1}",
+        label, site_ ? "" : ". Then give the members their changed `roles`, and set `secure` to require",
+        limits);
 }
 
 Result<SiteOutcome> Deployment::add() {

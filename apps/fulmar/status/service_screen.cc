@@ -340,10 +340,11 @@ std::vector<Section> service_sections(
             json_cell(all["cluster"], "view_of"), base::in_seconds(view.age)));
     }
     return {text_section(summary, screen), {members_table(all["members"], view.verdict, mode == "off")},
-        {json_table(problems_first(all["applications"]), view.verdict, "~<>>?>>>>",
+        {json_table(problems_first(all["applications"]), view.verdict, "~<>>?>>>>>",
             {{"application", "name"}, {"state", "state"}, {"live", "live"}, {"parked", "parked"},
                 {"diverged", "diverged"}, {"standbys", "standbys"}, {"version", "version"},
-                {"behind", "messages_behind"}, {"snapshot", "snapshot_age_ns"}})},
+                {"behind", "messages_behind"}, {"snapshot", "snapshot_age_ns"},
+                {"recovery", "recovery_ns"}})},
         gateways_section(json_field(all, "gateways"), view.verdict, screen),
         latency_section(all["applications"], screen),
         {json_table(problems_first(all["backups"]), view.verdict, "~>>",

@@ -21,7 +21,8 @@ const SERVICE_TABLES = {
     'service-applications': {title: 'Applications', rows: applicationsOf, columns: [
         NAME, STATE, count('Version', 'version'), count('Live replicas', 'live'), count('Standbys', 'standbys'),
         optional(count('Parked', 'parked')), optional(count('Diverged', 'diverged')), count('Messages behind', 'messages_behind'),
-        nanos('Snapshot age', 'snapshot_age_ns'), optional(nanos('p50', 'p50_ns')), optional(nanos('p99', 'p99_ns')), PROBLEM]},
+        nanos('Snapshot age', 'snapshot_age_ns'), optional(nanos('Recovery', 'recovery_ns')),
+        optional(nanos('p50', 'p50_ns')), optional(nanos('p99', 'p99_ns')), PROBLEM]},
     replicas: {title: 'Replicas', rowKey: row => `${row.application}/${row.name}`, rows: replicasOf, columns: [
         column('Application', 'application', 'name'), {...NAME, title: 'Replica'},
         column('Role', 'role', '', (role, row) => plainText(role) + (row.eager ? ', eager' : '')), STATE, PLACEMENT,

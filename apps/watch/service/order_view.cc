@@ -29,6 +29,9 @@ void take_application(const Entry& entry, bool has_counts, SourceStatus& applica
     if (const auto age = if_told(entry.template get<"snapshotAge">())) {
         application.snapshot_age = nanoseconds(*age);
     }
+    if (const auto recovery = if_told(entry.template get<"recovery">())) {
+        application.recovery = nanoseconds(*recovery);
+    }
     application.kept_from = if_told(entry.template get<"keptFrom">());
     application.log_claim = static_cast<sequencer::LogClaim>(entry.template get<"logClaim">().value_or(0));
     for (const auto told : entry.template group<"replicas">()) {

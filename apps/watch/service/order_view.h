@@ -67,6 +67,7 @@ struct SourceStatus {
     std::optional<VersionStatus> versions{};
     std::optional<ReplicaCounts> counts{};
     std::optional<Duration> snapshot_age{};
+    std::optional<Duration> recovery{};       ///< what its slowest replica would need after a restart
     std::optional<std::int64_t> kept_from{};  ///< Members keep the log from here on for it.
     sequencer::LogClaim log_claim = sequencer::LogClaim::kNone;
     std::uint16_t recipient = 0;  ///< the only application that a gateway writes to, or 0

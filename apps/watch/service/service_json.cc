@@ -191,6 +191,7 @@ ordered_json application_part(
         {"messages_behind", known_if(applied != 0, order.behind(applied))},
         {"snapshot_age_ns",
             application.snapshot_age ? ordered_json(application.snapshot_age->ns) : ordered_json()},
+        {"recovery_ns", application.recovery ? ordered_json(application.recovery->ns) : ordered_json()},
         {"replicas", replicas_part(application, order)},
         {"latency", latency != latencies.end() ? latency_json(latency->second) : ordered_json()}};
 }

@@ -40,10 +40,14 @@ struct ZoneTally {
     }
 
     void find_lack(const ZoneWatch::View& view, bool lags) {
-        const auto unserved = std::ranges::find_if(view.required, [&](const std::string& application) {
-            return std::ranges::none_of(view.replicas,
-                [&](const ZoneReplica& each) { return each.application == application && hosts(each); });
-        });
+        const auto first_without = [&](bool counts_slow) {
+            return std::ranges::find_if(view.required, [&](const std::string& application) {
+                return std::ranges::none_of(view.replicas, [&](const ZoneReplica& each) {
+                    return each.application == application && hosts(each) && (counts_slow || !each.is_behind);
+                });
+            });
+        };
+        const auto unserved = first_without(true);
         if (answering * 2 <= zone.voters.size() + zone.learners.size()) {
             zone.lack = ZoneLack::kMembers;
         } else if (!is_complete) {
@@ -55,6 +59,9 @@ struct ZoneTally {
             zone.lack = ZoneLack::kLogins;
         } else if (lags) {
             zone.lack = ZoneLack::kLog;
+        } else if (const auto slow = first_without(false); slow != view.required.end()) {
+            zone.lack = ZoneLack::kSlowReplica;
+            zone.application = *slow;
         }
     }
     void find_gone(const ZoneWatch::View& view, auto& seen) {

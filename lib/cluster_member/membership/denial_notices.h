@@ -1,6 +1,6 @@
 /// A denied member gets no link, so it cannot hear that its cluster was replaced. The refusal of its
-/// handshake therefore carries a notice, which lists the last histories that were recovered as
-/// `HISTORY@BRANCH `. This class passes such notices to and from the member's driver (lib/decisions/0155).
+/// handshake therefore carries a notice (layout/link_notice.h). This class passes such notices to and from
+/// the member's driver.
 /// threads: the member's.
 #pragma once
 
@@ -16,7 +16,8 @@ class DenialNotices {
   public:
     explicit DenialNotices(Client& client);
 
-    /// Returns the branch at which a member that denies this one was recovered from `own`, if one was.
+    /// Returns the branch at which a member that denies this one was recovered from `own`, or has parted from
+    /// it as a rival.
     [[nodiscard]] std::optional<std::int64_t> exchange(const History& own);
 
   private:

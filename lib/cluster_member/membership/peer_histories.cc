@@ -93,6 +93,19 @@ std::optional<std::int64_t> recovered_at(const History& history, const HistoryId
     return std::all_of(next, end, is_recovery) ? std::optional(next->position) : std::nullopt;
 }
 
+std::optional<std::int64_t> parted_at(const History& one, const History& other) {
+    const auto shared =
+        std::find_if(one.branches.rbegin(), one.branches.rend(), [&other](const Branch& each) {
+            return std::ranges::count(other.branches, each.id, &Branch::id) > 0;
+        });
+    if (shared == one.branches.rend()) {
+        return std::nullopt;
+    }
+    const std::optional<std::int64_t> own = recovered_at(one, shared->id);
+    const std::optional<std::int64_t> theirs = recovered_at(other, shared->id);
+    return own && theirs ? std::min(own, theirs) : std::nullopt;
+}
+
 bool PeerHistories::has_applied_all() const {
     return parts_.state.position() >= stored_.used_until &&
            parts_.state.history().branches.size() >= stored_.history.branches.size();
@@ -188,7 +201,8 @@ void PeerHistories::send(raft::MemberId to, const Lineage& lineage) {
     parts_.links.send<LevelReport>(to, [&](sbe::Encoder<LevelReport>& report) {
         report.set<"newestLevel">(static_cast<std::uint16_t>(kNewestLevel))
             .set<"firstLevel">(static_cast<std::uint16_t>(parts_.options.first_level))
-            .set<"usedUntil">(lineage.used_until);
+            .set<"usedUntil">(lineage.used_until)
+            .set<"isResumed">(is_resumed_ ? 1 : 0);
         auto branches = report.group<"branches">();
         const std::span<const Branch> all = lineage.history.branches;
         for (const Branch& branch : all.last(std::min(all.size(), kReportedBranchesMax))) {
@@ -221,6 +235,7 @@ bool PeerHistories::on_message(const Direction& way, std::span<const std::byte> 
     report.lineage.used_until = told->get<"usedUntil">();
     report.heard = now;
     report.is_recent = true;
+    report.is_resumed = told->get<"isResumed">().value_or(0) != 0;
     report.lineage.history.branches.clear();
     for (const auto branch : told->group<"branches">()) {
         report.lineage.history.branches.push_back(

@@ -35,6 +35,10 @@ struct Direction;
 /// between them.
 [[nodiscard]] std::optional<std::int64_t> recovered_at(const History& history, const HistoryId& from);
 
+/// Returns the position up to which two histories are equal, if each was recovered from the last one that
+/// they share, and neither from the other.
+[[nodiscard]] std::optional<std::int64_t> parted_at(const History& one, const History& other);
+
 class PeerHistories {
   public:
     /// All of these outlive this object.
@@ -52,11 +56,14 @@ class PeerHistories {
         Lineage lineage;
         Instant heard{};
         bool is_recent = false;
+        bool is_resumed = false;
     };
 
     /// `stored` is the lineage of the log on disk, which the state has not applied yet.
     PeerHistories(const Parts& parts, Lineage stored) : parts_(parts), stored_(std::move(stored)) {}
 
+    /// See LevelReport.
+    void set_resumed(bool is_resumed) { is_resumed_ = is_resumed; }
     void on_session(raft::MemberId member) { send(member, own()); }
     /// Returns false if the message is not a LevelReport.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message, Instant now);
@@ -121,6 +128,7 @@ class PeerHistories {
     std::set<raft::MemberId> strangers_;
     std::vector<std::string> differences_;
     bool is_left_behind_ = false;
+    bool is_resumed_ = false;
     Instant due_{};
     HistoryId reported_;
     std::optional<Instant> outnumbered_since_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/plant.h"
 #include "cluster/export_advice.h"
 #include "cluster/state_machine.h"
 #include "cluster_member/membership/return_advice.h"
@@ -33,6 +34,7 @@ void Supersession::poll(Instant now, bool is_serving) {
     const std::optional<std::int64_t> rival = had_leader_ ? find_rival(now) : std::nullopt;
     const std::optional<std::int64_t> suspended = noted(Note::kSuspended);
     branch_ = suspended && parts_.state.is_suspended() ? suspended : rival;
+    parts_.histories.set_resumed(!branch_ && (suspended || is_kept()));
     if (is_serving && suspended && !parts_.state.is_suspended()) {
         note_resumption(*suspended);
     } else if (is_serving && rival) {
@@ -100,6 +102,41 @@ std::optional<std::int64_t> Supersession::recovery_of(raft::MemberId member) con
     return is_refused && !was_restored ? std::optional(kAtFirstLevel) : std::nullopt;
 }
 
+std::optional<std::int64_t> Supersession::rivalry_with(raft::MemberId member) const {
+    // A recovery that has kept this member was repeated without it. Only that one yields (recovery_of).
+    const bool has_kept_this = !parts_.former.hears(member) && !parts_.former.is_refused_by(member);
+    const PeerHistories::Report* report =
+        has_kept_this || parts_.histories.hears(member) ? nullptr : parts_.histories.report_of(member);
+    // One that has never served ends at its start, and must not stop this cluster.
+    if (report == nullptr || report->lineage.history.branches.empty() ||
+        report->lineage.used_until <= report->lineage.history.branches.back().position ||
+        FULMAR_PLANTED(kRivalIgnored)) {
+        return std::nullopt;
+    }
+    return parted_at(parts_.histories.own_history(), report->lineage.history);
+}
+
+std::int64_t Supersession::branch() const {
+    return branch_ > 0 ? *branch_ - *branch_ % kRoundsMax : branch_.value_or(0);
+}
+
+bool Supersession::has_rival() const {
+    const std::vector<Branch>& own = parts_.histories.own_history().branches;
+    return branch() > 0 && !own.empty() && own.back().cause == BranchCause::kRecovered &&
+           branch() <= own.back().position;
+}
+
+Status Supersession::check_resumable() const {
+    for (const MemberAddress& member : parts_.options.members) {
+        if (branch_ && rivalry_with(member.id) && parts_.histories.report_of(member.id)->is_resumed) {
+            return fail(ErrorCode::kGeneric,
+                "the other cluster was resumed, and its member " + std::to_string(member.id) +
+                    " runs: only one may serve, so stop all members of that one first");
+        }
+    }
+    return Done{};
+}
+
 std::optional<std::int64_t> Supersession::find_rival(Instant now) const {
     const auto is_news = [this](std::int64_t branch) {
         return !raft::is_given_up(parts_.node.membership(), name_of(Note::kSuspended, branch)) &&
@@ -114,6 +151,15 @@ std::optional<std::int64_t> Supersession::find_rival(Instant now) const {
     for (const MemberAddress& member : parts_.options.members) {
         if (const auto branch = recovery_of(member.id); branch && is_news(*branch)) {
             return branch;
+        }
+        if (const auto parted = rivalry_with(member.id)) {
+            const bool are_both_resumed =
+                parts_.histories.report_of(member.id)->is_resumed && !noted(Note::kSuspended);
+            for (std::int64_t round = 0; round < (are_both_resumed ? kRoundsMax : 1); ++round) {
+                if (is_news(*parted + round)) {
+                    return *parted + round;
+                }
+            }
         }
     }
     return parts_.founding.is_second(now) && is_news(kFoundedSecond) ? std::optional(kFoundedSecond)

@@ -1,6 +1,7 @@
 /// If another cluster has replaced this one, this class stops the replaced cluster, so that only one of the
-/// two serves clients (lib/decisions/0075). A cluster counts as replaced in two cases:
+/// two serves clients (lib/decisions/0075). A cluster counts as replaced in three cases:
 ///
+/// - Both clusters were recovered from one history. They are rivals, and both suspend themselves.
 /// - An operator has recovered the other cluster from this one, while this one's members were unreachable.
 /// - This cluster was founded by mistake, with a member that still belongs to an older cluster.
 ///
@@ -30,7 +31,7 @@ class Supersession {
         const StateMachine& state;
         ConsensusLinks& links;
         FormerMembers& former;
-        const PeerHistories& histories;
+        PeerHistories& histories;
         const Founding& founding;
         MembershipSteps& steps;
         LogAppender& log;
@@ -51,7 +52,11 @@ class Supersession {
     /// Whether an operator has kept this cluster although it was superseded.
     [[nodiscard]] bool is_kept() const { return noted(Note::kResumed).has_value(); }
     /// See MemberHealth::superseded_at.
-    [[nodiscard]] std::optional<std::int64_t> branch() const { return branch_; }
+    [[nodiscard]] std::int64_t branch() const;
+    /// Whether the other cluster is a rival. One that was recovered from this one has branched later.
+    [[nodiscard]] bool has_rival() const;
+    /// errors: an operator has resumed a rival already, and that one runs.
+    [[nodiscard]] Status check_resumable() const;
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
   private:
@@ -60,12 +65,17 @@ class Supersession {
     /// Special values in place of a branch's position, for rival clusters that have no such branch.
     static constexpr std::int64_t kFoundedSecond = -1;
     static constexpr std::int64_t kAtFirstLevel = 0;
+    /// A position is a multiple of this. Rivals that were both resumed suspend themselves again, and the
+    /// remainder tells those notes apart.
+    static constexpr std::int64_t kRoundsMax = 32;
 
     [[nodiscard]] raft::DiskId name_of(Note note, std::int64_t branch) const;
     /// Returns the branch position that a note of this kind records, if the membership has such a note.
     [[nodiscard]] std::optional<std::int64_t> noted(Note note) const;
     /// Returns the branch position at which `member` was recovered without this cluster, if it was.
     [[nodiscard]] std::optional<std::int64_t> recovery_of(raft::MemberId member) const;
+    /// Returns the position at which the cluster of `member` has parted from this one, if it is a rival.
+    [[nodiscard]] std::optional<std::int64_t> rivalry_with(raft::MemberId member) const;
     /// Returns the branch position of a rival cluster that is active now, and that no note records yet.
     [[nodiscard]] std::optional<std::int64_t> find_rival(Instant now) const;
     void suspend(std::int64_t branch);

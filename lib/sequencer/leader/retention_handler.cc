@@ -25,7 +25,9 @@ RetentionHandler::RetentionHandler(const LeaderOptions& options, const cluster::
       leader_(leader),
       places_(places),
       retention_(*this, state.order(), state.claims(), options.retention, member.seed),
-      snapshots_(member, *this) {}
+      snapshots_(member, *this) {
+    retention_.set_recovery_time(options.recovery_time);
+}
 
 int RetentionHandler::poll(Instant now) {
     now_ = now;

@@ -107,8 +107,8 @@ class SequencerLayer final : public OrderLayer {
         std::vector<cluster::ZoneReplica> replicas;
         for (PlacedReplica& each :
             placed_replicas(applied(), leader_, retention.is_active() ? &retention : nullptr)) {
-            replicas.push_back(
-                {std::move(each.application), std::move(each.name), each.member, each.is_standby});
+            replicas.push_back({std::move(each.application), std::move(each.name), each.member,
+                each.is_standby, each.is_behind});
         }
         return replicas;
     }
@@ -350,7 +350,7 @@ class SequencerLayer final : public OrderLayer {
         const RetentionView& view = retention_handler_.retention().view();
         return {member_.log.begin_position(), member_.log.end(),
             view.is_active ? view.limit : member_.snapshots.log_allowed(), member_.snapshots.newest() >= 0,
-            view.is_active ? &view : nullptr};
+            view.is_active ? &view : nullptr, &retention_handler_.retention()};
     }
 
     LeaderOptions options_;

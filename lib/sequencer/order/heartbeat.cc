@@ -144,6 +144,23 @@ void append_member(std::optional<std::int32_t> member, std::vector<std::byte>& m
     }
 }
 
+void append_restart(const RestartReport& restart, std::vector<std::byte>& message) {
+    const auto tail = encoded<AttendRestart>(0, [&](sbe::Encoder<AttendRestart>& to) {
+        to.set<"work">(restart.work.ns)
+            .set<"pause">(restart.pause.ns)
+            .set<"quickSnapshots">(static_cast<std::uint8_t>(restart.quick));
+    });
+    message.insert(message.end(), tail.begin(), tail.end());
+}
+
+RestartReport restart_in(const sbe::Decoder<AttendRestart>& from) {
+    const auto bounded = [](std::int64_t ns) {
+        return nanoseconds(std::clamp<std::int64_t>(ns, 0, INT64_MAX / 4));
+    };
+    return {bounded(from.get<"work">()), bounded(from.get<"pause">()),
+        static_cast<QuickSnapshots>(from.get<"quickSnapshots">())};
+}
+
 std::optional<StateVote> vote_in(const sbe::Decoder<AttendStates>& from) {
     const StateVote vote{from.get<"handOver">(), from.get<"votedHash">()};
     return vote.hand_over < 0 ? std::nullopt : std::optional(vote);
@@ -160,8 +177,13 @@ void take_states(std::span<const std::byte> tail, ReplicaHeartbeat& heartbeat) {
         build.tied_at = from->get<"tie">();
         build.doubts = doubts_in(from->group<"doubts">());
         build.unagreed = doubts_in(from->group<"unagreed">());
-        if (const auto own = sbe::Decoder<AttendMember>::decode(tail.subspan(from->encoded_length()))) {
+        tail = tail.subspan(from->encoded_length());
+        if (const auto own = sbe::Decoder<AttendMember>::decode(tail)) {
             heartbeat.member = own->get<"member">();
+            tail = tail.subspan(own->encoded_length());
+        }
+        if (const auto restart = sbe::Decoder<AttendRestart>::decode(tail)) {
+            heartbeat.restart = restart_in(*restart);
         }
     }
 }
@@ -279,6 +301,9 @@ std::vector<std::byte> encode_heartbeat(const ReplicaHeartbeat& heartbeat) {
     if (const BuildReport& build = heartbeat.build; build.votes) {
         append_states(build.vote, build.tied_at, build.doubts, build.unagreed, message);
         append_member(heartbeat.member, message);
+        if (heartbeat.restart) {
+            append_restart(*heartbeat.restart, message);
+        }
     }
     return message;
 }
@@ -347,6 +372,11 @@ std::vector<std::byte> encode_heartbeat_answer(const HeartbeatAnswer& answer) {
         message.insert(message.end(), level.begin(), level.end());
         append_states(
             answer.majority, static_cast<std::uint64_t>(answer.tied_in), answer.doubts, {}, message);
+        if (answer.asks_quick_snapshot) {
+            const auto ask = encoded<AttendQuickSnapshot>(
+                0, [](sbe::Encoder<AttendQuickSnapshot>& to) { to.set<"isAsked">(1); });
+            message.insert(message.end(), ask.begin(), ask.end());
+        }
     }
     return message;
 }
@@ -385,6 +415,9 @@ std::optional<HeartbeatAnswer> decode_heartbeat_answer(std::span<const std::byte
                 answer.majority = vote_in(*states);
                 answer.tied_in = static_cast<std::int64_t>(states->get<"tie">());
                 answer.doubts = doubts_in(states->group<"doubts">());
+                const auto ask = sbe::Decoder<AttendQuickSnapshot>::decode(
+                    rest.subspan(states_at + states->encoded_length()));
+                answer.asks_quick_snapshot = ask && ask->get<"isAsked">() != 0;
             }
         }
     }

@@ -76,6 +76,18 @@ struct BuildReport {
     bool operator==(const BuildReport&) const = default;
 };
 
+/// Whether a replica can take a quick-start snapshot, which goes only into its own folder.
+enum class QuickSnapshots : std::uint8_t { kNoFolder = 0, kAble = 1, kTaking = 2, kResting = 3 };
+
+/// The part of a heartbeat that says how long a restart of the replica would take (lib/decisions/0164).
+struct RestartReport {
+    Duration work{};   ///< how long it has worked on the log after its newest start
+    Duration pause{};  ///< how long its last snapshot took, which stands for the time to load one
+    QuickSnapshots quick = QuickSnapshots::kNoFolder;
+
+    bool operator==(const RestartReport&) const = default;
+};
+
 /// What a replica says about one of its applications.
 struct ReplicaHeartbeat {
     std::string name;
@@ -113,6 +125,7 @@ struct ReplicaHeartbeat {
     std::int64_t read_until = 0;
     /// The member whose driver the replica uses. It is sent only with BuildReport::votes.
     std::optional<std::int32_t> member{};
+    std::optional<RestartReport> restart{};  ///< It is sent only with BuildReport::votes too.
 
     bool operator==(const ReplicaHeartbeat&) const = default;
 };
@@ -151,10 +164,11 @@ struct HeartbeatAnswer {
     Rules rules{};
     std::optional<ParkingInstructions> parking{};  ///< empty below Level::kFast, and from an older leader
     std::uint32_t level = 0;                       ///< the cluster::Level; 0 if `parking` is empty
-    // The next three fields are set only if `parking` is.
+    // The next four fields are set only if `parking` is.
     std::optional<StateVote> majority{};  ///< the result of the last hand-over's vote
     std::int64_t tied_in = 0;             ///< logged_at of that hand-over if its vote was a tie, or 0
     std::vector<Doubt> doubts{};
+    bool asks_quick_snapshot = false;  ///< It holds until the next answer.
 
     bool operator==(const HeartbeatAnswer&) const = default;
 };

@@ -102,6 +102,15 @@ struct AttendStates : sbe::Message<AttendSchema, "AttendStates", 14, sbe::Field<
 struct AttendMember : sbe::Message<AttendSchema, "AttendMember", 15, sbe::Field<"member", 1, std::int32_t>> {
 };
 
+/// Extends a heartbeat with a RestartReport (heartbeat.h). It follows the AttendStates and any AttendMember.
+struct AttendRestart
+    : sbe::Message<AttendSchema, "AttendRestart", 16, sbe::Field<"work", 1, std::int64_t>,
+          sbe::Field<"pause", 2, std::int64_t>, sbe::Field<"quickSnapshots", 3, std::uint8_t>> {};
+
+/// Extends an answer if the replica is to take a snapshot for its folder now. It follows the AttendStates.
+struct AttendQuickSnapshot
+    : sbe::Message<AttendSchema, "AttendQuickSnapshot", 17, sbe::Field<"isAsked", 1, std::uint8_t>> {};
+
 /// Reports a call into the application that hangs. It is a separate request, so that an older leader does not
 /// mistake it for a heartbeat.
 struct HangReport : sbe::Message<AttendSchema, "HangReport", 9, sbe::Field<"instance", 1, std::uint64_t>,

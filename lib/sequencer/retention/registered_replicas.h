@@ -17,6 +17,14 @@
 
 namespace fulmar::sequencer {
 
+/// How long a replica needs to reach an index that the application's quickest one has handled.
+struct ReplicaLag {
+    std::uint64_t target = 0;  ///< such an index, or 0 if it is not behind
+    Instant target_at{};
+    Duration time{};  ///< what the last target has taken, or this one so far if that is longer
+    Instant long_since = Instant::never();
+};
+
 struct RegisteredReplica {
     /// A replica counts as running for this long after its last heartbeat.
     static constexpr Duration kSilenceMax = seconds(2);
@@ -37,6 +45,15 @@ struct RegisteredReplica {
     /// The log's end after the last ask, if the replica's take_snapshot seemed to be a stub.
     std::optional<std::int64_t> stub_at{};
 
+    // These two are used by replica_pace.h.
+    ReplicaLag lag{};
+    bool is_asked_quick = false;  ///< The last answer has asked it for a quick-start snapshot.
+
+    /// Whether a snapshot may keep the replica from handling messages just now.
+    [[nodiscard]] bool is_pausing() const {
+        return is_asked_quick || said.is_taking ||
+               (said.restart && said.restart->quick == QuickSnapshots::kTaking);
+    }
     [[nodiscard]] bool is_present(Instant now) const { return now - heard <= kSilenceMax; }
     /// Whether the replica can take valid snapshots: it is running and live, has not diverged, and uses
     /// snapshots.

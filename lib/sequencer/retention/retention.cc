@@ -257,6 +257,8 @@ Result<HeartbeatAnswer> Retention::on_heartbeat(ReplicaHeartbeat heartbeat, Prin
     doubts_.review(current_inputs(), *application);
     const RetentionInputs inputs = current_inputs();
     replica->joined_at = replica->joined_at < 0 ? inputs.end : replica->joined_at;
+    replica->is_asked_quick = false;
+    measure_lag(replicas_.of(application->id), *replica, now_);
     record(*application, *replica, principal);
     if (knows_replicas() || inputs.end >= plan_.full_at) {
         asks_.update(inputs, *application);
@@ -270,8 +272,17 @@ Result<HeartbeatAnswer> Retention::on_heartbeat(ReplicaHeartbeat heartbeat, Prin
         ask != nullptr && ask->instance == heartbeat.instance) {
         answer.ask = ask->number;
         answer.ask_index = ask->index;
+    } else if (ask == nullptr) {
+        answer.asks_quick_snapshot = replica->is_asked_quick =
+            is_quick_snapshot_due(replicas_.of(application->id), *replica, recovery_time_, now_);
     }
     return answer;
+}
+
+ApplicationPace Retention::pace_of(std::string_view name) const {
+    const ClaimedApplication* application = term_ ? claims_.find(name) : nullptr;
+    return application == nullptr ? ApplicationPace{}
+                                  : sequencer::pace_of(replicas_.of(application->id), recovery_time_, now_);
 }
 
 Result<HeartbeatAnswer> Retention::inform(const ReplicaHeartbeat& canary, Principal principal) const {

@@ -20,6 +20,7 @@
 #include "sequencer/retention/doubts.h"
 #include "sequencer/retention/log_pressure.h"
 #include "sequencer/retention/registrar.h"
+#include "sequencer/retention/replica_pace.h"
 #include "sequencer/retention/retention_alarms.h"
 
 namespace fulmar::sequencer {
@@ -75,6 +76,8 @@ class Retention {
         std::optional<Duration> retention, std::uint64_t seed)
         : host_(host), order_(order), claims_(claims), retention_(retention), asks_(replicas_, seed) {}
 
+    /// See LeaderOptions::recovery_time.
+    void set_recovery_time(Duration time) { recovery_time_ = time; }
     /// Call this with the chores, on every member.
     void poll(Instant now);
     /// Whether the next periodic plan is so near that plan_ahead() should make it.
@@ -137,6 +140,7 @@ class Retention {
     [[nodiscard]] RetentionInputs current_inputs() const;
     [[nodiscard]] const Claims& claims() const { return claims_; }
     [[nodiscard]] const RegisteredReplicas& replicas() const { return replicas_; }
+    [[nodiscard]] ApplicationPace pace_of(std::string_view name) const;
     /// The number of the latest ask for a snapshot. Later asks have higher numbers.
     [[nodiscard]] std::uint64_t last_ask() const { return asks_.last_number(); }
     /// Makes a replica take a snapshot, for an ask with a higher number than `after`. Call this until it
@@ -170,6 +174,7 @@ class Retention {
     const OrderState& order_;
     const Claims& claims_;
     const std::optional<Duration> retention_;
+    Duration recovery_time_{};
     Instant now_;
 
     // The state that every member keeps.

@@ -195,8 +195,10 @@ RegisteredReplica* SnapshotAsks::choose(
             replica.last_ask);
     };
     for (RegisteredReplica& replica : replicas_.of(application.id)) {
-        // A former leader may have asked it.
-        if (replica.said.is_taking && is_awaited(inputs, application, replica)) {
+        // A former leader may have asked it, or it takes a snapshot for its folder.
+        const bool pauses =
+            replica.said.role == ReplicaRole::kWriter ? replica.is_pausing() : replica.said.is_taking;
+        if (pauses && is_awaited(inputs, application, replica)) {
             return nullptr;
         }
         const bool is_able = is_current(application, replica) && inputs.now - replica.heard <= kFreshMax &&

@@ -88,6 +88,9 @@ Values symptoms_of(Kind kind) {
         case Kind::kUnlisted: return {{order::kIsUnlisted, 1}};
         case Kind::kOnlyEager: return {{order::kIsOnlyEager, 1}};
         case Kind::kLastReplica: return {{order::kLastOfReplicas, 3}};
+        case Kind::kReplicaBehind: return {{order::kReplicaBehindMs, 7000}};
+        case Kind::kSlowRecovery: return {{order::kRecoversSlowly, 1}, {order::kRecoveryMs, 70'000}};
+        case Kind::kHandOverDoubted: return {{order::kHandOverDoubted, 1}};
         case Kind::kCanaryDiffers: return {{order::kCanaries, 1}, {order::kCanaryDifferences, 1}};
         case Kind::kNeedsSnapshot: return {{order::kApplicationLog, 1}, {order::kLogNeeded, 1}};
         case Kind::kCannotRestart: return {{order::kApplicationLog, 2}};

@@ -219,6 +219,9 @@ class Installer {
             FULMAR_TRY_VOID(machine_.remove(places.etc() + "/" + file));
         }
         FULMAR_TRY_VOID(kind == kReplica ? machine_.remove(places.programs() + "/" + name) : Done{});
+        const std::string quick_starts = fmt::format("/var/lib/fulmar/fulmar-replica-{}.{}/quick-start{}",
+            places.cluster, owner, name.substr(owner.size()));
+        FULMAR_TRY_VOID(kind == kReplica ? machine_.remove(quick_starts) : Done{});
         FULMAR_TRY_VOID(machine_.remove(kUnitsFolder + unit_ + ".service.d"));
         FULMAR_TRY_VOID(machine_.remove(main_file_of(unit_)));
         return machine_.control(Control::kReadUnits, "");

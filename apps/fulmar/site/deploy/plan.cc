@@ -291,7 +291,9 @@ class Planner {
             if ((!is_stale(target, member) && !facts.state.is_outdated) || is_to_stop(target)) {
                 return;
             }
-            if (now_.options.restarts || facts.started.links != member.fingerprint().links) {
+            // A lone founder starts without its learners, and this deploy has then added those.
+            const bool is_own_start = now_.progress.started.contains({target.machine, member.unit});
+            if (now_.options.restarts || is_own_start || facts.started.links != member.fingerprint().links) {
                 const int turn = now_.presence_of(id_on(target)) < Presence::kCatchingUp ? 0
                                  : target.found().member.leads                           ? 2
                                                                                          : 1;

@@ -2,10 +2,12 @@
 
 #include <filesystem>
 #include <fmt/format.h>
+#include <iomanip>
 #include <sstream>
 #include <string_view>
 #include <utility>
 
+#include "apps/fulmar/site/forms.h"
 #include "apps/fulmar/site/machine/local_files.h"
 #include "apps/fulmar/site/machine/program_run.h"
 
@@ -116,6 +118,35 @@ UnitState state_of(const std::string& unit) {
         kind_of_unit(unit) != Service::Kind::kReplica &&
         std::filesystem::read_symlink(folder + "/exe", unknown).string().ends_with(" (deleted)");
     return state;
+}
+
+Words variables_of(const std::string& unit) {
+    // source: systemd.exec(5). The files override `Environment`, whose words are quoted as for a shell.
+    Words variables;
+    Words files;
+    for (const std::string& line :
+        lines_of(systemctl({"show", "--property", "Environment", "--property", "EnvironmentFiles"}, unit)
+                     .output)) {
+        std::istringstream value(line.substr(line.find('=') + 1));
+        if (line.starts_with("EnvironmentFiles=")) {
+            files.push_back(value.str().substr(0, value.str().rfind(" (")));
+        }
+        for (std::string word; line.starts_with("Environment=") && value >> std::quoted(word);) {
+            variables.push_back(word);
+        }
+    }
+    for (const std::string& file : files) {
+        const auto settings = read_settings(Format::kVariables, read(file), file);
+        for (const auto& [name, values] : settings ? *settings : Settings()) {
+            std::erase_if(
+                variables, [&name = name](const std::string& each) { return each.starts_with(name + "="); });
+            variables.push_back(name + "=" + replaced(settings->text(name), "\"", ""));
+        }
+    }
+    // The others are for the loader or for libraries, and the caller is root.
+    std::erase_if(variables,
+        [](const std::string& each) { return !each.starts_with("FULMAR_") && !each.starts_with("AERON_"); });
+    return variables;
 }
 
 Status control(Control what, const std::string& unit) {

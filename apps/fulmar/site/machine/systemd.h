@@ -9,6 +9,8 @@
 namespace fulmar::site::local {
 
 [[nodiscard]] UnitState state_of(const std::string& unit);
+/// Returns the settings that the unit's next start gets as variables, as NAME=VALUE each.
+[[nodiscard]] Words variables_of(const std::string& unit);
 [[nodiscard]] Status control(Control what, const std::string& unit);
 
 }  // namespace fulmar::site::local

@@ -18,6 +18,7 @@
 #include "apps/fulmar/site/hosts.h"
 #include "apps/fulmar/site/machine/local_files.h"
 #include "apps/fulmar/site/machine/program_run.h"
+#include "apps/fulmar/site/machine/systemd.h"
 #include "apps/fulmar/site/machine/users.h"
 #include "drivers/files/descriptor.h"
 
@@ -93,20 +94,22 @@ Status try_settings(const Service& service, const std::string& scratch) {
     const bool is_member = service.kind == Service::Kind::kMember;
     const std::string name = is_member ? "fulmar-node" : "fulmard";
     const std::string beside = std::filesystem::path(own_program()).replace_filename(name);
+    const Words variables =
+        is_member ? variables_of(service.unit) : Words{"FULMAR_DIR=" + service.driver_dir};
     const auto check = [&](const std::string& file, bool checks_log) {
         Words words{::access(beside.c_str(), X_OK) == 0 ? beside : name, "--config", file, "--print-config"};
         if (checks_log) {
             words.insert(words.end(), {"--check-log", "--dir", service.data_dir});
         }
         return run_program({.words = std::move(words),
-            .variables = is_member ? Words() : Words{"FULMAR_DIR=" + service.driver_dir},
+            .variables = variables,
             .inherits_variables = false,
             .folder = scratch});
     };
     const std::string installed = main_file_of(service.unit);
     ProgramEnd end = check(scratch + installed, is_member);
-    // If the installed file does not fit the log either, the member has the setting from its unit's
-    // variables.
+    // If the installed file does not fit the log either, the member has the setting from a command line of
+    // its own.
     if (end.status != 0 && is_member && check(installed, true).status != 0 &&
         check(installed, false).status == 0) {
         end = check(scratch + installed, false);

@@ -268,6 +268,7 @@ Follower::Core::Hosted::Progress Follower::Core::progress() const {
 }
 
 int Follower::Core::do_chores(Instant now) {
+    shared_.work.mark(shared_.host.index());
     follow_member(now);
     for (Hosted& hosted : hosted_) {
         hosted.poll_heartbeat(now, progress());
@@ -334,6 +335,7 @@ int Follower::Core::read(Instant now) {
     keeps_up_ = is_current_ && feed_->is_live() && work < kMessagesPerPoll;
     is_at_end_ = keeps_up_ && !shared_.host.turn().is_over();
     const Instant read_at = work > 0 ? shared_.client.now() : now;
+    shared_.work.add(read_at - now);
     counters_->on_round(now, read_at, shared_.host.index(), is_at_end_);
     wait_.on_round(read_at, work == 0);
     if (!applied) {
@@ -350,13 +352,15 @@ int Follower::Core::read(Instant now) {
     if (keeps_up_ && is_prepared_ && !shared_.error && !(is_wary_ && parks_before(std::nullopt))) {
         shared_.host.on_live();
     }
-    return tail_ && !shared_.error ? work + read_ahead(now) : work;
+    return tail_ && !shared_.error ? work + read_ahead(read_at) : work;
 }
 
 int Follower::Core::read_ahead(Instant now) {
     const bool may_apply = shared_.host.is_live() && is_current_ && is_prepared_ && !is_wary_ &&
                            !feed_->is_held() && std::ranges::all_of(hosted_, &Hosted::may_read_ahead);
-    return tail_->poll(now, feed_->trace().term, may_apply);
+    const int work = tail_->poll(now, feed_->trace().term, may_apply);
+    shared_.work.add(work > 0 ? shared_.client.now() - now : Duration{});
+    return work;
 }
 
 void Follower::Core::ask_for_end() {

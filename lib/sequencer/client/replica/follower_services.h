@@ -16,6 +16,7 @@
 #include "sequencer/client/replica/registration.h"
 #include "sequencer/client/replica/snapshot_checker.h"
 #include "sequencer/client/replica/snapshot_store.h"
+#include "sequencer/client/replica/work_meter.h"
 
 namespace fulmar::sequencer {
 
@@ -54,6 +55,7 @@ struct FollowerServices {
     /// outputs may then depend on those entries.
     std::optional<Place> ahead_of{};
     OwnMember member{};
+    WorkMeter work{};
     /// Whether the applications begin as writers. For a standby until its member's vote, this follows that
     /// vote until the feed is opened.
     bool writes = options.writes;
@@ -71,7 +73,9 @@ struct FollowerServices {
         }
     }
 
-    [[nodiscard]] bool has_folder() const { return store != nullptr && store->has_folder(); }
+    /// Whether the program has asked for a folder. Otherwise it may still have one for quick starts.
+    [[nodiscard]] bool has_folder() const { return has_any_folder() && !store->is_for_quick_starts(); }
+    [[nodiscard]] bool has_any_folder() const { return store != nullptr && store->has_folder(); }
     /// Whether the application loads snapshots from the members, and uploads its own to them.
     [[nodiscard]] bool uses_members(const Registration& registration) const {
         return registration.application != 0 && !options.from_start;

@@ -252,6 +252,12 @@ void HostedReplica::report_stop() {
         // The failure of a single application is reported by error().
         return shared_.host.replicas().size() > 1 ? shared_.report(ending()) : void();
     }
+    // A restart is the remedy, so it must not begin with this state.
+    if (shared_.has_any_folder() && !shared_.has_folder()) {
+        shared_.store->wait();
+        std::ranges::for_each(
+            shared_.store->names(), [this](const auto& name) { shared_.store->set_aside(name); });
+    }
     std::string text = replica_.divergence()->summary();
     if (shared_.has_folder()) {
         const auto path = shared_.store->keep(

@@ -14,6 +14,7 @@ void ReplicaSnapshots::set_writer(ReplicaWriter* writer) {
 
 void ReplicaSnapshots::on_answer(const HeartbeatAnswer& answer) {
     is_forbidden_ = answer.is_forbidden;
+    is_quick_due_ = answer.asks_quick_snapshot && quick_state() == QuickSnapshots::kAble;
     // An ask that is withdrawn before its snapshot has begun is forgotten.
     if (!asks_.is_begun && shared_.uses_members(registration_) && !shared_.options.canary) {
         asks_.open = answer.ask == asks_.finished ? 0 : answer.ask;
@@ -27,10 +28,24 @@ void ReplicaSnapshots::describe(ReplicaHeartbeat& to) const {
     to.finished_ask = asks_.finished;
     to.failure = asks_.failure;
     to.is_stub = asks_.is_stub;
+    to.restart = {shared_.work.after(newest_start()), pause_, quick_state()};
     to.build.checks_snapshots = shared_.checker != nullptr;
     to.build.doubts = registration_.doubts;
     std::ranges::copy_if(unagreed_, std::back_inserter(to.build.unagreed),
         [this](const Doubt& each) { return each.index > replica_.agreement().equal_at(); });
+}
+
+QuickSnapshots ReplicaSnapshots::quick_state() const {
+    return is_pausing_                                                         ? QuickSnapshots::kTaking
+           : !shared_.has_any_folder() || !shared_.uses_members(registration_) ? QuickSnapshots::kNoFolder
+           : is_doubted_ || shared_.client.now() < rests_until_                ? QuickSnapshots::kResting
+                                                                               : QuickSnapshots::kAble;
+}
+
+std::uint64_t ReplicaSnapshots::newest_start() const {
+    const bool has_kept = shared_.uses_members(registration_) && !registration_.kept.empty();
+    return std::max(
+        {stored_.index, registration_.first.index, has_kept ? registration_.kept.front().place.index : 0});
 }
 
 ReplicaSnapshots::Due ReplicaSnapshots::due() const {
@@ -57,14 +72,26 @@ ReplicaSnapshots::Due ReplicaSnapshots::wanted() const {
         return Due::kAsked;
     }
     const bool has_changed = shared_.host.index() != stored_.index;
-    return is_store_due_ && shared_.has_folder() && !is_doubted_ && has_changed ? Due::kForFolder
-                                                                                : Due::kNone;
+    if (is_doubted_ || !has_changed) {
+        return Due::kNone;
+    }
+    return is_store_due_ && shared_.has_folder() ? Due::kForFolder
+           : is_quick_due_                       ? Due::kForQuickStart
+                                                 : Due::kNone;
 }
 
 void ReplicaSnapshots::on_begun(bool is_asked) {
-    is_store_due_ = false;
+    is_store_due_ = is_quick_due_ = false;
+    is_pausing_ = true;
     taken_after_ = replica_.cause();
     asks_.is_begun = asks_.is_begun || is_asked;
+}
+
+void ReplicaSnapshots::on_paused(Duration pause) {
+    // Snapshots take at most a tenth of the time. The least rest spares a replica whose snapshots all fail.
+    is_pausing_ = false;
+    pause_ = pause;
+    rests_until_ = shared_.client.now() + std::max(pause * 9, seconds(1));
 }
 
 void ReplicaSnapshots::on_taken(const KeptSnapshot& described) {
@@ -91,13 +118,12 @@ void ReplicaSnapshots::on_stored(const Place& place) {
 }
 
 std::uint64_t ReplicaSnapshots::on_failed(std::int64_t position, const Error& why) {
-    const bool uses_members = shared_.uses_members(registration_);
-    if (writer_ != nullptr && !uses_members) {
+    constexpr Duration kRestAfterFailure = seconds(60);
+    rests_until_ = std::max(rests_until_, shared_.client.now() + kRestAfterFailure);
+    if (writer_ != nullptr && !shared_.uses_members(registration_)) {
         writer_->on_failed_snapshot(position, why.message);
     }
-    const std::uint64_t kept =
-        uses_members && !registration_.kept.empty() ? registration_.kept.front().place.index : 0;
-    return std::max({stored_.index, registration_.first.index, kept});
+    return newest_start();
 }
 
 void ReplicaSnapshots::upload(std::shared_ptr<SnapshotFile> file, const KeptSnapshot& described) {

@@ -14,7 +14,7 @@ namespace fulmar::sequencer {
 
 class ReplicaSnapshots {
   public:
-    enum class Due : std::uint8_t { kNone, kForFolder, kAsked, kForRehearsal };
+    enum class Due : std::uint8_t { kNone, kForFolder, kForQuickStart, kAsked, kForRehearsal };
     struct Sent {
         int work = 0;
         std::optional<Status> result{};  ///< set if an upload has just ended
@@ -42,6 +42,8 @@ class ReplicaSnapshots {
         return wanted() != Due::kNone || (upload_ && replica_.outbox().first() < unconfirmed_);
     }
     void on_begun(bool is_asked);
+    /// The replica handles messages again after a snapshot that has taken so long.
+    void on_paused(Duration pause);
     /// Records a snapshot that the replica has taken, for its folder or for the members.
     void on_taken(const KeptSnapshot& described);
     void on_stored(const Place& place);
@@ -65,6 +67,9 @@ class ReplicaSnapshots {
   private:
     /// Returns what would be due if the host's index were committed.
     [[nodiscard]] Due wanted() const;
+    [[nodiscard]] QuickSnapshots quick_state() const;
+    /// The index from which the replica would restart.
+    [[nodiscard]] std::uint64_t newest_start() const;
 
     struct Asks {
         std::uint64_t open = 0;   ///< the number of the ask that is waiting or in progress, or 0
@@ -82,6 +87,10 @@ class ReplicaSnapshots {
     ReplicaWriter* writer_ = nullptr;
     Place stored_{};  ///< the place of the newest snapshot in the folder
     bool is_store_due_ = false;
+    bool is_quick_due_ = false;
+    bool is_pausing_ = false;    ///< A snapshot has begun, and the replica handles no messages.
+    Duration pause_{};           ///< of the last snapshot
+    Instant rests_until_{};      ///< It takes no quick-start snapshot before then.
     bool is_forbidden_ = false;  ///< The application's replicas differ, so none may take a snapshot.
     bool is_doubted_ = false;
     std::optional<std::uint64_t> taken_after_;  ///< the index of the last event before the last snapshot

@@ -310,6 +310,11 @@ void ReplicaStart::load() {
         return;
     }
     rejection_ = (candidate_.file.empty() ? "" : describe(candidate_) + ": ") + loaded.error().message;
+    if (!candidate_.file.empty() && parts_.store->is_for_quick_starts()) {
+        parts_.store->set_aside(candidate_.file);
+        error_.emplace(EndReason::kMustRestart, rejection_ + "; it is deleted, so start the replica again");
+        return;
+    }
     const std::string advice =
         parts_.options.canary ? "correct the program, or run the canary with --from-start"
         : takes_over()        ? "correct its load_snapshot"
@@ -404,7 +409,9 @@ void ReplicaStart::finish_empty(const Place& first, Located located) {
 void ReplicaStart::reject(const SnapshotCandidate& candidate, const std::string& why) {
     const bool is_file = !candidate.file.empty();
     report(describe(candidate) + " is not used: " + why +
-           (is_file ? "; it is renamed to *.unusable, and you may delete it" : "") +
+           (is_file && !parts_.store->is_for_quick_starts()
+                   ? "; it is renamed to *.unusable, and you may delete it"
+                   : "") +
            "; the replica tries another snapshot, or else the log");
     if (is_file) {
         parts_.store->set_aside(candidate.file);

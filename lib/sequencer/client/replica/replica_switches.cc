@@ -58,8 +58,8 @@ void ReplicaSwitches::describe(BuildReport& to) const {
 bool ReplicaSwitches::owes_snapshot() const {
     const std::optional<RuleChange>& open = replica_.rules().hand_over();
     return open && open->logged_at != taken_for_ && registration_.application != 0 && replica_.may_write() &&
-           open->hands_over_at({shared_.host.position(), shared_.host.index(), 0}) && !is_served(*open) &&
-           !shared_.ahead_of;
+           open->hands_over_at({shared_.host.position(), shared_.host.index(), 0}) &&
+           (!is_served(*open) || votes_late(*open)) && !shared_.ahead_of;
 }
 
 bool ReplicaSwitches::approaches_hand_over() const {
@@ -77,7 +77,15 @@ bool ReplicaSwitches::is_served(const RuleChange& open) const {
            std::ranges::any_of(registration_.kept, is_its);
 }
 
+bool ReplicaSwitches::votes_late(const RuleChange& open) const {
+    const auto changes = registration_.rules.changes();
+    const auto end = std::ranges::find_if(changes, [&](const RuleChange& each) { return each.ends(open); });
+    return shared_.writes && !open.is_parked && !replica_.rules().is_taking_over() &&
+           (end == changes.end() || (end->is_switch() && end->position == open.position));
+}
+
 void ReplicaSwitches::on_begun() {
+    is_late_ = is_served(*replica_.rules().hand_over());
     taken_for_ = replica_.rules().hand_over()->logged_at;
     voted_.reset();
     upload_.reset();
@@ -86,11 +94,13 @@ void ReplicaSwitches::on_begun() {
 void ReplicaSwitches::vote(std::uint64_t state_hash) {
     if (!replica_.rules().is_taking_over()) {
         voted_ = {shared_.host.index(), state_hash, replica_.version()};
+        is_late_vote_unheard_ = is_late_;
         on_news_();
     }
 }
 
 void ReplicaSwitches::on_result(const std::optional<StateVote>& majority, std::int64_t tied_in) {
+    is_late_vote_unheard_ = false;
     if (!voted_ || (majority ? majority->hand_over : tied_in) != taken_for_) {
         return;
     }
@@ -117,7 +127,7 @@ int ReplicaSwitches::poll_upload(Instant now) {
         upload_.reset();
         return 0;
     }
-    upload_->hold(is_held_ || awaits_listing());
+    upload_->hold(is_held_ || unlisted_);
     const int work = now < upload_at_ ? 0 : upload_->poll(now);
     if (const auto& result = upload_->result()) {
         if (!*result) {

@@ -28,13 +28,15 @@ class ReplicaSwitches {
     /// happen.
     void on_loaded(const std::optional<KeptSnapshot>& unlisted);
 
-    /// No message may be applied while awaits_listing() or owes_snapshot() is true.
-    [[nodiscard]] bool awaits_listing() const { return unlisted_.has_value(); }
+    /// No message may be applied while awaits_leader() or owes_snapshot() is true.
+    [[nodiscard]] bool awaits_leader() const { return unlisted_ || is_late_vote_unheard_; }
     [[nodiscard]] bool owes_snapshot() const;
     /// Whether the follower has yet to reach the place of a parked hand-over, because it began earlier for
     /// another application. No entry marks that place, so the follower must check before each message.
     [[nodiscard]] bool approaches_hand_over() const;
     void on_begun();
+    /// Whether the members had a snapshot already when this one was begun. Only its hash is needed then.
+    [[nodiscard]] bool is_late() const { return is_late_; }
     /// Records the state's hash at the hand-over's place. An outgoing replica reports it to the leader as its
     /// vote.
     void vote(std::uint64_t state_hash);
@@ -67,6 +69,8 @@ class ReplicaSwitches {
     }
     /// Whether the hand-over has ended, or has a snapshot of this replica's version already.
     [[nodiscard]] bool is_served(const RuleChange& open) const;
+    /// A writer votes even then, unless the hand-over was cancelled. The leader may not have known of it.
+    [[nodiscard]] bool votes_late(const RuleChange& open) const;
 
     FollowerServices& shared_;
     Replica& replica_;
@@ -78,6 +82,8 @@ class ReplicaSwitches {
     std::optional<SnapshotUpload> upload_;  ///< the upload of the hand-over's snapshot
     Instant upload_at_{};
     bool is_held_ = false;
+    bool is_late_ = false;
+    bool is_late_vote_unheard_ = false;  ///< The next entry may end the replica.
     std::optional<KeptSnapshot> unlisted_;
     std::int64_t failed_in_ = 0;  ///< logged_at of the last hand-over in which the replica has failed
     std::string failure_;

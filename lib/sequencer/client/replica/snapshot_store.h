@@ -34,6 +34,9 @@ class SnapshotStore {
 
     /// Whether snapshots outlive the process. The functions below are called only if this is true.
     [[nodiscard]] virtual bool has_folder() const = 0;
+    /// Whether the folder has only the quick-start snapshots that the leader asks for. Nothing depends on
+    /// those, so set_aside() deletes them.
+    [[nodiscard]] virtual bool is_for_quick_starts() const { return false; }
     /// The names of the stored snapshots.
     [[nodiscard]] virtual std::vector<std::string> names() const = 0;
     /// Returns the path of a stored snapshot, for messages.

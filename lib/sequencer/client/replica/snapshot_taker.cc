@@ -55,7 +55,7 @@ int SnapshotTaker::poll(Instant now, const Trace& trace) {
 
 bool SnapshotTaker::owes_hand_over() const {
     return std::ranges::any_of(subjects_,
-        [](const Subject& each) { return each.switches.owes_snapshot() || each.switches.awaits_listing(); });
+        [](const Subject& each) { return each.switches.owes_snapshot() || each.switches.awaits_leader(); });
 }
 
 bool SnapshotTaker::is_uploading() const {
@@ -99,8 +99,10 @@ void SnapshotTaker::begin_due(const Trace& trace) {
         if (subject.registration.application != 0 || trace.history.is_set()) {
             const bool is_asked = due == ReplicaSnapshots::Due::kAsked;
             subject.snapshots.on_begun(is_asked);
-            return begin(
-                {{&subject, 1}, is_asked ? Purpose::kAsk : Purpose::kFolder, snapshot_of(subject, trace)});
+            const Purpose purpose = is_asked                                       ? Purpose::kAsk
+                                    : due == ReplicaSnapshots::Due::kForQuickStart ? Purpose::kQuickStart
+                                                                                   : Purpose::kFolder;
+            return begin({{&subject, 1}, purpose, snapshot_of(subject, trace)});
         }
         if (shared_.host.may_snapshot()) {
             std::ranges::for_each(subjects_, [](const Subject& each) { each.snapshots.on_begun(false); });
@@ -119,19 +121,23 @@ HostSnapshot SnapshotTaker::snapshot_of(const Subject& subject, const Trace& tra
 }
 
 void SnapshotTaker::begin(Taking taking) {
+    taking.begun_at = shared_.client.now();
     if (only_votes(taking)) {
         taking_.emplace(std::move(taking));
         return;
     }
     auto file = shared_.store->create();
     if (!file) {
+        end_pause(taking);
         return abandon(taking, file.error());
     }
     taking_.emplace(std::move(taking)).file = *std::move(file);
 }
 
 bool SnapshotTaker::only_votes(const Taking& taking) const {
-    return taking.purpose == Purpose::kHandOver && !shared_.uses_members(taking.of.front().registration);
+    const Subject& subject = taking.of.front();
+    return taking.purpose == Purpose::kHandOver &&
+           (!shared_.uses_members(subject.registration) || subject.switches.is_late());
 }
 
 void SnapshotTaker::step() {
@@ -148,8 +154,15 @@ void SnapshotTaker::step() {
         }
         return;
     }
+    end_pause(taking);
     is_done ? on_taken(taking) : abandon(taking, is_done.error());
     taking_.reset();
+}
+
+void SnapshotTaker::end_pause(const Taking& taking) {
+    for (const Subject& subject : taking.of) {
+        subject.snapshots.on_paused(shared_.client.now() - taking.begun_at);
+    }
 }
 
 void SnapshotTaker::on_taken(const Taking& taken) {
@@ -163,7 +176,7 @@ void SnapshotTaker::on_taken(const Taking& taken) {
         subject.replica.states().on_sending(described.place.index);
         subject.snapshots.upload(taken.file, described);
     }
-    if (taken.purpose == Purpose::kAsk || taken.purpose == Purpose::kFolder) {
+    if (!is_hand_over && taken.purpose != Purpose::kRehearsal) {
         subject.snapshots.on_taken(described);
     }
     Checking checking{taken.of, taken.purpose, described.place, taken.file};
@@ -197,7 +210,7 @@ void SnapshotTaker::on_passed(const Checking& checked) {
         subject.replica.agreement().comparison()->on_snapshot(checked.place.index, "");
     } else if (checked.purpose == Purpose::kHandOver) {
         subject.switches.hold_upload(false);
-    } else if (shared_.has_folder()) {
+    } else if (shared_.has_folder() || checked.purpose == Purpose::kQuickStart) {
         store(checked.of, checked.file, checked.place);
     }
 }
@@ -218,6 +231,7 @@ void SnapshotTaker::on_rejected(const Checking& checked, const Error& why) {
             subject.snapshots.drop_upload();
             subject.snapshots.finish_ask(why.message, false);
             break;
+        case Purpose::kQuickStart:
         case Purpose::kFolder: subject.snapshots.suspect(why); break;
     }
     on_failed(checked.of, checked.place.position, why);
@@ -249,6 +263,10 @@ void SnapshotTaker::abandon(const Taking& taking, const Error& why) {
     if (taking.purpose == Purpose::kHandOver) {
         shared_.report(why);
         return taking.of.front().switches.on_failed(why);
+    }
+    // The state may just be empty. If take_snapshot is a stub, the leader's own asks show that.
+    if (taking.purpose == Purpose::kQuickStart && taking.snapshot.is_stub()) {
+        return void(taking.of.front().snapshots.on_failed(shared_.host.position(), why));
     }
     on_failed(taking.of, shared_.host.position(), why);
     if (taking.purpose == Purpose::kAsk) {

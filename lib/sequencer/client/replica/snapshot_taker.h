@@ -3,6 +3,7 @@
 ///     for a hand-over            to the members; this kind is taken first
 ///     at the leader's request    to the members, and to the follower's folder
 ///     at `snapshot_interval`     to the follower's folder
+///     for a quick start          to the follower's folder, when the leader asks for that
 ///     for a canary               nowhere; it is only checked
 ///
 /// If the follower has a SnapshotChecker, a snapshot is kept only after it has passed that check.
@@ -47,13 +48,13 @@ class SnapshotTaker {
 
     /// No message may be applied while is_taking() or owes_hand_over() is true.
     [[nodiscard]] bool is_taking() const { return taking_.has_value(); }
-    /// Whether a replica owes a hand-over's snapshot, or has loaded one that the log does not list yet.
+    /// Whether a replica owes a hand-over's snapshot, or must hear from the leader before it reads on.
     [[nodiscard]] bool owes_hand_over() const;
     [[nodiscard]] bool is_storing() const { return storing_.has_value(); }
     [[nodiscard]] bool is_uploading() const;
 
   private:
-    enum class Purpose : std::uint8_t { kFolder, kAsk, kHandOver, kRehearsal };
+    enum class Purpose : std::uint8_t { kFolder, kQuickStart, kAsk, kHandOver, kRehearsal };
     using Subjects = std::span<const Subject>;  ///< one application, or all in format version 1
     struct Taking {
         Subjects of;
@@ -61,6 +62,7 @@ class SnapshotTaker {
         HostSnapshot snapshot;
         std::shared_ptr<SnapshotFile> file{};
         bool has_voted = false;
+        Instant begun_at{};
     };
     struct Checking {
         Subjects of;
@@ -83,6 +85,7 @@ class SnapshotTaker {
     /// hand-over.
     [[nodiscard]] bool only_votes(const Taking& taking) const;
     void step();
+    void end_pause(const Taking& taking);
     void on_taken(const Taking& taken);
     void poll_checks();
     void on_passed(const Checking& checked);

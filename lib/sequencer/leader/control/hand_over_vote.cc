@@ -55,7 +55,7 @@ void HandOverVote::on_reached(Instant now) {
     wait_until_ = earlier(wait_until_, now + std::max(kVoteTimeout, now - begun_at_));
 }
 
-void HandOverVote::drop_absent(const SwitchFacts& facts, const RegisteredReplicas& replicas, Instant now) {
+void HandOverVote::review(const SwitchFacts& facts, const RegisteredReplicas& replicas, Instant now) {
     std::erase_if(voters_, [&](const Voter& voter) {
         if (voter.state_hash) {
             return false;
@@ -71,6 +71,16 @@ void HandOverVote::drop_absent(const SwitchFacts& facts, const RegisteredReplica
         }
         return !is_silent || now >= wait_until_;
     });
+    if (begun_.is_parked || std::ranges::any_of(voters_, &Voter::writes) ||
+        FULMAR_PLANTED(kStandbyHandsOver)) {
+        return;
+    }
+    for (const ReplicaHeartbeat* each : facts.running) {
+        if (each->role == ReplicaRole::kWriter && may_vote(*each) && !each->build.fault && !voters_.empty()) {
+            voters_.push_back({each->instance, each->replica, true});
+            return take(*each, now);
+        }
+    }
 }
 
 std::ptrdiff_t HandOverVote::count(std::optional<std::uint64_t> state_hash) const {
@@ -94,6 +104,14 @@ std::optional<StateVote> HandOverVote::majority() const {
 
 bool HandOverVote::admits(std::uint64_t state_hash) const {
     return voters_.empty() || majority() == StateVote{begun_.logged_at, state_hash};
+}
+
+bool HandOverVote::is_confirmed() const {
+    const std::optional<StateVote> winner = majority();
+    const auto confirms = [&winner](const Voter& each) {
+        return each.writes && each.state_hash == winner->state_hash;
+    };
+    return winner && count(winner->state_hash) > 1 && std::ranges::any_of(voters_, confirms);
 }
 
 std::string HandOverVote::names_with(std::optional<std::uint64_t> state_hash) const {

@@ -29,14 +29,17 @@ class HandOverVote {
     void take(const ReplicaHeartbeat& replica, Instant now);
     /// A replica has reached the place, whether it votes or not.
     void on_reached(Instant now);
-    /// Stops waiting for the voters that have ended or diverged. The votes that were given stay.
-    void drop_absent(const SwitchFacts& facts, const RegisteredReplicas& replicas, Instant now);
+    /// Stops waiting for the voters that have ended or diverged. The votes that were given stay. If no writer
+    /// is left among the voters, one that catches up becomes a voter.
+    void review(const SwitchFacts& facts, const RegisteredReplicas& replicas, Instant now);
 
     [[nodiscard]] std::int64_t hand_over() const { return begun_.logged_at; }
     /// The state that has the most votes, once the missing votes cannot change that.
     [[nodiscard]] std::optional<StateVote> majority() const;
     /// Whether the members may take an outgoing snapshot with this state. Without voters they take any.
     [[nodiscard]] bool admits(std::uint64_t state_hash) const;
+    /// Whether a writer and another replica have both voted for the majority's state.
+    [[nodiscard]] bool is_confirmed() const;
     [[nodiscard]] bool is_tied() const { return !voters_.empty() && count(std::nullopt) == 0 && !majority(); }
     /// Says why the hand-over must be cancelled. It is empty unless the votes are tied.
     [[nodiscard]] std::string tie() const;

@@ -69,7 +69,8 @@ bool OperatorCommands::advance(Pending& command, Instant now) {
     }
     if (const auto logged = command.logged_until || !leader_.is_leading() ? std::nullopt : act(command)) {
         if (!*logged) {
-            command.given.answer({logged->error().message});
+            command.given.answer({.refusal = logged->error().message,
+                .awaited = command.change ? command.change->outcome.awaited : ""});
             return true;
         }
         command.logged_until = command.change ? 0 : member_.appender.position();
@@ -82,7 +83,8 @@ bool OperatorCommands::advance(Pending& command, Instant now) {
         member_.appender.finish(command.record, false);
     }
     if (is_done) {
-        command.given.answer(command.change ? command.change->outcome : ControlOutcome{});
+        command.given.answer(
+            command.change ? command.change->outcome : ControlOutcome{.explanation = command.warning});
     } else {
         command.given.answer({"the command did not reach the log in time: run it again"});
     }
@@ -92,7 +94,7 @@ bool OperatorCommands::advance(Pending& command, Instant now) {
 std::optional<Status> OperatorCommands::act(Pending& command) {
     cluster::LogAppender& appender = member_.appender;
     std::optional<Status> result = appender.act(command.record,
-        [&] { return command.change ? switches_.advance(*command.change) : append(command.given.command); });
+        [&] { return command.change ? switches_.advance(*command.change) : append(command); });
     if (command.change && command.change->hand_over != 0) {
         appender.begin(command.record);  // The switch handler logs a cancellation later.
     }
@@ -102,11 +104,12 @@ std::optional<Status> OperatorCommands::act(Pending& command) {
     return result;
 }
 
-std::optional<Status> OperatorCommands::append(const ControlCommand& wanted) {
+std::optional<Status> OperatorCommands::append(Pending& command) {
+    const ControlCommand& wanted = command.given.command;
     switch (wanted.verb) {
         case ControlVerb::kRetire: return retire(wanted.name, wanted.gives_up_state);
         case ControlVerb::kDropSnapshot: return drop_snapshot(wanted);
-        case ControlVerb::kLimit: return limit(wanted);
+        case ControlVerb::kLimit: return limit(wanted, command.warning);
         default: return leader_.halt(wanted.name);
     }
 }
@@ -140,7 +143,7 @@ std::optional<Status> OperatorCommands::retire(const std::string& name, bool giv
     return Done{};
 }
 
-std::optional<Status> OperatorCommands::limit(const ControlCommand& wanted) {
+std::optional<Status> OperatorCommands::limit(const ControlCommand& wanted, std::string& warning) {
     if (member_.state.history().level < cluster::Level::kLimits) {
         return fail(ErrorCode::kGeneric,
             "limits need level 6 of the log: upgrade all members, and run `fulmar cluster upgrade`");
@@ -150,10 +153,17 @@ std::optional<Status> OperatorCommands::limit(const ControlCommand& wanted) {
     const auto is_of_name = [&](const auto& each) { return each.first.first == wanted.name; };
     if (!limits.contains({wanted.name, wanted.application})) {
         const SourceState* application = leader_.applied().find(wanted.application);
+        // A tenant must be confined before it gets its key, so only a removal needs a known name.
         if (std::ranges::none_of(leader_.applied().sources(), is_covered)) {
-            return fail(ErrorCode::kGeneric,
+            const std::string unknown =
                 "no gateway or tenant has opened as " + quote(wanted.name) +
-                    ": `fulmar sequencer status` lists the names, and a tenant's is its prefix without the dot");
+                ": `fulmar sequencer status` lists the names, and a tenant's is its prefix without the dot";
+            const bool can_cover = !wanted.name.empty() && !wanted.name.ends_with('.') &&
+                                   leader_.applied().find(wanted.name) == nullptr;
+            if (!can_cover || (wanted.rate == kNoLimit && std::ranges::none_of(limits, is_of_name))) {
+                return fail(ErrorCode::kGeneric, unknown);
+            }
+            warning = "the limit is stored, but so far " + unknown;
         }
         if (!wanted.application.empty() &&
             (application == nullptr || application->kind != SourceKind::kGroup)) {

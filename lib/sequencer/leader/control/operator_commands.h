@@ -49,6 +49,7 @@ class OperatorCommands {
         std::optional<std::int64_t> logged_until{};  ///< The command is complete when this much is applied.
         std::optional<SwitchHandler::Command> change{};
         cluster::CommandRecord record = given.record();
+        std::string warning{};  ///< for the operator, although the command succeeds
     };
 
     /// Returns whether the operator has been answered.
@@ -56,10 +57,10 @@ class OperatorCommands {
     /// Takes the command's next step, after its record. Returns nothing if the caller must try again later.
     [[nodiscard]] std::optional<Status> act(Pending& command);
     // These four append a command's entries. They return nothing if the caller must try again later.
-    [[nodiscard]] std::optional<Status> append(const ControlCommand& wanted);
+    [[nodiscard]] std::optional<Status> append(Pending& command);
     [[nodiscard]] std::optional<Status> retire(const std::string& name, bool gives_up);
     [[nodiscard]] std::optional<Status> drop_snapshot(const ControlCommand& wanted);
-    [[nodiscard]] std::optional<Status> limit(const ControlCommand& wanted);
+    [[nodiscard]] std::optional<Status> limit(const ControlCommand& wanted, std::string& warning);
 
     const cluster::LayerPorts& member_;
     Leader& leader_;

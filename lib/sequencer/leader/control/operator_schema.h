@@ -38,6 +38,7 @@ using ReplicaGroup = sbe::Group<"replicas", 17, sbe::Field<"applied", 18, std::u
 /// live, diverged, standbys: the numbers of the application's live, diverged and standby replicas.
 /// recipient: the application that a gateway writes to, if it writes to only one.
 /// inputs: whether that gateway's messages are taken, held or refused (an InputVerdict).
+/// recovery: how many nanoseconds the application's slowest replica would need after a restart, or -1.
 using SourceGroup =
     sbe::Group<"sources", 9, sbe::Field<"id", 10, std::uint16_t>, sbe::Field<"kind", 11, SourceKindType>,
         sbe::Field<"isGone", 12, std::uint8_t>, sbe::Field<"epoch", 13, std::uint32_t>,
@@ -52,7 +53,8 @@ using SourceGroup =
         sbe::Field<"snapshotAge", 34, std::int64_t, sbe::Since<5>>,
         sbe::Field<"keptFrom", 35, std::int64_t, sbe::Since<5>>,
         sbe::Field<"recipient", 50, std::uint16_t, sbe::Since<8>>,
-        sbe::Field<"inputs", 51, std::uint8_t, sbe::Since<8>>, ReplicaGroup,
+        sbe::Field<"inputs", 51, std::uint8_t, sbe::Since<8>>,
+        sbe::Field<"recovery", 53, std::int64_t, sbe::Since<12>>, ReplicaGroup,
         sbe::Data<"name", 20, sbe::VarAscii>>;
 
 /// Whether the leader takes, holds or refuses gateways' messages.

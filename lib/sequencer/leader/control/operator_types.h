@@ -40,9 +40,12 @@ struct ControlOutcome {
     std::string refusal{};           ///< one line that says why the command has failed
     bool is_transient = false;       ///< Nothing was done, and the same command may succeed in a moment.
     bool is_leader_older = false;    ///< The refusal comes from a leader that does not know `drops_earlier`.
-    std::string explanation{};       ///< kContinue: a sentence about how the application goes on
+    std::string explanation{};       ///< kContinue, kLimit: a sentence about what holds from now on
     std::optional<SwitchWay> way{};  ///< kPlanSwitch
     std::string unchecked{};         ///< kPlanChecks: why a hand-over would not notice a loss of state
+    /// kSwitch, kPlanSwitch: how far a writer has come that is catching up. Nothing was done, and the command
+    /// should be given again.
+    std::string awaited{};
 
     bool operator==(const ControlOutcome&) const = default;
 };

@@ -23,6 +23,8 @@ constexpr std::string_view kExplainWord = "explain";
 // An answer's field `refusal` tells a success if it begins with one of these, or is the name of a SwitchWay.
 constexpr std::string_view kExplanationPrefix = "done: ";
 constexpr std::string_view kUncheckedPrefix = "a loss of state would go unnoticed: ";
+// A refusal has this and ControlOutcome::awaited in brackets at its end. An older tool prints the whole.
+constexpr std::string_view kAwaitedMark = " (so far, ";
 
 /// The verb and the field `memberId` that ask for a topic. Without a constant, the field has `first`.
 struct TopicEncoding {
@@ -156,7 +158,8 @@ Result<ControlCommand> decode_command(const sbe::Decoder<ControlRequest>& messag
 
 std::string encode_outcome(const ControlOutcome& outcome) {
     if (!outcome.refusal.empty()) {
-        return outcome.refusal;
+        return outcome.refusal +
+               (outcome.awaited.empty() ? "" : std::string(kAwaitedMark) + outcome.awaited + ")");
     }
     if (outcome.way) {
         return std::string(to_string(*outcome.way));
@@ -168,7 +171,14 @@ std::string encode_outcome(const ControlOutcome& outcome) {
 }
 
 ControlOutcome decode_outcome(const ControlCommand& command, std::string_view refusal, bool is_transient) {
-    if (command.verb == ControlVerb::kContinue && refusal.starts_with(kExplanationPrefix)) {
+    if (const std::size_t mark = refusal.rfind(kAwaitedMark);
+        mark != std::string_view::npos && refusal.ends_with(')') &&
+        (command.verb == ControlVerb::kSwitch || command.verb == ControlVerb::kPlanSwitch)) {
+        const std::string_view awaited = refusal.substr(mark + kAwaitedMark.size());
+        return {.awaited = std::string(awaited.substr(0, awaited.size() - 1))};
+    }
+    if ((command.verb == ControlVerb::kContinue || command.verb == ControlVerb::kLimit) &&
+        refusal.starts_with(kExplanationPrefix)) {
         return {.explanation = std::string(refusal.substr(kExplanationPrefix.size()))};
     }
     if (command.verb == ControlVerb::kPlanChecks && refusal.starts_with(kUncheckedPrefix)) {

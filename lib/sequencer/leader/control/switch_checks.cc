@@ -58,26 +58,32 @@ bool can_restart(const SwitchFacts& facts) {
            (start && start->suits(active));
 }
 
+bool writes_as_active(const SwitchFacts& facts, const ReplicaHeartbeat& replica) {
+    return replica.role == ReplicaRole::kWriter && replica.version == facts.application.active_version();
+}
+
 }  // namespace
 
+bool has_live_writer(const SwitchFacts& facts) {
+    return std::ranges::any_of(facts.running, [&facts](const ReplicaHeartbeat* each) {
+        return writes_as_active(facts, *each) && is_serving(*each);
+    });
+}
+
 const ReplicaHeartbeat* awaited_writer(const SwitchFacts& facts) {
+    if (has_live_writer(facts)) {
+        return nullptr;
+    }
     // A replica sends no heartbeat while it replays a long batch.
-    std::vector<const ReplicaHeartbeat*> replicas = facts.silent;
-    std::erase_if(replicas, [](const ReplicaHeartbeat* each) { return each->is_live; });
-    replicas.insert(replicas.end(), facts.running.begin(), facts.running.end());
-    const ReplicaHeartbeat* awaited = nullptr;
-    for (const ReplicaHeartbeat* each : replicas) {
-        if (each->role != ReplicaRole::kWriter || each->version != facts.application.active_version()) {
-            continue;
-        }
-        if (is_serving(*each)) {
-            return nullptr;
-        }
-        if (each->build.votes && each->diverged_at == 0 && !each->build.parked && !each->build.fault) {
-            awaited = each;
+    for (const auto* replicas : {&facts.running, &facts.silent}) {
+        for (const ReplicaHeartbeat* each : *replicas) {
+            if (writes_as_active(facts, *each) && !each->is_live && each->build.votes &&
+                each->diverged_at == 0 && !each->build.parked && !each->build.fault) {
+                return each;
+            }
         }
     }
-    return awaited;
+    return nullptr;
 }
 
 Status check_repairable(const SwitchFacts& facts) {

@@ -39,6 +39,8 @@ struct ThrowFacts {
 };
 
 [[nodiscard]] bool is_serving(const ReplicaHeartbeat& replica);
+/// Whether a writer of the active version is live.
+[[nodiscard]] bool has_live_writer(const SwitchFacts& facts);
 /// Returns a writer of the active version that is catching up, unless another one is live. Without it the
 /// standbys would vote alone, and their state may differ from the one that the log's outputs came from.
 [[nodiscard]] const ReplicaHeartbeat* awaited_writer(const SwitchFacts& facts);

@@ -1,6 +1,7 @@
 // How a SwitchHandler carries out the operators' commands.
 #include <algorithm>
 
+#include "base/plant.h"
 #include "cluster/state_machine.h"
 #include "sequencer/leader/control/switch_handler.h"
 #include "sequencer/leader/leader.h"
@@ -22,6 +23,17 @@ Error with_hang(const FaultVerdict& verdict, const Error& why) {
                ? why
                : Error{why.code,
                      "a replica still hangs, and may yet answer: end it as `fulmar sequencer status` says, and it parks after the second time"};
+}
+
+/// Returns the name of a writer that is not live, or an empty text. One that is busy with a single event may
+/// be silent for long, but it keeps its session.
+std::string recovering_writer(const SwitchFacts& facts, const RegisteredReplicas& heard) {
+    if (const ReplicaHeartbeat* writer = awaited_writer(facts)) {
+        return writer->replica;
+    }
+    const auto silent = std::ranges::find_if(facts.source->writers,
+        [&](const Writer& each) { return heard.find(facts.application.id, each.replica) == nullptr; });
+    return silent != facts.source->writers.end() ? silent->replica : "";
 }
 
 }  // namespace
@@ -88,30 +100,16 @@ std::optional<Status> SwitchHandler::advance_switch(const ClaimedApplication& ap
         return refuse(command, way.error());
     }
     const SwitchFacts facts = facts_of(application);
-    const bool may_wait = now_ < command.given + (command.deadline - command.given) / 2;
-    // The long wait belongs to the plan, so that it does not shorten the hand-over's own timeout.
-    if (way->kind == ChangeKind::kBegun && !way->is_parked && awaited_writer(facts) != nullptr && may_wait &&
-        (is_plan || now_ < command.given + kReplicasTimeout)) {
-        return std::nullopt;
+    HandOverVote vote(facts, replicas_, *way, now_);
+    if (way->kind == ChangeKind::kBegun) {
+        if (std::optional<Status> ready = await_voters(facts, *way, vote, command); !ready || !*ready) {
+            return ready;
+        }
     }
     if (is_plan) {
         return planned(way->kind == ChangeKind::kInPlace ? SwitchWay::kInPlace
                        : way->kind == ChangeKind::kBegun ? SwitchWay::kByHandOver
                                                          : SwitchWay::kByUndoing);
-    }
-    // Gateways would wait for the vote of a replica that has just died.
-    const auto is_heard = [&](const ReplicaHeartbeat* each) { return is_heard_since(*each, command.given); };
-    HandOverVote vote(facts, replicas_, *way, now_);
-    if (way->kind == ChangeKind::kBegun) {
-        const std::string silent = vote.needed_but_silent();
-        if ((!silent.empty() || !std::ranges::all_of(facts.running, is_heard)) && may_wait) {
-            return std::nullopt;
-        }
-        if (!silent.empty()) {
-            return fail(ErrorCode::kGeneric,
-                "the hand-over cannot find the majority's state without " + silent +
-                    ": switch again when they answer, or when their sessions have ended after `session-timeout`");
-        }
     }
     if (log(application, *way)) {
         memory = {memory.thrown, command.deadline};
@@ -123,6 +121,38 @@ std::optional<Status> SwitchHandler::advance_switch(const ClaimedApplication& ap
         }
     }
     return std::nullopt;
+}
+
+std::optional<Status> SwitchHandler::await_voters(
+    const SwitchFacts& facts, const RuleChange& way, const HandOverVote& vote, Command& command) const {
+    const bool may_wait = now_ < command.given + (command.deadline - command.given) / 2;
+    const auto wait_or_refuse = [may_wait](std::string why) {
+        return may_wait ? std::nullopt : std::optional<Status>(fail(ErrorCode::kGeneric, std::move(why)));
+    };
+    if (const std::string silent = vote.needed_but_silent(); !silent.empty()) {
+        return wait_or_refuse(
+            "the hand-over cannot find the majority's state without " + silent +
+            ": switch again when they answer, or when their sessions have ended after `session-timeout`");
+    }
+    const bool lacks_writer = !way.is_parked && facts.source != nullptr && !has_live_writer(facts) &&
+                              !FULMAR_PLANTED(kStandbyHandsOver);
+    if (const std::string writer = lacks_writer ? recovering_writer(facts, replicas_) : ""; !writer.empty()) {
+        const RegisteredReplica* last = replicas_.find(facts.application.id, writer);
+        const bool moves = last != nullptr && last->moved_at > command.given;
+        command.outcome.awaited = moves && !may_wait ? "the writer " + quote(writer) + " has reached index " +
+                                                           std::to_string(last->said.applied) + " of " +
+                                                           std::to_string(leader_.last_index())
+                                                     : "";
+        return wait_or_refuse(
+            "the hand-over needs the state of the writer " + quote(writer) +
+            ", which has not caught up: switch again when it is live, or stop it to hand over a standby's state");
+    }
+    // A supervisor may be about to start a writer again. Gateways would wait for the vote of a replica that
+    // has just died.
+    const auto is_heard = [&](const ReplicaHeartbeat* each) { return is_heard_since(*each, command.given); };
+    const bool is_early = (lacks_writer && now_ < command.given + kReplicasTimeout) ||
+                          !std::ranges::all_of(facts.running, is_heard);
+    return is_early && may_wait ? std::nullopt : std::optional<Status>(Done{});
 }
 
 Result<RuleChange> SwitchHandler::find_way(const ClaimedApplication& application, const Command& command) {

@@ -68,8 +68,9 @@ bool SwitchHandler::retry(const std::string& name) {
             memory.retries.emplace_back(replica.said.instance, replica.said.build.fault);
         }
     }
+    const bool had_dissent = std::exchange(memory.dissent, std::nullopt).has_value();
     if (memory.retries.empty()) {
-        return false;
+        return had_dissent;
     }
     memory.thrown = {.passed = memory.thrown.passed};
     memory.ended.reset();

@@ -126,6 +126,8 @@ void SwitchHandler::remember(const ClaimedApplication& application, const Replic
     const RuleChange* open = application.rules.hand_over();
     if (open != nullptr && memory.vote) {
         memory.vote->take(heartbeat, now_);
+    } else if (open == nullptr && build.vote && heartbeat.role == ReplicaRole::kWriter) {
+        judge_late_vote(application, heartbeat.replica, *build.vote);
     }
     if (open != nullptr && build.failed_hand_over == open->logged_at && memory.failure.text.empty()) {
         memory.failure = {
@@ -148,6 +150,34 @@ void SwitchHandler::remember(const ClaimedApplication& application, const Replic
         return;
     }
     remember_fault(application, heartbeat);
+}
+
+void SwitchHandler::judge_late_vote(
+    const ClaimedApplication& application, const std::string& writer, const StateVote& vote) {
+    const RuleChange* done = application.rules.last_switch();
+    if (done == nullptr || done->kind != ChangeKind::kDone || vote.hand_over != done->position) {
+        return;
+    }
+    Memory& memory = memories_[application.id];
+    std::optional<StateVote> taken = memory.vote ? memory.vote->majority() : std::nullopt;
+    if (const KeptSnapshot* outgoing = application.find_snapshot(done->outgoing(), done->index)) {
+        taken = StateVote{vote.hand_over, outgoing->state_hash};
+    }
+    if (!taken || taken->hand_over != vote.hand_over || taken == vote || memory.dissent ||
+        (memory.vote && memory.vote->is_confirmed())) {
+        return;
+    }
+    memory.dissent = health::Trouble{health::Kind::kHandOverDoubted, application.name}
+                         .with("replica", base::printable(writer))
+                         .with("index", done->index);
+    if (member_.options.on_error) {
+        member_.options.on_error({ErrorCode::kGeneric, words_for(*memory.dissent).text});
+    }
+}
+
+const health::Trouble* SwitchHandler::dissent_in(const ClaimedApplication& application) const {
+    const auto memory = memories_.find(application.id);
+    return memory != memories_.end() && memory->second.dissent ? &*memory->second.dissent : nullptr;
 }
 
 SwitchFacts SwitchHandler::facts_of(const ClaimedApplication& application) const {
@@ -276,7 +306,7 @@ void SwitchHandler::watch_hand_over(const ClaimedApplication& application, RuleC
     Memory& memory = memories_[application.id];
     const SourceState* source = leader_.applied().find(application.name);
     if (memory.vote && memory.failure.text.empty()) {
-        memory.vote->drop_absent(facts_of(application), replicas_, now_);
+        memory.vote->review(facts_of(application), replicas_, now_);
         memory.failure = {memory.vote->tie()};
     }
     if (!memory.deadline) {
@@ -291,8 +321,10 @@ void SwitchHandler::watch_hand_over(const ClaimedApplication& application, RuleC
                           (awaited.empty() ? "" : ", since the leader lacks the state's hash of " + awaited) +
                           "; see whether its replicas run, or give a longer --timeout"};
     }
+    // A writer may have become a voter after the members have taken the outgoing snapshot.
+    const bool is_decided = !memory.vote || memory.vote->awaited().empty();
     if (!memory.failure.text.empty() ||
-        (has_handed_in(application, open.to) && has_heir(facts_of(application)))) {
+        (is_decided && has_handed_in(application, open.to) && has_heir(facts_of(application)))) {
         open.kind = memory.failure.text.empty() ? ChangeKind::kDone : ChangeKind::kCancelled;
         open.logged_at = member_.appender.position();
         log(application, open, memory.failure.text);

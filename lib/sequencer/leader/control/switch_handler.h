@@ -55,7 +55,9 @@ class SwitchHandler {
     [[nodiscard]] FaultVerdict faults_of(const ClaimedApplication& application) const;
     /// Returns the troubles of faults_of(), with the way back in their remedies if there is one.
     [[nodiscard]] health::Troubles troubles_of(const ClaimedApplication& application) const;
-    /// Lets the application's parked replicas try again. Returns whether it has any.
+    /// Returns the alarm of a writer that has found another state than the last hand-over's, or null.
+    [[nodiscard]] const health::Trouble* dissent_in(const ClaimedApplication& application) const;
+    /// Lets the application's parked replicas try again, and ends that alarm. Returns whether it had either.
     bool retry(const std::string& name);
     /// A replica offers this snapshot. Incoming replicas with different states cancel their hand-over.
     /// errors: kResourceTemporarilyUnavailable for an outgoing snapshot, unless it has the majority's state.
@@ -89,22 +91,32 @@ class SwitchHandler {
         std::uint64_t withdrawn_at = 0;
         Fault hung{};                        ///< the last call in which a replica has hung
         std::optional<HandOverVote> vote{};  ///< of the hand-over that it has begun last
+        std::optional<health::Trouble> dissent{};
     };
 
     /// Returns whether this member leads at a level that has rules.
     bool follow_leadership();
     [[nodiscard]] bool is_settled() const;
     void remember(const ClaimedApplication& application, const ReplicaHeartbeat& heartbeat);
+    /// A writer has reached the place of a hand-over that has ended without its vote.
+    void judge_late_vote(
+        const ClaimedApplication& application, const std::string& writer, const StateVote& vote);
     [[nodiscard]] Result<HeartbeatAnswer> answer(
         ReplicaHeartbeat heartbeat, std::span<const std::byte> principal);
     void remember_fault(const ClaimedApplication& application, const ReplicaHeartbeat& heartbeat);
     [[nodiscard]] bool is_retrying(ApplicationId application, const ReplicaHeartbeat& replica) const;
+    /// A replica has no session while it loads its state, and a standby has none before it has caught up.
+    [[nodiscard]] std::optional<health::Trouble> away_while_catching_up(
+        const ClaimedApplication& application) const;
     void watch_faults(const ClaimedApplication& application);
     void watch(const ClaimedApplication& application);
     void watch_hand_over(const ClaimedApplication& application, RuleChange open);
     [[nodiscard]] std::optional<Status> advance_switch(
         const ClaimedApplication& application, Command& command);
     [[nodiscard]] Result<RuleChange> find_way(const ClaimedApplication& application, const Command& command);
+    /// Checks that the replicas whose votes count are there. Returns nothing while the command should wait.
+    [[nodiscard]] std::optional<Status> await_voters(
+        const SwitchFacts& facts, const RuleChange& way, const HandOverVote& vote, Command& command) const;
     [[nodiscard]] WayOutFacts way_out_facts(const SwitchFacts& usual) const;
     /// Returns nothing if only a usual switch could execute the command.
     [[nodiscard]] std::optional<Result<RuleChange>> try_way_out(

@@ -98,6 +98,27 @@ void SwitchHandler::drop_overtaken(const ClaimedApplication& application, Replic
     }
 }
 
+std::optional<health::Trouble> SwitchHandler::away_while_catching_up(
+    const ClaimedApplication& application) const {
+    const auto replicas = replicas_.of(application.id);
+    const auto catching_up = std::ranges::find_if(replicas, [&](const RegisteredReplica& each) {
+        const ReplicaHeartbeat& said = each.said;
+        return !said.is_live && said.needs_from >= 0 && said.role != ReplicaRole::kObserver &&
+               each.is_present(now_) && said.version == application.active_version() &&
+               said.diverged_at == 0 && !said.build.fault;
+    });
+    const SourceState* source =
+        catching_up == replicas.end() ? nullptr : leader_.applied().find(application.name);
+    if (source == nullptr ||
+        leader_.admission().state_of(*source, leader_.reports()) != ApplicationState::kAway) {
+        return std::nullopt;
+    }
+    return health::Trouble{health::Kind::kAway, application.name}
+        .with("recovering", base::printable(catching_up->said.replica))
+        .when(
+            "mild", !leader_.admission().is_required(*source) && !leader_.admission().is_addressed(*source));
+}
+
 health::Troubles SwitchHandler::troubles_of(const ClaimedApplication& application) const {
     health::Troubles troubles = faults_of(application).troubles;
     if (troubles.empty() && term_ && retention_.knows_replicas() && !application.snapshots.empty()) {
@@ -108,6 +129,9 @@ health::Troubles SwitchHandler::troubles_of(const ClaimedApplication& applicatio
         for (health::Trouble& each : troubles) {
             each.figures.erase("skippable");
         }
+    }
+    if (auto away = troubles.empty() ? away_while_catching_up(application) : std::nullopt) {
+        return {*std::move(away)};
     }
     if (!term_ || !retention_.knows_replicas() ||
         (troubles.empty() && application.rules.last_switch() == nullptr)) {

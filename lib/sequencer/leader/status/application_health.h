@@ -16,6 +16,7 @@
 namespace fulmar::sequencer {
 
 class Leader;
+class Retention;
 
 struct ApplicationHealth {
     ApplicationState state = ApplicationState::kRunning;
@@ -36,6 +37,7 @@ struct LogExtent {
     std::int64_t allowed = 0;
     bool has_snapshot = false;  ///< Until the member has a snapshot of its own, it removes no log anyway.
     const RetentionView* retention = nullptr;  ///< It is null at the first level.
+    const Retention* replicas = nullptr;       ///< It knows their pace.
 };
 
 /// Complete only on the leader, because replicas report to no other member.

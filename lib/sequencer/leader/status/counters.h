@@ -84,7 +84,11 @@ inline constexpr std::int32_t kIsOnlyEager = 7497;    ///< 1 if all replicas tha
 inline constexpr std::int32_t kReplicasEager = 7498;  ///< those that read ahead now
 /// How many replicas it has had while only one of them is left, or else 0.
 inline constexpr std::int32_t kLastOfReplicas = 7499;
-inline constexpr std::int32_t kIsOverloaded = 7590;  ///< 1 while its queue stays full
+inline constexpr std::int32_t kIsOverloaded = 7590;     ///< 1 while its queue stays full
+inline constexpr std::int32_t kRecoveryMs = 7593;       ///< See ApplicationPace::recovery.
+inline constexpr std::int32_t kRecoversSlowly = 7594;   ///< 1 while that is too long
+inline constexpr std::int32_t kReplicaBehindMs = 7595;  ///< of a replica that stays behind the quickest one
+inline constexpr std::int32_t kHandOverDoubted = 7596;  ///< 1 if a late writer has found another state
 
 // Only a leader knows these two.
 inline constexpr std::int32_t kLimits = 7591;            ///< that operators have given

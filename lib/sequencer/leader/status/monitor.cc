@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -11,6 +12,7 @@
 #include "base/printable.h"
 #include "cluster_member/member_counters.h"
 #include "sequencer/leader/leader.h"
+#include "sequencer/retention/retention.h"
 
 namespace fulmar::sequencer {
 namespace {
@@ -310,6 +312,16 @@ void Monitor::update_application(
         pass_.troubles.push_back(
             health::Trouble{health::Kind::kLastReplica, application.name}.with("replicas", last_of));
     }
+    if (log.replicas != nullptr) {
+        const ApplicationPace pace = log.replicas->pace_of(application.name);
+        show_if_ever_set(
+            counter_type::kRecoveryMs, "recovery ms", in_milliseconds(pace.recovery.value_or(Duration{})));
+        show_if_ever_set(
+            counter_type::kRecoversSlowly, "recovers slowly", pace.recovers_slowly != nullptr ? 1 : 0);
+        show_if_ever_set(counter_type::kReplicaBehindMs, "replica behind ms",
+            pace.behind != nullptr ? in_milliseconds(pace.behind->lag.time) : 0);
+        std::ranges::move(pace.troubles(application.name), std::back_inserter(pass_.troubles));
+    }
     show(counter_type::kReplicasLive, "replicas live", health.live);
     show(counter_type::kReplicasDiverged, "replicas diverged", health.diverged);
     show(counter_type::kStandbys, "standbys", health.standbys);
@@ -325,6 +337,11 @@ void Monitor::update_application(
         show(counter_type::kActiveVersion, "active version", claimed->active_version());
         show(counter_type::kHandingOver, "handing over", rules.hand_over() != nullptr);
         update_faults(subject, switches_->faults_of(*claimed).summary);
+        const health::Trouble* dissent = switches_->dissent_in(*claimed);
+        show_if_ever_set(counter_type::kHandOverDoubted, "hand-over doubted", dissent != nullptr ? 1 : 0);
+        if (dissent != nullptr) {
+            pass_.troubles.push_back(*dissent);
+        }
         show(counter_type::kMessagesSkipped, "messages skipped",
             std::ranges::count_if(rules.changes(), &RuleChange::is_skip));
         show(counter_type::kIsOptional, "optional", rules.is_optional());

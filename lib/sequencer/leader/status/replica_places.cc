@@ -40,7 +40,8 @@ std::vector<PlacedReplica> placed_replicas(
                               replicas.find(application.id, said.replica) == &replica;
             if (said.member && runs &&
                 (is_standby || writes_and_agrees(applied.find(application.name), said.replica))) {
-                placed.push_back({application.name, said.replica, *said.member, is_standby});
+                placed.push_back(
+                    {application.name, said.replica, *said.member, is_standby, stays_behind(replica, now)});
             }
         }
     }

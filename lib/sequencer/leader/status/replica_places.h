@@ -18,6 +18,7 @@ struct PlacedReplica {
     std::string name;
     std::int32_t member = 0;  ///< the member whose driver it uses
     bool is_standby = false;
+    bool is_behind = false;  ///< It stays seconds behind the quickest replica.
 };
 
 /// Returns the writers and standbys that are live, have caught up and have not diverged. It leaves out those

@@ -5,6 +5,7 @@
 #include "fulmar/sbe/encoder.h"
 #include "sequencer/leader/control/operator_schema.h"
 #include "sequencer/leader/leader.h"
+#include "sequencer/retention/retention.h"
 
 namespace fulmar::sequencer {
 namespace {
@@ -53,6 +54,9 @@ void describe_application(Entry& entry, const SourceState& application, const St
             .template set<"diverged">(static_cast<std::uint32_t>(health.diverged))
             .template set<"standbys">(static_cast<std::uint32_t>(health.standbys));
     }
+    const auto recovery =
+        view.log.replicas != nullptr ? view.log.replicas->pace_of(application.name).recovery : std::nullopt;
+    entry.template set<"recovery">(recovery ? recovery->ns : -1);
 }
 
 /// Adds the sources from the id `first` on that fit into `room` bytes. The answer names the first one that is
