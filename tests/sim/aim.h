@@ -75,6 +75,16 @@ namespace fulmar::sim {
     return seed % 10 == 6;
 }
 
+/// A third zone takes over too, while it cannot hear the second one.
+[[nodiscard]] constexpr bool aims_at_rival_zone(std::uint64_t seed) {
+    return aims_at_zones(seed) && (seed % 10 == 8 || seed % 10 == 0);
+}
+
+/// A standby has a wrong state, and the operator switches while the only writer catches up.
+[[nodiscard]] constexpr bool aims_at_recovering_writer(std::uint64_t seed) {
+    return seed % 8 == 2;
+}
+
 /// A sequencer has Requesters.
 [[nodiscard]] constexpr bool aims_at_requesters(std::uint64_t seed) {
     return seed % 13 % 3 == 2;

@@ -34,7 +34,8 @@ sim_profiles = static_library('sim_profiles',
 sim_worlds = static_library('sim_worlds',
     'history/history_lives.cc', 'history/history_oracle.cc', 'history/history_world.cc', 'history/history_world_events.cc',
     'together/together_backup.cc', 'together/together_members.cc', 'together/together_world.cc',
-    'together/zones_line.cc', 'together/zones_takeover.cc', 'together/zones_world.cc',
+    'together/zones_line.cc', 'together/zones_rivals.cc', 'together/zones_runs.cc', 'together/zones_takeover.cc',
+    'together/zones_world.cc', '../../lib/operator_client/zone_takeover.cc',
     'bugs/bugs.cc', 'bugs/bugs_drift.cc', 'bugs/bugs_life.cc', 'bugs/bugs_model.cc', 'bugs/bugs_operator.cc', 'bugs/bugs_world.cc',
     'pauses/pauses_world.cc', 'container/container_world.cc', 'topics/topic_world.cc',
     'inboxes/gateways_world.cc', 'inboxes/inbox_lives.cc', 'inboxes/inbox_stage.cc', 'inboxes/inbox_world.cc',
@@ -170,6 +171,10 @@ pinned_seeds = [
     ['together', 'takeover', '84', '300', 'taken_over,kept_member_refused,moved'],
     # A zone takes over while it catches up, and the old zone returns denied.
     ['together', 'takeover_in_catch_up', '86', '100', 'went_back_to_usable_copy,denied_zone_suspended'],
+    # Two zones take over, and the operator keeps one.
+    ['together', 'rival_zones', '88', '100', 'takeover_interrupted,rivals_suspended'],
+    # A wrong standby is the only live replica at a switch.
+    ['together', 'wrong_standby', '2', '8', 'writer_awaited,hand_over_cancelled'],
     # A replica reports an index from before a restore, and a lower index is then skipped.
     ['bugs', 'skip_after_restore', '128', '512', 'restored,timer_skipped'],
     # A replica starts from a hand-over's snapshot, and diverges in its replay.

@@ -276,6 +276,9 @@ constexpr std::array kTogether{
     PlantRow{
         Plant::kMarkIgnored, "mark-ignored", "a marked member follows the old zone when the line returns"},
     PlantRow{Plant::kDeniedUntold, "denied-untold", "a denied member is not told of the newer history"},
+    PlantRow{Plant::kRivalIgnored, "rival-ignored", "two recoveries of one history both go on serving"},
+    PlantRow{Plant::kStandbyHandsOver, "standby-hands-over",
+        "a hand-over does not wait for a writer that catches up"},
     PlantRow{Plant::kStaleEnd, "stale-end", "a reader takes the end of one member's feed for the order's"},
     PlantRow{Plant::kRulesMixed, "rules-mixed", "a starting replica has old rules and the new version"},
     PlantRow{Plant::kLastSnapshotPruned, "last-snapshot-pruned",

@@ -32,6 +32,10 @@ std::uint64_t TallyLife::state_hash() const {
 }
 
 int TallyLife::poll(Instant now) {
+    if (now < busy_until_) {
+        return 0;
+    }
+    busy_until_ = core_.is_live() ? now : now + home_.start_pace;
     const int work = core_.poll(now);
     if (core_.error()) {
         home_.last_end = core_.end_reason();

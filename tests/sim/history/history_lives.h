@@ -41,8 +41,9 @@ class TallyLife final : public SimProcess::Life, private Application {
         SnapshotShelf::Files files{};
         EndReason last_end = EndReason::kNone;
         bool has_running_hash = false;
-        Duration hash_cost{};  ///< of state_hash, by the clock with which the replica measures it
-        bool drifts = false;   ///< Its state is wrong at a hand-over's place, before any answer shows that.
+        Duration hash_cost{};   ///< of state_hash, by the clock with which the replica measures it
+        bool drifts = false;    ///< Its state is wrong at a hand-over's place, before any answer shows that.
+        Duration start_pace{};  ///< It takes so long for each turn until it is live.
     };
 
     TallyLife(Client& client, Home& home, HistoryOracle& oracle, HistoryWorldResult& result);
@@ -79,6 +80,7 @@ class TallyLife final : public SimProcess::Life, private Application {
     Tally state_;
     std::uint64_t handled_live_ = 0;
     mutable Duration hashed_for_;
+    Instant busy_until_;
     Follower::Core core_;
 };
 

@@ -402,6 +402,15 @@ HistoryOracle::Copy HistoryOracle::copy_in(MemberDirectory directory, std::int64
     return copy;
 }
 
+raft::Term HistoryOracle::term_at(std::int64_t position) const {
+    raft::Term term = 0;
+    for (const Entry& entry : log_.entries) {
+        const auto event = sbe::Decoder<cluster::NewLeadershipTermEvent>::decode(entry.message.bytes);
+        term = event && entry.message.end <= position ? event->get<"leadershipTermId">() : term;
+    }
+    return term;
+}
+
 std::uint64_t HistoryOracle::sum_up_to(std::uint64_t index) const {
     const auto after = log_.sums.upper_bound(index);
     return after == log_.sums.begin() ? 0 : std::prev(after)->second;

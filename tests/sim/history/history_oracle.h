@@ -101,6 +101,8 @@ class HistoryOracle {
             -1;  ///< the last position at which it has a start for the required application
     };
     [[nodiscard]] Copy copy_in(MemberDirectory directory, std::int64_t limit = INT64_MAX) const;
+    /// Returns the last term of the committed log before this position.
+    [[nodiscard]] raft::Term term_at(std::int64_t position) const;
 
     /// The disk of this member is lost, or it is promoted with a new one.
     void set_replacing(raft::MemberId member, bool is_replacing);

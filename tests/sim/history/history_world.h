@@ -61,6 +61,9 @@ enum class HistoryCount : std::uint8_t {
     kWentBack,
     kOldZoneReturned,
     kDeniedZoneSuspended,
+    kTakeoverInterrupted,
+    kRivalsSuspended,
+    kWriterAwaited,
     kCount,
 };
 inline constexpr std::size_t kHistoryCounts = static_cast<std::size_t>(HistoryCount::kGrownFromOne);
@@ -73,7 +76,8 @@ inline constexpr std::array<std::string_view, kTogetherCounts> kHistoryCountName
     "switched_in_place", "handed_over", "hand_over_cancelled", "skipped", "pruned", "restorable_checked",
     "live_checked", "end_checked", "read_beside_removed", "moved", "taken_over", "taken_over_in_move",
     "kept_member_promoted", "kept_member_refused", "old_copy_kept", "went_back_to_usable_copy",
-    "old_zone_returned", "denied_zone_suspended"};
+    "old_zone_returned", "denied_zone_suspended", "takeover_interrupted", "rivals_suspended",
+    "writer_awaited"};
 
 struct HistoryWorldResult {
     std::uint64_t hash = 0;

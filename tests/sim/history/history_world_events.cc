@@ -200,6 +200,13 @@ void HistoryWorld::recover() {
 
 void HistoryWorld::recover_from(
     ClusterHost& survivor, std::int64_t shared, std::span<const raft::MemberId> kept) {
+    if (branch_log(survivor, kept)) {
+        oracle_.on_recovered(shared);
+        await_new_history(cluster::BranchCause::kRecovered);
+    }
+}
+
+bool HistoryWorld::branch_log(ClusterHost& survivor, std::span<const raft::MemberId> kept) {
     OpenDisk disk(survivor.disk(), draws_.next());
     cluster::MemberOptions options = member_options_;
     options.id = survivor.id();
@@ -207,7 +214,7 @@ void HistoryWorld::recover_from(
     cluster::MemberOpening opening(disk.hub, options, {1, 1}, epoch_ms);
     run_tool({&disk}, [&](Instant now) { return opening.poll(now), opening.is_done(); });
     if (verdict_.failed() || !is_fine("recover", opening.error())) {
-        return;
+        return false;
     }
     const auto plan = cluster::plan_recovery(
         opening.log(), {draws_.next(), {draws_.next() | 1, draws_.next()}}, epoch_ms, kept);
@@ -216,9 +223,8 @@ void HistoryWorld::recover_from(
     if (is_fine("recover", branching.error())) {
         verdict_.note("the cluster is recovered from member " + std::to_string(survivor.id()));
         result_.count(HistoryCount::kRecovered);
-        oracle_.on_recovered(shared);
-        await_new_history(cluster::BranchCause::kRecovered);
     }
+    return !verdict_.failed();
 }
 
 backup::Catalog HistoryWorld::list_backup() {

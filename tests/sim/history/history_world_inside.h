@@ -84,6 +84,8 @@ class HistoryWorld {
     void recover();
     /// Branches the log of a stopped cluster's `survivor`, which has the committed log up to `shared`.
     void recover_from(ClusterHost& survivor, std::int64_t shared, std::span<const raft::MemberId> kept = {});
+    /// The tool's part of that. Returns whether it has succeeded.
+    [[nodiscard]] bool branch_log(ClusterHost& survivor, std::span<const raft::MemberId> kept);
     /// `last` happens just before the members stop.
     void restore(const std::function<void()>& last = [] {});
     void restore_during_opening();

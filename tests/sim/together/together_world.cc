@@ -13,7 +13,7 @@ namespace fulmar::sim {
 
 TogetherWorld::TogetherWorld(std::uint64_t seed, bool verbose, SealedCounts* sealed)
     : TogetherWorld(seed, verbose,
-          {.hosts = aims_at_zones(seed) ? 2 * kZoneSize : kHosts,
+          {.hosts = aims_at_zones(seed) ? 2 * kZoneSize + (aims_at_rival_zone(seed) ? 1 : 0) : kHosts,
               .founders = aims_at_growth(seed) && !aims_at_zones(seed) ? 1 : 3,
               .pace = {microseconds(200), milliseconds(4)},
               .connect_timeout = SequencerOptions{}.connect_timeout,
@@ -22,8 +22,6 @@ TogetherWorld::TogetherWorld(std::uint64_t seed, bool verbose, SealedCounts* sea
               .sealed = sealed}) {
     for (Replica& replica : replicas_) {
         replica.home.build = {1, hands_over_ ? 1U : 2U};
-        // A wrong standby could be a hand-over's only voter. hand_over_beside_drifter() keeps a majority.
-        replica.home.sick_after = hands_over_ ? 0 : replica.home.sick_after;
     }
     if (aims_at_eager_beside_leader(seed)) {
         make_eager(*replicas_.front().process, replicas_.front().home.options);
@@ -79,6 +77,8 @@ void TogetherWorld::live() {
     (void)add_replica(std::move(next));
     if (hands_over_ && aims_at_drift(plan_.seed)) {
         hand_over_beside_drifter();
+    } else if (hands_over_ && aims_at_recovering_writer(plan_.seed)) {
+        hand_over_while_writer_recovers();
     }
     for (Replica& replica : replicas_) {
         replica.home.throws_after = oracle_.index() + 50;  // No replica is that far yet.
@@ -224,23 +224,63 @@ void TogetherWorld::switch_version() {
     set_distance({});
 }
 
-/// The oracle fails if the members keep the drifter's state. Nobody is killed meanwhile, so that the sound
-/// replicas stay a majority.
-void TogetherWorld::hand_over_beside_drifter() {
-    has_trouble_ = false;
-    const auto add_named = [this](const char* name, bool writes) -> Replica& {
-        TallyLife::Home home{std::string(HistoryOracle::kRequired), {}};
-        home.options.replica = name;
-        home.options.writes = writes;
-        return add_replica(std::move(home));
-    };
-    const std::array voters{&replicas_.front(), &add_named("c", true), &add_named("drifter", false)};
-    await("three replicas are live", [&voters] {
-        return std::ranges::all_of(voters, [](const Replica* each) {
+HistoryWorld::Replica& TogetherWorld::add_engine(const char* name, bool writes) {
+    TallyLife::Home home{std::string(HistoryOracle::kRequired), {}};
+    home.options.replica = name;
+    home.options.writes = writes;
+    return add_replica(std::move(home));
+}
+
+void TogetherWorld::await_live(std::span<Replica* const> replicas) {
+    await("the replicas are live", [&replicas] {
+        return std::ranges::all_of(replicas, [](const Replica* each) {
             const auto* life = static_cast<const TallyLife*>(each->process->life());
             return life != nullptr && life->has_reached(1);
         });
     });
+}
+
+/// The drifter is the only live replica when the operator switches. Its vote then ties with the writer's, and
+/// the operator restarts it.
+void TogetherWorld::hand_over_while_writer_recovers() {
+    has_trouble_ = false;
+    Replica& writer = replicas_.front();
+    Replica& drifter = add_engine("drifter", false);
+    await_live(std::array{&writer, &drifter});
+    SimProcess* const eager = std::exchange(eager_, nullptr);
+    const auto others = [&](Duration absence) {
+        for (Replica& each : replicas_) {
+            if (&each != &writer && &each != &drifter && each.home.build.has(1)) {
+                each.process->die(absence);
+            }
+        }
+    };
+    others(kForEver);
+    run_for(seconds(2));  // Their sessions end.
+    writer.home.start_pace = milliseconds(draws_.between(30, 60));
+    writer.process->die({});
+    drifter.home.drifts = true;
+    run_for(milliseconds(draws_.between(0, 300)));
+    const std::uint32_t wanted = command_switch();
+    await("a hand-over begins", [this] { return oracle_.versions().is_handing_over(); });
+    await("the hand-over ends", [this] { return !oracle_.versions().is_handing_over(); });
+    result_.count(HistoryCount::kWriterAwaited);
+    writer.home.start_pace = {};
+    drifter.home.drifts = false;
+    drifter.process->die({});
+    others({});
+    await("the other version is active", [&] { return oracle_.versions().active() == wanted; });
+    command_.clear();
+    eager_ = eager;
+    has_trouble_ = true;
+}
+
+/// The oracle fails if the members keep the drifter's state. Nobody is killed meanwhile, so that the sound
+/// replicas stay a majority.
+void TogetherWorld::hand_over_beside_drifter() {
+    has_trouble_ = false;
+    const std::array voters{&replicas_.front(), &add_engine("c", true), &add_engine("drifter", false)};
+    await_live(voters);
     SimProcess* const eager = std::exchange(eager_, nullptr);
     run_for(milliseconds(300));
     voters.back()->home.drifts = true;

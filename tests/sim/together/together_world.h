@@ -52,6 +52,9 @@ class TogetherWorld : public HistoryWorld {
     void switch_version();
     void cancel_hand_over();
     void hand_over_beside_drifter();
+    void hand_over_while_writer_recovers();
+    Replica& add_engine(const char* name, bool writes);
+    void await_live(std::span<Replica* const> replicas);
     void make_eager(SimProcess& process, FollowerOptions& options);
     void move_eager_to(ClusterHost& leading);
     /// Sets how long packets take from the members to the clients' machine.
@@ -89,7 +92,7 @@ class TogetherWorld : public HistoryWorld {
     FollowerOptions* eager_options_ = nullptr;
     Instant operate_at_;
     ClusterHost* changing_ = nullptr;
-    std::array<std::uint64_t, std::max(kHosts, 2 * kZoneSize)>
+    std::array<std::uint64_t, std::max(kHosts, 2 * kZoneSize + 1)>
         ended_{};  // how often each host had ended at the last step
     bool keeps_members_ = false;
     FailingDisk failing_;

@@ -22,6 +22,7 @@ void ZonesWorld::take_over(int zone) {
     has_trouble_ = false;
     const std::vector<ClusterHost*> standby = hosts_of(zone);
     await_standby(zone);
+    await_standby(kRivalZone);
     fall_behind(zone);
     if (aims_at_takeover_in_move(plan_.seed) || aims_at_worse_log(plan_.seed)) {
         mend_line();
@@ -40,35 +41,19 @@ void ZonesWorld::take_over(int zone) {
     if (aims_at_worse_log(plan_.seed)) {
         lagging = standby.front() == leader() ? standby.back() : standby.front();
     }
-    std::vector<StoppedLog> kept = stop_after_disaster(zone, lagging);
-    if (verdict_.failed()) {
-        return;
+    strike_disaster(zone, lagging);
+    std::vector<StoppedLog> kept = note_logs(zone);
+    const auto recover = [&](const operator_client::TakeoverChoice& choice) {
+        stop_all(kept);
+        recover_zone(kept, choice.members.front(), choice.step.kept);
+    };
+    // In the middle of a move the zone may have the votes, and the operator then gives the other one up by
+    // hand.
+    if (lagging != nullptr || !run_takeovers(zone, recover)) {
+        kept = note_logs(zone);
+        recover_by_hand(kept, lagging);
     }
-
-    const auto rank = [](const StoppedLog& log) { return std::pair(log.last_term, log.end); };
-    const auto chosen = lagging != nullptr ? std::ranges::find(kept, lagging, &StoppedLog::host)
-                                           : std::ranges::max_element(kept, {}, rank);
-    const StoppedLog survivor = *chosen;
-    kept.erase(chosen);
-    std::vector<raft::MemberId> kept_ids;
-    for (const StoppedLog& log : kept) {
-        kept_ids.push_back(log.host->id());
-        back_at_[static_cast<std::size_t>(log.host->id())] =
-            time_.now + milliseconds(choices_.between(0, 300));
-    }
-    oracle_.on_taken_over(survivor.host->id(), survivor.end);
-    if (aims_at_returning_zone(plan_.seed)) {
-        // The other seeds follow the recipe of `cluster recover`, which has no marks.
-        for (ClusterHost* host : standby) {
-            drivers::MemoryDisk& disk = host->disk();
-            disk.close(
-                disk.create(cluster::TakeoverMark{survivor.last_term, survivor.host->id()}.name(), 0).file);
-            disk.sync_directory();
-        }
-        restart_old_zone(1 - zone);
-    }
-    voters_position_ = 0;
-    recover_from(*survivor.host, survivor.committed, kept_ids);
+    await_new_history(cluster::BranchCause::kRecovered);
     if (verdict_.failed()) {
         return;
     }
@@ -81,7 +66,45 @@ void ZonesWorld::take_over(int zone) {
     has_trouble_ = true;
 }
 
-std::vector<ZonesWorld::StoppedLog> ZonesWorld::stop_after_disaster(int zone, const ClusterHost* lagging) {
+void ZonesWorld::recover_by_hand(std::vector<StoppedLog>& logs, const ClusterHost* lagging) {
+    stop_all(logs);
+    if (verdict_.failed()) {
+        return;
+    }
+    const auto rank = [](const StoppedLog& log) { return std::pair(log.last_term, log.end); };
+    const StoppedLog survivor = lagging != nullptr ? *std::ranges::find(logs, lagging, &StoppedLog::host)
+                                                   : std::ranges::max(logs, {}, rank);
+    std::vector<raft::MemberId> kept;
+    for (const StoppedLog& log : logs) {
+        // The recipe has no marks, and needs the old zone stopped.
+        if (aims_at_returning_zone(plan_.seed)) {
+            put_mark(*log.host, cluster::TakeoverMark{survivor.last_term, survivor.host->id()});
+        }
+        kept.insert(kept.end(), log.host != survivor.host ? 1 : 0, log.host->id());
+    }
+    recover_zone(logs, survivor.host->id(), kept);
+    for (const raft::MemberId id : kept) {
+        back_at_[static_cast<std::size_t>(id)] = time_.now + milliseconds(choices_.between(0, 300));
+    }
+}
+
+void ZonesWorld::recover_zone(
+    std::vector<StoppedLog>& logs, raft::MemberId survivor, std::span<const raft::MemberId> kept) {
+    const auto chosen =
+        std::ranges::find(logs, survivor, [](const StoppedLog& log) { return log.host->id(); });
+    const StoppedLog log = *chosen;
+    logs.erase(chosen);
+    oracle_.on_taken_over(survivor, log.end);
+    if (aims_at_returning_zone(plan_.seed)) {
+        restart_old_zone(1 - zone_of(survivor));
+    }
+    voters_position_ = 0;
+    if (branch_log(*log.host, kept)) {
+        oracle_.on_recovered(log.committed);
+    }
+}
+
+void ZonesWorld::strike_disaster(int zone, const ClusterHost* lagging) {
     // Clients still reach the old zone while the line is cut, and what it commits then is lost.
     const Duration apart = milliseconds(choices_.between(20, 200));
     if (lagging != nullptr) {
@@ -92,6 +115,13 @@ std::vector<ZonesWorld::StoppedLog> ZonesWorld::stop_after_disaster(int zone, co
     verdict_.note("the line between the zones is cut");
     cut_line([zone](raft::MemberId id) { return zone_of(id) == zone; }, kForEver);
     run_for(apart);
+    if (std::ranges::any_of(
+            hosts_of(zone), [this](const ClusterHost* host) { return oracle_.is_member(host->id()); })) {
+        result_.count(HistoryCount::kTakenOverInMove);
+    }
+}
+
+std::vector<ZonesWorld::StoppedLog> ZonesWorld::note_logs(int zone) {
     const std::vector<ClusterHost*> standby = hosts_of(zone);
     await("the standby zone runs", [&standby] {
         return std::ranges::none_of(standby, [](const ClusterHost* host) {
@@ -101,11 +131,6 @@ std::vector<ZonesWorld::StoppedLog> ZonesWorld::stop_after_disaster(int zone, co
     if (verdict_.failed()) {
         return {};
     }
-    if (std::ranges::any_of(
-            standby, [this](const ClusterHost* host) { return oracle_.is_member(host->id()); })) {
-        result_.count(HistoryCount::kTakenOverInMove);
-    }
-
     std::vector<StoppedLog> logs;
     for (ClusterHost* host : standby) {
         const raft::Node& node = host->member()->consensus();
@@ -117,6 +142,10 @@ std::vector<ZonesWorld::StoppedLog> ZonesWorld::stop_after_disaster(int zone, co
             .committed = std::min(node.commit(), node.durable()),
             .used_until = used_until <= node.durable() ? used_until : 0});
     }
+    return logs;
+}
+
+void ZonesWorld::stop_all(std::vector<StoppedLog>& logs) {
     for (const auto& host : hosts_) {
         if (!oracle_.is_member(host->id())) {
             kill(*host, kForEver, false);
@@ -130,10 +159,9 @@ std::vector<ZonesWorld::StoppedLog> ZonesWorld::stop_after_disaster(int zone, co
             go_back(log);
         }
     }
-    return logs;
 }
 
-raft::Term ZonesWorld::cut_log(ClusterHost& host, std::int64_t position) {
+operator_client::HostLog ZonesWorld::cut_log(ClusterHost& host, std::int64_t position) {
     OpenDisk disk(host.disk(), 1);
     cluster::MemberOptions options = member_options_;
     options.id = host.id();
@@ -141,13 +169,15 @@ raft::Term ZonesWorld::cut_log(ClusterHost& host, std::int64_t position) {
     opening.cut_at(position);
     run_tool({&disk}, [&](Instant now) { return opening.poll(now), opening.is_done(); });
     if (verdict_.failed() || !is_fine("going back", opening.error())) {
-        return 0;
+        return {};
     }
-    const raft::Term last_term = opening.log().facts().terms.last_term();
+    const raft::LogFacts& facts = opening.log().facts();
     const auto store = opening.log().take_store();
+    operator_client::HostLog left = host_log(facts.terms.last_term(), store->end(),
+        facts.memberships.back().membership, opening.log().history().lineage().history);
     store->close();
     run_tool({&disk}, [&](Instant now) { return (void)store->poll(now), store->is_closed(); });
-    return last_term;
+    return left;
 }
 
 void ZonesWorld::go_back(StoppedLog& log) {
@@ -166,39 +196,36 @@ void ZonesWorld::go_back(StoppedLog& log) {
     verdict_.note(
         "member " + std::to_string(log.host->id()) + " goes back to " + std::to_string(copy.usable_end));
     result_.count(HistoryCount::kWentBack);
-    log = {log.host, log.disk, cut_log(*log.host, copy.usable_end), copy.usable_end, copy.usable_end};
+    log = {log.host, log.disk, cut_log(*log.host, copy.usable_end).term, copy.usable_end, copy.usable_end};
 }
 
-/// The oracle follows one history, so no client reaches that zone.
 void ZonesWorld::restart_old_zone(int zone) {
     verdict_.note("the old zone runs again");
-    given_up_ = hosts_of(zone);
     observer_->die(kForEver);
     end_seeker_->die(kForEver);
+    const ZoneClients& clients = run_apart(zone);
     std::vector<int> ids;
     for (const ClusterHost* host : given_up_) {
         ids.push_back(host->id());
         back_at_[static_cast<std::size_t>(host->id())] = time_.now;
-        net_.cut(host->id(), clients_machine(), time_.now + kForEver);
-        net_.cut(clients_machine(), host->id(), time_.now + kForEver);
     }
     if (sealing_ != nullptr) {
         sealing_->shut_out(ids);
     }
-    await("the old zone serves", [this] { return std::ranges::any_of(given_up_, takes_messages); });
+    await("the old zone answers", [&clients] { return clients.answers > 0; });
     run_for(milliseconds(choices_.between(100, 600)));
 }
 
 void ZonesWorld::await_suspension() {
     await("the old zone serves no more", [this] { return std::ranges::none_of(given_up_, takes_messages); });
-    result_.count(sealing_ != nullptr ? HistoryCount::kDeniedZoneSuspended : HistoryCount::kOldZoneReturned);
-    for (ClusterHost* host : std::exchange(given_up_, {})) {
-        kill(*host, kForEver, false);
+    if (watch_answers(clients_apart_.back()) > 0) {
+        verdict_.fail("the old zone answers although it has suspended itself");
     }
+    result_.count(sealing_ != nullptr ? HistoryCount::kDeniedZoneSuspended : HistoryCount::kOldZoneReturned);
+    switch_off_apart();
     if (sealing_ != nullptr) {
         sealing_->shut_out({});
     }
-    net_.mend();
 }
 
 /// A member with a longer log that it has not committed may be kept or refused.

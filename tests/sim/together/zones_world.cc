@@ -1,11 +1,13 @@
 #include "tests/sim/together/zones_world.h"
 
 #include <algorithm>
+#include <array>
 #include <limits>
 #include <string>
 
 #include "cluster/member_record.h"
 #include "operator_client/zone_move.h"
+#include "tests/sim/aim.h"
 #include "tests/sim/sealed/sealing.h"
 
 namespace fulmar::sim {
@@ -14,7 +16,7 @@ ZonesWorld::ZonesWorld(std::uint64_t seed, bool verbose, SealedCounts* sealed)
     : TogetherWorld(seed, verbose, sealed), choices_(seed, 113) {
     keeps_members_ = true;
     for (const auto& host : hosts_) {
-        host->set_zone(zone_of(host->id()) == 0 ? "east" : "west");
+        host->set_zone(std::array{"east", "west", "north"}.at(static_cast<std::size_t>(zone_of(host->id()))));
     }
     if (sealing_ != nullptr) {
         sealing_->calm();
@@ -23,6 +25,7 @@ ZonesWorld::ZonesWorld(std::uint64_t seed, bool verbose, SealedCounts* sealed)
 
 void ZonesWorld::live() {
     add_zone(1);
+    add_zone(kRivalZone);
     int voting = 0;
     for (std::uint64_t moves = choices_.below(3); moves > 0; --moves) {
         voting = 1 - voting;
@@ -30,6 +33,10 @@ void ZonesWorld::live() {
     }
     take_over(1 - voting);
     await_service();
+    if (aims_at_rival_zone(plan_.seed) && !verdict_.failed()) {
+        meet_rival();
+        await_service();
+    }
     if (choices_.chance(0.5)) {
         await_purge();
     }

@@ -7,18 +7,24 @@
 /// What must hold: all of together_world.h; a kept member whose log ends at or before the branch keeps its
 /// disk and gets its vote; one that has committed beyond the branch never follows the new history. The
 /// position from which a learner could take over never falls. An old zone that reaches the new one stops
-/// serving.
+/// serving. The real takeover chooses the steps and is interrupted at any of them, but recovers only one log.
+///
+/// Some seeds have a third zone of one member, which takes over too. Once the two hear each other, at most
+/// one answers.
 /// threads: one.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
 #include <vector>
 
+#include "operator_client/zone_takeover.h"
 #include "tests/sim/together/together_world.h"
+#include "tests/sim/together/zone_clients.h"
 
 namespace fulmar::sim {
 
@@ -26,8 +32,11 @@ namespace fulmar::sim {
 class ZonesWorld final : public TogetherWorld {
   public:
     ZonesWorld(std::uint64_t seed, bool verbose, SealedCounts* sealed);
+    ~ZonesWorld() override { processes_.clear(); }
 
   private:
+    static constexpr int kRivalZone = 2;
+
     /// What a member of the surviving zone held when it was stopped.
     struct StoppedLog {
         ClusterHost* host = nullptr;
@@ -64,17 +73,45 @@ class ZonesWorld final : public TogetherWorld {
 
     // zones_takeover.cc
     void take_over(int zone);
-    /// Lets the other zone fail, and stops all members. `lagging` is cut off earlier, unless it is null.
-    [[nodiscard]] std::vector<StoppedLog> stop_after_disaster(int zone, const ClusterHost* lagging);
-    /// Returns the last term that is left.
-    raft::Term cut_log(ClusterHost& host, std::int64_t position);
+    /// Cuts the line. `lagging` is cut off earlier, unless it is null.
+    void strike_disaster(int zone, const ClusterHost* lagging);
+    [[nodiscard]] std::vector<StoppedLog> note_logs(int zone);
+    /// Stops all members, and lets the learners go back to their usable logs.
+    void stop_all(std::vector<StoppedLog>& logs);
+    /// Recovers the log of `survivor`, which leaves `logs`.
+    void recover_zone(
+        std::vector<StoppedLog>& logs, raft::MemberId survivor, std::span<const raft::MemberId> kept);
+    /// Follows the manual's recipe for `cluster recover`.
+    void recover_by_hand(std::vector<StoppedLog>& logs, const ClusterHost* lagging);
+    /// Returns what is left.
+    operator_client::HostLog cut_log(ClusterHost& host, std::int64_t position);
     /// Removes the part of a stopped learner's log from which the application cannot start.
     void go_back(StoppedLog& log);
     void restart_old_zone(int zone);
     void await_suspension();
     void settle_kept(const std::vector<StoppedLog>& kept);
 
+    // zones_runs.cc
+    using Recover = std::function<void(const operator_client::TakeoverChoice&)>;
+    /// Runs the takeover until the zone has the votes. Returns whether it has recovered a log.
+    bool run_takeovers(int zone, const Recover& recover);
+    [[nodiscard]] operator_client::SeenHost look_at(ClusterHost& host);
+    [[nodiscard]] static operator_client::HostLog host_log(raft::Term term, std::int64_t end,
+        const raft::Membership& membership, const cluster::History& history);
+    [[nodiscard]] operator_client::TakeoverView view_of(int zone);
+    void take_step(ClusterHost& host, const operator_client::TakeoverStep& step);
+    static void put_mark(ClusterHost& host, const std::optional<cluster::TakeoverMark>& mark);
+
+    // zones_rivals.cc
+    /// The oracle's clients cannot reach that zone, so it gets its own.
+    ZoneClients& run_apart(int zone);
+    /// Returns how many answers those clients get in some time.
+    [[nodiscard]] std::uint64_t watch_answers(const ZoneClients& clients);
+    void switch_off_apart();
+    void meet_rival();
+
     base::Prng choices_;
+    std::deque<ZoneClients> clients_apart_;
     /// The operator repeats this at the leader. It may be empty.
     std::function<void(cluster::Member&)> operation_;
     Instant repeat_at_;
