@@ -427,7 +427,7 @@ tests:
           - exp_labels: {severity: warning, cluster: "0", zone: standby}
             exp_annotations:
               summary: Zone standby of cluster 0 could not take over.
-              description: "`fulmar status` says whether it lacks members, snapshots, a replica, logins or log."
+              description: "`fulmar status` says whether it lacks members, snapshots, a replica that keeps up, logins or log."
   - interval: 5s
     input_series:
       - {series: 'fulmar_cluster_differences{instance="a",cluster="0"}', values: '0x12 1x24'}

@@ -270,7 +270,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Zone {{ $labels.zone }} of cluster {{ $labels.cluster }} could not take over.
-          description: "`fulmar status` says whether it lacks members, snapshots, a replica, logins or log."
+          description: "`fulmar status` says whether it lacks members, snapshots, a replica that keeps up, logins or log."
       - alert: FulmarClusterMembersDiffer
         expr: >-
           fulmar_cluster_differences > 0
